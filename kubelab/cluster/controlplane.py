@@ -107,7 +107,8 @@ def _add_host(
     }
     node = {**node, "status": {**status, **(node.get("status") or {})}}
     nodes.add_node(world, freeze(node), _get_offset(host), servers, runtime, proxy_in_pod=True)
-    disk = cast(Runtime, world.components[f"runtime/{host.name}"]).disk
+    machine = cast(Runtime, world.components[f"runtime/{host.name}"])
+    disk = machine.disk
     for path, text in certificates.create_pki_files(
         host, to_datetime(world.now), world.pki_seed
     ).items():
@@ -121,6 +122,7 @@ def _add_host(
         files["etcd.yaml"] = _mount_minikube_certificates(files["etcd.yaml"])
     for name, text in files.items():
         disk.write(f"{DIRECTORY}/{name}", apply_file_mode(f"{DIRECTORY}/{name}", text))
+        machine.generated_files[f"{DIRECTORY}/{name}"] = text
 
 
 def _mount_minikube_certificates(text: str) -> str:

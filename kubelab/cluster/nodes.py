@@ -250,7 +250,7 @@ def install_load_generator(world: World) -> str:
 def _install_kubeadm(world: World, machine: Runtime, joined: bool) -> None:
     """Install the files of kubeadm and its packages, and the systemd that starts the kubelet."""
     # Imported lazily, because most clusters do not use kubeadm.
-    from kubelab.node.kubeadm import packages
+    from kubelab.node.kubeadm import packages, review
     from kubelab.tools.nodetools.units import Systemd
 
     machine.disk.ensure_volume(static_pods.DIRECTORY)
@@ -270,6 +270,7 @@ def _install_kubeadm(world: World, machine: Runtime, joined: bool) -> None:
         )
     for path, text in files.items():
         machine.disk.write(path, packages.apply_file_mode(path, text))
+    machine.review_files = review.review_node
     world.add(Systemd(f"systemd/{machine.node}"))
 
 

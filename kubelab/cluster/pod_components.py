@@ -200,8 +200,8 @@ def make_scheduler(process: Process) -> HostedProgram | None:
     """Return the control plane's own scheduler, or an additional one for any other pod."""
     from kubelab.cluster.pod_scheduler import PROGRAM, SchedulerProgram
 
-    if process.pod_name == f"{PROGRAM}-{process.runtime.node}":
-        return make_control_plane_program(process)
+    if program := make_control_plane_program(process):
+        return program
     command = (*process.config.command, PROGRAM)[0]
     return SchedulerProgram(start_scheduler) if command.endswith(PROGRAM) else None
 

@@ -12,17 +12,19 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kubelab.api import manifests, signing, x509
-from kubelab.api.ignored_settings import describe_ignored_setting, find_ignored_settings
+from kubelab.api.clientcmd import NO_CONFIGURATION, NO_SUCH_FILE, load_client_config
 from kubelab.api.objects import EMPTY, Obj, freeze
 from kubelab.api.rest import Response
 from kubelab.api.users import get_effective_groups
 from kubelab.control_plane.scheduler.scheduler import Scheduler
+from kubelab.network.load_balancer import resolve_api_servers
 from kubelab.network.payloads import HttpRequest, HttpResponse
-from kubelab.node.kubeadm import certificates, flags
-from kubelab.node.kubeadm.flag_effects import SCHEDULER_DEFAULTS, SCHEDULER_FIELDS, TRUE_VALUES
-from kubelab.node.kubeadm.processes import NO_CONFIGURATION, NO_SUCH_FILE, format_klog_line
+from kubelab.node.kubeadm import flags
+from kubelab.node.kubeadm.processes import SCHEDULER_NOT_READY, format_klog_line
+from kubelab.node.kubeadm.review import compare_scheduler_configuration
 from kubelab.node.runtime.hosted import HostedProgram
 from kubelab.node.runtime.process import ANONYMOUS, Process, Refuse
+from kubelab.sim.differences import compare_settings, list_notices, name_flags
 from kubelab.sim.kernel import to_datetime
 from kubelab.sim.logbook import format_klog
 
@@ -32,12 +34,8 @@ ELECTION_FLAGS = {
     "leader-elect-resource-name": "resourceName",
     "leader-elect-resource-namespace": "resourceNamespace",
 }
-FLAGS = ("config", "kubeconfig", "secure-port", *ELECTION_FLAGS)
-FIELDS = (
-    *SCHEDULER_FIELDS,
-    "clientConnection.kubeconfig",
-    *(f"leaderElection.{field}" for field in ELECTION_FLAGS.values()),
-)
+FLAGS = [f"--{name}" for name in ("config", "kubeconfig", "secure-port", *ELECTION_FLAGS)]
+FIELDS = [f"leaderElection.{field}" for field in ELECTION_FLAGS.values()]
 
 
 class PodScheduler(Scheduler):
@@ -87,9 +85,8 @@ class SchedulerProgram(HostedProgram):
         if payload.path not in ("/healthz", "/livez", "/readyz"):
             advice = f"read its metrics with c.metrics({self.component!r})"
             status, body = 501, f"kubelab: this scheduler serves only its health checks; {advice}\n"
-        elif payload.path == "/readyz":
-            if scheduler.starting or not all(one.synced for one in scheduler.informers.values()):
-                status, body = 500, "[-]sched-handler-sync failed\nreadyz check failed\n"
+        elif payload.path == "/readyz" and not scheduler.has_synced():
+            status, body = 500, SCHEDULER_NOT_READY
         return HttpResponse(status, body, tls=payload.tls)
 
 
@@ -107,19 +104,18 @@ def create_scheduler(process: Process, servers: tuple[str, ...]) -> PodScheduler
             kubeconfig = str(source.get("kubeconfig") or "")
         except (TypeError, AttributeError, KeyError):
             raise ValueError(f"decoding {path}: a field is missing or has the wrong type") from None
-        scheduler.user, groups = _get_identity(process, kubeconfig)
-        scheduler.groups = get_effective_groups(scheduler.user, groups)
+        _connect(scheduler, process, kubeconfig)
         if port := int(given.get("secure-port", PORT)):
             process.listen(port)
     except (ValueError, OSError) as error:
         process.log(format_klog_line(process, "E", "run.go:72", f'"command failed" err="{error}"'))
         process.exit(1)
         return None
-    for name in given:
-        if name not in FLAGS:
-            process.log(describe_ignored_setting(f"--{name}", "the scheduler's command line"))
-    for name in find_ignored_settings(config, SCHEDULER_DEFAULTS, FIELDS):
-        process.log(describe_ignored_setting(name, path))
+    node, source = process.runtime.node, "the scheduler's command line"
+    differences = compare_settings(PROGRAM, node, source, {}, name_flags(given), FLAGS)
+    differences += compare_scheduler_configuration(node, path, config, *FIELDS)
+    for line in list_notices(differences):
+        process.log(line)
     return scheduler
 
 
@@ -135,18 +131,25 @@ def _configure_election(scheduler: PodScheduler, config: Obj, given: Mapping[str
     elects, name, namespace = (
         str(given.get(flag, section.get(field, ""))) for flag, field in ELECTION_FLAGS.items()
     )
-    scheduler.elects = elects in ("", *TRUE_VALUES)
+    scheduler.elects = elects in ("", *flags.TRUE_VALUES)
     scheduler.lease_name = name or scheduler.lease_name
     scheduler.lease_namespace = namespace or scheduler.lease_namespace
 
 
-def _get_identity(process: Process, kubeconfig: str) -> tuple[str, tuple[str, ...]]:
+def _connect(scheduler: PodScheduler, process: Process, kubeconfig: str) -> None:
+    scheduler.user, runtime = process.account(), process.runtime
+    scheduler.groups = get_effective_groups(scheduler.user)
     if not kubeconfig:
-        if process.account() == ANONYMOUS:
+        if scheduler.user == ANONYMOUS:
             raise ValueError(NO_CONFIGURATION)
-        return process.account(), ()
-    pem = certificates.extract_client_certificate(_read_file(process, kubeconfig))
-    if not pem:
+        return
+    config = load_client_config(process.files.text, kubeconfig)
+    if not config.certificate:
         raise ValueError(f"kubelab: {kubeconfig} must contain client-certificate-data")
-    key = signing.derive_pki_key("ca", process.runtime.world.pki_seed)
-    return x509.authenticate_client(pem, to_datetime(process.now), key=key)
+    key = signing.derive_pki_key("ca", runtime.world.pki_seed)
+    x509.authenticate_client(config.certificate, to_datetime(process.now), key=key)
+    servers = scheduler.servers
+    if process.sandbox.config.host_network:
+        hosts = runtime.disk.text("/etc/hosts") or ""
+        servers = resolve_api_servers(runtime.world, config.server, runtime.node, hosts)
+    scheduler.use_kubeconfig(config, servers)

@@ -107,6 +107,9 @@ def list_notices(differences: Iterable[Difference]) -> list[str]:
 
 def _describe(difference: Difference) -> str:
     setting, file, is_removed = difference.setting, difference.file, difference.actual is None
+    if setting == "image":
+        image = f"the image {difference.actual} in {file}"
+        return f"kubelab: {image} is not simulated, so it is assumed to exist and to work as usual"
     if setting == CONTENTS:
         change = f"removing {file}" if is_removed else f"the change to {file}"
     else:

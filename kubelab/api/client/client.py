@@ -101,6 +101,8 @@ class Client(Component):
     """
 
     login_ends = 0
+    # Whether each controller sends its requests as its own service account.
+    uses_service_accounts = True
     # The kubeconfig that the component has loaded, if it has one.
     client_config: ClientConfig | None = None
     # Whether a request has been sent with the certificate after it expired.
@@ -202,7 +204,7 @@ class Client(Component):
         originally have been sent. `author` names the component that this one stands in for. The
         request carries `decision`, or else the latest decision in the current event.
         """
-        sent = headers or self.headers
+        sent, user = headers or self.headers, user if self.uses_service_accounts else ""
         identity = (
             (user, get_effective_groups(user), "") if user else (self.user, self.groups, self.uid)
         )
@@ -244,10 +246,15 @@ class Client(Component):
             # Some servers return plain text instead of a Status.
             message = response.message or str(response.body or response.status).strip()[:120]
             self.note(reason=response.reason, message=message)
+            if status in (401, 403) and request.user == self.user:
+                self.on_refused(message)
         elif status == 201:
             self.note(created=get(response.body, "metadata", "name", default=""))
         if call.reply:
             self.method(call.reply)(response, *call.context)
+
+    def on_refused(self, message: str) -> None:
+        """React to a refusal of the component's own credentials. Subclasses may override this."""
 
     def _count_response(self, code: int, method: str) -> None:
         self.response_counts[code, method] = self.response_counts.get((code, method), 0) + 1

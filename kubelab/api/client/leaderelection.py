@@ -42,6 +42,7 @@ class Candidate(Client):
     elects = False
     alone = True
     identity = ""
+    refusal = ""
     leading = False
     # The total length of all suspends, which does not count toward the age of a renewal.
     slept_ns = 0
@@ -50,6 +51,8 @@ class Candidate(Client):
         """Join the election."""
         self.identity = self.generate_identity()
         self.leading = False
+        # The latest error in reading the Lease, and when it was logged.
+        self.lease_error, self.lease_error_ns = "", 0
         # The last observed Lease, when it last changed, and when this process last renewed it.
         self.lease: Obj | None = None
         self.changed_ns = 0
@@ -127,6 +130,7 @@ class Candidate(Client):
             self._create_lease()
             return
         if not response.ok:
+            self._log_lease_error(response)
             if not self.leading:
                 self._hold_lease()
                 self._schedule_next_round()
@@ -164,6 +168,22 @@ class Candidate(Client):
                 "leaseTransitions": spec.get("leaseTransitions", 0) + 1,
             }
         self._update_lease(lease, spec)
+
+    def _log_lease_error(self, response: Response) -> None:
+        """Log why the Lease cannot be read, repeating the same error only now and then."""
+        process, is_new = self.process(), response.message != self.lease_error
+        is_recent = self.now - self.lease_error_ns < RENEW_DEADLINE_SECONDS * SECOND
+        if process is None or (is_recent and not is_new):
+            return
+        self.lease_error, self.lease_error_ns = response.message, self.now
+        text = f"error retrieving resource lock {self.lease_namespace}/{self.lease_name}"
+        self.log(format_klog(self.now, "E", "leaderelection.go:436", f"{text}: {response.message}"))
+
+    def on_refused(self, message: str) -> None:
+        """Tell the container's program about the first refusal, which it traces to a setting."""
+        if self.client_config and not self.refusal and (process := self.process()):
+            self.refusal = message
+            process.after(0, "refused")
 
     def _find_holder_fault(self, holder: str) -> int | None:
         """Return the fault that stopped the holder from renewing its Lease, if any."""

@@ -183,6 +183,8 @@ def _add_machine(
     kubelet.runtime.private = dict(saved.registry_credentials)
     if machine.control_plane_slot:
         kubelet.runtime.control_plane_slot = machine.control_plane_slot
+        # The saved manifests may be those of another version or membership.
+        kubelet.runtime.generated_files = {}
         add_replicas(world, name)
 
 

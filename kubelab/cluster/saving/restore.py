@@ -24,6 +24,7 @@ from kubelab.cluster.saving.schema import SavedMachine, SavedWorld
 from kubelab.control_plane.apiserver.storage.snapshot import Moment
 from kubelab.network.fabric import FABRIC
 from kubelab.node.kubeadm.processes import COMPONENTS as CONTROL_PLANE_PROGRAMS
+from kubelab.node.runtime import images
 from kubelab.node.runtime.cri import checkpoint
 from kubelab.node.runtime.cri.api import RUNNING
 from kubelab.node.runtime.cri.runtime_service import Runtime
@@ -47,8 +48,8 @@ class RunningContainer(NamedTuple):
 
     @property
     def is_control_plane(self) -> bool:
-        slot, name = self.runtime.control_plane_slot, self.saved.config.name
-        return bool(slot) and name in CONTROL_PLANE_PROGRAMS
+        slot, image = self.runtime.control_plane_slot, self.saved.config.image
+        return bool(slot) and images.parse(image).last in CONTROL_PLANE_PROGRAMS
 
 
 class WorldRestorer:

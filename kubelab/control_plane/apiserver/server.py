@@ -44,6 +44,7 @@ from kubelab.control_plane.apiserver.registry import componentstatus, service_al
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.apiserver.storage.cacher import BOOKMARK_SECONDS, CacherMixin
 from kubelab.control_plane.apiserver.storage.watch_cache import UNCACHED_PREFIX, WatchCache, Watcher
+from kubelab.control_plane.apiserver.streaming.streams import KUBELET_PATHS
 from kubelab.control_plane.etcd import records
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import is_user_client
@@ -65,6 +66,8 @@ class APIServer(CacherMixin, WebhookMixin):
     # The CAs for client certificates, whether the cluster's is among them, and the error of a
     # client that expects a serving certificate from the cluster's CA.
     client_ca, trusts_cluster_ca, certificate_error = "", True, ""
+    # Until when kubelets accept this server's client certificate, if it needs one.
+    kubelet_login_ends: int | None = None
     # More settings from the manifest: anonymous access, authorizers, admission plugins, the node
     # port range and default tolerations (see `node/kubeadm/flag_effects.py`).
     anonymous_auth, authorizers = True, rbac.AUTHORIZERS
@@ -318,6 +321,11 @@ class APIServer(CacherMixin, WebhookMixin):
 
     def ask_peer(self, pending: PendingRequest, target: str, verb: str, *args: Any) -> None:
         """Send a message to another component on behalf of a request."""
+        is_refused = self.kubelet_login_ends is not None and self.kubelet_login_ends < self.now
+        if is_refused and (verb in KUBELET_PATHS or verb == "page"):
+            answer = Obj(code=401, message="Unauthorized")
+            self.send(self.name, "kubelet_answered", pending.token, answer)
+            return
         pending.peers[target] = verb, (self.name, pending.token, *args)
         self.send(target, verb, self.name, pending.token, *args)
 

@@ -186,6 +186,10 @@ class ControllerManager(ElectedProcess):
             by_name[name] for name in names.get_enabled_controllers(words, [*by_name])
         )
 
+    def disable_signer(self) -> None:
+        """Sign no certificates, because no flag names a CA."""
+        self.kinds = tuple(kind for kind in self.kinds if kind is not CertificateSigner)
+
     def allocate_node_cidrs(self, cluster_cidr: str) -> None:
         """Take pod CIDRs from a range, or assign none if it is empty. Raises ValueError."""
         if not cluster_cidr:

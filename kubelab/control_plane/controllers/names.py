@@ -47,7 +47,7 @@ def get_enabled_controllers(words: Sequence[str], known: Sequence[str]) -> tuple
         short = name.removesuffix("-controller")
         short = ALIASES.get(short, short)
         if name != "*" and short not in known and short not in ABSENT:
-            errors.append(f'\\"{name}\\" is not in the list of known controllers')
+            errors.append(f'"{name}" is not in the list of known controllers')
         (disabled if entry.startswith("-") else enabled)[short] = None
     if errors:
         raise ValueError(errors[0] if len(errors) == 1 else f"[{', '.join(errors)}]")

@@ -78,12 +78,20 @@ class Scheduler(Candidate):
     ) -> None:
         super().__init__(name, servers=servers, agent=self.program, user=self.account)
         self.elects, self.alone = elects, alone
-        self.configuration = configuration
+        self.configuration, self.has_config_file = configuration, False
         self.settings = config.load_settings(configuration)
 
-    def configure(self, text: str) -> None:
-        """Load a configuration file, which takes effect at the next start. Raises ValueError."""
-        self.settings = config.load_settings(config.read_configuration(text))
+    def configure(self, text: str | None) -> None:
+        """Load a configuration file for the next start, or stop using one. Raises ValueError."""
+        if text is not None:
+            self.settings = config.load_settings(config.read_configuration(text))
+        elif self.has_config_file:
+            self.settings = config.load_settings(self.configuration)
+        self.has_config_file = text is not None
+
+    def has_synced(self) -> bool:
+        """Check whether all caches have been filled, which makes the scheduler ready."""
+        return not self.starting and all(one.synced for one in self.informers.values())
 
     def start(self) -> None:
         super().start()

@@ -14,6 +14,7 @@ from pathlib import Path
 from kubelab.network.addresses import is_address
 
 FLAGS_FILE = Path(__file__).with_name("flags.txt")
+TRUE_VALUES = ("true", "1", "t", "T", "TRUE", "True")
 VALUE_FORMATS = {
     "int": (r"[+-]?\d+", "strconv.ParseInt: parsing {}: invalid syntax"),
     "bool": (

@@ -304,11 +304,14 @@ def list_images(version: str = VERSION) -> list[str]:
     return [ETCD_IMAGE, *(f"registry.k8s.io/{name}:{version}" for name in names)]
 
 
+BUILDERS = {
+    "etcd": build_etcd_manifest,
+    "kube-apiserver": build_api_server_manifest,
+    "kube-controller-manager": build_controller_manager_manifest,
+    "kube-scheduler": build_scheduler_manifest,
+}
+
+
 def create_manifests(machine: ControlPlaneNode) -> dict[str, str]:
     """Return all of a node's manifests by file name."""
-    return {
-        "etcd.yaml": build_etcd_manifest(machine),
-        "kube-apiserver.yaml": build_api_server_manifest(machine),
-        "kube-controller-manager.yaml": build_controller_manager_manifest(machine),
-        "kube-scheduler.yaml": build_scheduler_manifest(machine),
-    }
+    return {f"{program}.yaml": build(machine) for program, build in BUILDERS.items()}

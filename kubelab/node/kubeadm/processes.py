@@ -1,27 +1,32 @@
 """Startup and failure of the control plane programs in their containers.
 
 Each container represents a simulated component, which runs for as long as the container does. For
-example, `kube-apiserver` runs `apiserver-1`. The manifest's flags are parsed first, and an unknown
-flag, an invalid value or a missing file makes the container exit with the real program's message.
-The API server also needs valid certificates and an etcd that listens at `--etcd-servers`, for which
-it retries for 20 seconds. The effects of the flags are in `flag_effects.py`.
+example, `kube-apiserver` runs `apiserver-1`. The program first checks its flags and files
+(`startup.py`), then applies them (`flag_effects.py`), and connects with the credentials that they
+name. Whatever fails is attached to the edit that caused it (`review.py`).
 
 Upstream: cmd/kube-apiserver/app and its counterparts for the other programs.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import json
 from contextlib import suppress
-from typing import Any
-from urllib.parse import urlsplit
+from datetime import timedelta
 
-from kubelab.api import x509
+from kubelab.api import clientcmd, x509
+from kubelab.network.load_balancer import resolve_api_servers
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
-from kubelab.node.kubeadm import certificates, flag_effects, flags, metrics_port
+from kubelab.node.kubeadm import certificates, etcd_listener, flag_effects, metrics_port, review
+from kubelab.node.kubeadm.etcd_data import DataDirectory
+from kubelab.node.kubeadm.etcd_listener import LOOPBACK, iter_static_pods, parse_endpoint
+from kubelab.node.kubeadm.manifest_reader import find_manifest
+from kubelab.node.kubeadm.startup import PORTS, Failure, Invocation
+from kubelab.node.runtime.cri.errors import CannotStart
 from kubelab.node.runtime.hosted import StatefulHostedProgram
 from kubelab.node.runtime.process import Deferred, Process, Refuse
-from kubelab.sim.kernel import from_datetime, to_datetime
+from kubelab.sim.differences import EMPTY_DATA
+from kubelab.sim.kernel import World, from_datetime, to_datetime
 from kubelab.sim.logbook import format_klog
 
 # The component that each program runs. Components on additional nodes are numbered.
@@ -31,39 +36,41 @@ COMPONENTS = {
     "kube-controller-manager": "controller-manager",
     "kube-scheduler": "scheduler",
 }
-# The path of etcd's database within its data directory.
-DATABASE = "member/snap/db"
 # The node on which `kubeadm init` ran.
 FIRST_NODE = "control-plane"
-ETCD_TIMEOUT_SECONDS = 20.0
-AUTH_RETRY_SECONDS = 10.0
-# Flags that name a file, grouped by how the program accesses it.
-OPENED_FILE_FLAGS = (
-    "tls-cert-file", "tls-private-key-file", "client-ca-file", "service-account-key-file",
-    "service-account-signing-key-file", "requestheader-client-ca-file", "root-ca-file",
-    "kubelet-client-certificate", "kubelet-client-key", "service-account-private-key-file",
-    "cert-file", "key-file", "trusted-ca-file", "peer-cert-file", "peer-key-file",
-    "peer-trusted-ca-file", "config",
-)  # fmt: skip
-KUBECONFIG_FLAGS = ("kubeconfig", "authentication-kubeconfig", "authorization-kubeconfig")
+ETCD_TIMEOUT_SECONDS, ETCD_RETRY_SECONDS = 20.0, 5
+# etcd notices that its directory is gone when it next looks for old files to purge.
+PURGE_SECONDS = 30
 ETCD_FILE_FLAGS = ("etcd-cafile", "etcd-certfile", "etcd-keyfile")
-NO_SUCH_FILE = "no such file or directory"
-NO_EFFECT = "has no effect in kubelab"
-# The error for a kubeconfig with no cluster, such as the empty file that a volume creates.
-NO_CONFIGURATION = (
-    "invalid configuration: no configuration has been provided, try setting KUBERNETES_MASTER "
-    "environment variable"
-)
+ETCD_SERVING_FLAGS = ("listen-client-urls", "cert-file", "key-file", "trusted-ca-file")
+# The other commands in etcd's image.
+ETCD_TOOLS = ("etcdctl", "etcdutl", "sh", "sleep")
+SCHEDULER_NOT_READY = "[-]sched-handler-sync failed\nreadyz check failed\n"
+HEALTH_CHECKS = ("healthz", "livez", "readyz")
 
 
 def get_control_plane_program(process: Process) -> ControlPlane | None:
-    """Return the program for a control plane static pod, or None for any other pod."""
-    name, node = process.config.name, process.runtime.node
-    if name not in COMPONENTS or process.pod_name != f"{name}-{node}":
+    """Return the program for a control plane static pod, or None for any other container.
+
+    Raises CannotStart if the image does not have the container's command.
+    """
+    runtime, program = process.runtime, process.image.last
+    owner = next((name for name in (program, *COMPONENTS) if _is_pod_of(process, name)), None)
+    command = (*process.argv, program)[0]
+    if owner is None or (program == "etcd" and command.rpartition("/")[2] in ETCD_TOOLS):
         return None
-    slot = process.runtime.control_plane_slot
-    exists = get_component_name(name, slot) in process.runtime.world.components
-    return ControlPlane(name) if exists else None
+    if command not in (program, f"/usr/local/bin/{program}"):
+        error = CannotStart(command)
+        review.review_program(runtime, owner, is_starting=True)
+        review.record_failure(runtime, owner, Failure(f"exec: {error.text}", ("command",)))
+        raise error
+    return {"etcd": Etcd, "kube-apiserver": ApiServer}.get(program, ApiClient)(program)
+
+
+def _is_pod_of(process: Process, program: str) -> bool:
+    manifest = find_manifest(process.runtime, program)
+    names = (program, manifest.name) if manifest else (program,)
+    return any(process.pod_name == f"{name}-{process.runtime.node}" for name in names)
 
 
 def get_node_number(node: str) -> int:
@@ -100,259 +107,335 @@ def get_empty_component_name(process: Process) -> str:
 class ControlPlane(StatefulHostedProgram):
     """One of the four control plane programs."""
 
+    process: Process
+
     def __init__(self, program: str) -> None:
         super().__init__(get_empty_component_name)
         self.program = program
         self.flags: dict[str, str] = {}
-        self.waited = 0.0
-        self.data = ""
-        self.process: Process | None = None
 
-    # Startup.
+    @property
+    def own_component(self) -> str:
+        """The name that `component` gets once the program has started."""
+        return get_component_name(self.program, self.process.runtime.control_plane_slot)
+
+    def invoke(self, process: Process) -> Invocation:
+        return Invocation(self.program, process.argv[1:], process.files.text, process.ip)
 
     def start(self, process: Process) -> None:
-        self.process = process
-        try:
-            self.flags = flags.parse_flags(self.program, process.argv[1:])
-        except ValueError as error:
-            process.log(str(error))
+        call = self.invoke(process)
+        self.process, self.flags = process, call.flags
+        for line in review.review_program(process.runtime, self.program, is_starting=True):
+            process.log(line)
+        if call.usage_errors:
+            self.record(call.usage_errors[0])
+            process.log(call.usage_errors[0].error)
             process.exit(2 if self.program == "etcd" else 1)
             return
-        if self.was_serving:
-            self.begin(process)
-            return
-        name = get_component_name(self.program, process.runtime.control_plane_slot)
-        component = process.runtime.world.components[name]
-        problem = self.check_files(process) or flag_effects.validate_flags(
-            component, self.flags, process
-        )
-        if self.program == "etcd":
-            problem = problem or self.check_membership(process, name)
-        if problem:
-            self.fail(process, problem)
-        elif self.program == "kube-apiserver":
-            self.connect_to_etcd(process)
+        # The files of a saved cluster may have changed since its program read them.
+        failure = None if self.was_serving else next(call.iter_failures(), None)
+        if self.own_component in process.runtime.processes():
+            port = PORTS.get(self.program, 2380)
+            failure = Failure(f"listen tcp {process.ip}:{port}: bind: address already in use")
+        if failure := failure or flag_effects.apply_flags(call, self.own_component, process):
+            self.fail(failure)
         else:
-            self.begin(process)
+            self.run(process, call)
 
-    def check_files(self, process: Process) -> str:
-        """Return the error for the first missing file that a flag names, or an empty string."""
-        for names, verb in ((OPENED_FILE_FLAGS, "open"), (KUBECONFIG_FLAGS, "stat")):
-            for name in names:
-                path = self.flags.get(name, "")
-                if path and not process.files.is_file(path):
-                    return f"{verb} {path}: {NO_SUCH_FILE}"
-        path = self.flags.get("kubeconfig", "")
-        return NO_CONFIGURATION if path and not process.files.text(path) else ""
+    def run(self, process: Process, call: Invocation) -> None:
+        """Open the program's ports and connections, and then call `begin`."""
+        raise NotImplementedError
 
-    def check_membership(self, process: Process, name: str) -> str:
-        """Return the error for a member without data that its peers do not expect."""
-        if process.files.is_file(f"{self.flags.get('data-dir', 'default.etcd')}/{DATABASE}"):
-            return ""
-        parts = process.runtime.world.components
-        others = (parts[one] for one in list(parts) if one.startswith("etcd-") and one != name)
-        peer = next((one for one in others if not one.stopped), None)
-        if self.flags.get("initial-cluster-state") != "existing":
-            is_second = peer is not None and "," not in self.flags.get("initial-cluster", "")
-            return "kubelab: a second etcd cluster is not simulated" if is_second else ""
-        if peer is None:
-            return "cannot fetch cluster info from peer urls"
-        if name not in peer.ids:
-            return "error validating peerURLs: member count is unequal"
-        if name in peer.published:
-            return f"member {peer.ids[name]:x} has already been bootstrapped"
-        return ""
+    def begin(self) -> None:
+        self.component = self.own_component
+        self.process.runtime.world.begin(self.component)
 
-    def fail(self, process: Process, why: str) -> None:
+    def record(self, failure: Failure) -> None:
+        review.record_failure(self.process.runtime, self.program, failure)
+
+    def log(self, level: str, where: str, text: str) -> None:
+        self.process.log(format_klog_line(self.process, level, where, text))
+
+    def fail(self, failure: Failure) -> None:
         """Log an error and exit immediately."""
-        if self.program == "etcd":
-            process.log(f'{{"level":"fatal","msg":"discovery failed","error":"{why}"}}')
-        else:
-            process.log(
-                format_klog_line(process, "E", "run.go:72", f'"command failed" err="{why}"')
-            )
-        process.exit(1)
+        self.record(failure)
+        self.log("E", "run.go:72", f'"command failed" err={json.dumps(failure.error)}')
+        self.process.exit(1)
+
+    def check_health(self, path: str, *, tls: bool) -> HttpResponse:
+        if path.lstrip("/").partition("/")[0] in HEALTH_CHECKS:
+            return HttpResponse(200, "ok", tls=tls)
+        notice = f"kubelab: the path {path} of {self.program} is unknown or not simulated\n"
+        return HttpResponse(404, notice, tls=tls)
+
+
+class Etcd(ControlPlane):
+    """etcd, which serves the data in its directory."""
+
+    def run(self, process: Process, call: Invocation) -> None:
+        world = process.runtime.world
+        clients = self.flags.get("listen-client-urls", etcd_listener.DEFAULT_URL)
+        for url in f"{clients},{self.flags.get('listen-metrics-urls', '')}".split(","):
+            if port := parse_endpoint(url).port:
+                process.listen(port)
+        self.data = DataDirectory(process, self.own_component, self.flags)
+        try:
+            if self.was_serving:
+                self.data.reopen()
+            else:
+                self.data.open()
+        except ValueError as error:
+            self.fail(call.blame(str(error), "data-dir"))
+            return
+        world.components[self.own_component].advertise(self.flags, process.image.tag)
+        self.begin()
+        self.on_files_changed()
+        for server, _ in iter_static_pods(world, "kube-apiserver"):
+            if isinstance(server, ApiServer) and server.component and server.dials(process):
+                server.reconnect()
+
+    def fail(self, failure: Failure, message: str = "discovery failed") -> None:
+        self.record(failure)
+        fields = {"level": "fatal", "msg": message, "error": failure.error}
+        self.process.log(json.dumps(fields, separators=(",", ":")))
+        self.process.exit(1)
+
+    def on_files_changed(self) -> None:
+        if self.data.exists():
+            self.process.stop_timer("purge")
+            self.data.fill_copies()
+        elif "purge" not in self.process.timers:
+            self.process.after(PURGE_SECONDS, "purge")
 
     def timer(self, process: Process, name: str) -> None:
-        if name == "login":
-            self.log_unauthorized(process)
-        elif name == "etcd":
-            self.connect_to_etcd(process)
+        if name != "purge":
+            super().timer(process, name)
+        elif not self.data.exists():
+            error = f"open {self.data.folder}: {clientcmd.NO_SUCH_FILE}"
+            self.data.record(review.DATA, None, error)
+            self.fail(Failure(error), "failed to purge snap db file")
+
+    def end(self, world: World) -> None:
+        super().end(world)
+        if self.component in world.components:
+            self.data.close()
+
+    def save_state(self) -> str:
+        is_running = self.component and not self.process.exited
+        return EMPTY_DATA if is_running and self.data.has_started_empty() else ""
+
+    def restore_state(self, process: Process, state: str) -> None:
+        if state == EMPTY_DATA and self.component:
+            self.data.record(EMPTY_DATA, "empty")
+
+    def request(self, process: Process, port: int, protocol: str, payload: object) -> object:
+        """Respond to a health check or a scrape."""
+        member = process.runtime.world.components.get(self.component)
+        if member is None or member.stopped or not isinstance(payload, HttpRequest):
+            return Refuse
+        metrics = parse_endpoint(self.flags.get("listen-metrics-urls", "").partition(",")[0])
+        tls = payload.tls and (metrics.scheme, metrics.port) != ("http", port)
+        path = payload.path.partition("?")[0]
+        if path == metrics_port.PATH:
+            return metrics_port.build_page(member, tls=tls)
+        if path != "/health":
+            return self.check_health(path, tls=tls)
+        if member.raft.leader or "serializable=true" in payload.path:
+            return HttpResponse(200, '{"health":"true","reason":""}', tls=tls)
+        return HttpResponse(503, '{"health":"false","reason":"RAFT NO LEADER"}', tls=tls)
+
+
+class ApiServer(ControlPlane):
+    """kube-apiserver, which serves only once it has reached etcd."""
+
+    waited = 0.0
+
+    def run(self, process: Process, call: Invocation) -> None:
+        if self.was_serving or self._dial_etcd():
+            self._serve(process, call)
+            return
+        self.waited += ETCD_RETRY_SECONDS
+        if self.waited > ETCD_TIMEOUT_SECONDS:
+            error = "error creating storage factory: context deadline exceeded"
+            self.log("F", "instance.go:233", f"Error creating leases: {error}")
+            process.exit(1)
+        else:
+            process.after(ETCD_RETRY_SECONDS, "etcd")
+
+    def timer(self, process: Process, name: str) -> None:
+        if name != "etcd":
+            super().timer(process, name)
+        elif self.component:
+            self.reconnect()
+        else:
+            self.run(process, self.invoke(process))
+
+    def _list_etcd_addresses(self) -> list[etcd_listener.Address]:
+        return [parse_endpoint(url) for url in self.flags.get("etcd-servers", "").split(",")]
+
+    def _is_host_of(self, etcd: Process, host: str) -> bool:
+        return (self.process.ip if host in LOOPBACK else host) in (etcd.ip, etcd.runtime.node)
+
+    def dials(self, etcd: Process) -> bool:
+        """Check whether `--etcd-servers` names the machine of an etcd process."""
+        return any(self._is_host_of(etcd, one.host) for one in self._list_etcd_addresses())
+
+    def _dial_etcd(self) -> bool:
+        """Try each of `--etcd-servers`, and log and record the error if none accepts."""
+        call = self.invoke(self.process)
+        authority, certificate, key = map(call.read_flag, ETCD_FILE_FLAGS)
+        credentials = etcd_listener.Credentials(authority, certificate, key)
+        members = list(iter_static_pods(self.process.runtime.world))
+        for address in self._list_etcd_addresses():
+            route = refused = address.fail(etcd_listener.REFUSED)
+            source = LOOPBACK[0] if address.host in LOOPBACK else self.process.ip
+            for etcd, server in members:
+                if self._is_host_of(server, address.host):
+                    route = etcd_listener.dial_static_pod(
+                        etcd, server, address, credentials, source
+                    )
+                    names = ETCD_SERVING_FLAGS[:1] if route == refused else ETCD_SERVING_FLAGS
+                    etcd.record(etcd.invoke(server).blame(route.problem, *names))
+            if route.member:
+                break
+            where = f"{address.host}:{address.port}"
+            text = (
+                f'[core] grpc: addrConn.createTransport failed to connect to {{Addr: "{where}", '
+                f'ServerName: "{where}", }}. Err: connection error: desc = '
+                f'"transport: {route.problem}"'
+            )
+            self.log("W", "logging.go:55", text)
+        if route != refused:
+            self.record(call.blame(route.problem, "etcd-servers", *ETCD_FILE_FLAGS))
+        elif members:
+            self.record(Failure(route.problem, ("--etcd-servers", "hostNetwork")))
+        return bool(route.member)
+
+    def reconnect(self) -> None:
+        """Connect again after etcd has restarted, perhaps with another port or certificate."""
+        server = self.process.runtime.world.components[self.component]
+        server.is_refused_by_etcd = not self._dial_etcd()
+        if server.is_refused_by_etcd:
+            self.process.after(ETCD_RETRY_SECONDS, "etcd", background=True)
+
+    def _serve(self, process: Process, call: Invocation) -> None:
+        port, world = int(self.flags.get("secure-port", PORTS[self.program])), process.runtime.world
+        if port != PORTS[self.program]:
+            self.log("I", "secure_serving.go:211", f"Serving securely on [::]:{port}")
+            process.log("kubelab: connecting to an API server on this port is not simulated")
+            error = f"dial tcp {process.ip}:{PORTS[self.program]}: {etcd_listener.REFUSED}"
+            self.record(call.blame(error, "secure-port"))
+            return
+        if door := world.components.get(f"door/{process.ip}"):
+            door.listen()
+        server = world.components[self.own_component]
+        server.is_refused_by_etcd, server.client_ca = False, ""
+        if self.flags.get("client-ca-file"):
+            # This stays in place if the file of a saved cluster has become invalid.
+            server.client_ca = _get_cluster_ca(world)
+        self.begin()
+        self.on_files_changed()
+        if self.was_serving and any(self.dials(etcd) for _, etcd in iter_static_pods(world)):
+            self.reconnect()
+
+    def on_files_changed(self) -> None:
+        """Reload the certificates. As upstream, an invalid file leaves the previous one in use."""
+        if not self.component:
+            return
+        call, world = self.invoke(self.process), self.process.runtime.world
+        server, authority = world.components[self.component], _get_cluster_ca(world)
+
+        pair = ("tls-cert-file", "tls-private-key-file")
+        certificate = _load_key_pair(call, *pair) if self.flags.get(pair[0]) else self._self_sign()
+        if certificate:
+            expected = clientcmd.ClientConfig(f"https://{self.process.ip}:6443", authority)
+            server.certificate = certificate
+            server.certificate_ends = _get_expiration_time(certificate)
+            server.certificate_error = clientcmd.check_server(expected, certificate)
+            self.record(call.blame(server.certificate_error, *pair))
+
+        if x509.split_certificates(text := call.read_flag("client-ca-file")):
+            server.client_ca = text
+        error = x509.verify_client(authority, server.client_ca)
+        if error and server.client_ca and (server.starting or server.trusts_cluster_ca):
+            text = f'"Unable to authenticate the request" err="{error}"'
+            self.log("E", "authentication.go:75", text)
+        server.trusts_cluster_ca = not error
+        self.record(call.blame(error, "client-ca-file"))
+
+        pair = ("kubelet-client-certificate", "kubelet-client-key")
+        certificate = _load_key_pair(call, *pair)
+        if certificate or not all(map(self.flags.get, pair)):
+            is_trusted = bool(certificate) and not x509.verify_client(certificate, authority)
+            server.kubelet_login_ends = _get_expiration_time(certificate) if is_trusted else 0
+            self.record(call.blame("" if is_trusted else "the kubelet replies Unauthorized", *pair))
+
+    def _self_sign(self) -> str:
+        """Return the certificate that an API server creates for itself if it is given none."""
+        key = certificates.derive_private_key("apiserver", self.process.runtime.world.pki_seed)
+        begins, address = to_datetime(self.process.started_ns), self.process.ip
+        ends, names = begins + timedelta(certificates.VALIDITY_DAYS), (address, *LOOPBACK)
+        certificate = x509.Certificate((("CN", address),), address, begins, ends, names, True)
+        return x509.encode_certificate(certificate, key, key)
+
+
+class ApiClient(ControlPlane):
+    """The scheduler or the controller manager, which reads its kubeconfig once."""
+
+    def run(self, process: Process, call: Invocation) -> None:
+        if port := int(self.flags.get("secure-port", PORTS[self.program])):
+            process.listen(port)
+        client = process.runtime.world.components[self.own_component]
+        client.refusal = ""
+        client.container = (process.runtime.name, process.container_id)
+        # Only the file of a saved cluster can be invalid at this point.
+        with suppress(ValueError):
+            path = call.get_kubeconfig_path()
+            self._connect(process, path, clientcmd.load_client_config(call.read, path))
+        self.begin()
+
+    def _connect(self, process: Process, path: str, config: clientcmd.ClientConfig) -> None:
+        runtime, world = process.runtime, process.runtime.world
+        hosts = f"{runtime.disk.text('/etc/hosts') or ''}\n{process.files.text('/etc/hosts')}"
+        servers = resolve_api_servers(world, config.server, runtime.node, hosts)
+        if server := world.components.get(servers[0]):
+            is_sound = server.certificate and not server.certificate_error
+            error = clientcmd.check_server(config, server.certificate) if is_sound else ""
+            # Like the user's client, it fails over to the other API servers.
+            servers = world.components["you"].servers
+        else:
+            error = f"dial tcp {servers[0]}: {etcd_listener.REFUSED}"
+        if error:
+            self.record(Failure(error, (path,)))
+        client = world.components[self.own_component]
+        client.use_kubeconfig(config, servers)
+        client.login_ends = _get_expiration_time(config.certificate) if config.certificate else 0
+
+    def timer(self, process: Process, name: str) -> None:
+        if name == "refused":
+            error = process.runtime.world.components[self.component].refusal
+            self.record(
+                Failure(error, ("client-certificate", "token", "--use-service-account-credentials"))
+            )
         else:
             super().timer(process, name)
 
-    def connect_to_etcd(self, process: Process) -> None:
-        """Start the API server if it reaches etcd, and otherwise try again or exit."""
-        for flag in ETCD_FILE_FLAGS:
-            path = self.flags.get(flag, "")
-            if path and not process.files.is_file(path):
-                self.fail_storage(process, f"open {path}: {NO_SUCH_FILE}")
-                return
-        why = check_etcd_connection(process, self.flags)
-        if not why:
-            self.begin(process)
-            return
-        url = self.flags.get("etcd-servers", "").partition(",")[0]
-        address = urlsplit(url).netloc
-        text = (
-            f'grpc: addrConn.createTransport failed to connect to {{Addr: "{address}", ServerName: '
-            f'"{address}", }}. Err: connection error: desc = "transport: {why}"'
-        )
-        process.log(format_klog_line(process, "W", "logging.go:55", f"[core] {text}"))
-        self.waited += 5
-        if self.waited > ETCD_TIMEOUT_SECONDS:
-            self.fail_storage(process, "context deadline exceeded")
-        else:
-            process.after(5, "etcd")
-
-    def fail_storage(self, process: Process, why: str) -> None:
-        """Exit because the API server cannot reach its storage."""
-        text = f"Error creating leases: error creating storage factory: {why}"
-        process.log(format_klog_line(process, "F", "instance.go:233", text))
-        process.exit(1)
-
-    def begin(self, process: Process) -> None:
-        """Apply the flags and start the component."""
-        world = process.runtime.world
-        name = get_component_name(self.program, process.runtime.control_plane_slot)
-        try:
-            ignored = flag_effects.apply_flags(
-                self.program, world.components[name], self.flags, process
-            )
-        except ValueError as error:
-            self.fail(process, str(error))
-            return
-        for flag in ignored if self.program != "etcd" else ():
-            process.log(format_klog_line(process, "W", "kubelab.go:1", f"{flag} {NO_EFFECT}"))
-        port = {
-            "etcd": 2381,
-            "kube-apiserver": 0,
-            "kube-controller-manager": 10257,
-            "kube-scheduler": 10259,
-        }[self.program]
-        port = int(self.flags.get("secure-port", port)) if port != 2381 else port
-        if self.program == "etcd":
-            for url in self.flags.get("listen-client-urls", "").split(","):
-                if urlsplit(url).port:
-                    process.listen(int(urlsplit(url).port or 0))
-        if self.program == "kube-apiserver" and port not in (0, 6443):
-            # The server listens on a port that no client uses.
-            text = f"Serving securely on [::]:{port}"
-            process.log(format_klog_line(process, "I", "secure_serving.go:211", text))
-            return
-        if port and self.program != "kube-apiserver":
-            process.listen(port)
-        door = world.components.get(f"door/{process.ip}")
-        if self.program == "kube-apiserver" and door is not None:
-            door.listen()
-        if self.program == "etcd":
-            self.load_etcd_data(process, world, name)
-            world.components[name].advertise(self.flags, process.image.tag)
-        self.component = name
-        if self.program in ("kube-controller-manager", "kube-scheduler"):
-            world.components[name].container = (process.runtime.name, process.container_id)
-        self.load_certificates()
-        world.begin(name)
-        if self.is_certificate_expired():
-            process.after(0, "login", background=True)
-
-    def load_certificates(self) -> None:
-        """Load the component's certificates, at startup and whenever the files change."""
-        if self.process is None or not self.component:
-            return
-        files = self.process.files
-        component: Any = self.process.runtime.world.components[self.component]
-        if self.program == "kube-apiserver":
-            component.certificate = files.text(self.flags.get("tls-cert-file", "")) or ""
-            component.client_ca = files.text(self.flags.get("client-ca-file", "")) or ""
-            component.certificate_ends = _get_expiration_time(component.certificate)
-        elif self.program != "etcd" and not component.login_ends:
-            # The client certificate in the kubeconfig is read only once.
-            text = files.text(self.flags.get("kubeconfig", "")) or ""
-            component.login_ends = _get_expiration_time(
-                certificates.extract_client_certificate(text)
-            )
-
-    def is_certificate_expired(self) -> bool:
-        """Check whether the component's client certificate has expired."""
-        component: Any = self.process and self.process.runtime.world.components[self.component]
-        return bool(0 < getattr(component, "login_ends", 0) < component.now)
-
-    def log_unauthorized(self, process: Process) -> None:
-        """Log that the API server rejected the component's credentials."""
-        lock = f"kube-system/{self.program}"
-        why = f"error retrieving resource lock {lock}: Unauthorized"
-        process.log(format_klog_line(process, "E", "leaderelection.go:436", why))
-        process.after(AUTH_RETRY_SECONDS, "login", background=True)
-
-    def load_etcd_data(self, process: Process, world: Any, name: str) -> None:
-        """Initialize etcd from its data directory, which has its previous data or a snapshot."""
-        self.data = f"{self.flags.get('data-dir', 'default.etcd')}/{DATABASE}"
-        text, component = process.files.text(self.data), world.components[name]
-        if self.was_serving or text == component.kept:
-            return
-        joins = text is None and self.flags.get("initial-cluster-state") == "existing"
-        has_peers = "," in self.flags.get("initial-cluster", "") or (
-            text is not None and len(component.raft.members) > 1
-        )
-        if has_peers and not joins:
-            # In a multi-member cluster, each member catches up from the others.
-            if text and component.kept:
-                process.log(
-                    "kubelab: restoring a cluster of several members is not simulated, "
-                    "so this member keeps its previous data"
-                )
-            return
-        fresh = type(component)(name, members=(name,), joining=joins)
-        if text:
-            fresh.restore(text.encode())
-        elif text is None:
-            with suppress(OSError):
-                process.files.make_directory(self.data.rpartition("/")[0])
-                process.files.write(self.data, "")
-        switches = world.switches.get(name, ())
-        world.remove(name)
-        world.add(fresh, start=False)
-        if not joins and len(component.written):
-            fresh.mark_replacement()
-        world.switches[name] = switches
-
-    def end(self, world: Any) -> None:
-        """Stop the component. etcd saves its state to its data directory."""
+    def end(self, world: World) -> None:
         super().end(world)
-        component: Any = world.components.get(self.component)
-        if component is not None and self.program != "etcd":
-            component.login_ends = 0
-        if self.program == "etcd" and component is not None and self.process is not None:
-            component.kept = component.save_snapshot().decode()
-            # The data directory may have been deleted.
-            with suppress(OSError):
-                self.process.files.write(self.data, component.kept)
+        if self.component in world.components:
+            world.components[self.component].login_ends = 0
 
-    # Serving.
-
-    def request(self, process: Process, port: int, protocol: str, payload: Any) -> Any:
+    def request(self, process: Process, port: int, protocol: str, payload: object) -> object:
         """Respond to a health check or a scrape."""
-        component = process.runtime.world.components.get(self.component)
-        if component is None or component.stopped or not isinstance(payload, HttpRequest):
+        client = process.runtime.world.components.get(self.component)
+        if client is None or client.stopped or not isinstance(payload, HttpRequest):
             return Refuse
-        path = payload.path.partition("?")[0]
-        if (self.program, path) == ("etcd", "/health"):
-            if component.raft.leader or "serializable=true" in payload.path:
-                return HttpResponse(200, '{"health":"true","reason":""}', tls=payload.tls)
-            return HttpResponse(
-                503, '{"health":"false","reason":"RAFT NO LEADER"}', tls=payload.tls
-            )
-        if path != metrics_port.PATH:
-            if not path.startswith(("/healthz", "/livez", "/readyz")):
-                notice = f"kubelab: the path {path} of {self.program} is unknown or not simulated\n"
-                return HttpResponse(404, notice, tls=payload.tls)
-            return HttpResponse(200, "ok", tls=payload.tls)
-        if self.program == "etcd":
-            return metrics_port.build_page(component, tls=payload.tls)
         if not payload.tls:
             return HttpResponse(400, "Client sent an HTTP request to an HTTPS server.\n")
-        return Deferred
+        path = payload.path.partition("?")[0]
+        if (self.program, path) == ("kube-scheduler", "/readyz") and not client.has_synced():
+            return HttpResponse(500, SCHEDULER_NOT_READY, tls=True)
+        return Deferred if path == metrics_port.PATH else self.check_health(path, tls=True)
 
     def handle(self, process: Process, flow: int, port: int, payload: HttpRequest) -> None:
         metrics_port.check_access(process, flow, payload)
@@ -362,47 +445,21 @@ class ControlPlane(StatefulHostedProgram):
         process.respond(int(key), metrics_port.build_response(component, result))
 
 
-def _get_expiration_time(text: str) -> int:
-    """Return a certificate's expiration time, or 0 if it cannot be parsed."""
-    try:
-        return from_datetime(x509.parse_certificate(text).ends)
-    except ValueError:
-        return 0
+def _get_cluster_ca(world: World) -> str:
+    return certificates.create_ca("ca", to_datetime(world.epoch), world.pki_seed)
+
+
+def _load_key_pair(call: Invocation, certificate_flag: str, key_flag: str) -> str:
+    """Return a certificate if its key matches, and otherwise an empty string."""
+    text = call.read_flag(certificate_flag)
+    error = x509.check_key_pair(text, call.read_flag(key_flag))
+    return "" if error else x509.split_certificates(text)[0]
+
+
+def _get_expiration_time(certificate: str) -> int:
+    return from_datetime(x509.parse_certificate(certificate).ends)
 
 
 def format_klog_line(process: Process, level: str, where: str, text: str) -> str:
     """Format a log line in klog's format."""
     return format_klog(process.now, level, where, text)
-
-
-def check_etcd_connection(process: Process, given: Mapping[str, str]) -> str:
-    """Return the error that keeps an API server from reaching etcd, or an empty string."""
-    where = "nothing"
-    for url in given.get("etcd-servers", "").split(","):
-        parts = urlsplit(url)
-        where = parts.netloc
-        if _is_listening(process, parts.hostname or "", parts.port or 2379):
-            return _check_certificate(process, given.get("etcd-certfile", ""))
-    return f"Error while dialing: dial tcp {where}: connect: connection refused"
-
-
-def _is_listening(process: Process, host: str, port: int) -> bool:
-    """Check whether a process on a control plane node listens at an address."""
-    components = process.runtime.world.components
-    own = process.ip if host in ("127.0.0.1", "localhost") else host
-    return any(
-        components[name.replace("runtime/", "kernel/")].find_listener(own, "TCP", port) is not None
-        for name in list(components)
-        if name.startswith("runtime/") and components[name].control_plane_slot
-    )
-
-
-def _check_certificate(process: Process, path: str) -> str:
-    """Return the handshake error for an invalid or expired certificate, or an empty string."""
-    try:
-        certificate = x509.parse_certificate(process.files.text(path) or "")
-    except ValueError as error:
-        return f"authentication handshake failed: {error}"
-    why = x509.check_validity_period(certificate, to_datetime(process.now))
-    prefix = "authentication handshake failed: tls: failed to verify certificate: "
-    return f"{prefix}{why}" if why else ""

@@ -26,6 +26,7 @@ from kubelab.node.runtime.cri.api import (
 from kubelab.node.runtime.cri.container import Container
 from kubelab.node.runtime.filesystem import pod_logs
 from kubelab.node.runtime.filesystem.disk import Disk
+from kubelab.node.runtime.hosted import HostedProgram
 from kubelab.node.runtime.launcher import Launcher
 from kubelab.node.runtime.process import Process, Server
 from kubelab.node.runtime.sessions import Job, Login
@@ -73,6 +74,7 @@ class HostShellMixin(Component):
     watched_path = MANIFESTS
     manifests: dict[str, str]
     network_files: dict[str, str]
+    review_files: Callable[[Runtime], None] | None = None
     machine_commands: Callable[[], Mapping[str, Command]]
 
     if TYPE_CHECKING:
@@ -105,6 +107,8 @@ class HostShellMixin(Component):
         if result is not None:
             self.leave()
             self.answer(caller, call_id, result._replace(value=self.add_notices(result.value)))
+        else:
+            self.reload_files()
 
     def add_notices(self, result: ExecResult | None) -> ExecResult | None:
         """Append the new notices about edited settings to the result of a node's command."""
@@ -218,17 +222,17 @@ class HostShellMixin(Component):
             self.network_files = files
             self.send(f"kubelet/{self.node}", "file_changed", cni.DIRECTORY)
         machine_files.record_differences(cast("Runtime", self))
-        self.reload_certificates()
+        self.reload_files()
 
-    def reload_certificates(self) -> None:
-        """Make programs that watch their certificate files reload them."""
-        followers: list[Any] = [
-            container.program for container in self.containers.values() if container.running
-        ]
-        followers.append(self.world.components.get(f"systemd/{self.node}"))
-        for follower in followers:
-            if hasattr(follower, "load_certificates"):
-                follower.load_certificates()
+    def reload_files(self) -> None:
+        """Compare the files with the generated ones, and let programs that watch them react."""
+        if self.review_files is not None:
+            self.review_files(cast("Runtime", self))
+        for container in list(self.containers.values()):
+            if container.running and isinstance(container.program, HostedProgram):
+                container.program.on_files_changed()
+        if systemd := self.world.components.get(f"systemd/{self.node}"):
+            systemd.load_certificates()
 
     def _create_host_container(self) -> Container:
         """Create the container that represents the machine, with its files, network and root

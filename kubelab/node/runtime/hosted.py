@@ -36,6 +36,9 @@ class HostedProgram(Server):
             report_unused_arguments(process, *self.used)
         self.component = self.begin_component(process)
 
+    def on_files_changed(self) -> None:
+        """React to a command that may have changed the node's files."""
+
     def timer(self, process: Process, name: str) -> None:
         """Exit after the component has reported a fatal error."""
         if name == "fatal":

@@ -9,9 +9,9 @@ import json
 from dataclasses import dataclass, field, replace
 
 from kubelab.api.command_line import NotSimulated
+from kubelab.node.kubeadm.etcd_listener import Credentials, Route
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.tree import Obj
-from kubelab.tools.etcdctl.endpoints import Credentials, Route
 from kubelab.tools.etcdctl.host import ERROR, CommandFailed, Host, Message
 
 DEADLINE_ERROR = "context deadline exceeded"

@@ -6,7 +6,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from kubelab.tools.etcdctl.endpoints import Credentials, Route
+from kubelab.node.kubeadm.etcd_listener import Credentials, Route
 
 # A request or a response, by the field names of etcd's API.
 Message = Mapping[str, Any]

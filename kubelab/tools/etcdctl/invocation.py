@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 
 from kubelab.api.command_line import NotSimulated, Options, Syntax
+from kubelab.node.kubeadm.etcd_listener import Credentials
 from kubelab.tools.etcdctl import printers
 from kubelab.tools.etcdctl.connection import Connection
-from kubelab.tools.etcdctl.endpoints import Credentials
 from kubelab.tools.etcdctl.host import BAD_FEATURE, ERROR, CommandFailed, Host, Message
 from kubelab.tools.kubectl.flags import parse_duration
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from kubelab.node.kubeadm.etcd_listener import parse_endpoint
 from kubelab.tools.etcdctl import printers
-from kubelab.tools.etcdctl.endpoints import parse_endpoint
 from kubelab.tools.etcdctl.host import ERROR, CommandFailed
 from kubelab.tools.etcdctl.invocation import Invocation
 from kubelab.tools.etcdctl.requests import is_serializable, parse_integer

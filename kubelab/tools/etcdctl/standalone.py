@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping
 
 from kubelab.api.command_line import REFUSED, NotSimulated
 from kubelab.api.etcdctl_lines import NEW_LEASE, STOP_WATCHES
+from kubelab.node.kubeadm.etcd_listener import Credentials, Route
 from kubelab.sim.history import History
 from kubelab.tools.etcdctl import commands, endpoints
 from kubelab.tools.etcdctl.host import CLIENT, Host, Message
@@ -37,7 +38,7 @@ class StandaloneHost(Host):
     def get_default_endpoints(self) -> tuple[str, ...]:
         return endpoints.list_member_endpoints(self.history.world)
 
-    def dial(self, endpoint: str, credentials: endpoints.Credentials) -> endpoints.Route:
+    def dial(self, endpoint: str, credentials: Credentials) -> Route:
         return endpoints.dial_as_administrator(self.history.world, endpoint)
 
     def exchange(self, member: str, method: str, fields: Message, seconds: float) -> Message:

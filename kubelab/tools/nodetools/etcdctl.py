@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from typing import cast
 
 from kubelab.network.payloads import Exchange
+from kubelab.node.kubeadm.etcd_listener import REFUSED, Credentials, Route, parse_endpoint
 from kubelab.node.programs.shell.commands.textcommands import resolve_path
 from kubelab.node.programs.shell.language import control
 from kubelab.node.programs.shell.language.script import Script
@@ -45,18 +46,18 @@ class NodeHost(Host):
     def get_default_endpoints(self) -> tuple[str, ...]:
         return (f"127.0.0.1:{endpoints.PORT}",)
 
-    def dial(self, endpoint: str, credentials: endpoints.Credentials) -> endpoints.Route:
-        process, address = self.script.process, endpoints.parse_endpoint(endpoint)
+    def dial(self, endpoint: str, credentials: Credentials) -> Route:
+        process, address = self.script.process, parse_endpoint(endpoint)
         route = self.run.call_once(endpoints.dial_from_node, process, endpoint, credentials)
         if route is not None or process.container_id == HOST or not address.port:
-            return route or address.fail(endpoints.REFUSED)
+            return route or address.fail(REFUSED)
         if not self.is_replaying:
             self.script.pending = ("again", "again")
             target = (address.host, address.port, "TCP")
             process.runtime.ask(process, self.script.key, "connect", *target, "ping")
             raise self.run.suspend()
         error = cast(Exchange, self.run.call_once(object)).error
-        return address.fail(error) if error else endpoints.Route()
+        return address.fail(error) if error else Route()
 
     def exchange(self, member: str, method: str, fields: Message, seconds: float) -> Message:
         if self.is_replaying:

@@ -9,7 +9,7 @@ import hashlib
 import json
 
 from kubelab.api.command_line import NotSimulated, Options, Syntax
-from kubelab.node.kubeadm.processes import DATABASE
+from kubelab.node.kubeadm.etcd_data import DATABASE
 from kubelab.node.programs.shell.commands.textcommands import resolve_path
 from kubelab.node.programs.shell.language.script import Script
 from kubelab.tools.etcdctl import printers

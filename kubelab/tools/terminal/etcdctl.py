@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
+from kubelab.node.kubeadm.etcd_listener import Credentials, Route
 from kubelab.tools.etcdctl import endpoints
 from kubelab.tools.etcdctl.host import CLIENT, Message
 from kubelab.tools.nodetools import etcdctl as node
@@ -25,7 +26,7 @@ class TerminalHost(node.NodeHost):
     def get_default_endpoints(self) -> tuple[str, ...]:
         return self.run.call_once(endpoints.list_member_endpoints, self.cluster.world)
 
-    def dial(self, endpoint: str, credentials: endpoints.Credentials) -> endpoints.Route:
+    def dial(self, endpoint: str, credentials: Credentials) -> Route:
         return self.run.call_once(endpoints.dial_as_administrator, self.cluster.world, endpoint)
 
     def exchange(self, member: str, method: str, fields: Message, seconds: float) -> Message:

@@ -68,7 +68,8 @@ def test_node_monitor_grace_period_is_configurable():
 
 
 def test_flag_that_is_not_simulated_is_reported():
-    assert "--profiling has no effect in kubelab" in log(flagged("--profiling=false"))
+    notice = f"--profiling in {MANIFESTS}/kube-apiserver.yaml is not simulated"
+    assert notice in log(flagged("--profiling=false"))
 
 
 @pytest.mark.parametrize(

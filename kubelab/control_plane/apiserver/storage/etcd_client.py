@@ -49,6 +49,8 @@ class EtcdClientMixin(Component):
     pending: dict[int, PendingRequest]
     caches: dict[str, WatchCache]
     last_call: int
+    # Whether etcd's address or certificates no longer match this server's flags.
+    is_refused_by_etcd = False
 
     def _finish_request(self, pending: PendingRequest, response: Response) -> None:
         """Respond to a request. Implemented by `APIServer`."""
@@ -73,7 +75,11 @@ class EtcdClientMixin(Component):
         self.calls[self.last_call] = EtcdCall(then, token, method, request, self.now)
         pending = self.pending.get(token) if method == "txn" else None
         origin = (pending.origin,) if pending else ()
-        self.send(self.members[self.member], method, self.name, self.last_call, request, *origin)
+        member, args = self.members[self.member], (self.name, self.last_call, request, *origin)
+        if self.is_refused_by_etcd:
+            self.send(self.name, "undelivered", member, method, args, "refused")
+        else:
+            self.send(member, method, *args)
         return self.last_call
 
     def answered(self, call_id: int, result: Any) -> None:

@@ -75,6 +75,10 @@ def build_error_response(pending: PendingRequest, answer: Obj) -> Response:
         return Response(code, PLAIN, f"{text}\n")
     if code == 400:
         return _error_to_response(errors.bad_request(text))
+    if code == 401:
+        message = "the server has asked for the client to provide credentials"
+        message = f"{message} ( pods/log {pending.route.name})"
+        return _error_to_response(errors.new_status_error(401, message, "Unauthorized"))
     if code == 404:
         name = pending.route.name
         message = f"the server could not find the requested resource ( pods/log {name})"

@@ -61,6 +61,8 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
 
         def leave(self) -> None: ...
 
+        def reload_files(self) -> None: ...
+
         def add_notices(self, result: ExecResult | None) -> ExecResult | None: ...
 
         def answer(
@@ -369,6 +371,8 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
                 self.leave()
                 result = self.add_notices(result)
             self.answer(session.caller, session.call_id, CallResult(True, result))
+        elif container.id == HOST:
+            self.reload_files()
 
     def finished(self, token: tuple[str, str], result: object) -> None:
         """Pass a result from the network tools to the command or program that requested it."""

@@ -35,7 +35,7 @@ class NodeEventsMixin(Component):
         @property
         def kernel(self) -> Kernel: ...
 
-        def reload_certificates(self) -> None: ...
+        def reload_files(self) -> None: ...
 
         def force_kill_container(self, container: Container, reason: str = "") -> None: ...
 
@@ -89,5 +89,5 @@ class NodeEventsMixin(Component):
             volume.pop(name, None)
         else:
             volume[name] = text
-        self.reload_certificates()
+        self.reload_files()
         self.send(f"kubelet/{self.name.partition('/')[2]}", "file_changed", path)

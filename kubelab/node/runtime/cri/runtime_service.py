@@ -94,6 +94,8 @@ class Runtime(
         self.launcher = launcher
         self.programs: dict[str, type] = {} if programs is None else programs
         self.disk = Disk(self.node, self)
+        # What kubeadm has generated for a control plane node, by path, to compare edits with.
+        self.generated_files: dict[str, str] = {}
         self.pids_gone = False
         # The ID of the fault that has exhausted each resource.
         self.shortage_causes: dict[str, int | None] = {}

@@ -12,11 +12,11 @@ from typing import NamedTuple
 
 from kubelab.api import bootstraptokens, manifests, yamltext
 from kubelab.api.command_line import NotSimulated, Options
-from kubelab.api.ignored_settings import describe_ignored_setting, find_ignored_settings
 from kubelab.api.objects import EMPTY, Obj, freeze, get
 from kubelab.network import load_balancer
 from kubelab.node.kubeadm import objects
 from kubelab.node.kubeadm.manifests import PKI, ControlPlaneNode
+from kubelab.sim.differences import compare_settings, list_notices
 from kubelab.tools.nodetools.api_client import NodeEnvironment
 from kubelab.tools.nodetools.kubeadm import common, tokens
 from kubelab.tools.nodetools.kubeadm.common import build_exit_error
@@ -103,12 +103,11 @@ def load_file(run: ProgramRun, options: Options) -> ConfigFile:
         )
     defaults = objects.build_cluster_configuration(describe_machine(run))
     defaults |= {"localAPIEndpoint": {}, "nodeRegistration": {"imagePullPolicy": "IfNotPresent"}}
-    for name in find_ignored_settings(fields, defaults, SIMULATED_FIELDS):
-        if name == "etcd.external":
-            raise NotSimulated(
-                "an external etcd", "Remove etcd.external to run it as a static pod."
-            )
-        run.script.error(describe_ignored_setting(name, path))
+    if get(fields, "etcd", "external") is not None:
+        raise NotSimulated("an external etcd", "Remove etcd.external to run it as a static pod.")
+    differences = compare_settings("kubeadm", "", path, defaults, fields, SIMULATED_FIELDS)
+    for notice in list_notices(one for one in differences if one.actual):
+        run.script.error(notice)
     return ConfigFile(
         freeze(fields), *(freeze(documents.get(kind, {})) for kind in COMPONENT_KINDS)
     )

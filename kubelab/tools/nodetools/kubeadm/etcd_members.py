@@ -12,11 +12,11 @@ from urllib.parse import urlsplit
 from kubelab.api.command_line import NotSimulated
 from kubelab.api.objects import get
 from kubelab.node.kubeadm import manifests
+from kubelab.node.kubeadm.etcd_listener import Credentials
 from kubelab.node.kubeadm.processes import FIRST_NODE, get_component_name
 from kubelab.node.kubelet.static_pods import DIRECTORY as MANIFESTS
 from kubelab.node.runtime.cri.runtime_service import Runtime
 from kubelab.tools.etcdctl.connection import CallFailed, Connection
-from kubelab.tools.etcdctl.endpoints import Credentials
 from kubelab.tools.etcdctl.host import Message
 from kubelab.tools.nodetools.etcdctl import NodeHost
 from kubelab.tools.nodetools.kubeadm import common

@@ -6,6 +6,7 @@ Upstream: cmd/kubeadm/app/cmd/reset.go and phases/reset.
 from __future__ import annotations
 
 from kubelab.node.kubeadm.manifests import KUBERNETES_DIR, PKI
+from kubelab.node.kubeadm.review import forget_node
 from kubelab.node.runtime.filesystem.disk import with_trailing_slash
 from kubelab.tools.nodetools.kubeadm import common, configuration, etcd_members
 from kubelab.tools.nodetools.kubeadm.common import build_exit_error
@@ -63,6 +64,7 @@ def reset(run: ProgramRun, args: list[str]) -> int:
             script.files.remove(f"{with_trailing_slash(folder)}{name}")
     for path in FILES:
         script.files.remove(path)
+    forget_node(setup.runtime)
     script.write(
         "[preflight] Running pre-flight checks\n"
         f"[reset] Deleted contents of the etcd data directory: {ETCD_DATA_DIR}\n"

@@ -15,6 +15,7 @@ from typing import Any
 from kubelab.api.objects import Obj, get
 from kubelab.api.status_conditions import is_ready
 from kubelab.node.kubeadm.manifests import KUBERNETES_DIR, ControlPlaneNode, create_manifests
+from kubelab.node.kubeadm.processes import get_component_name
 from kubelab.sim.kernel import to_datetime
 from kubelab.tools.nodetools import api_client
 from kubelab.tools.nodetools.kubeadm import certs, common
@@ -112,6 +113,7 @@ def _upgrade_component(
     path, pod = f"{MANIFESTS}/{program}.yaml", f"{PODS}/{program}-{machine.name}"
     before = _get_static_pod_hash(common.request_or_fail(server, "GET", pod))
     run.call_once(back_up_and_replace, run.script, path, backup, text)
+    run.call_once(run.script.process.runtime.generated_files.pop, path, None)
     _wait_for_restart(run, lambda: _is_replaced(server, pod, before), program, machine)
     moves = f'Moving new manifest to "{path}" and backing up old manifest to "{backup}"'
     return f"{LOG_PREFIX} {moves}\n{_format_waiting_message(program)}"
@@ -136,8 +138,8 @@ def _restart_etcd(
 
 def _is_running(script: Any, program: str) -> bool:
     """Check whether a program is running in a container on this node."""
-    containers = script.process.runtime.containers.values()
-    return any(container.config.name == program and container.running for container in containers)
+    runtime = script.process.runtime
+    return get_component_name(program, runtime.control_plane_slot) in runtime.processes()
 
 
 def _is_replaced(server: api_client.Server, pod: str, before: str) -> bool:

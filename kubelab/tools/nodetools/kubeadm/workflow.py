@@ -68,6 +68,7 @@ class Setup:
     def write(self, files: Mapping[str, str]) -> None:
         for path, text in files.items():
             self.run.call_once(self.runtime.disk.write, path, apply_file_mode(path, text))
+            self.run.call_once(self.runtime.generated_files.pop, path, None)
         # The kubelet must see a manifest now, because kubeadm waits for its pod.
         self.run.call_once(self.runtime.notify_file_watchers)
 

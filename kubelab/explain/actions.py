@@ -128,7 +128,7 @@ class ActionLog:
         if event.cause and not str(event.detail.get("pod", "")).partition("/")[0]:
             return
         command = _find_command(trace, event.id)
-        if command is None or command.actor != "you":
+        if command is None or command.actor != "you" or "has_answer" in event.detail:
             return
         if event.ns - self._first_request_ns.setdefault(command.id, event.ns) <= REQUEST_BURST_NS:
             self.effects.append(event.id)

@@ -13,8 +13,8 @@ from copy import copy
 from dataclasses import replace
 
 from kubelab import views
+from kubelab.explain.actions import has_actions
 from kubelab.explain.chapter import ENDING, STATE
-from kubelab.explain.past import find_object
 from kubelab.explain.story import get_story
 from kubelab.learn.packs.items import Item, Script
 from kubelab.learn.packs.runner import CommandFailedError, Runner
@@ -24,6 +24,7 @@ from kubelab.learn.packs.verdicts import fork_cluster
 from kubelab.learn.whatif import cell_script
 from kubelab.learn.whatif.cell_text import CellCommand
 from kubelab.learn.whatif.files import is_question, read_files, read_script_files
+from kubelab.learn.whatif.subject import Options, choose_subject
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import Misuse, require_one_of
@@ -67,7 +68,7 @@ def open_question(
         return views.dashboard(cluster).select("tab", item.view)
     view = open_tab(cluster, item.view, Cursor(stage.since, 0))
     if is_edited:
-        view.guess("")
+        view = experiment.begin(view)
         view.alert = experiment.problem or EDITED_NOTE
     return view
 
@@ -108,7 +109,8 @@ class QuestionExperiment:
         self.item, self.before = stage.item, stage.before
         # An edited cell runs in the place of the question's commands, and gets no verdict.
         self.cell, self.is_edited = cell or (), is_edited
-        self.tab, self.subject = stage.item.view, stage.item.subject
+        self.tab = stage.item.view
+        self.subject: Options = stage.item.subject
         runner, script = stage.fork(), stage.item.broken
         self.commands = cell_script.format_commands(runner, self.cell)
         if not is_edited:
@@ -127,6 +129,10 @@ class QuestionExperiment:
 
     def run(self, view: View, choice: str = "") -> None:
         self.choice = choice and require_one_of(choice, list(self.item.lettered), "the answer")
+        self.begin(view)
+
+    def begin(self, view: View) -> View:
+        """Run the commands, and return the view that tells their story."""
         cluster = view.cluster
         if not self.is_edited:
             self._decide(Runner(fork_cluster(cluster), self.item))
@@ -135,12 +141,15 @@ class QuestionExperiment:
         self._run_commands(view)
         cluster.history.end = float("inf")
         self.end = len(cluster.history.inputs)
-        pod = self.subject.get("pod") if self.is_edited else ""
-        if pod and not find_object(cluster.moment(), "Pod", pod):
-            # An edited cell may create another pod than the question does.
-            view.change(pod=None)
+        if self.is_edited:
+            self.tab, self.subject = choose_subject(cluster, start.event, self.tab, self.subject)
+            view.desk.leave(view)
+            view = open_tab(cluster, self.tab, start)
+            if not has_actions(cluster, start.event):
+                return view.now()
         by_chapter.reveal(view, start._replace(shows=STATE, ns=0), has_advanced=True)
         view.step()
+        return view
 
     def _run_commands(self, view: View) -> None:
         runner, journal = Runner(view.cluster, self.item), get_journal(view.cluster)

@@ -192,6 +192,8 @@ class PodClients(Component):
     ) -> None:
         """Look up a name, and send `finished(token, Resolution)` to `reply_to`."""
         self.note(program="resolve", pod=pod, name=name, type=type_)
+        if resolv_conf.get("has_answer"):
+            self.note(has_answer=True)
         source, conf = self._get_pod_network(pod, source_ip, resolv_conf)
         if not source:
             self.send(reply_to, "finished", token, Resolution(name, type_, "TIMEOUT"))

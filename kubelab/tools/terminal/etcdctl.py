@@ -8,7 +8,7 @@ from kubelab.node.kubeadm.etcd_listener import Credentials, Route
 from kubelab.tools.etcdctl import endpoints
 from kubelab.tools.etcdctl.host import CLIENT, Message
 from kubelab.tools.nodetools import etcdctl as node
-from kubelab.tools.nodetools.requests import ProgramRun
+from kubelab.tools.nodetools.requests import ProgramRun, Suspended
 from kubelab.tools.terminal.computer import Wait, get_computer, get_user_client
 
 
@@ -28,6 +28,15 @@ class TerminalHost(node.NodeHost):
 
     def dial(self, endpoint: str, credentials: Credentials) -> Route:
         return self.run.call_once(endpoints.dial_as_administrator, self.cluster.world, endpoint)
+
+    def sleep(self, seconds: float, *, is_periodic: bool = False) -> None:
+        try:
+            super().sleep(seconds, is_periodic=is_periodic)
+        except Suspended:
+            if not is_periodic:
+                # This is a pause between attempts to connect, which the user has not asked for.
+                self.computer.add_wait(self.script, Wait(self.cluster))
+            raise
 
     def exchange(self, member: str, method: str, fields: Message, seconds: float) -> Message:
         call = (("you", self.token), member, method, fields, seconds)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Protocol
 
 from kubelab.views.core import header, headline
@@ -17,7 +18,7 @@ class Experiment(Protocol):
     """A question, whose story the view `tab` tells with the options in `subject`."""
 
     tab: str
-    subject: dict[str, str]
+    subject: Mapping[str, str | None]
     choice: str
 
     def is_open(self, view: View) -> bool:

@@ -105,7 +105,8 @@ class LookupStepFilter:
         if not client and event.cause and self.trace[event.cause - 1].actor == "load":
             return False
         if options.get("name") is None:
-            return True
+            # A search that goes on after it has found the name would end on a failure.
+            return not (event.cause and "has_answer" in self.trace[event.cause - 1].detail)
         return event.detail.get("name") == options["name"] and client in (options["pod"], "")
 
 

@@ -249,9 +249,8 @@ class Journal:
         else:
             raise ValueError(f"unknown kind of input {kind!r}")
         end = self.mark()
-        has_waited = start.ns < end.ns and not self.has_sent(start)
-        if session and session.waited_ns - waited_ns >= MIN_WAIT_NS:
-            has_waited = True
+        waited_ns = session.waited_ns - waited_ns if session else end.ns - start.ns
+        has_waited = waited_ns >= MIN_WAIT_NS if self.has_sent(start) else waited_ns > 0
         self.entries.append(Entry(kind, text, start, end, is_whole, has_waited))
         is_told = has_actions(self.cluster, start.events)
         self.was_look = not (has_waited or is_told or self.has_changes(start.inputs))

@@ -160,15 +160,19 @@ def _with_server(script: Script, server: str) -> dict[str, Any]:
     return {**conf, "nameservers": [server]} if server else conf
 
 
-def _send_next_query(script: Script, server: str, state: str, *queries: str) -> type[WAIT]:
+def _send_next_query(
+    script: Script, server: str, state: str, *queries: str, answer: str = ""
+) -> type[WAIT]:
     """Send the next query of BusyBox's nslookup. Each query is a record type and a full name.
 
-    `state` becomes `on_resolved` or `failed` once a server has responded.
+    `state` becomes `on_resolved` or `failed` once a server has responded. `answer` is the first
+    record that was found, after which BusyBox still tries the other search domains.
     """
     type_, _, name = queries[0].partition(" ")
     full = f"{name.rstrip('.')}."
-    words = ("busybox", server, state, *queries)
-    return _start_lookup(script, words, full, type_, _with_server(script, server))
+    words = ("busybox", server, state, answer, *queries)
+    conf = _with_server(script, server) | {"has_answer": bool(answer)}
+    return _start_lookup(script, words, full, type_, conf)
 
 
 def dig(script: Script, args: list[str]) -> Any:
@@ -260,7 +264,13 @@ def _continue_old_nslookup(script: Script, result: Resolution, name: str, *known
 
 
 def _continue_busybox_nslookup(
-    script: Script, result: Resolution, server: str, state: str, query: str, *remaining: str
+    script: Script,
+    result: Resolution,
+    server: str,
+    state: str,
+    answer: str,
+    query: str,
+    *remaining: str,
 ) -> Any:
     """Print one response and send the next query. The command fails if any query failed."""
     name, step = query.partition(" ")[2], result.steps[-1] if result.steps else None
@@ -279,9 +289,10 @@ def _continue_busybox_nslookup(
         elif " aa" not in step.flags:
             script.write("Non-authoritative answer:\n")
         script.write(_format_records(result) + "\n")
-    return (
-        _send_next_query(script, server, state, *remaining) if remaining else int(state == "failed")
-    )
+    if not remaining:
+        return int(state == "failed")
+    answer = answer or next((record.data for record in result.answers), "")
+    return _send_next_query(script, server, state, *remaining, answer=answer)
 
 
 def _finish_nslookup(script: Script, result: Resolution, name: str) -> int:

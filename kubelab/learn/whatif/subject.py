@@ -1,0 +1,92 @@
+"""Choose what a view shows of an edited cell, from the events that its commands caused."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.actions import REQUEST_VERBS, get_action_log
+from kubelab.sim.kernel import Event
+from kubelab.views.core.arguments import parse_pod_name
+from kubelab.views.dashboard_view.tabs import MAP
+
+Options = Mapping[str, str | None]
+
+POD_KEYS = "/registry/pods/"
+
+
+def choose_subject(
+    cluster: ClusterLike, after: int, tab: str, asked: Options
+) -> tuple[str, Options]:
+    """Return the tab and the options that show what the user has done since an event.
+
+    The question's own `tab` and options, `asked`, are kept as far as the commands bear them out.
+    """
+    log = get_action_log(cluster)
+    ids = sorted({one for one in (*log.actions, *log.effects) if one > after})
+    events = [cluster.trace[one - 1] for one in ids]
+    match tab:
+        case "dns" | "request":
+            return _choose_request(cluster, events, tab)
+        case "scheduler" | "node" | "kubelet":
+            return _choose_pod(events, tab, asked.get("pod"))
+        case "etcd":
+            return _choose_keys(events, asked)
+    return (MAP, {}) if asked else (tab, {})
+
+
+def _choose_request(cluster: ClusterLike, events: list[Event], tab: str) -> tuple[str, Options]:
+    sent = {one.id: one for one in events if one.verb in REQUEST_VERBS and one.detail.get("pod")}
+    if not sent:
+        return MAP, {}
+    requests = [one.detail for one in sent.values() if one.verb != "resolve"]
+    later = cluster.trace.iter_from(min(sent))
+    lookups = [
+        (sent[one.cause].detail, one.detail["name"])
+        for one in later
+        if one.verb == "lookup" and one.cause in sent
+    ]
+    # Without a name or a URL, these views follow every lookup or request.
+    if lookups and (tab == "dns" or not requests):
+        client, name = lookups[0]
+        is_single = all((one["pod"], other) == (client["pod"], name) for one, other in lookups)
+        options = {"pod": client["pod"], "type": client.get("type", "A")}
+        return "dns", {**options, "name": name if is_single else None}
+    if not requests:
+        return MAP, {}
+    urls = [one.get("url") or f"{one.get('host')}:{one.get('port')}" for one in requests]
+    options = {"pod": requests[0]["pod"], "protocol": requests[0].get("protocol", "TCP")}
+    return "request", {**options, "url": urls[0] if len(set(urls)) == 1 else None}
+
+
+def _list_keys(event: Event) -> list[str]:
+    key = event.detail.get("key")
+    return list(event.detail.get("keys") or ([key] if key else []))
+
+
+def _choose_pod(events: list[Event], tab: str, asked: str | None) -> tuple[str, Options]:
+    pods: list[str] = []
+    for event in events:
+        # The scheduler has a decision to show only for a new pod.
+        if tab == "scheduler" and event.detail.get("change") != "create":
+            continue
+        keys = [key for key in _list_keys(event) if key.startswith(POD_KEYS)]
+        pods += [key.removeprefix(POD_KEYS) for key in keys]
+        # A node's own shell runs as a pod without a namespace.
+        if event.detail.get("pod", "").partition("/")[0]:
+            pods.append(event.detail["pod"])
+    if not pods:
+        return MAP, {}
+    return tab, {"pod": asked if asked and parse_pod_name(asked) in pods else pods[-1]}
+
+
+def _choose_keys(events: list[Event], asked: Options) -> tuple[str, Options]:
+    keys = [key for event in events for key in _list_keys(event)]
+    if events and not keys:
+        return MAP, {}
+    if all(key.startswith(asked.get("prefix") or "") for key in keys):
+        return "etcd", asked
+    prefix = keys[0][: keys[0].rfind("/") + 1]
+    while not all(key.startswith(prefix) for key in keys):
+        prefix = prefix[: prefix.rfind("/", 0, -1) + 1]
+    return "etcd", {"prefix": prefix}

@@ -263,8 +263,13 @@ def _read_packet(cluster: ClusterLike, event: Event) -> Milestone | None:
 
 def _find_user_tool(cluster: ClusterLike, event: Event) -> str:
     """Return the component that runs the user's request or lookup behind an event, if any."""
-    actions = (one for one in iter_causes(cluster.trace, event) if is_action(cluster, one))
-    return next((one.target for one in actions if one.target.startswith("tools/")), "")
+    for cause in iter_causes(cluster.trace, event):
+        if "has_answer" in cause.detail:
+            # The search has found its name, so its other queries are no news.
+            break
+        if cause.target.startswith("tools/") and is_action(cluster, cause):
+            return cause.target
+    return ""
 
 
 VERB_READERS: dict[str, Reader] = {

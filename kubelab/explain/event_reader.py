@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterable
 
 from kubelab.api.client.reasons import REASONS
@@ -44,12 +45,23 @@ def read_action(cluster: ClusterLike, event: Event) -> Milestone:
         stops_load=(event.target, verb) == ("load", "end"),
         is_request=verb in WRITING_VERBS,
         is_command=verb in (*NODE_COMMAND_VERBS, "write", "login_reply"),
+        may_repair=verb in ("begin", "heal", "write_file", *NODE_COMMAND_VERBS),
+        pod=_find_target_pod(event),
         replicated=replicated if event.target == "faults" else (),
     )
     is_tool = event.target.startswith("tools/")
     note = "" if verb == "join" else _distinguish(event, DISTINCTIONS if is_tool else event.detail)
     milestone = Milestone(event.id, event.ns, MilestoneKind.ACTION, note, values, actor="you")
     return milestone._replace(narration=cluster.tell(event))
+
+
+def _find_target_pod(action: Event) -> str:
+    """Return the pod that a fault or a command is applied to, if any."""
+    if match := re.search(
+        "/namespaces/(.*?)/pods/(.*?)/(exec|attach)", str(action.detail.get("path"))
+    ):
+        return f"{match[1]}/{match[2]}"
+    return str(action.detail.get("pod", "")) if action.target == "faults" else ""
 
 
 def read_event(cluster: ClusterLike, event: Event) -> Milestone | None:
@@ -117,7 +129,11 @@ def _read_pull(cluster: ClusterLike, event: Event) -> Milestone | None:
     check = _get_cause(cluster, event).detail
     is_cached = check.get("present") and check.get("policy") == "Always"
     node, image = Subject("Node", _get_node(event)), event.detail["image"].rpartition("/")[2]
-    return _build(event, MilestoneKind.IMAGE_PULL, node, image, is_cached=is_cached)
+    # The runtime does not know which pod an image is for.
+    pods = (one.detail["pod"] for one in iter_causes(cluster.trace, event) if "pod" in one.detail)
+    pod = next(pods, "")
+    milestone = _build(event, MilestoneKind.IMAGE_PULL, node, image, is_cached=is_cached, pod=pod)
+    return milestone._replace(is_system=pod.startswith(f"{SYSTEM}/"))
 
 
 def _read_static_pod(cluster: ClusterLike, event: Event) -> Milestone | None:

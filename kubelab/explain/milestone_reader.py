@@ -44,9 +44,6 @@ class MilestoneReader:
         if not found:
             return found
         cause = self._find_cause(cluster.trace, event)
-        if found[0].kind is MilestoneKind.IMAGE_PULL and cause:
-            # The runtime does not know which pod an image is for.
-            found[0] = found[0]._replace(is_system=self.events[cause].is_system)
         self.events[event.id] = found[-1]
         self.may_drop |= any(map(_may_cause_drops, found))
         return [one._replace(cause=cause) for one in found]

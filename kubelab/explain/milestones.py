@@ -87,6 +87,11 @@ class Milestone(NamedTuple):
         return key if kind in ("", "Key") else split_name(key)[1]
 
     @property
+    def target(self) -> Subject:
+        """The pod that an image pull or an action is for, or else the subject."""
+        return Subject("Pod", self.values["pod"]) if self.values.get("pod") else self.subject
+
+    @property
     def is_user(self) -> bool:
         return self.row.topic == USER
 
@@ -135,10 +140,16 @@ def get_workload(pod: Obj) -> str:
     if not owners or owners[0].get("kind") == "Node":
         return ""
     name = str(owners[0].get("name"))
+    if owners[0].get("kind") == "Job":
+        return strip_schedule_time(name)
     stem, _, suffix = name.rpartition("-")
-    is_scheduled = owners[0].get("kind") == "Job" and suffix.isdigit() and len(suffix) >= 8
-    is_revision = suffix == get(pod, "metadata", "labels", "pod-template-hash")
-    return stem if is_scheduled or is_revision else name
+    return stem if suffix == get(pod, "metadata", "labels", "pod-template-hash") else name
+
+
+def strip_schedule_time(job: str) -> str:
+    """Return the name of the CronJob that has named a Job, or else the Job's own name."""
+    stem, _, suffix = job.rpartition("-")
+    return stem if suffix.isdigit() and len(suffix) >= 8 else job
 
 
 def read_object(cluster: ClusterLike, revision: int, key: str) -> Obj | None:

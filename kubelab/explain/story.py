@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
+from itertools import filterfalse
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain import idle, waits
 from kubelab.explain.actions import get_action_log, is_action
+from kubelab.explain.bystanders import Bystanders
 from kubelab.explain.chapter import ENDING, Chapter
 from kubelab.explain.clients import EndpointHistory
 from kubelab.explain.comparison import Baseline, Comparison, is_system
@@ -78,8 +80,10 @@ class Story:
         self._possible_fix = start
         # The time of the latest milestone.
         self.quiet_ns = trace[start - 1].ns if start <= len(trace) else cluster.world.now
+        self.bystanders = Bystanders()
         if start <= len(trace) and is_action(cluster, trace[start - 1]):
             self._action = read_action(cluster, trace[start - 1])
+            self.bystanders.begin(cluster, self._action)
 
     def is_valid(self, trace: Trace) -> bool:
         """Check whether the trace still has the events that were read. A rewind removes them."""
@@ -117,6 +121,8 @@ class Story:
                     self.waves[-1].limit, self._outline = event.id, None
 
     def _add(self, cluster: ClusterLike, milestone: Milestone) -> None:
+        if not self.bystanders.admit(milestone):
+            return
         trace = cluster.trace
         gap, pause = milestone.ns - self.quiet_ns, None
         if milestone.is_user:
@@ -176,7 +182,7 @@ class Story:
 
     def list_waits(self, cluster: ClusterLike) -> list[Wait]:
         """Return the running timers, each counted from the latest milestone."""
-        pending = waits.list_pending_waits(cluster.world)
+        pending = list(filterfalse(self.bystanders.owns, waits.list_pending_waits(cluster.world)))
         if any(wait.controller for wait in pending) and idle.is_disturbed(cluster.world):
             # A controller manager that cannot write will lose its Lease, and its timers with it.
             outages = Outages(cluster, len(cluster.trace))

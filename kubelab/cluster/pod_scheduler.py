@@ -27,6 +27,7 @@ from kubelab.node.runtime.process import ANONYMOUS, Process, Refuse
 from kubelab.sim.differences import compare_settings, list_notices, name_flags
 from kubelab.sim.kernel import to_datetime
 from kubelab.sim.logbook import format_klog
+from kubelab.sim.reasons import Subject
 
 PROGRAM, PORT = "kube-scheduler", 10259
 ELECTION_FLAGS = {
@@ -46,6 +47,7 @@ class PodScheduler(Scheduler):
         name = f"scheduler/{process.pod_name}{suffix}"
         super().__init__(name, servers, configuration, alone=False)
         self.hostname = process.sandbox.config.hostname
+        self.pod = Subject("Pod", f"{process.namespace}/{process.pod_name}")
 
     def _get_hostname(self) -> str:
         return self.hostname
@@ -65,7 +67,10 @@ class PodScheduler(Scheduler):
             self._log("E", "runtime.go:226", response.message)
             # The retries go on until the user grants a role, so settling must not wait for them.
             self.world.background = True
+            self.hold(self.pod, "forbidden", slot="access", message=response.message)
         super().response(call_id, response)
+        if response.ok and all(one.synced for one in self.informers.values()):
+            self.release(self.pod, "access")
 
     def log_watch_error(self, error: str) -> None:
         """Do nothing, because `response` has logged the error."""

@@ -8,11 +8,15 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.milestone_kinds import NETWORK, MilestoneKind
 from kubelab.explain.milestones import NEW, Milestone
 from kubelab.explain.problems import Problems
-from kubelab.explain.sentences import to_lower
-from kubelab.explain.titles import write_title
+from kubelab.sim.kernel import SECOND
+from kubelab.sim.reasons import Hold, Subject
 
 # The same thing happens to the same object this often, with nothing new in between.
 MAX_ROUNDS = 6
+# A story tells of this many runs of a CronJob, and of this many refusals of the same request.
+MAX_RUNS = MAX_REFUSALS = 2
+# Work that has led to no milestone for this long will not bring a story any further.
+MAX_SILENCE_NS = 120 * SECOND
 
 
 def _is_round(milestone: Milestone) -> bool:
@@ -27,34 +31,64 @@ class CycleDetector:
         self.began = 0
         self._known: set[object] = set()
         self._rounds: Counter[object] = Counter()
-        self._repeated: Milestone | None = None
+        self.repeated: Milestone | None = None
+        self._refusals: Counter[object] = Counter()
+        self._runs: Counter[Subject] = Counter()
+        self._cron_jobs: dict[Subject, Subject] = {}
         self._failed_pods = 0
         # The workloads are checked again when this many pods have failed.
         self._next_check = MAX_ROUNDS
 
     def add(self, milestone: Milestone) -> None:
         self._failed_pods += (milestone.age, milestone.kind) == (NEW, MilestoneKind.POD_FAILED)
+        self._count_run(milestone)
         rule = milestone.hold and (milestone.hold.reason, milestone.hold.on)
         key = milestone.subject, milestone.case, milestone.note, rule
         if key not in self._known or milestone.is_user:
             self._known.add(key)
             self._rounds.clear()
-            self.began, self._repeated = milestone.event, None
+            self.began, self.repeated = milestone.event, None
         elif _is_round(milestone):
             self._rounds[key] += 1
             if self._rounds[key] >= MAX_ROUNDS:
-                self._repeated = self._repeated or milestone
+                self.repeated = self.repeated or milestone
 
     def is_cycling(self, cluster: ClusterLike) -> bool:
         """Check for a repeating change, or for pods that fail as fast as they are replaced."""
-        if self._repeated or self._failed_pods < self._next_check:
-            return self._repeated is not None
+        if self.repeated or self._failed_pods < self._next_check:
+            return self.repeated is not None
         for problem in Problems(cluster).list_all():
             if problem.reason in ("degraded", "rollout") and problem.root.reason == "failed":
                 return True
         self._next_check = 2 * self._failed_pods
         return False
 
-    def describe(self) -> str:
-        """Tell the change that repeats, unless it is the replacement of failed pods."""
-        return to_lower(write_title([self._repeated])) if self._repeated else ""
+    def is_echo(self, milestone: Milestone) -> bool:
+        """Check for a refusal that a program on a node has had before. It will retry forever."""
+        if milestone.kind is not MilestoneKind.REFUSED or "/" not in milestone.actor:
+            return False
+        key = milestone.actor, milestone.values["message"]
+        self._refusals[key] += 1
+        return self._refusals[key] > MAX_REFUSALS and not milestone.actor.startswith("operator/")
+
+    def is_endless(self, hold: Hold | None, quiet_ns: int) -> bool:
+        """Check for a wait that others will follow: a CronJob's, or that of a program's loop."""
+        if hold is None:
+            return False
+        if hold.reason == "program" and hold.since_ns > quiet_ns + MAX_SILENCE_NS:
+            return True
+        is_start = hold.reason == "pulling"
+        return (
+            self._runs[self._cron_jobs.get(hold.subject, hold.subject)] >= MAX_RUNS and not is_start
+        )
+
+    def _count_run(self, milestone: Milestone) -> None:
+        """Trace a new Job or pod back to its CronJob, since each run has new names."""
+        source, subject = milestone.source, milestone.subject
+        if source is None or subject in self._cron_jobs:
+            return
+        if (source.kind, subject.kind) == ("CronJob", "Job"):
+            self._cron_jobs[subject] = source
+            self._runs[source] += milestone.kind is MilestoneKind.CREATED
+        elif source in self._cron_jobs:
+            self._cron_jobs[subject] = self._cron_jobs[source]

@@ -430,6 +430,13 @@ HOLD_REASONS = {
         "container {container} of {subject} was killed after its {killed_by} check: {message:…}",
         "for the container to restart",
     ),
+    # The pod runs a component, such as a second scheduler. It may be Ready nevertheless.
+    "forbidden": HoldReason(
+        "Forbidden",
+        "{subject} cannot do its work, because the API server refuses its requests: {message:…}",
+        "for permission",
+        telling=Telling.NEVER,
+    ),
     "init container": HoldReason(
         "Init",
         "{subject} starts no other container until its init container {container} has {goal}",

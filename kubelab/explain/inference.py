@@ -42,6 +42,7 @@ SETUP_FAILURES = (
 )
 # A container that has run this long since its last restart counts as stable.
 STABLE_NS = 60 * SECOND
+SIGKILL_CODE = 137
 
 
 class Inference(NamedTuple):
@@ -329,7 +330,21 @@ def _infer_container(stored: Stored, pod: Obj, status: Obj) -> Inference | None:
     if not state and not started and not ended.get("exitCode"):
         return None
     values |= {"exit_code": ended.get("exitCode"), "exit_reason": ended.get("reason")}
-    return Inference("restarts" if started else "crash back-off", values)
+    if not started:
+        return Inference("crash back-off", values)
+    return Inference("restarts", {**values, "may_recur": _may_recur(stored, started, ended)})
+
+
+def _may_recur(stored: Stored, started: str, ended: Obj) -> bool:
+    """Check whether a container has yet to outlast its previous run, which ended by itself."""
+    if ended.get("exitCode") == SIGKILL_CODE and ended.get("reason") != "OOMKilled":
+        return False
+    first, last = (
+        parse_timestamp(ended.get(key) or started) for key in ("startedAt", "finishedAt")
+    )
+    previous_ns, running_ns = last - first, stored.now_ns - parse_timestamp(started)
+    # Each timestamp is rounded to a second. A container that fails at once would be gone by now.
+    return previous_ns > SECOND and running_ns < previous_ns + 3 * SECOND
 
 
 def find_probe_failure(stored: Stored, pod: Obj, probe: str) -> str:

@@ -61,7 +61,7 @@ def _split_destination(packet: str) -> tuple[str, int]:
     return host.strip("[]"), int(port) if port.isdecimal() else 0
 
 
-def _list_slices(moment: SnapshotLike, service: str) -> list[Obj]:
+def list_slices(moment: SnapshotLike, service: str) -> list[Obj]:
     namespace, _, name = service.partition("/")
     slices = moment.list("EndpointSlice", namespace)
     return [one for one in slices if labels_of(one).get("kubernetes.io/service-name") == name]
@@ -126,7 +126,7 @@ class Failure:
         """Recognize a Service that cannot take the packet, and rules that no longer match it."""
         spec = get(find_object(self.moment, "Service", self.service), "spec")
         if self.target:
-            slices = _list_slices(self.moment, self.service)
+            slices = list_slices(self.moment, self.service)
             rows = [row for one in slices for row in one.get("endpoints") or ()]
             if any(self.target[0] in row["addresses"] for row in rows):
                 return None
@@ -159,7 +159,7 @@ class Failure:
             for row in spec.get("ports") or ()
             if self.port in (row["port"], row.get("nodePort"))
         ]
-        slices = _list_slices(self.moment, self.service)
+        slices = list_slices(self.moment, self.service)
         return any(row.get("name", "") in names for one in slices for row in one.get("ports") or ())
 
     def _explain_stale_rules(self, symptom: str) -> Problem:

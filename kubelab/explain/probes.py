@@ -76,6 +76,14 @@ class Result(NamedTuple):
         return self.failed_lookup is not None or bool(self.reply.error)
 
     @property
+    def was_sent(self) -> bool:
+        """Whether the client had a network to send the probe on."""
+        return any(
+            one.target.startswith(("kernel/", "resolver/")) or "connects" in one.detail
+            for one in self.events
+        )
+
+    @property
     def has_arrived(self) -> bool:
         """Whether the request reached the address of an endpoint, whatever happened there."""
         hops = self.reply.hops if isinstance(self.reply, Exchange) else ()

@@ -80,6 +80,7 @@ BRIEFS = {
     "unschedulable": "no node fits: {message:…}",
     "mount": "volume {volume} cannot be mounted: {message:…}",
     "refused": "the API server refuses: {message:…}",
+    "forbidden": "the API server refuses its requests: {message:…}",
     "no matching pods": "no pod matches {selector}",
     "failed": "{message:…}",
     "NotReady": "{subject} is NotReady",
@@ -97,6 +98,16 @@ PHASES = {"restarts": "crash back-off"}
 # What a container goes through after a kill, and on the way to any restart.
 AFTER_KILL = ("crash back-off", "restarts", "probe kills")
 RESTARTING = ("grace period", "pulling", "probe delay", "starting")
+# The reasons whose cause lies within a container's program.
+IN_PROGRAM = (
+    "crash back-off",
+    "restarts",
+    "init container",
+    "probe fails",
+    "probe kills",
+    "hook kills",
+    "failed",
+)
 # These are stored facts, to which no component could add a reason.
 FACTS = ("missing", "failed", "job failed", "cordoned", "unavailable", "under pressure")
 # What a user has switched off on purpose.
@@ -167,6 +178,17 @@ class Problem(NamedTuple):
     @property
     def is_passing(self) -> bool:
         return self.root.ends_by_itself
+
+    @property
+    def is_lasting(self) -> bool:
+        """Whether it is no normal stage. A crash loop lasts even while its container runs."""
+        return not self.is_passing or bool(self.root.values.get("may_recur"))
+
+    @property
+    def names(self) -> list[str]:
+        """The nodes or components that a fault affects."""
+        names = self.values.get("names")
+        return names if isinstance(names, list) else []
 
 
 def build_problem(
@@ -263,6 +285,12 @@ class Problems:
             for obj in self.stored.list_kind(kind)
             if get(obj, "spec", field)
         ]
+
+    def narrow_fault(self, fault: Problem, names: list[str]) -> Problem:
+        """Return a fault as it concerns only some of its nodes or components."""
+        if fault.subject.kind == COMPONENT:
+            return _from_fault(faults.describe_stopped(names, self.outages))
+        return _from_fault(faults.describe_nodes(names, fault.reason))
 
     def find_outage(self, role: str = "apiserver") -> Problem | None:
         """Say why the API server cannot store anything, or why a role cannot do its work.
@@ -364,7 +392,8 @@ class Problems:
             # If the kubelet has restarted since the kill, only its Events remember.
             return _from_state(subject, state)
         # A hold can outlast the state that it explains by the time that a watch event takes.
-        if hold and (state or kind not in ("Pod", "PersistentVolumeClaim")):
+        is_in_status = kind in ("Pod", "PersistentVolumeClaim")
+        if hold and (state or not is_in_status or hold.reason == "forbidden"):
             if state is None or state.reason != "failed":
                 return self._follow(hold)
         if state is None:
@@ -389,6 +418,7 @@ class Problems:
             holds,
             key=lambda one: (
                 one.reason == "retry",
+                one.reason != "forbidden",
                 not get_reason(one).is_retry,
                 not one.on,
                 one.reason not in LASTING,
@@ -402,7 +432,7 @@ class Problems:
             key = f"{hold.subject.key.partition('/')[0]}/{quota.rstrip(',:')}"
             if find_subject(self.stored.moment, Subject("ResourceQuota", key)) is None:
                 return _from_hold(hold._replace(reason="retry due"))
-        if hold.reason in ("unschedulable", "refused"):
+        if hold.reason in ("unschedulable", "refused", "forbidden"):
             message = str(hold.values.get("message")).rpartition(" is forbidden: ")[2]
             if hold.reason == "unschedulable":
                 message = message.split(". ")[0].split("available: ")[-1]
@@ -472,6 +502,7 @@ class Problems:
         if inference.is_rolling_out(obj):
             state = Inference("rollout")
         elif ready < wanted:
+            ready += sum(is_ready(pod) and self._is_forbidden(pod) for pod in active)
             state = Inference("degraded", {"ready": ready, "wanted": wanted})
         else:
             return None
@@ -481,7 +512,10 @@ class Problems:
             values = {"count": len(active), "wanted": wanted}
             unknown = _from_state(subject, Inference("not created", values))
             causes.append(self.find_outage("controller-manager") or unknown)
-        return _from_state(subject, state, min(causes, key=_rank_cause))
+        return _from_state(subject, state, max(causes, key=lambda one: one.is_lasting))
+
+    def _is_forbidden(self, pod: Obj) -> bool:
+        return any(one.reason == "forbidden" for one in self.holds.get(get_subject(pod), ()))
 
     def _iter_workload_causes(self, obj: Obj, pods: list[Obj]) -> Iterator[Problem]:
         """Name what keeps a workload's controller from giving it the pods that it should have."""
@@ -562,11 +596,6 @@ def _is_phase_of(phase: Hold | Inference, kill: Hold, pod: Obj) -> bool:
     if phase.reason in RESTARTING:
         return restarts > 1
     return restarts > 0 and killed_by in (values.get("probe"), values.get("hook"))
-
-
-def _rank_cause(problem: Problem) -> bool:
-    """Put lasting causes first. A crash loop keeps its place while its container runs."""
-    return problem.is_passing and problem.root.reason not in PHASES
 
 
 def _get_host_ports(pod: Obj) -> set[int]:

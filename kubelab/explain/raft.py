@@ -13,7 +13,7 @@ from itertools import groupby
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption
 from kubelab.explain.chapter import ACTION, CHANGE, ENDING, Chapter
-from kubelab.explain.ending import describe_etcd
+from kubelab.explain.endings.wording import describe_etcd
 from kubelab.explain.event_reader import read_action
 from kubelab.explain.index import Index, index_of
 from kubelab.explain.outline import MAX_CHAPTERS

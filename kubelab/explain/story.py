@@ -10,10 +10,10 @@ from kubelab.explain import idle, waits
 from kubelab.explain.actions import get_action_log, is_action
 from kubelab.explain.bystanders import Bystanders
 from kubelab.explain.chapter import ENDING, Chapter
-from kubelab.explain.clients import EndpointHistory
-from kubelab.explain.comparison import Baseline, Comparison, is_system
-from kubelab.explain.cycles import CycleDetector
-from kubelab.explain.ending import write_ending
+from kubelab.explain.cycles import MAX_SILENCE_NS, CycleDetector
+from kubelab.explain.endings.builder import EndingBuilder
+from kubelab.explain.endings.comparison import is_system
+from kubelab.explain.endings.wording import write_ending, write_label
 from kubelab.explain.event_reader import read_action
 from kubelab.explain.hold_reasons import Telling
 from kubelab.explain.holds import get_reason, list_hold_changes
@@ -70,8 +70,7 @@ class Story:
         self.waves: list[Wave] = []
         # The user's pods may wait out a toleration while the cluster's own are already evicted.
         self.is_latest, self._has_own_pods = True, False
-        self.cycles, self._endpoints = CycleDetector(), EndpointHistory()
-        self._baseline: Baseline | None = None
+        self.cycles, self._ending = CycleDetector(), EndingBuilder(start)
         # The action, until a milestone has told what it did.
         self._action: Milestone | None = None
         self._outline: Outline | None = None
@@ -115,7 +114,8 @@ class Story:
                     if change.after.reason == "toleration" and not is_system(change.after.subject):
                         self._has_own_pods = True
             for milestone in self.reader.read(cluster, event, begun):
-                self._add(cluster, milestone)
+                if not self.cycles.is_echo(milestone):
+                    self._add(cluster, milestone)
             if self.waves and event.id <= self.waves[-1].milestones[-1].event + SPARE_EVENTS:
                 if event.ns <= self.wave_ends_ns:
                     self.waves[-1].limit, self._outline = event.id, None
@@ -137,7 +137,7 @@ class Story:
         self.waves[-1].milestones.append(milestone)
         self.cycles.add(milestone)
         if milestone.subject.kind == "Service":
-            self._endpoints.read(cluster, trace[milestone.event - 1])
+            self._ending.endpoints.read(cluster, trace[milestone.event - 1])
         self.quiet_ns, self._outline = milestone.ns, None
 
     def _forget(self, hold: Hold) -> None:
@@ -218,7 +218,7 @@ class Story:
 
     def _is_awaited(self, wait: Wait) -> bool:
         """Check whether the story cannot end before a timer fires."""
-        if wait.timer is waits.DEADLINE:
+        if wait.timer is waits.DEADLINE or self.cycles.is_endless(wait.hold, self.quiet_ns):
             return False
         if not wait.timer.recurs or wait.timer is waits.EVICTION or self._is_first_retry(wait):
             return True
@@ -243,7 +243,7 @@ class Story:
     def _build_tail(self, cluster: ClusterLike) -> Chapter | None:
         world, trace, patience = cluster.world, cluster.trace, self.quiet_ns + MIN_WAIT_NS
         if self.is_cycling(cluster):
-            return self._build_ending(cluster, [], self.cycles.describe())
+            return self._build_ending(cluster, [], self.cycles.repeated)
         if world.now < patience and idle.has_work_before(world, patience):
             return None
         pending = self.list_waits(cluster)
@@ -262,7 +262,8 @@ class Story:
             return self._build_pause(trace, wait) if is_new and not wait.is_background else None
         is_early = world.now < patience and idle.is_disturbed(world)
         is_early |= _has_recent_fault(cluster) or self._may_autoscale(cluster)
-        if is_early or idle.has_work_before(world, world.now + waits.BRIEF_NS + 1):
+        is_busy = idle.has_work_before(world, world.now + waits.BRIEF_NS + 1)
+        if is_early or (is_busy and world.now < self.quiet_ns + MAX_SILENCE_NS):
             return None
         return self._build_ending(cluster, pending)
 
@@ -273,16 +274,17 @@ class Story:
             for wait in self.list_waits(cluster)
         )
 
-    def _build_ending(self, cluster: ClusterLike, pending: list[Wait], cycle: str = "") -> Chapter:
-        self._baseline = self._baseline or Baseline(cluster, self.start)
+    def _build_ending(
+        self, cluster: ClusterLike, pending: list[Wait], repeated: Milestone | None = None
+    ) -> Chapter:
         milestones = [one for wave in self.waves for one in wave.milestones]
-        comparison = Comparison(cluster, self._baseline, milestones)
-        label, title, why = write_ending(
-            comparison, self._endpoints, is_waiting=bool(pending), cycle=cycle
-        )
+        ending = self._ending.build(cluster, milestones, repeated)
+        title, why = write_ending(ending)
+        label = write_label(ending, is_waiting=bool(pending))
         chapters, upcoming = self.outline.chapters, pending[0] if pending else None
         start = min(chapters[-1].end + 1 if chapters else self.start, self.seen)
-        return Chapter(title, label, ENDING, start, self.seen, cluster.world.now, why, upcoming)
+        chapter = Chapter(title, label, ENDING, start, self.seen, cluster.world.now, why, upcoming)
+        return chapter._replace(ending=ending, subject=ending.subject, is_failure=ending.is_failure)
 
 
 def find_event_at(trace: Trace, ns: int, earliest: int) -> int:

@@ -23,7 +23,7 @@ def find_silent_endings(cluster, start=1):
         # A pod is named after its workload. One of the system's may be told as part of its node.
         is_named = any(f"{name_of(pod)}-".startswith(f"{word}-") for word in words)
         is_named |= namespace_of(pod) == "kube-system" and get(pod, "spec", "nodeName") in words
-        if label == "Done" or not (is_named or "more problem" in text):
+        if label == "Done" or not (is_named or "more have problems" in text):
             yield f"the ending leaves out pod {name_of(pod)}: {label}: {text}"
     for load in getattr(cluster.world.components.get("load"), "loads", {}).values():
         if load.is_running and load.recorder.seconds and load.recorder.seconds[-1].errors:

@@ -179,6 +179,7 @@ PREDICATES = {
     "pulling": lambda s: s.container["image"] == s.values["image"] and is_not_running(s),
     "pull failed": lambda s: s.container["image"] == s.values["image"] and is_not_running(s),
     "cannot start": is_not_running,
+    "forbidden": exists,
     "killed": exists,
     "crash back-off": is_not_running,
     "init container": lambda s: s.container in s.spec["initContainers"] and is_not_ready(s),

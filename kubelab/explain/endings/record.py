@@ -9,6 +9,9 @@ from typing import NamedTuple
 from kubelab.explain.problems import Problem, RootCause
 from kubelab.sim.reasons import Subject
 
+# Unlike a policy, these reasons for a failed connection cannot be intended.
+MISROUTED = ("closed port", "no named port", "no server", "stale rules")
+
 
 class Rank(IntEnum):
     """What a finding is about. The one that comes first here takes the headline."""
@@ -50,6 +53,7 @@ class Change(NamedTuple):
         facts: The result, followed by its details.
         problem: The refusal, or what the change waits for.
         written: Every object that the user wrote.
+        is_contested: Whether it keeps being undone and redone.
     """
 
     fate: Fate
@@ -58,6 +62,7 @@ class Change(NamedTuple):
     facts: tuple[Fact, ...]
     problem: Problem | None = None
     written: tuple[Subject, ...] = ()
+    is_contested: bool = False
 
 
 class EffectKind(Enum):
@@ -183,3 +188,23 @@ class Ending(NamedTuple):
         """The root cause of the headline's problem, as `diagnose` gives it for `subject`."""
         problem = self.headline.problem
         return problem.root_cause if problem else None
+
+    @property
+    def is_failure(self) -> bool:
+        """Whether something that the story touched falls short of its desired state."""
+        headline, change = self.headline, self.change
+        if headline.rank is Rank.REJECTED:
+            return change.is_contested or (change.fate is Fate.REFUSED and bool(change.written))
+        if headline.problem is None:
+            return False
+        if headline.rank is Rank.OUTAGE:
+            return headline.problem.reason in MISROUTED
+        return headline.rank <= Rank.BROKEN and headline.problem.root.reason != "paused"
+
+    @property
+    def has_problems(self) -> bool:
+        """Whether anything is wrong, even if it was intended."""
+        traffic = self.clients.traffic
+        if self.earlier or self.clients.lost or (traffic and traffic.failing_share):
+            return True
+        return bool(self.change.problem) or any(one.problem for one in self.effects)

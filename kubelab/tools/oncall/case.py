@@ -34,16 +34,6 @@ UNEXPLAINED = (
     "retry",
     "no endpoints",
 )
-# The reasons whose cause lies within a container's program.
-IN_PROGRAM = (
-    "crash back-off",
-    "restarts",
-    "init container",
-    "probe fails",
-    "probe kills",
-    "hook kills",
-    "failed",
-)
 
 
 def with_scheduler_running(cluster: ClusterLike) -> ClusterLike:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.explain import inference, transitions
 from kubelab.explain.logs import read_errors
-from kubelab.explain.problems import Problem
+from kubelab.explain.problems import IN_PROGRAM, Problem
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.tools.oncall import clients, services
 from kubelab.tools.oncall.answer import LIKELY, Answer, format_age, format_count
-from kubelab.tools.oncall.case import IN_PROGRAM, Case, format_about
+from kubelab.tools.oncall.case import Case, format_about
 from kubelab.tools.oncall.evidence import MAX_LOG_LINES, find_container
 
 # The kubelet considers a container stable, and resets its back-off, after it has run this long.

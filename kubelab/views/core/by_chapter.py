@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING
 
 from kubelab.explain.chapter import CHAPTER, ENDING, STATE, STEP, WAIT, Chapter, Position
 from kubelab.explain.cut import find_cut
-from kubelab.explain.ending import STUCK
 from kubelab.explain.outline import MAX_CHAPTERS
 from kubelab.explain.story import Story, get_story
 from kubelab.views.core import search
@@ -48,7 +47,7 @@ def _tell(view: Navigation, story: Story) -> list[Chapter]:
         title = view.kind.answer(cluster, view.options)
         if title and title != last.title:
             is_repeated = last.title.startswith(title) or title.startswith(last.title)
-            is_news = (last.label == STUCK or story.waves) and not is_repeated
+            is_news = (last.is_failure or story.waves) and not is_repeated
             why = f"{last.title}." if is_news else ""
             return [*chapters[:-1], last._replace(title=title, why=why)]
     return chapters

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapter import CHAPTER, STATE, STEP
-from kubelab.explain.clients import describe_traffic
+from kubelab.explain.endings.wording import describe_traffic
 from kubelab.explain.story import get_story
 from kubelab.views.core import causes, headline
 from kubelab.views.core.facts import describe_selection

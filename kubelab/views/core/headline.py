@@ -6,7 +6,7 @@ import re
 from typing import TYPE_CHECKING
 
 from kubelab.explain.chapter import CHAPTER, ENDING, STEP, WAIT, Chapter
-from kubelab.explain.ending import MAX_LENGTH
+from kubelab.explain.endings.wording import MAX_LENGTH
 from kubelab.explain.outages import find_last_link_change, list_faults_until
 from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper
 from kubelab.explain.story import get_story

@@ -7,7 +7,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption, join_sentences
-from kubelab.explain.ending import describe_etcd
+from kubelab.explain.endings.wording import describe_etcd
 from kubelab.explain.story import get_story
 from kubelab.explain.write_reader import HEARTBEAT_KEYS
 from kubelab.explain.writes import describe_woken

@@ -6,13 +6,14 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.explain.actions import is_action
 from kubelab.explain.chapter import ENDING, Chapter
-from kubelab.explain.ending import describe_restart
+from kubelab.explain.endings.apps import find_restart, find_result
+from kubelab.explain.endings.comparison import App
+from kubelab.explain.endings.wording import describe_fact
 from kubelab.explain.event_reader import read_action
 from kubelab.explain.holds import find_subject
 from kubelab.explain.index import index_of
 from kubelab.explain.milestone_kinds import NETWORK, MilestoneKind
 from kubelab.explain.milestones import Milestone
-from kubelab.explain.outcomes import App, describe_success
 from kubelab.explain.outline import Outline, Wave
 from kubelab.explain.past import find_object
 from kubelab.explain.problems import Problems
@@ -71,9 +72,11 @@ def describe_pod(cluster: ClusterLike, pod: str) -> str:
     waves, name = get_story(cluster, len(cluster.trace)).waves, pod.partition("/")[2]
     own = [one for wave in waves for one in wave.milestones if one.name == name]
     stored = find_subject(problems.stored.moment, subject)
-    if stored and (restart := describe_restart(own)):
-        return to_upper(restart[0])
-    return to_upper(describe_success(None, App(stored, [stored], None))) if stored else ""
+    if stored is None:
+        return ""
+    restart = find_restart([one for one in own if one.subject == subject])
+    fact = restart[0] if restart else find_result(None, App(stored, [stored], None))
+    return to_upper(describe_fact(fact, subject))
 
 
 def find_causing_pod(trace: Trace, event: Event) -> str:

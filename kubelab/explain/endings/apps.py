@@ -1,0 +1,165 @@
+"""What has become of one app: the state that it has reached, or the evidence of its failure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from kubelab.api.objects import Obj, get, name_of, uid_of
+from kubelab.explain.endings.comparison import App, Comparison
+from kubelab.explain.endings.record import Fact
+from kubelab.explain.inference import count_restarts, count_wanted_pods
+from kubelab.explain.logs import read_errors
+from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.milestones import Milestone
+from kubelab.explain.problems import IN_PROGRAM, Problem
+from kubelab.explain.sentences import shorten_note
+from kubelab.explain.transitions import describe_memory_limit, get_container, list_images
+from kubelab.sim.plurals import get_natural_sort_key
+
+MAX_NAMED_NODES = 2
+
+
+def find_result(old: App | None, new: App) -> Fact:
+    """Return what an app that has reached its desired state has come to."""
+    obj, kind, count = new.obj, new.obj["kind"], len(new.active)
+    if kind == "CronJob":
+        done = sum(get(pod, "status", "phase") == "Succeeded" for pod in new.pods)
+        return Fact("on schedule", {"count": done})
+    if get(obj, "spec", "suspend"):
+        return Fact("suspended")
+    if kind == "Job" and not count:
+        return Fact("job complete", {"count": get(obj, "status", "succeeded", default=0)})
+    if kind == "Pod":
+        was_ready = old and old.active and not old.problem
+        name = "pod ready again" if was_ready else "pod ready"
+        return Fact(name if count else "pod complete", {"node": get(obj, "spec", "nodeName")})
+    if old is None:
+        return Fact("running", {"count": count})
+    return _find_rollout(old, new) or _compare_sizes(old, new)
+
+
+def _find_rollout(old: App, new: App) -> Fact | None:
+    count = len(new.active)
+    updated = _count_updated(new.obj) if find_update_rule(old, new) else count
+    if not (updated and _has_new_template(old, new) and _subtract(new.active, old.active)):
+        return None
+    images = [one for one in list_images(new.obj) if one not in list_images(old.obj)]
+    name = "new image" if images else "new template"
+    values = {"images": images, "count": count, "updated": updated}
+    return Fact(name if updated == count else f"partly {name}", values)
+
+
+def _compare_sizes(old: App, new: App) -> Fact:
+    count, wanted = len(new.active), count_wanted_pods(old.obj)
+    if count_wanted_pods(new.obj) != wanted:
+        return Fact("resized", {"count": count, "earlier": wanted})
+    if old.problem and old.problem.reason != "rollout":
+        return Fact("recovered", {"count": count})
+    if new.obj["kind"] == "DaemonSet" and _list_nodes(old.active) != _list_nodes(new.active):
+        return Fact("moved", {"nodes": _list_nodes(new.active)})
+    return Fact("healed", {"count": count})
+
+
+def find_update_rule(old: App, new: App) -> Fact | None:
+    """Return the rule that keeps a changed template from some of an app's pods, if one does."""
+    if not _has_new_template(old, new) or _count_updated(new.obj) >= len(new.active):
+        return None
+    strategy = get(new.obj, "spec", "updateStrategy")
+    if get(strategy, "type") == "OnDelete":
+        return Fact("OnDelete")
+    if partition := get(strategy, "rollingUpdate", "partition"):
+        return Fact("partition", {"partition": partition})
+    return Fact("paused") if get(new.obj, "spec", "paused") else None
+
+
+def find_turnover(old: App, new: App) -> Fact | None:
+    """Return what became of an app's pods, since an app that heals itself ends as it began."""
+    if _has_new_template(old, new) or new.obj["kind"] in ("Job", "CronJob"):
+        return find_update_rule(old, new)
+    lost, gained = _subtract(old.active, new.active), _subtract(new.active, old.active)
+    if lost and not gained and get(new.obj, "spec", "volumeClaimTemplates"):
+        policy = get(new.obj, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled")
+        return None if policy == "Delete" else Fact("claims kept")
+    if lost and gained and new.obj["kind"] != "Pod":
+        is_same = sorted(map(name_of, lost)) == sorted(map(name_of, gained))
+        counts = {"lost": len(lost), "gained": len(gained)}
+        places = {"old_place": _locate(lost), "new_place": _locate(gained)}
+        return Fact("namesakes" if is_same else "replaced", {**counts, **places})
+    earlier = {uid_of(pod): pod for pod in old.active}
+    restarted = [
+        name_of(pod)
+        for pod in new.active
+        if count_restarts(pod) > count_restarts(earlier.get(uid_of(pod), pod))
+    ]
+    return Fact("restarts", {"pods": restarted}) if restarted else None
+
+
+def find_restart(milestones: Sequence[Milestone]) -> tuple[Fact, ...]:
+    """Return a restart and its cause, if some milestones are about one pod that had one."""
+    latest = {one.kind: one for one in milestones}
+    restart = latest.get(MilestoneKind.RESTARTED)
+    if restart is None or any(one.subject != restart.subject for one in milestones):
+        return ()
+    cause = latest.get(MilestoneKind.KILLED) or latest.get(MilestoneKind.EXITED)
+    if restart.values.get("is_unreported"):
+        cause = restart
+    causes = [Fact("cause", {"reason": cause})] if cause else []
+    return Fact("restarted", {"pod": restart.name}), *causes, Fact("same pod")
+
+
+def list_failure_facts(story: Comparison, problem: Problem) -> tuple[Fact, ...]:
+    """Return a problem as a fact, with the best evidence of what lies behind its root cause."""
+    if problem.reason == "node lost":
+        # The pod may be running although its status says otherwise.
+        troubles = (one for one in story.list_troubles() if one.subject == problem.subject)
+        problem = next(troubles, problem)
+    fact = Fact("problem", {"problem": problem})
+    evidence = next(_iter_evidence(story, problem.root), None)
+    return (fact, evidence) if evidence else (fact,)
+
+
+def _iter_evidence(story: Comparison, root: Problem) -> Iterator[Fact]:
+    obj = story.now.find(root.subject)
+    if obj and obj["kind"] == "Pod":
+        yield from _iter_pod_evidence(story, root, obj)
+    if root.reason in ("no endpoints", "no matching pods"):
+        yield Fact("no name" if get(obj, "spec", "clusterIP") == "None" else "no connections")
+    if root.is_inferred:
+        yield Fact("inferred")
+
+
+def _iter_pod_evidence(story: Comparison, root: Problem, pod: Obj) -> Iterator[Fact]:
+    container = get_container(pod, str(root.values.get("container")))
+    if root.values.get("exit_reason") == "OOMKilled":
+        yield Fact("cause", {"reason": describe_memory_limit(container)})
+    for one in story.milestones:
+        if one.kind is MilestoneKind.DROPPED and root.reason in IN_PROGRAM:
+            yield Fact("connections dropped", {"reason": one})
+    if container and root.root_cause.reason == "crash back-off":
+        for line in read_errors(story.cluster, pod, container):
+            yield Fact("log", {"line": shorten_note(line)})
+
+
+def _has_new_template(old: App, new: App) -> bool:
+    return bool(get(old.obj, "spec", "template") != get(new.obj, "spec", "template"))
+
+
+def _count_updated(obj: Obj) -> int:
+    field = "updatedNumberScheduled" if obj["kind"] == "DaemonSet" else "updatedReplicas"
+    return int(get(obj, "status", field, default=0))
+
+
+def _subtract(pods: list[Obj], others: list[Obj]) -> list[Obj]:
+    uids = set(map(uid_of, others))
+    return [pod for pod in pods if uid_of(pod) not in uids]
+
+
+def _list_nodes(pods: list[Obj]) -> list[str]:
+    nodes = {get(pod, "spec", "nodeName", default="") for pod in pods}
+    return sorted(nodes, key=get_natural_sort_key)
+
+
+def _locate(pods: list[Obj]) -> Fact | None:
+    nodes = _list_nodes(pods)
+    is_short = len(nodes) <= MAX_NAMED_NODES and all(nodes)
+    return Fact("on nodes", {"nodes": nodes}) if is_short else None

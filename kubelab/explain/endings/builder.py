@@ -1,0 +1,72 @@
+"""Put the four parts of an ending together."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.endings import components, forks, remedies
+from kubelab.explain.endings.change import find_change
+from kubelab.explain.endings.comparison import Comparison, State, find_action
+from kubelab.explain.endings.connections import Prober
+from kubelab.explain.endings.effects import list_effects
+from kubelab.explain.endings.record import Clients, Effect, EffectKind, Ending, Rank
+from kubelab.explain.endings.traffic import EndpointHistory, measure_traffic
+from kubelab.explain.milestones import Milestone
+from kubelab.explain.problems import Problem, RootCause
+
+
+class EndingBuilder:
+    """Builds the ending of one story, and keeps its experiments' results while time passes."""
+
+    def __init__(self, start: int) -> None:
+        self.start, self.endpoints = start, EndpointHistory()
+        self._before: State | None = None
+        # The probes are repeated only when what they depend on has changed.
+        self._probed: object = None
+        self._clients, self._spare_events = Clients(), forks.MAX_EVENTS
+        self._helpful: dict[RootCause, bool] = {}
+
+    def build(
+        self, cluster: ClusterLike, milestones: Sequence[Milestone], repeated: Milestone | None
+    ) -> Ending:
+        """Return the ending as it stands now. `repeated` is what keeps happening, if anything."""
+        action = find_action(cluster, self.start)
+        if action and self._before is None:
+            self._before = State(cluster, self.start - 1)
+        story = Comparison(cluster, action, self._before if action else None, milestones)
+        new_faults, old_faults = components.split_faults(story)
+        effects, earlier = list_effects(story), []
+        for trouble in story.list_troubles():
+            if story.is_unchanged(trouble):
+                earlier.append(trouble)
+            else:
+                effects.append(Effect(EffectKind.BROKEN, trouble.subject, problem=trouble))
+        effects += components.iter_effects(story, new_faults)
+        clients = self._probe(story, new_faults)._replace(
+            traffic=measure_traffic(cluster, action.id if action else 0, len(cluster.trace)),
+            interruption=self.endpoints.find_interruption(story),
+        )
+        change = find_change(story, repeated)
+        ending = Ending(change, tuple(effects), clients, (*earlier, *old_faults))
+        return ending._replace(has_remedy=self._try_remedy(cluster, ending))
+
+    def _probe(self, story: Comparison, new_faults: list[Problem]) -> Clients:
+        own = [
+            one for one in story.milestones if not story.is_bystander(story.get_owner(one.subject))
+        ]
+        inputs = len(own), story.cluster.world.differences.list_all()
+        if inputs != self._probed:
+            prober = Prober(story, new_faults)
+            self._probed, self._clients = inputs, prober.test()
+            self._spare_events = forks.MAX_EVENTS - prober.replayed
+        return self._clients
+
+    def _try_remedy(self, cluster: ClusterLike, ending: Ending) -> bool:
+        problem = ending.headline.problem
+        if problem is None or ending.headline.rank > Rank.BROKEN:
+            return False
+        cause = problem.root_cause
+        if cause not in self._helpful:
+            self._helpful[cause] = remedies.is_helpful(cluster, problem, self._spare_events)
+        return self._helpful[cause]

@@ -1,0 +1,207 @@
+"""What became of the user's action: it waits, was refused, was undone, or is in effect."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from kubelab.api.objects import Obj, get, key_of, uid_of
+from kubelab.explain.endings import apps
+from kubelab.explain.endings.comparison import Comparison, is_system
+from kubelab.explain.endings.components import count_objects
+from kubelab.explain.endings.record import Change, Fact, Fate, Rank
+from kubelab.explain.field_changes import list_changed_fields
+from kubelab.explain.holds import describe_hold, find_subject
+from kubelab.explain.inference import is_deleted
+from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.milestones import Milestone, is_well_formed
+from kubelab.explain.packets import list_slices
+from kubelab.explain.problems import Problem
+from kubelab.explain.transitions import list_ready_endpoints
+from kubelab.sim.kernel import Event
+from kubelab.sim.reasons import Subject
+
+SETTINGS = ("ConfigMap", "Secret")
+RBAC = ("Role", "ClusterRole", "RoleBinding", "ClusterRoleBinding")
+# The rule by which a change to an object of some kind leaves the running pods alone.
+NO_EFFECT = {
+    **dict.fromkeys(SETTINGS, "settings"),
+    **dict.fromkeys(("ResourceQuota", "LimitRange"), "limits"),
+    **dict.fromkeys(RBAC, "permissions"),
+    "Node": "placement",
+    "NetworkPolicy": "filter",
+    "PodDisruptionBudget": "evictions",
+}
+# The API server answers an eviction that a budget forbids with Too Many Requests.
+BUDGET_CODE = "429"
+
+
+def find_change(story: Comparison, repeated: Milestone | None) -> Change:
+    """Return the fate of the action. `repeated` is what keeps happening, if anything does."""
+    change = (
+        _find_wait(story)
+        or _find_cycle(repeated)
+        or _find_refusal(story)
+        or _find_reversal(story)
+        or _find_response(story)
+        or _build_success(story)
+    )
+    return change._replace(written=tuple(story.writes))
+
+
+def _find_wait(story: Comparison) -> Change | None:
+    """Return the first written object that falls short of what the user asked for."""
+    for subject in sorted(story.writes, key=lambda one: one not in story.now.apps):
+        app = story.now.apps.get(subject)
+        problem = app.problem if app else story.now.failures.get(subject)
+        if problem and _is_blocking(story, subject, problem):
+            facts = apps.list_failure_facts(story, problem)
+            return Change(Fate.WAITING, subject, Rank.BLOCKED, facts, problem)
+    return None
+
+
+def _is_blocking(story: Comparison, subject: Subject, problem: Problem) -> bool:
+    """Check whether a problem is in the way. An earlier one does not block a new label."""
+    old, new = story.before.find(subject), story.now.find(subject)
+    if not (old and new and story.is_unchanged(problem)):
+        return True
+    return is_deleted(new) or uid_of(old) != uid_of(new) or old.get("spec") != new.get("spec")
+
+
+def _find_cycle(repeated: Milestone | None) -> Change | None:
+    if repeated is None:
+        return None
+    fact = Fact("cycle", {"step": repeated})
+    return Change(Fate.UNDONE, repeated.subject, Rank.REJECTED, (fact,), is_contested=True)
+
+
+def _find_refusal(story: Comparison) -> Change | None:
+    """Return the refusal of the user's last request, or the outage that it ran into."""
+    problems = story.now.problems
+    for one in reversed(story.milestones):
+        if one.kind is MilestoneKind.REFUSED and one.actor == "you":
+            facts = [Fact("partly refused" if story.writes else "refused", {"reason": one})]
+            holds = [hold for holds in problems.holds.values() for hold in holds]
+            budgets = [hold for hold in holds if hold.reason == "budget"]
+            if budgets and one.note == BUDGET_CODE:
+                facts.append(Fact("cause", {"reason": describe_hold(budgets[0])}))
+            return Change(Fate.REFUSED, None, Rank.REJECTED, tuple(facts))
+        if one.is_user:
+            return None
+    if _is_request(story.action) and (outage := problems.find_outage()):
+        fact = Fact("unanswered", {"reason": outage.root.brief})
+        return Change(Fate.REFUSED, outage.subject, Rank.REJECTED, (fact,), outage)
+    return None
+
+
+def _is_request(action: Event | None) -> bool:
+    return action is not None and action.verb == "ask" and action.detail.get("method") != "GET"
+
+
+def _find_reversal(story: Comparison) -> Change | None:
+    for subject, write in story.writes.items():
+        if fact := _find_undoing(story, write):
+            return Change(Fate.UNDONE, subject, Rank.REJECTED, (fact, *_iter_undoer(story, write)))
+    return None
+
+
+def _find_undoing(story: Comparison, write: Milestone) -> Fact | None:
+    subject = write.subject
+    old, new = story.before.find(subject), story.now.find(subject)
+    if write.kind is MilestoneKind.USER_DELETED:
+        # A pod that is replaced is told as its app's recovery.
+        is_back = new and not is_deleted(new) and subject.kind != "Pod"
+        return Fact("created again") if is_back else None
+    if write.kind is MilestoneKind.USER_CREATED:
+        # A Job is meant to go when it has finished, and a key is no object.
+        return None if new or subject.kind in ("Job", "Key") else Fact("deleted again")
+    if not (old and new) or uid_of(old) != uid_of(new):
+        return None
+    written = find_subject(story.cluster.at(event=write.event), subject)
+    if not (written and is_well_formed(written)):
+        return None
+    edits = list_changed_fields(old, written)
+    later = {one.path for one in list_changed_fields(written, new)}
+    lasting = list_changed_fields(old, new)
+    if edits and all(one.path in later and one not in lasting for one in edits):
+        return Fact("reverted", {"fields": [one.path for one in edits]})
+    return None
+
+
+def _iter_undoer(story: Comparison, write: Milestone) -> Iterator[Fact]:
+    """Yield the step in which a component reacted to a write, and its reason."""
+    for one in story.milestones:
+        if one.subject == write.subject and one.event > write.event and one.decision:
+            if one.kind not in (MilestoneKind.SCHEDULED, MilestoneKind.ENDPOINTS):
+                yield Fact("undoer", {"step": one})
+                yield Fact("cause", {"reason": one})
+                return
+
+
+def _find_response(story: Comparison) -> Change | None:
+    """Return the result of a request or a lookup that the user sent from a pod."""
+    for one in reversed(story.milestones):
+        if one.kind in (MilestoneKind.RESPONSE, MilestoneKind.RESOLVED):
+            return Change(Fate.IN_EFFECT, None, Rank.RESPONSE, (Fact("response", {"step": one}),))
+    return None
+
+
+def _build_success(story: Comparison) -> Change:
+    """Return a change that is in effect. Its facts are told only if it has changed no app."""
+    for subject, write in story.writes.items():
+        if facts := tuple(_iter_write_facts(story, write)):
+            return Change(Fate.IN_EFFECT, subject, Rank.CHANGE, facts)
+    first = next(iter(story.writes), None)
+    if first is None:
+        return Change(Fate.IN_EFFECT, None, Rank.CHANGE, _list_action_facts(story))
+    has_pod = any(subject.kind == "Pod" for subject in story.writes)
+    names = [f"{one.subject.kind} {one.name}" for one in story.writes.values()]
+    fact = Fact("stored" if has_pod else "only stored", {"names": names})
+    return Change(Fate.IN_EFFECT, first, Rank.CHANGE, (fact,))
+
+
+def _iter_write_facts(story: Comparison, write: Milestone) -> Iterator[Fact]:
+    subject, kind = write.subject, write.subject.kind
+    obj, is_new = story.now.find(subject), write.kind is MilestoneKind.USER_CREATED
+    if write.kind is MilestoneKind.USER_DELETED:
+        yield Fact("gone" if kind == "Pod" else "deleted", {"kind": kind, "name": write.name})
+        if kind == "Service":
+            yield Fact("no address")
+    elif kind == "Ingress" and is_new and not get(obj, "status", "loadBalancer", "ingress"):
+        yield Fact("no controller")
+    elif kind == "Service" and obj and _has_new_endpoints(story, subject):
+        yield Fact("endpoints", {"count": _count_endpoints(story, obj)})
+    elif rule := _find_sparing_rule(story, write):
+        yield Fact("no pod changed because", {"rule": rule})
+        if kind in SETTINGS:
+            yield Fact("refresh")
+
+
+def _has_new_endpoints(story: Comparison, service: Subject) -> bool:
+    changes = (one for one in story.milestones if one.kind is MilestoneKind.ENDPOINTS)
+    return any(one.subject == service for one in changes)
+
+
+def _count_endpoints(story: Comparison, service: Obj) -> int:
+    slices = list_slices(story.now.problems.stored.moment, key_of(service))
+    return len({name for one in slices for name in list_ready_endpoints(one)})
+
+
+def _find_sparing_rule(story: Comparison, write: Milestone) -> Fact | None:
+    """Return the rule by which a write leaves the running pods as they are."""
+    subject = write.subject
+    if subject in story.before.apps and subject in story.now.apps:
+        return apps.find_update_rule(story.before.apps[subject], story.now.apps[subject])
+    is_unused = subject.kind in SETTINGS and write.kind is MilestoneKind.USER_CREATED
+    if subject.kind not in NO_EFFECT or is_unused or all(map(is_system, story.now.apps)):
+        return None
+    return Fact(NO_EFFECT[subject.kind])
+
+
+def _list_action_facts(story: Comparison) -> tuple[Fact, ...]:
+    """Return the result of an action that wrote nothing."""
+    action, counts = story.action, count_objects(story)
+    if action is None:
+        return (counts,)
+    if action.target == "load":
+        return Fact("load stopped" if action.verb == "end" else "load running"), counts
+    return Fact("nothing new" if _is_request(action) else "no pod changed"), counts

@@ -1,0 +1,193 @@
+"""The cluster before a story and now, and what the user's action has touched in between."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import cached_property
+from typing import NamedTuple
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj, controller_of, get, uid_of
+from kubelab.explain.actions import is_action
+from kubelab.explain.field_changes import list_changed_fields
+from kubelab.explain.holds import find_subject
+from kubelab.explain.inference import count_restarts, get_subject, is_active, is_deleted
+from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.milestones import Milestone, is_well_formed
+from kubelab.explain.problems import WORKLOADS, Problem, Problems
+from kubelab.explain.summary import list_troubles
+from kubelab.sim.kernel import Event
+from kubelab.sim.reasons import Subject
+
+OWNERS = (*WORKLOADS, "CronJob")
+
+
+def is_system(subject: Subject) -> bool:
+    return subject.key.startswith("kube-system/")
+
+
+def is_failing(problem: Problem) -> bool:
+    """Check whether a problem keeps its subject from its desired state."""
+    root = problem.root
+    if root.reason == "restarts":
+        return bool(root.values["may_recur"])
+    return root.reason != "first consumer"
+
+
+class App(NamedTuple):
+    """A workload, or a pod without one. `pods` includes the pods that have ended."""
+
+    obj: Obj
+    pods: list[Obj]
+    problem: Problem | None
+
+    @property
+    def subject(self) -> Subject:
+        return get_subject(self.obj)
+
+    @property
+    def active(self) -> list[Obj]:
+        return list(filter(is_active, self.pods))
+
+    @property
+    def state(self) -> object:
+        """What differs between two moments if the app has changed."""
+        kept = [pod for pod in self.pods if not is_deleted(pod)]
+        pods = [(uid_of(pod), get(pod, "status", "phase"), count_restarts(pod)) for pod in kept]
+        reason = self.problem and self.problem.root_cause.reason
+        return uid_of(self.obj), get(self.obj, "spec", "suspend"), sorted(pods), reason
+
+
+class State:
+    """The apps and problems of a cluster just after an event, or now."""
+
+    def __init__(self, cluster: ClusterLike, event: int | None = None) -> None:
+        self.problems = Problems(cluster, event)
+        self.failures = {one.subject: one for one in self.problems.list_all() if is_failing(one)}
+        self.apps: dict[Subject, App] = {}
+        for kind in (*OWNERS, "Pod"):
+            for obj in self.list_kind(kind):
+                if get(controller_of(obj), "kind") not in OWNERS:
+                    self._add_app(obj)
+        self._owners = {
+            get_subject(part): subject
+            for subject, app in self.apps.items()
+            for part in (*self.problems.stored.list_owned(app.obj), *app.pods)
+        }
+
+    def _add_app(self, obj: Obj) -> None:
+        problem = self.problems.find_for(obj)
+        problem = problem if problem and is_failing(problem) else None
+        self.apps[get_subject(obj)] = App(obj, self.problems.stored.list_pods(obj), problem)
+
+    def list_kind(self, kind: str) -> list[Obj]:
+        return self.problems.stored.list_kind(kind) if self.problems.has_api else []
+
+    def find(self, subject: Subject) -> Obj | None:
+        obj = find_subject(self.problems.stored.moment, subject) if self.problems.has_api else None
+        return obj if obj and is_well_formed(obj) else None
+
+    def get_owner(self, subject: Subject) -> Subject:
+        """Return the app that an object is part of, or else the object itself."""
+        return self._owners.get(subject, subject)
+
+
+def find_action(cluster: ClusterLike, start: int) -> Event | None:
+    """Return the action that begins a story, if the state before it is still known."""
+    trace = cluster.trace
+    is_known = trace.begins + 1 < start <= len(trace)
+    return trace[start - 1] if is_known and is_action(cluster, trace[start - 1]) else None
+
+
+class Comparison:
+    """The two states of a story. Without an action, both are the present."""
+
+    def __init__(
+        self,
+        cluster: ClusterLike,
+        action: Event | None,
+        before: State | None,
+        milestones: Sequence[Milestone],
+    ) -> None:
+        self.cluster, self.action, self.milestones = cluster, action, milestones
+        self.now = State(cluster)
+        self.before = before or self.now
+        self.is_fault = action is not None and action.target == "faults"
+        self.is_power_cut = bool(action and action.verb == "halt" and action.detail.get("node"))
+        # The user's last write to each object.
+        self.writes = {one.subject: one for one in milestones if one.is_user and one.subject.kind}
+
+    def get_owner(self, subject: Subject) -> Subject:
+        owner = self.now.get_owner(subject)
+        return self.before.get_owner(subject) if owner == subject else owner
+
+    @cached_property
+    def touched(self) -> set[Subject]:
+        """The objects that the action was aimed at, and their apps."""
+        subjects = set(self.writes)
+        if self.action and self.is_fault and "pod" in self.action.detail:
+            subjects.add(Subject("Pod", self.action.detail["pod"]))
+        return subjects | set(map(self.get_owner, subjects))
+
+    def list_fields(self, subject: Subject) -> tuple[str, ...]:
+        """Return the paths at which an object differs from what it was before the story."""
+        old, new = self.before.find(subject), self.now.find(subject)
+        return tuple(one.path for one in list_changed_fields(old, new)) if old and new else ()
+
+    def find_earlier_problem(self, subject: Subject) -> Problem | None:
+        """Return what was wrong with an object at the start, unless that was a normal stage."""
+        problem = self.before.failures.get(subject) if self.action else None
+        return problem if problem and problem.is_lasting else None
+
+    def is_unchanged(self, problem: Problem) -> bool:
+        """Check whether a problem, or its app's, had the same root cause before the story."""
+        subjects = problem.subject, self.get_owner(problem.subject)
+        earlier = filter(None, map(self.find_earlier_problem, subjects))
+        return any(one.root_cause.reason == problem.root_cause.reason for one in earlier)
+
+    def is_bystander(self, subject: Subject) -> bool:
+        """Check for an object that the action left alone, and that changes or fails by itself."""
+        if subject in self.touched or self.action is None:
+            return False
+        if subject.kind == "CronJob":
+            return True
+        earlier = self.find_earlier_problem(subject)
+        return earlier is not None and earlier.root.subject not in self.touched
+
+    @cached_property
+    def changed(self) -> list[App]:
+        """The apps that the story has changed. Those that the user wrote come first."""
+        # A pod that was not Ready for a while ends as it began, but the story has told of it.
+        told = {one.subject for one in self.milestones if not one.is_user}
+        changed = [
+            app
+            for subject, app in (self.now.apps.items() if self.action else ())
+            if subject not in self.before.apps
+            or self.before.apps[subject].state != app.state
+            or not told.isdisjoint(map(get_subject, app.active))
+        ]
+        changed.sort(key=lambda app: (app.subject not in self.writes, app.obj["kind"] == "Pod"))
+        return changed
+
+    def measure_delay(self, subject: Subject, kinds: Sequence[MilestoneKind] = ()) -> int:
+        """Return the time from the action to the last milestone of an object or of its pods."""
+        namespace, _, name = subject.key.rpartition("/")
+        for one in reversed(self.milestones):
+            is_part = one.workload == name and one.subject.key.startswith(f"{namespace}/")
+            if self.action and (is_part or one.subject == subject):
+                if not kinds or one.kind in kinds:
+                    return one.ns - self.action.ns
+        return 0
+
+    def list_troubles(self) -> list[Problem]:
+        """List what is wrong now, with similar pods as one. The value `owner` is their app."""
+        return [
+            one._replace(values={**one.values, "owner": self.get_owner(one.subject)})
+            for one in list_troubles(self.now.problems)
+            # The system's pods on a failed node are part of that node's fault.
+            if not (one.subject.kind == "Pod" and is_system(one.subject) and _is_on_bad_node(one))
+        ]
+
+
+def _is_on_bad_node(problem: Problem) -> bool:
+    return any(one.subject.kind == "Node" for one in problem.chain)

@@ -1,0 +1,154 @@
+"""What an action has caused among the nodes and components: new faults, and their repair."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.endings.comparison import Comparison, is_system
+from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
+from kubelab.explain.faults import COMPONENT, name_component
+from kubelab.explain.inference import get_subject
+from kubelab.explain.outages import PERMANENT, Outages
+from kubelab.explain.problems import Problem
+from kubelab.explain.summary import describe_counts
+from kubelab.sim.kernel import Event
+from kubelab.sim.reasons import Subject
+
+ROLES = ("apiserver", "controller-manager", "scheduler")
+
+
+def iter_effects(story: Comparison, new_faults: list[Problem]) -> Iterator[Effect]:
+    """Yield the effects on components. Within a rank, the more important ones come first."""
+    problems, action = story.now.problems, story.action
+    has_members = len(problems.outages.members) > 1
+    if assembly := _find_assembly(story):
+        yield assembly
+    elif not problems.has_api or (action and has_members and _concerns_etcd(action)):
+        facts = find_etcd_state(story.cluster), *_list_spared(story)
+        yield Effect(EffectKind.CHANGED, Subject(COMPONENT, "etcd"), Rank.COMPONENT, facts)
+    yield from _iter_repairs(story)
+    yield from _iter_node_changes(story)
+    for fault in new_faults:
+        yield _build_fault(story, fault)
+
+
+def split_faults(story: Comparison) -> tuple[list[Problem], list[Problem]]:
+    """Return the faults in force that the story has brought about, and those that it found."""
+    before, now = story.before.problems, story.now.problems
+    known = {key for fault in before.faults for key in _list_keys(fault, before.outages)}
+    new, earlier = [], []
+    # A load that fails belongs to what the clients notice.
+    for fault in (one for one in now.faults if one.reason != "requests fail"):
+        keys = _list_keys(fault, now.outages)
+        added = [name for reason, name in keys if (reason, name) not in known]
+        kept = [name for reason, name in keys if (reason, name) in known]
+        if added:
+            new.append(now.narrow_fault(fault, added) if kept else fault)
+        if kept:
+            earlier.append(now.narrow_fault(fault, kept) if added else fault)
+    return new, earlier
+
+
+def _list_keys(fault: Problem, outages: Outages) -> list[tuple[str, str]]:
+    """Return what identifies a fault, for each node or component that it affects."""
+    if fault.reason == "partitioned":
+        return [(fault.reason, str(outages.groups))]
+    names = fault.names or [f"{fault.subject.key} {fault.values}"]
+    return [(fault.reason, name) for name in names]
+
+
+def _build_fault(story: Comparison, fault: Problem) -> Effect:
+    before, now = story.before.problems, story.now.problems
+    lost = [role for role in ROLES if now.find_outage(role) and not before.find_outage(role)]
+    facts = [Fact(f"no {lost[0]}" if lost else "fault", {"fault": fault.text})]
+    if not story.writes:
+        facts += _list_spared(story) or [Fact("same pods")] * (not story.changed)
+    # A cordon is told as the write that it is.
+    rank = Rank.ASIDE if fault.reason == "cordoned" else Rank.FAULT
+    return Effect(EffectKind.BROKEN, fault.subject, rank, tuple(facts), fault)
+
+
+def _list_spared(story: Comparison) -> list[Fact]:
+    has_own_apps = not all(map(is_system, story.now.apps))
+    is_spared = has_own_apps and any(map(story.now.problems.find_outage, ROLES))
+    return [Fact("pods spared")] if is_spared else []
+
+
+def count_objects(story: Comparison) -> Fact:
+    return Fact("counts", {"counts": describe_counts(story.now.problems)})
+
+
+def _name_components(story: Comparison, name: str, components: list[str]) -> Fact:
+    labels = [name_component(one, story.cluster.world) for one in components]
+    return Fact(name, {"names": labels, "count": len(labels)})
+
+
+def _list_started(story: Comparison) -> list[str]:
+    started = story.before.problems.outages.stopped - story.now.problems.outages.stopped
+    names = [name for name in story.cluster.world.components if name in started]
+    return [name for name in names if name.startswith((*PERMANENT, "kube-proxy/"))]
+
+
+def _find_assembly(story: Comparison) -> Effect | None:
+    """Return the progress of a cluster that is being assembled by hand."""
+    outages = story.now.problems.outages
+    unstarted = sorted(name for name in outages.unstarted if "/" not in name)
+    if not unstarted:
+        return None
+    permanent = [name for name in story.cluster.world.components if name.startswith(PERMANENT)]
+    running = [name for name in permanent if name not in outages.stopped]
+    names = _list_started(story) or [name for name in running if "/" not in name] or running
+    facts = [_name_components(story, "started", names)] if names else []
+    facts.append(_name_components(story, "unstarted", unstarted))
+    subject = Subject(COMPONENT, (names or unstarted)[0])
+    return Effect(EffectKind.NEW, subject, Rank.COMPONENT, tuple(facts))
+
+
+def _iter_repairs(story: Comparison) -> Iterator[Effect]:
+    if story.action and (started := _list_started(story)):
+        subject, fact = Subject(COMPONENT, started[0]), _name_components(story, "started", started)
+        # A command's node is only where it was typed.
+        if node := story.is_fault and story.action.detail.get("node"):
+            subject, fact = Subject("Node", node), Fact("started", {"names": [node], "count": 1})
+        yield Effect(EffectKind.REPAIRED, subject, Rank.COMPONENT, (fact, count_objects(story)))
+    remaining = {fault.root_cause for fault in story.now.problems.faults}
+    for fault in story.before.problems.faults:
+        if fault.subject.kind and fault.root_cause not in remaining:
+            yield Effect(EffectKind.REPAIRED, fault.subject)
+
+
+def _iter_node_changes(story: Comparison) -> Iterator[Effect]:
+    old = set(map(get_subject, story.before.list_kind("Node")))
+    new = set(map(get_subject, story.now.list_kind("Node")))
+    if len(old) != len(new):
+        facts = Fact("nodes", {"count": len(new), "earlier": len(old)}), count_objects(story)
+        for node in sorted(old ^ new):
+            kind = EffectKind.NEW if node in new else EffectKind.GONE
+            yield Effect(kind, node, Rank.COMPONENT, facts)
+
+
+def _concerns_etcd(action: Event) -> bool:
+    groups = [action.detail.get("started") or (), action.detail.get("stopped") or ()]
+    names = [name for group in (*groups, *action.detail.get("groups", ())) for name in group]
+    return action.verb.endswith("_member") or any(name.startswith("etcd-") for name in names)
+
+
+def find_etcd_state(cluster: ClusterLike) -> Fact:
+    """Return how many members etcd has now, which of them leads, and whether it accepts writes."""
+    outages, components = Outages(cluster, len(cluster.trace)), cluster.world.components
+    values: dict[str, object] = {"revision": cluster.at(event=len(cluster.trace)).revision}
+    members = [components[name] for name in outages.members if hasattr(components[name], "raft")]
+    running = {one.name: one.raft for one in members if one.name not in outages.stopped}
+    if not running:
+        return Fact("etcd stopped" if members else "etcd revision", values)
+    voters = list(max(running.values(), key=lambda raft: raft.applied).voters)
+    quorum = len(voters) // 2 + 1
+    values |= {"size": len(voters), "quorum": quorum}
+    reach = {name: len(outages.list_reachable(name, voters)) for name in running}
+    for name, raft in running.items():
+        if raft.role == "leader" and reach[name] >= quorum:
+            values |= {"leader": name, "term": raft.term, "count": reach[name]}
+            state = "etcd whole" if reach[name] == len(voters) else "etcd degraded"
+            return Fact(state if len(voters) > 1 else "etcd alone", values)
+    return Fact("etcd leaderless" if max(reach.values()) >= quorum else "etcd no quorum", values)

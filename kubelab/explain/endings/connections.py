@@ -1,0 +1,263 @@
+"""Test whether clients reach Services, on frozen forks from before the action and from now.
+
+A probe looks up a name and opens a connection. The kernel answers it, so no app has to run.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj, get, labels_of, name_of, namespace_of
+from kubelab.api.selectors import compile_selector
+from kubelab.explain.actions import NODE_COMMAND_VERBS
+from kubelab.explain.endings import forks
+from kubelab.explain.endings.comparison import Comparison, State, is_system
+from kubelab.explain.endings.record import Clients, Connection, Fact, Rank, Reach
+from kubelab.explain.inference import get_subject
+from kubelab.explain.probes import (
+    DNS_SERVICE,
+    Client,
+    Probe,
+    Result,
+    find_problem,
+    get_client,
+    send_probes,
+)
+from kubelab.explain.problems import Problem
+from kubelab.network.dns.resolver import PORT
+from kubelab.sim.reasons import Subject
+
+MAX_CLIENTS, MAX_ROUTES = 4, 12
+# A rule picks an endpoint at random, so the routes share this many more connections.
+MAX_REPEATS, MAX_REPEATS_PER_ENDPOINT = 48, 4
+API_SERVICE = Subject("Service", "default/kubernetes")
+NETWORK_KINDS = ("Service", "Endpoints", "EndpointSlice", "NetworkPolicy", "Namespace", "Pod")
+# Deleting a Service, or all of its pods, is meant to cut its clients off.
+INTENDED = ("missing", "no matching pods")
+
+
+class Route(NamedTuple):
+    """A client, and one port of a Service."""
+
+    client: Subject
+    service: Subject
+    port: int
+    protocol: str
+
+
+class Prober:
+    """Tests the connections of one ending. `replayed` counts the events that this took."""
+
+    def __init__(self, story: Comparison, new_faults: list[Problem]) -> None:
+        self.story, self.replayed = story, 0
+        self.affected = _find_affected(story, new_faults)
+
+    def test(self) -> Clients:
+        """Return the connections that were tested, and what was left out."""
+        story = self.story
+        if not _may_affect_clients(story):
+            return Clients()
+        clients, ports = self._list_clients(), self._list_ports()
+        if obstacle := forks.find_obstacle(story.cluster):
+            return Clients(untested=obstacle if ports else None)
+        routes = self._choose_routes(clients[:MAX_CLIENTS], ports)
+        if not routes:
+            return Clients()
+        after = self._send(forks.fork_frozen(story.cluster), story.now, routes[:MAX_ROUTES])
+        before = self._test_past(after)
+        connections = [self._compare(one, before.get(one, []), after[one]) for one in after]
+        is_sample = len(clients) > MAX_CLIENTS or len(routes) > MAX_ROUTES
+        return Clients(tuple(connections), Fact("untested rest" if is_sample else "untested HTTP"))
+
+    def _list_clients(self) -> list[Subject]:
+        """Return the apps that can send a probe. Those that the action affects come first."""
+        story = self.story
+        stored = story.now.problems.stored
+        services = [one for one in story.now.list_kind("Service") if get(one, "spec", "selector")]
+        backends = {
+            get_subject(pod) for one in services[:MAX_ROUTES] for pod in stored.list_pods(one)
+        }
+        servers = set(map(story.get_owner, backends))
+        own = [one for one in story.now.apps if not is_system(one)]
+        clients = [one for one in own if self._find_sender(story.now, one)]
+        clients.sort(key=lambda one: (one not in self.affected, one in servers))
+        return [one for one in clients if not story.is_bystander(one)] or clients
+
+    def _list_ports(self) -> list[tuple[Subject, int, str]]:
+        """Return the ports that the Services had or have, those of affected Services first."""
+        ports = [
+            (get_subject(service), row["port"], row.get("protocol", "TCP"))
+            for state in (self.story.before, self.story.now)
+            for service in state.list_kind("Service")
+            if get(service, "spec", "type") != "ExternalName"
+            for row in get(service, "spec", "ports") or ()
+        ]
+        own = [one for one in ports if one[0] != API_SERVICE and not is_system(one[0])]
+        return sorted(dict.fromkeys(own), key=lambda one: one[0] not in self.affected)
+
+    def _choose_routes(
+        self, clients: list[Subject], ports: list[tuple[Subject, int, str]]
+    ) -> list[Route]:
+        """Pair clients with Services, so that each Service is tried before any is tried again."""
+        story = self.story
+        turns: dict[Route, int] = {}
+        for service, port, protocol in ports[: MAX_ROUTES + 1]:
+            servers = _list_servers(story.before, service) | _list_servers(story.now, service)
+            others = [one for one in clients if one not in servers]
+            for turn, client in enumerate(others or clients):
+                turns[Route(client, service, port, protocol)] = turn
+        routes = sorted(turns, key=lambda one: (self.affected.isdisjoint(one[:2]), turns[one]))
+        if not _has_dns(story):
+            return routes
+        nodes = [get_subject(one) for one in story.now.list_kind("Node")]
+        return [Route(one, DNS_SERVICE, PORT, "UDP") for one in clients or nodes[-1:]] + routes
+
+    def _find_sender(self, state: State, client: Subject) -> Client | None:
+        """Return one running pod of an app, preferably one that the action affects."""
+        if client.kind == "Node":
+            return Client(client.key)
+        pods = [
+            pod
+            for pod in (state.apps[client].active if client in state.apps else ())
+            if get(pod, "status", "podIP")
+            and f"kernel/{get(pod, 'spec', 'nodeName')}" not in state.problems.outages.stopped
+        ]
+        pods.sort(key=lambda pod: get_subject(pod) not in self.affected)
+        return get_client(pods[0]) if pods else None
+
+    def _send(
+        self, twin: ClusterLike, state: State, routes: list[Route]
+    ) -> dict[Route, list[Result]]:
+        probes = [
+            (probe, route)
+            for route in routes
+            if (sender := self._find_sender(state, route.client))
+            for probe in self._iter_probes(state, route, sender, MAX_REPEATS // len(routes))
+        ]
+        owners, results = dict(probes), defaultdict(list)
+        for result in send_probes(twin, [probe for probe, _ in probes]):
+            if result.was_sent:
+                results[owners[result.probe]].append(result)
+        return results
+
+    def _iter_probes(
+        self, state: State, route: Route, sender: Client, repeats: int
+    ) -> Iterator[Probe]:
+        if route.service == DNS_SERVICE:
+            yield Probe(sender, "resolve", ("kubernetes.default",))
+            return
+        service = state.find(route.service) or self.story.before.find(route.service)
+        if service is None:
+            return
+        address = get(service, "spec", "clusterIP", default="None")
+        if _has_dns(self.story):
+            yield Probe(sender, "resolve", (f"{name_of(service)}.{namespace_of(service)}",))
+        if address != "None":
+            endpoints = max(len(state.problems.stored.list_pods(service)), 1)
+            for _ in range(min(repeats, MAX_REPEATS_PER_ENDPOINT * endpoints)):
+                yield Probe(sender, "connect", (address, route.port, route.protocol))
+
+    def _test_past(self, after: dict[Route, list[Result]]) -> dict[Route, list[Result]]:
+        """Repeat the probes just before the action, if that can add something and is affordable."""
+        story = self.story
+        event = story.before.problems.event
+        is_fine = all(_measure_reach(results) is Reach.ALL for results in after.values())
+        has_result = any(
+            not is_system(app.subject) and not story.is_bystander(app.subject)
+            for app in story.changed
+        )
+        cost = forks.count_replayed_events(story.cluster, event)
+        if (is_fine and has_result) or cost > forks.MAX_EVENTS or forks.has_own_code(story.cluster):
+            return {}
+        self.replayed = cost
+        return self._send(forks.fork_frozen(story.cluster, event), story.before, list(after))
+
+    def _compare(self, route: Route, old: list[Result], new: list[Result]) -> Connection:
+        story, before, after = self.story, _measure_reach(old), _measure_reach(new)
+        connection = Connection(route.client, route.service, route.port, before, after)
+        earlier = _explain(story.before, route, old)
+        problem = _explain(story.now, route, new)
+        if problem is None:
+            is_news = earlier is not None and earlier.reason != "no port"
+            return connection._replace(
+                is_news=is_news, rank=Rank.RECOVERY if is_news else Rank.ASIDE
+            )
+        root = problem.root
+        if before is Reach.UNTESTED:
+            # Without a past to compare with, only a cause that the action has touched counts.
+            is_news = root.subject in self.affected or problem.reason == "stale rules"
+            is_news &= root.reason != "other name server"
+        else:
+            is_news = earlier is None or root.subject in story.writes
+        is_intended = root.reason in INTENDED and route.service != DNS_SERVICE
+        rank = Rank.OUTAGE if is_news and not is_intended else Rank.ASIDE
+        return connection._replace(problem=problem, is_news=is_news, rank=rank)
+
+
+def _explain(state: State, route: Route, results: list[Result]) -> Problem | None:
+    failed = next((one for one in results if one.has_failed), None)
+    if failed is None:
+        return None
+    if not state.find(route.service):
+        return state.problems.find(route.service)
+    return find_problem(state.problems, failed, route.service)
+
+
+def _measure_reach(results: list[Result]) -> Reach:
+    if not results:
+        return Reach.UNTESTED
+    if not any(one.has_failed for one in results):
+        return Reach.ALL
+    has_name = not any(one.failed_lookup for one in results)
+    has_connected = any(one.probe.program == "connect" and not one.has_failed for one in results)
+    return Reach.SOME if has_name and has_connected else Reach.NONE
+
+
+def _has_dns(story: Comparison) -> bool:
+    coredns = Subject("Deployment", "kube-system/coredns")
+    return coredns in story.now.apps or story.before.find(DNS_SERVICE) is not None
+
+
+def _may_affect_clients(story: Comparison) -> bool:
+    if story.action is None or not story.now.problems.has_api:
+        return False
+    if story.is_fault or story.action.verb in NODE_COMMAND_VERBS:
+        return True
+    subjects = {one.subject for one in story.milestones}
+    relevant = (one for one in subjects if one.kind in NETWORK_KINDS or is_system(one))
+    return any(not story.is_bystander(story.get_owner(one)) for one in relevant)
+
+
+def _list_servers(state: State, subject: Subject) -> set[Subject]:
+    """Return the apps whose pods a Service selects."""
+    service = state.find(subject)
+    if service is None or not get(service, "spec", "selector"):
+        return set()
+    return {state.get_owner(get_subject(pod)) for pod in state.problems.stored.list_pods(service)}
+
+
+def _find_affected(story: Comparison, new_faults: list[Problem]) -> set[Subject]:
+    """Return the objects whose connections the action is most likely to have changed."""
+    affected = {one.subject for one in story.milestones} | {one.subject for one in new_faults}
+    faults = story.now.problems.faults
+    nodes = {name.rpartition("/")[2] for one in faults for name in (one.subject.key, *one.names)}
+    written = [one for one in story.writes if one.kind == "NetworkPolicy"]
+    policies = list(filter(None, [*map(story.before.find, written), *map(story.now.find, written)]))
+    guarded = set()
+    for pod in story.now.list_kind("Pod"):
+        if any(_is_selected(pod, policy) for policy in policies):
+            guarded.add(story.get_owner(get_subject(pod)))
+        if get(pod, "spec", "nodeName") in nodes:
+            affected.add(get_subject(pod))
+    for service in map(get_subject, story.now.list_kind("Service") if guarded else ()):
+        if guarded & _list_servers(story.now, service):
+            affected.add(service)
+    return affected | guarded | set(map(story.get_owner, affected))
+
+
+def _is_selected(pod: Obj, policy: Obj) -> bool:
+    selector = compile_selector(get(policy, "spec", "podSelector") or Obj())
+    return namespace_of(pod) == namespace_of(policy) and selector.matches(labels_of(pod))

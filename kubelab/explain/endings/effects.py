@@ -1,0 +1,154 @@
+"""What an action has caused among the stored objects: what is new, gone, broken or repaired."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from kubelab.api.objects import Obj, get, uid_of
+from kubelab.api.podstatus import is_true
+from kubelab.explain.endings import apps
+from kubelab.explain.endings.comparison import OWNERS, App, Comparison, is_system
+from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
+from kubelab.explain.holds import find_subject
+from kubelab.explain.inference import get_subject, is_active
+from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.sim.kernel import SECOND
+from kubelab.sim.reasons import Subject
+
+
+def list_effects(story: Comparison) -> list[Effect]:
+    """Return the effects on objects. Within a rank, the more important ones come first."""
+    arrivals = [_build_arrival(story, app) for app in story.changed if not app.problem]
+    effects = [*_iter_removals(story), *_iter_brief_jobs(story), *arrivals]
+    # Workloads matter more than single pods, except for a pod that has just left one.
+    effects.sort(key=lambda one: story.get_owner(one.subject).kind == "Pod")
+    effects += _list_failures(story, effects)
+    return effects + list(_iter_other_objects(story, {one.subject for one in effects}))
+
+
+def _rank_app(story: Comparison, subject: Subject, *, is_repaired: bool = False) -> Rank:
+    if story.is_bystander(subject) and not is_repaired:
+        return Rank.ASIDE
+    return Rank.SYSTEM_APP if is_system(subject) else Rank.APP
+
+
+def _add_delay(story: Comparison, fact: Fact, delay_ns: int) -> Fact:
+    if delay_ns < SECOND // 2:
+        return fact
+    return Fact(fact.name, {**fact.values, "ns": delay_ns, "is_power_cut": story.is_power_cut})
+
+
+def _build_arrival(story: Comparison, app: App) -> Effect:
+    subject, old = app.subject, story.before.apps.get(app.subject)
+    is_repaired = story.find_earlier_problem(subject) is not None
+    kind = EffectKind.CHANGED if old else EffectKind.NEW
+    return Effect(
+        EffectKind.REPAIRED if is_repaired else kind,
+        subject,
+        _rank_app(story, subject, is_repaired=is_repaired),
+        _list_arrival_facts(story, old, app),
+        fields=story.list_fields(subject),
+    )
+
+
+def _list_arrival_facts(story: Comparison, old: App | None, app: App) -> tuple[Fact, ...]:
+    if (owner := story.before.get_owner(app.subject)) != app.subject and app.obj["kind"] == "Pod":
+        return (Fact("released", {"owner": owner.key.rpartition("/")[2]}),)
+    if old and not old.problem and not story.writes:
+        pods = set(map(get_subject, (*old.pods, *app.pods)))
+        if restart := apps.find_restart([one for one in story.milestones if one.subject in pods]):
+            return restart
+    # An app has arrived when its last pod becomes Ready, even if old pods take longer to stop.
+    ready_ns = story.measure_delay(app.subject, [MilestoneKind.READY]) if app.active else 0
+    delay_ns = ready_ns or story.measure_delay(app.subject)
+    result = _add_delay(story, apps.find_result(old, app), delay_ns)
+    turnover = apps.find_turnover(old, app) if old else None
+    return (result, turnover) if turnover else (result,)
+
+
+def _iter_removals(story: Comparison) -> Iterator[Effect]:
+    """Yield each namespace and app that is gone. A namespace stands for the apps in it."""
+    gone = {key: app for key, app in story.before.apps.items() if not story.now.find(key)}
+    for subject in story.writes:
+        if subject.kind == "Namespace" and not story.now.find(subject):
+            inside = [gone.pop(one) for one in list(gone) if one.key.startswith(f"{subject.key}/")]
+            yield _build_removal(story, subject, [pod for app in inside for pod in app.pods])
+    for subject, app in gone.items():
+        if subject in story.writes or not is_system(subject):
+            yield _build_removal(story, subject, app.pods)
+
+
+def _build_removal(story: Comparison, subject: Subject, pods: list[Obj]) -> Effect:
+    remaining = filter(None, (story.now.find(get_subject(pod)) for pod in pods))
+    if subject.kind == "Pod":
+        fact = Fact("pod gone")
+    elif orphans := sum(map(is_active, remaining)):
+        fact = Fact("gone without pods", {"count": orphans})
+    else:
+        fact = Fact("gone with pods" if pods else "gone", {"count": len(pods)})
+    fact = _add_delay(story, fact, story.measure_delay(subject))
+    # A drain evicts a broken pod along with the others, but is not about it.
+    is_aside = (
+        len(story.writes) > 1 and subject.kind == "Pod" and story.find_earlier_problem(subject)
+    )
+    rank = Rank.SYSTEM_APP if is_aside else _rank_app(story, subject)
+    return Effect(EffectKind.GONE, subject, rank, (fact,))
+
+
+def _iter_brief_jobs(story: Comparison) -> Iterator[Effect]:
+    """Yield each Job that the user created, and that has finished and been removed."""
+    for subject in story.writes:
+        if subject.kind != "Job" or story.before.find(subject) or story.now.find(subject):
+            continue
+        last = next(one for one in reversed(story.milestones) if one.subject == subject)
+        job = find_subject(story.cluster.at(event=last.event - 1), subject)
+        if job and not last.is_user:
+            name = "job came and went" if is_true(job["status"], "Complete") else "failed job gone"
+            fact = Fact(name, {"count": get(job, "status", "succeeded", default=0)})
+            fact = _add_delay(story, fact, story.measure_delay(subject))
+            yield Effect(EffectKind.GONE, subject, Rank.APP, (fact,))
+
+
+def _list_failures(story: Comparison, results: list[Effect]) -> list[Effect]:
+    """Return the objects that are newly broken, beginning with the apps."""
+    problems = [app.problem for app in story.now.apps.values() if app.problem]
+    for one in story.now.failures.values():
+        if one.subject.kind not in (*OWNERS, "Pod") or one.reason == "retry":
+            problems.append(one)
+    changed = {app.subject for app in story.changed if not story.is_bystander(app.subject)}
+    changed |= {one.subject for one in results if one.rank is not Rank.ASIDE}
+    effects = []
+    for problem in problems:
+        is_news = problem.subject in changed or not story.is_unchanged(problem)
+        if is_news and not _is_incidental(story, story.get_owner(problem.subject), changed):
+            facts = apps.list_failure_facts(story, problem)
+            effects.append(Effect(EffectKind.BROKEN, problem.subject, Rank.BROKEN, facts, problem))
+    return sorted(effects, key=lambda one: one.subject not in story.touched)
+
+
+def _is_incidental(story: Comparison, subject: Subject, changed: set[Subject]) -> bool:
+    """Check whether an object's new problem is beside the point of the story."""
+    if story.is_bystander(subject):
+        return True
+    if subject.kind == "Service":
+        # A Service is expected to lose its endpoints along with its app.
+        return bool(changed)
+    return is_system(subject) and subject not in story.touched and not all(map(is_system, changed))
+
+
+def _iter_other_objects(story: Comparison, known: set[Subject]) -> Iterator[Effect]:
+    """Yield the differences in the other objects that the story mentions, such as single pods."""
+    for subject in dict.fromkeys(one.subject for one in story.milestones):
+        if subject in known or not subject.kind:
+            continue
+        old, new = story.before.find(subject), story.now.find(subject)
+        if new and story.find_earlier_problem(subject) and subject not in story.now.failures:
+            yield Effect(EffectKind.REPAIRED, subject, fields=story.list_fields(subject))
+        elif story.is_bystander(story.get_owner(subject)):
+            continue
+        elif old and not new:
+            yield Effect(EffectKind.GONE, subject)
+        elif new and (not old or uid_of(old) != uid_of(new)):
+            yield Effect(EffectKind.NEW, subject)
+        elif fields := story.list_fields(subject):
+            yield Effect(EffectKind.CHANGED, subject, fields=fields)

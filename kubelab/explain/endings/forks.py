@@ -1,0 +1,60 @@
+"""The copies of a cluster on which an ending tries things out.
+
+Unlike `diagnose`, an ending experiments without being asked. Its experiments are therefore small,
+and never run code that the user wrote, which could be slow or have effects outside the cluster.
+"""
+
+from __future__ import annotations
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.endings.record import Fact
+from kubelab.network.dns.resolver import PORT
+from kubelab.node.runtime.custom_images.store import added_images
+from kubelab.sim.extension import is_built_in
+
+# A default cluster boots in about this many events. An ending may simulate as many on its forks.
+MAX_EVENTS = 1700
+
+
+def find_obstacle(cluster: ClusterLike) -> Fact | None:
+    """Return why nothing can be tried on a copy of a cluster, if that is so."""
+    if cluster.followed or cluster.imported is not None:
+        return Fact("untested import")
+    if "kubelets" in cluster.world.components:
+        return Fact("untested size")
+    if cluster.world.replacements or (has_own_code(cluster) and _has_own_name_server(cluster)):
+        return Fact("untested code")
+    return None
+
+
+def has_own_code(cluster: ClusterLike) -> bool:
+    """Check whether running a copy could run one of the user's apps or controllers."""
+    world = cluster.world
+    return (
+        any(image.runs_python for image in added_images(world).values())
+        or not all(map(is_built_in, world.components["you"].programs.values()))
+        or any(name.startswith("operator/") for name in world.components)
+    )
+
+
+def _has_own_name_server(cluster: ClusterLike) -> bool:
+    return any(
+        port == PORT and listener.owner.startswith("runtime/")
+        for name, kernel in cluster.world.components.peek_items()
+        if name.startswith("kernel/")
+        for (_, _, port), listener in getattr(kernel, "listeners", {}).items()
+    )
+
+
+def count_replayed_events(cluster: ClusterLike, event: int) -> int:
+    """Return how many events a fork from an earlier event has to simulate again."""
+    return event - max(
+        (shot[0] for shot in cluster.history.snapshots if shot[0] <= event), default=0
+    )
+
+
+def fork_frozen(cluster: ClusterLike, event: int | None = None) -> ClusterLike:
+    """Return a copy in which only the probes move, so that waiting for a timeout costs nothing."""
+    twin = cluster.fork(event)
+    twin.world.drop_pending_events()
+    return twin

@@ -1,0 +1,116 @@
+"""Try a problem's remedy on a fork, so that an ending offers only advice that helps."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import get
+from kubelab.api.rest import build_url
+from kubelab.explain.endings import forks
+from kubelab.explain.holds import find_subject
+from kubelab.explain.problems import Problem, Problems
+from kubelab.sim.reasons import Subject
+
+# The fork is checked after each of these times. Together they outlast a Lease and a resync.
+CHECK_SECONDS = (2, 4, 12, 12)
+MERGE_PATCH = {"Content-Type": "application/merge-patch+json"}
+
+
+def is_helpful(cluster: ClusterLike, problem: Problem, max_events: int) -> bool:
+    """Check whether a problem ends, or is on its way to ending, once its remedy is applied."""
+    link = next((one for one in reversed(problem.chain) if one.own_remedy), None)
+    if link is None or link.reason not in REMEDIES:
+        return False
+    if forks.find_obstacle(cluster) or forks.has_own_code(cluster):
+        return False
+    twin, limit = cluster.fork(), len(cluster.trace) + max_events
+    try:
+        REMEDIES[link.reason](twin, link, problem.subject)
+    except (TimeoutError, ValueError):
+        # Another fault is in the way, such as a stopped API server or a node without power.
+        return False
+    for seconds in CHECK_SECONDS:
+        is_spent = twin.run_until(lambda _: len(twin.trace) >= limit, seconds)
+        remaining = Problems(twin).find(problem.subject)
+        if remaining is None or remaining.reason == "missing" or not remaining.is_lasting:
+            return True
+        if is_spent:
+            break
+    return False
+
+
+def _get_url(twin: ClusterLike, subject: Subject) -> str:
+    namespace, _, name = subject.key.rpartition("/")
+    return build_url(twin.row_of(subject.kind), namespace, name)
+
+
+def _patch(twin: ClusterLike, subject: Subject, patch: Mapping[str, object]) -> None:
+    twin.request("PATCH", _get_url(twin, subject), patch, MERGE_PATCH)
+
+
+def _create(twin: ClusterLike, kind: str, name: str, fields: Mapping[str, object]) -> None:
+    row = twin.row_of(kind)
+    obj = {**fields, "apiVersion": row.api_version, "kind": kind, "metadata": {"name": name}}
+    twin.request("POST", build_url(row), obj)
+
+
+def _start(twin: ClusterLike, link: Problem, _: Subject) -> None:
+    for name in link.names:
+        twin.faults.start(name)
+
+
+def _power_on(twin: ClusterLike, link: Problem, _: Subject) -> None:
+    for name in link.names:
+        twin.faults.start_node(name)
+
+
+def _heal(twin: ClusterLike, link: Problem, _: Subject) -> None:
+    twin.faults.heal()
+
+
+def _allow_one_unavailable(twin: ClusterLike, _: Problem, workload: Subject) -> None:
+    _patch(twin, workload, {"spec": {"strategy": {"rollingUpdate": {"maxUnavailable": 1}}}})
+
+
+def _create_class(twin: ClusterLike, link: Problem, _: Subject) -> None:
+    claim = find_subject(twin.moment(), link.subject)
+    for model in twin.moment().list("StorageClass")[:1]:
+        _create(twin, "StorageClass", get(claim, "spec", "storageClassName"), model)
+
+
+def _create_volume(twin: ClusterLike, link: Problem, _: Subject) -> None:
+    wanted = get(find_subject(twin.moment(), link.subject), "spec")
+    spec = {key: get(wanted, key) for key in ("accessModes", "storageClassName", "volumeMode")}
+    spec |= {"capacity": get(wanted, "resources", "requests"), "hostPath": {"path": "/mnt"}}
+    _create(twin, "PersistentVolume", "kubelab-remedy", {"spec": spec})
+
+
+def _delete_awaited(twin: ClusterLike, link: Problem, _: Subject) -> None:
+    if link.hold and link.hold.on:
+        twin.request("DELETE", _get_url(twin, link.hold.on))
+
+
+Remedy = Callable[[ClusterLike, Problem, Subject], None]
+
+
+def _remove_field(part: str, field: str) -> Remedy:
+    return lambda twin, link, _: _patch(twin, link.subject, {part: {field: None}})
+
+
+# How to do what each reason's remedy says, given the fork, the problem and what it holds up.
+REMEDIES: dict[str, Remedy] = {
+    "stopped": _start,
+    "no quorum": _start,
+    "powered off": _power_on,
+    "partitioned": _heal,
+    "own pod": _allow_one_unavailable,
+    "no class": _create_class,
+    "no volume": _create_volume,
+    "no match": _create_volume,
+    "discovery": _delete_awaited,
+    "cordoned": _remove_field("spec", "unschedulable"),
+    "paused": _remove_field("spec", "paused"),
+    "scheduling gates": _remove_field("spec", "schedulingGates"),
+    "finalizers": _remove_field("metadata", "finalizers"),
+}

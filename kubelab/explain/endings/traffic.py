@@ -1,0 +1,93 @@
+"""What clients went through during a story: failed requests, or a Service without endpoints."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections import Counter
+from itertools import pairwise
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import labels_of, namespace_of
+from kubelab.explain.endings.comparison import Comparison
+from kubelab.explain.endings.record import Fact, Traffic
+from kubelab.explain.milestones import read_object
+from kubelab.explain.probes import DNS_SERVICE
+from kubelab.explain.transitions import list_ready_endpoints
+from kubelab.sim.kernel import Event
+from kubelab.sim.reasons import Subject
+
+# The requests of this many seconds say whether a load fails now.
+RECENT_SECONDS = 3
+
+
+def measure_traffic(cluster: ClusterLike, start: int, end: int) -> Traffic | None:
+    """Return how the requests of the running loads fared between two events, if there were any."""
+    failed = recent = 0
+    errors: Counter[str] = Counter()
+    for load in getattr(cluster.world.components.get("load"), "loads", {}).values():
+        seconds = load.recorder.seconds if load.is_running else []
+        first, last = (bisect_right(seconds, at, key=lambda one: one.event) for at in (start, end))
+        for second in seconds[max(first, last - RECENT_SECONDS) : last]:
+            recent += second.requests
+            for kind, count in second.failures:
+                errors[load.recorder.failures[kind].reason] += count
+        # An outage that was under way at the start counts from its own beginning.
+        while any(one.errors for one in seconds[max(first - RECENT_SECONDS, 0) : first]):
+            first -= 1
+        failed += sum(second.errors for second in seconds[first:last])
+    if not recent:
+        return None
+    return Traffic(failed, errors.total() / recent, errors.most_common(1)[0][0] if errors else "")
+
+
+class EndpointHistory:
+    """The number of ready endpoints that each Service had, whenever a story changed it."""
+
+    def __init__(self) -> None:
+        # For each Service, the times and the totals, beginning with the total before the story.
+        self._totals: dict[Subject, list[tuple[int, int]]] = {}
+        self._slices: dict[Subject, dict[str, int]] = {}
+        self._seen = 0
+
+    def read(self, cluster: ClusterLike, event: Event) -> None:
+        """Read an event that stores an EndpointSlice, while its revision is still at hand."""
+        if event.id == self._seen:
+            return
+        self._seen = event.id
+        for write in (*event.detail.get("earlier", ()), event.detail):
+            key = str(write.get("key"))
+            if key.startswith("/registry/endpointslices/"):
+                self._read_slice(cluster, key, int(write["revision"]), event.ns)
+
+    def _read_slice(self, cluster: ClusterLike, key: str, revision: int, ns: int) -> None:
+        old, new = (read_object(cluster, at, key) for at in (revision - 1, revision))
+        if new and (name := labels_of(new).get("kubernetes.io/service-name")):
+            service = Subject("Service", f"{namespace_of(new)}/{name}")
+            slices = self._slices.setdefault(service, {})
+            slices[key] = len(list_ready_endpoints(new))
+            totals = self._totals.setdefault(service, [(ns, len(list_ready_endpoints(old)))])
+            totals.append((ns, sum(slices.values())))
+
+    def find_interruption(self, story: Comparison) -> Fact | None:
+        """Return the worst moment of the first Service that had endpoints, and has some again."""
+        for service, totals in self._totals.items():
+            if service != DNS_SERVICE and totals[0][1] and totals[-1][1]:
+                if fact := _find_low_point(story, service, totals):
+                    return fact
+        return None
+
+
+def _find_low_point(
+    story: Comparison, service: Subject, totals: list[tuple[int, int]]
+) -> Fact | None:
+    steps = list(pairwise(totals))
+    if gap := sum(end - start for (start, count), (end, _) in steps if not count):
+        return Fact("gap", {"service": service, "ns": gap})
+    lost_ns = next((ns for (_, old), (ns, new) in steps if new < old), 0)
+    if lost_ns and story.action and story.is_power_cut:
+        return Fact("dead endpoint", {"service": service, "ns": lost_ns - story.action.ns})
+    least = min(count for _, count in totals)
+    # During a fault, an endpoint that is listed as ready may be unreachable.
+    if lost_ns and not story.is_fault and least < totals[-1][1]:
+        return Fact("fewer endpoints", {"service": service, "count": least})
+    return None

@@ -1,0 +1,370 @@
+"""Put an ending into words, and shorten them to fit. The cause is the last thing to be dropped."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from enum import IntEnum, auto
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.captions import Caption
+from kubelab.explain.endings.components import find_etcd_state
+from kubelab.explain.endings.record import (
+    Connection,
+    Effect,
+    EffectKind,
+    Ending,
+    Fact,
+    Fate,
+    Rank,
+    Reach,
+    Traffic,
+)
+from kubelab.explain.endings.texts import CAUSES, TEXTS
+from kubelab.explain.endings.traffic import measure_traffic
+from kubelab.explain.faults import COMPONENT
+from kubelab.explain.holds import format_duration, name_subject
+from kubelab.explain.milestones import Milestone
+from kubelab.explain.probes import DNS_SERVICE
+from kubelab.explain.problems import Problem
+from kubelab.explain.sentences import (
+    join_sentences,
+    name_object,
+    shorten_note,
+    split_title,
+    to_lower,
+    to_upper,
+)
+from kubelab.explain.summary import explain
+from kubelab.explain.titles import MAX_REASON_LENGTH, describe_reason, write_title
+from kubelab.sim.plurals import join_names
+from kubelab.sim.reasons import Subject
+from kubelab.sim.templates import describe_component, fill_template, truncate_words
+
+DONE, SETTLED, STUCK = "Done", "Settled", "Stuck"
+# The space for the headline and the rest together, in the smallest type.
+MAX_LENGTH = 300
+MAX_SENTENCES, MAX_ERROR_WORDS = 3, 25
+# More apps or problems than this are summed up in one sentence.
+MAX_LISTED = 2
+# The links of a chain that add nothing between the symptom and the root cause.
+OBVIOUS = ("node lost", "NotReady", "degraded", "rollout", "no endpoints", "no class", "undecided")
+SYMPTOMS = {
+    "rollout": "the rollout of {app} is stuck",
+    "degraded": "{app} is stuck with {ready} of {wanted:pod} Ready",
+}
+
+
+class Need(IntEnum):
+    """How much a sentence is needed. The one that comes last here is dropped first."""
+
+    CAUSE = auto()
+    OUTAGE = auto()
+    PROBLEM = auto()
+    REMEDY = auto()
+    TRAFFIC = auto()
+    DETAIL = auto()
+    EXTRA = auto()
+
+
+Sentence = tuple[Need, str]
+
+
+def write_label(ending: Ending, *, is_waiting: bool) -> str:
+    """Return the name on the time track. `is_waiting` tells whether a timer is still running."""
+    if ending.is_failure:
+        return STUCK
+    return SETTLED if is_waiting or ending.has_problems else DONE
+
+
+def write_ending(ending: Ending) -> Caption:
+    """Return the headline, and the sentences below it."""
+    headline, details = _write_headline(ending)
+    title, cause = split_title(headline)
+    room = min(MAX_LENGTH - len(title), MAX_REASON_LENGTH)
+    sentences = [(Need.CAUSE, cause), *details, *_iter_results(ending), *_iter_clients(ending)]
+    problem = ending.headline.problem
+    remedy = Need.REMEDY, problem.remedy if problem and ending.has_remedy else ""
+    others = _list_other_problems(ending)
+    in_full = [(Need.PROBLEM, one.text) for one in others[:1]]
+    in_full += [(Need.EXTRA, one.text) for one in others[1:]]
+    kept = _fit([*sentences, *in_full, remedy], room)
+    if len(others) > MAX_LISTED or not all(one in kept for one in in_full):
+        kept = _fit([*sentences, (Need.PROBLEM, _sum_up(ending, others)), remedy], room)
+    if len(kept) < MAX_LISTED:
+        kept = _fit([*kept, (Need.EXTRA, _describe_tests(ending))], room)
+    return Caption(to_upper(title), shorten_note(_join(kept), MAX_REASON_LENGTH))
+
+
+def _join(sentences: list[Sentence]) -> str:
+    return join_sentences(text for _, text in sentences)
+
+
+def _fit(sentences: list[Sentence], room: int) -> list[Sentence]:
+    """Keep the most needed sentences that fit, in their order. A cause is always kept."""
+    sentences = [one for one in dict.fromkeys(sentences) if one[1]]
+    kept: list[Sentence] = []
+    for sentence in sorted(sentences, key=lambda one: one[0]):
+        need = sentence[0]
+        is_wanted = len(kept) < MAX_SENTENCES or need <= Need.REMEDY
+        if need is Need.CAUSE or (is_wanted and len(_join([*kept, sentence])) <= room):
+            kept.append(sentence)
+    return [one for one in sentences if one in kept]
+
+
+# Facts.
+
+
+def name_app(subject: Subject) -> str:
+    name = subject.key.rpartition("/")[2]
+    if subject.kind == COMPONENT:
+        return describe_component(subject.key)
+    if subject.kind in ("Deployment", "StatefulSet", "DaemonSet"):
+        return name_object(subject.kind, name)
+    return name_subject(Subject(subject.kind, name))
+
+
+def describe_fact(fact: Fact, subject: Subject | None = None) -> str:
+    """Fill in a fact's row of `texts.py`."""
+    values = {name: _describe_value(name, value) for name, value in fact.values.items()}
+    values |= {"after": "", "took": ""}
+    if subject:
+        values |= {"subject": name_subject(subject), "app": name_app(subject)}
+    if isinstance(ns := values.get("ns"), int):
+        length = values["duration"] = format_duration(ns, exact_below=120)
+        values |= {"after": f" after {length}", "took": f", which took {length}"}
+        if values.get("is_power_cut"):
+            values["after"] = values["took"] = f", {length} after the power cut"
+    return fill_template(TEXTS[fact.name], values)
+
+
+def _describe_value(name: str, value: object) -> object:
+    if isinstance(value, Milestone):
+        text = to_lower(write_title([value])) if name == "step" else describe_reason(value)
+        return text.rstrip(".")
+    if isinstance(value, Fact):
+        return describe_fact(value)
+    if isinstance(value, Subject):
+        return name_subject(value)
+    if isinstance(value, Problem):
+        return _describe_problem(value)
+    return "" if value is None else value
+
+
+def _describe_problem(problem: Problem) -> str:
+    app = name_app(problem.subject)
+    if problem.root.reason == "paused":
+        return problem.root.text
+    if problem.reason == "job failed" and problem.cause:
+        return explain(problem, f"{app} has failed")
+    symptom = SYMPTOMS.get(problem.reason, "")
+    return explain(problem, fill_template(symptom, {**problem.values, "app": app}))
+
+
+def describe_etcd(cluster: ClusterLike) -> str:
+    return describe_fact(find_etcd_state(cluster))
+
+
+# The headline, and the other results.
+
+
+def _write_headline(ending: Ending) -> tuple[str, list[Sentence]]:
+    finding, results = ending.headline, _list_results(ending)
+    if isinstance(finding, Connection):
+        return _write_connection_headline(ending, finding)
+    if finding.rank is Rank.APP and (total := _count_results(ending)):
+        return describe_fact(total), []
+    title = describe_fact(finding.facts[0], finding.subject)
+    details = [
+        (Need.CAUSE if fact.name in CAUSES else Need.DETAIL, describe_fact(fact, finding.subject))
+        for fact in finding.facts[1:]
+        # The probes tell more than a dropped packet does.
+        if not (fact.name == "connections dropped" and ending.clients.lost)
+    ]
+    if finding.problem:
+        details[:0] = [(Need.DETAIL, text) for text in _list_links(finding.problem)]
+    if _is_side_effect(ending):
+        title = f"{describe_fact(results[0].facts[0], results[0].subject)}, but {title}"
+    return title, details
+
+
+def _list_links(problem: Problem) -> list[str]:
+    """Return the steps between a symptom and its root cause."""
+    if problem.reason == "job failed" and problem.cause:
+        return [str(problem.values["message"])]
+    return [one.text for one in problem.chain[1:-1] if one.reason not in OBVIOUS]
+
+
+def _list_results(ending: Ending) -> list[Effect]:
+    return [one for one in ending.effects if one.rank is Rank.APP]
+
+
+def _count_results(ending: Ending) -> Fact | None:
+    """Return one fact for many apps that have all arrived, or have all gone."""
+    gone = [one.kind is EffectKind.GONE for one in _list_results(ending)]
+    if len(gone) <= MAX_LISTED or any(gone) != all(gone):
+        return None
+    return Fact("many gone" if gone[0] else "many arrived", {"count": len(gone)})
+
+
+def _is_side_effect(ending: Ending) -> bool:
+    """Check whether the app that the user wrote is fine, but has broken something else."""
+    return ending.headline.rank is Rank.BROKEN and any(
+        one.subject in ending.change.written and one.kind is not EffectKind.GONE
+        for one in _list_results(ending)[:1]
+    )
+
+
+def _iter_results(ending: Ending) -> Iterator[Sentence]:
+    """Yield what the headline leaves out of the change's fate and of the apps' results."""
+    headline, change = ending.headline, ending.change
+    if change.fate is Fate.REFUSED and headline is not change:
+        yield Need.PROBLEM, describe_fact(change.facts[0], change.subject)
+    if total := _count_results(ending):
+        if headline.rank is not Rank.APP:
+            yield Need.DETAIL, describe_fact(total)
+    elif not _is_side_effect(ending):
+        for one in _list_results(ending)[:MAX_LISTED]:
+            if one is not headline:
+                yield Need.DETAIL, describe_fact(one.facts[0], one.subject)
+
+
+# Clients.
+
+
+def _write_connection_headline(ending: Ending, first: Connection) -> tuple[str, list[Sentence]]:
+    problem, clients = first.problem, ending.clients
+    if problem is None:
+        return _describe_connections(first, clients.restored), []
+    if problem.reason == "closed port":
+        title = describe_fact(Fact("closed port", problem.values), first.subject)
+        return title, [(Need.CAUSE, describe_fact(Fact("open ports", problem.values)))]
+    if problem.subject == DNS_SERVICE == first.subject:
+        is_total = clients.traffic and clients.traffic.failing_share >= 1
+        title = TEXTS["no DNS under load" if is_total else "no DNS"]
+        return title, [(Need.CAUSE, explain(problem))]
+    title = f"{_describe_connections(first, clients.lost)}, because {problem.root.brief}"
+    link = problem.text if problem.cause and problem.reason not in OBVIOUS else ""
+    return title, [(Need.DETAIL, link), (Need.DETAIL, problem.detail.replace("default/", ""))]
+
+
+def _describe_connections(first: Connection, others: list[Connection]) -> str:
+    """Say what one client can or cannot reach, along with the clients that fare the same."""
+    alike = [one for one in others if (one.before, one.after) == (first.before, first.after)]
+    pairs = dict.fromkeys((one.client, one.subject) for one in alike)
+    services = [service for client, service in pairs if client == first.client]
+    if first.subject == DNS_SERVICE:
+        services, goal = [DNS_SERVICE], "resolve names"
+    else:
+        goal = f"reach {_name_services(services)}"
+    clients = [client for client, _ in pairs if all((client, one) in pairs for one in services)]
+    who = join_names(dict.fromkeys(map(name_app, clients)), MAX_LISTED)
+    if first.after is Reach.ALL:
+        return f"{who} can now {goal}"
+    if first.after is Reach.SOME:
+        return f"{who} can {goal} only some of the time"
+    return f"{who} {'can no longer' if first.before is Reach.ALL else 'cannot'} {goal}"
+
+
+def _name_services(services: list[Subject]) -> str:
+    names = dict.fromkeys(one.key.removeprefix("default/") for one in services)
+    return f"{'Services' if len(names) > 1 else 'Service'} {join_names(names)}"
+
+
+def _iter_clients(ending: Ending) -> Iterator[Sentence]:
+    clients, headline = ending.clients, ending.headline
+    if clients.traffic and clients.traffic.failing_share:
+        yield Need.OUTAGE, _describe_requests(clients.traffic, explains=not headline.problem)
+    elif clients.lost:
+        yield Need.OUTAGE, _describe_loss(ending)
+    elif clients.traffic:
+        yield Need.TRAFFIC, _describe_requests(clients.traffic)
+    elif clients.interruption:
+        yield Need.TRAFFIC, describe_fact(clients.interruption)
+    elif clients.restored and not isinstance(headline, Connection):
+        yield Need.TRAFFIC, _describe_connections(clients.restored[0], clients.restored)
+
+
+def _describe_loss(ending: Ending) -> str:
+    """Say which connections are lost, unless the headline does, and why if that is news."""
+    first, headline = ending.clients.lost[0], ending.headline
+    text = _describe_connections(first, ending.clients.lost)
+    if isinstance(headline, Connection) and headline.problem:
+        return text if headline.problem.reason == "closed port" else ""
+    if (
+        first.problem
+        and first.rank is Rank.OUTAGE
+        and not _is_told(first.problem, headline.problem)
+    ):
+        return f"{text}, because {first.problem.root.brief}"
+    return text
+
+
+def _is_told(problem: Problem, other: Problem | None) -> bool:
+    return other is not None and other.root_cause.reason == problem.root_cause.reason
+
+
+def describe_traffic(cluster: ClusterLike, start: int, end: int) -> str:
+    """Say in a sentence how the requests of the running loads fared between two events."""
+    traffic = measure_traffic(cluster, start, end)
+    return _describe_requests(traffic) if traffic else ""
+
+
+def _describe_requests(traffic: Traffic, *, explains: bool = False) -> str:
+    if traffic.failing_share:
+        reason = f": {truncate_words(traffic.error, MAX_ERROR_WORDS)}" if explains else ""
+        return f"{max(traffic.failing_share, 0.01):.0%} of the requests fail{reason}."
+    if traffic.failed:
+        return f"Requests succeed again, after {traffic.failed:,} failed."
+    return "All requests to the app succeed."
+
+
+def _describe_tests(ending: Ending) -> str:
+    """Say that the probes have found nothing, and what they left out."""
+    clients = ending.clients
+    if clients.untested is None or clients.traffic or clients.lost:
+        return ""
+    if not clients.connections:
+        return describe_fact(clients.untested)
+    failing = {one.subject for one in clients.connections if one.problem} | {DNS_SERVICE}
+    services = [one.subject for one in clients.connections if one.subject not in failing]
+    values = {"services": _name_services(services), "untested": clients.untested}
+    return describe_fact(Fact("connects", values)) if services else ""
+
+
+# What else is wrong.
+
+
+def _get_owner(problem: Problem) -> Subject:
+    owner = problem.values.get("owner")
+    return owner if isinstance(owner, Subject) else problem.subject
+
+
+def _list_other_problems(ending: Ending) -> list[Problem]:
+    """Return the problems and faults that neither the headline nor an earlier one accounts for."""
+    headline = ending.headline
+    told = headline.problem.chain if headline.problem else []
+    # An app's own effect is left out, because those of its pods say the same in more detail.
+    caused = [one.problem for one in ending.effects if one.problem and one.rank > Rank.BROKEN]
+    others = []
+    for problem in (*caused, *ending.earlier):
+        is_own = _get_owner(problem) == headline.subject and headline.problem is not None
+        if is_own and (problem.reason == "left over" or _is_told(problem, headline.problem)):
+            continue
+        if not any(_is_same(problem, one) for one in told):
+            others.append(problem)
+            told += problem.chain
+    return others
+
+
+def _is_same(problem: Problem, other: Problem) -> bool:
+    is_covered = set(problem.names) <= {other.subject.key, *other.names}
+    return is_covered and (problem.reason, problem.subject) == (other.reason, other.subject)
+
+
+def _sum_up(ending: Ending, problems: list[Problem]) -> str:
+    subjects = []
+    for one in problems:
+        subjects += [Subject(one.subject.kind, name) for name in one.names] or [_get_owner(one)]
+    names = list(dict.fromkeys(map(name_app, subjects)))
+    row = "other problems" if ending.headline.problem else "problems remain"
+    return describe_fact(Fact(row, {"names": names, "count": len(names)}))

@@ -395,6 +395,9 @@ class Cluster(InspectionMixin):
         with self.lock, self.history.batch_run():
             # A real program acts for itself.
             actor = target if target.startswith(OUTSIDE) else "you"
+            if actor == "you" and not (verb == "ask" and args[1].method == "GET"):
+                # The ending of this action's story will test the cluster as it was before.
+                self.history.keep_within_reach()
             seq = self.history.inject(target, verb, *args, cause=self._acts, actor=actor)
             while self.world.handled != seq:
                 self.history.step()

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.endings import components, forks, remedies
+from kubelab.explain.endings import components, remedies
 from kubelab.explain.endings.change import find_change
 from kubelab.explain.endings.comparison import Comparison, State, find_action
 from kubelab.explain.endings.connections import Prober
@@ -24,7 +24,7 @@ class EndingBuilder:
         self._before: State | None = None
         # The probes are repeated only when what they depend on has changed.
         self._probed: object = None
-        self._clients, self._spare_events = Clients(), forks.MAX_EVENTS
+        self._clients = Clients()
         self._helpful: dict[RootCause, bool] = {}
 
     def build(
@@ -57,9 +57,7 @@ class EndingBuilder:
         ]
         inputs = len(own), story.cluster.world.differences.list_all()
         if inputs != self._probed:
-            prober = Prober(story, new_faults)
-            self._probed, self._clients = inputs, prober.test()
-            self._spare_events = forks.MAX_EVENTS - prober.replayed
+            self._probed, self._clients = inputs, Prober(story, new_faults).test()
         return self._clients
 
     def _try_remedy(self, cluster: ClusterLike, ending: Ending) -> bool:
@@ -68,5 +66,5 @@ class EndingBuilder:
             return False
         cause = problem.root_cause
         if cause not in self._helpful:
-            self._helpful[cause] = remedies.is_helpful(cluster, problem, self._spare_events)
+            self._helpful[cause] = remedies.is_helpful(cluster, problem)
         return self._helpful[cause]

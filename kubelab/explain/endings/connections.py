@@ -49,10 +49,10 @@ class Route(NamedTuple):
 
 
 class Prober:
-    """Tests the connections of one ending. `replayed` counts the events that this took."""
+    """Tests the connections of one ending."""
 
     def __init__(self, story: Comparison, new_faults: list[Problem]) -> None:
-        self.story, self.replayed = story, 0
+        self.story = story
         self.affected = _find_affected(story, new_faults)
 
     def test(self) -> Clients:
@@ -172,7 +172,6 @@ class Prober:
         cost = forks.count_replayed_events(story.cluster, event)
         if (is_fine and has_result) or cost > forks.MAX_EVENTS or forks.has_own_code(story.cluster):
             return {}
-        self.replayed = cost
         return self._send(forks.fork_frozen(story.cluster, event), story.before, list(after))
 
     def _compare(self, route: Route, old: list[Result], new: list[Result]) -> Connection:

@@ -112,9 +112,11 @@ def _iter_brief_jobs(story: Comparison) -> Iterator[Effect]:
 def _list_failures(story: Comparison, results: list[Effect]) -> list[Effect]:
     """Return the objects that are newly broken, beginning with the apps."""
     problems = [app.problem for app in story.now.apps.values() if app.problem]
-    for one in story.now.failures.values():
-        if one.subject.kind not in (*OWNERS, "Pod") or one.reason == "retry":
-            problems.append(one)
+    problems += [
+        one
+        for one in story.now.failures.values()
+        if one.subject.kind not in (*OWNERS, "Pod") or one.reason == "retry"
+    ]
     changed = {app.subject for app in story.changed if not story.is_bystander(app.subject)}
     changed |= {one.subject for one in results if one.rank is not Rank.ASIDE}
     effects = []

@@ -12,8 +12,8 @@ from kubelab.network.dns.resolver import PORT
 from kubelab.node.runtime.custom_images.store import added_images
 from kubelab.sim.extension import is_built_in
 
-# A default cluster boots in about this many events. An ending may simulate as many on its forks.
-MAX_EVENTS = 1700
+# The most events to simulate on one fork. A default cluster boots in about 1,700.
+MAX_EVENTS = 1200
 
 
 def find_obstacle(cluster: ClusterLike) -> Fact | None:
@@ -56,5 +56,6 @@ def count_replayed_events(cluster: ClusterLike, event: int) -> int:
 def fork_frozen(cluster: ClusterLike, event: int | None = None) -> ClusterLike:
     """Return a copy in which only the probes move, so that waiting for a timeout costs nothing."""
     twin = cluster.fork(event)
+    twin.history.stop_snapshots()
     twin.world.drop_pending_events()
     return twin

@@ -17,18 +17,21 @@ CHECK_SECONDS = (2, 4, 12, 12)
 MERGE_PATCH = {"Content-Type": "application/merge-patch+json"}
 
 
-def is_helpful(cluster: ClusterLike, problem: Problem, max_events: int) -> bool:
+def is_helpful(cluster: ClusterLike, problem: Problem) -> bool:
     """Check whether a problem ends, or is on its way to ending, once its remedy is applied."""
     link = next((one for one in reversed(problem.chain) if one.own_remedy), None)
     if link is None or link.reason not in REMEDIES:
         return False
     if forks.find_obstacle(cluster) or forks.has_own_code(cluster):
         return False
-    twin, limit = cluster.fork(), len(cluster.trace) + max_events
+    if link.reason not in REPAIRS and Problems(cluster).find_outage():
+        return False
+    twin, limit = cluster.fork(), len(cluster.trace) + forks.MAX_EVENTS
+    twin.history.stop_snapshots()
     try:
         REMEDIES[link.reason](twin, link, problem.subject)
     except (TimeoutError, ValueError):
-        # Another fault is in the way, such as a stopped API server or a node without power.
+        # Another fault is in the way, such as a node without power.
         return False
     for seconds in CHECK_SECONDS:
         is_spent = twin.run_until(lambda _: len(twin.trace) >= limit, seconds)
@@ -99,11 +102,15 @@ def _remove_field(part: str, field: str) -> Remedy:
 
 
 # How to do what each reason's remedy says, given the fork, the problem and what it holds up.
-REMEDIES: dict[str, Remedy] = {
+REPAIRS: dict[str, Remedy] = {
     "stopped": _start,
     "no quorum": _start,
     "powered off": _power_on,
     "partitioned": _heal,
+}
+# The others need an API server that can store a change.
+REMEDIES: dict[str, Remedy] = {
+    **REPAIRS,
     "own pod": _allow_one_unavailable,
     "no class": _create_class,
     "no volume": _create_volume,

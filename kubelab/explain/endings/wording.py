@@ -61,6 +61,7 @@ class Need(IntEnum):
     OUTAGE = auto()
     PROBLEM = auto()
     REMEDY = auto()
+    LINK = auto()
     TRAFFIC = auto()
     DETAIL = auto()
     EXTRA = auto()
@@ -105,7 +106,7 @@ def _fit(sentences: list[Sentence], room: int) -> list[Sentence]:
     kept: list[Sentence] = []
     for sentence in sorted(sentences, key=lambda one: one[0]):
         need = sentence[0]
-        is_wanted = len(kept) < MAX_SENTENCES or need <= Need.REMEDY
+        is_wanted = len(kept) < MAX_SENTENCES or need <= Need.LINK
         if need is Need.CAUSE or (is_wanted and len(_join([*kept, sentence])) <= room):
             kept.append(sentence)
     return [one for one in sentences if one in kept]
@@ -181,7 +182,7 @@ def _write_headline(ending: Ending) -> tuple[str, list[Sentence]]:
         if not (fact.name == "connections dropped" and ending.clients.lost)
     ]
     if finding.problem:
-        details[:0] = [(Need.DETAIL, text) for text in _list_links(finding.problem)]
+        details[:0] = [(Need.LINK, text) for text in _list_links(finding.problem)]
     if _is_side_effect(ending):
         title = f"{describe_fact(results[0].facts[0], results[0].subject)}, but {title}"
     return title, details
@@ -257,6 +258,7 @@ def _describe_connections(first: Connection, others: list[Connection]) -> str:
     else:
         goal = f"reach {_name_services(services)}"
     clients = [client for client, _ in pairs if all((client, one) in pairs for one in services)]
+    clients.sort(key=lambda one: one.kind == "Pod")
     who = join_names(dict.fromkeys(map(name_app, clients)), MAX_LISTED)
     if first.after is Reach.ALL:
         return f"{who} can now {goal}"
@@ -321,7 +323,7 @@ def _describe_requests(traffic: Traffic, *, explains: bool = False) -> str:
 def _describe_tests(ending: Ending) -> str:
     """Say that the probes have found nothing, and what they left out."""
     clients = ending.clients
-    if clients.untested is None or clients.traffic or clients.lost:
+    if clients.untested is None or clients.traffic or clients.lost or ending.is_failure:
         return ""
     if not clients.connections:
         return describe_fact(clients.untested)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from kubelab import Cluster, views
+from kubelab.explain.story import get_story
 from kubelab.views.core.widget import LiveView
 from tests.project.bench.bench_views import Page
 from tests.project.bench.harness import Result, sizes, stopwatch
@@ -32,3 +33,24 @@ def bench_map_step(steps: int) -> Result:
 def bench_next_chapter(seconds: int) -> Result:
     """Find and draw ten chapters. The time should not depend on the length of the history."""
     return step_through_rollout("chapter", 10, seconds)
+
+
+@sizes("Services", small=1, usual=(1, 12))
+def bench_ending(services: int) -> Result:
+    """Build an ending that needs all three forks: the present, the past and a remedy."""
+    cluster = Cluster(nodes=3)
+    cluster.kubectl("run client --image=busybox -- sleep infinity")
+    for number in range(services):
+        cluster.kubectl(f"create deployment web-{number} --image=nginx")
+        cluster.kubectl(f"expose deployment web-{number} --port=80")
+    cluster.run(30)
+    cluster.faults.stop("scheduler")
+    # This is nearly the longest replay that the past can need.
+    cluster.history.run_steps(950)
+    cluster.kubectl("delete pod -l app=web-0 --wait=false")
+    cluster.run(15)
+    story = get_story(cluster, len(cluster.trace))
+    with stopwatch() as watch:
+        last = story.list_chapters(cluster)[-1]
+    assert last.ending and last.ending.has_remedy and last.ending.clients.lost
+    return Result(1, "endings", watch.seconds, last.label)

@@ -402,6 +402,9 @@ class Journal:
             session.expire_copies()
 
     def _is_rewound(self, mark: Mark) -> bool:
+        # A command can take time without causing an event.
+        if mark.ns > self.cluster.world.now:
+            return True
         trace, event = self.cluster.trace, mark.last_event
         if event is None or event.id <= trace.begins:
             return False

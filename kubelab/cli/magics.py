@@ -314,7 +314,7 @@ def register_magics(shell: Any) -> None:
             """Ask a question about the cell's commands: `%%experiment scheduler/too-big`."""
             from kubelab.learn.whatif.cell import open_cell
 
-            return open_cell(line, cell)
+            return open_cell(line, "\n" * errors.count_leading_blank_lines() + cell)
 
         @line_magic
         def step(self, line: str) -> None:

@@ -25,6 +25,8 @@ SHELL_COMMAND = re.compile(r"\s*(?:\$ *)?(?:kubectl|k) +(?P<arguments>[a-z-].*)"
 # IPython takes a cell magic for a line magic if anything precedes it.
 MISPLACED_MAGIC = re.compile(r"Line magic function `(?P<name>%%\w+)` not found")
 CELL_MAGIC = re.compile(r"^[ \t]*(%%\w+)", re.M)
+# The text of the cell that is running.
+_running = {"cell": ""}
 
 
 class CellError(ValueError):
@@ -33,6 +35,12 @@ class CellError(ValueError):
     def __init__(self, line: int, problem: str) -> None:
         ending = "" if problem.endswith((".", "?", "…")) else "."
         super().__init__(f"In line {line} of this cell: {problem}{ending}")
+
+
+def count_leading_blank_lines() -> int:
+    """Return the number of lines above the running cell's magic, which IPython does not pass on."""
+    cell = _running["cell"]
+    return cell.count("\n", 0, len(cell) - len(cell.lstrip()))
 
 
 def _describe_misplaced_magic(name: str) -> str:
@@ -90,13 +98,12 @@ def explain_error(error: BaseException, trace: TracebackType | None, cell: str =
 
 def install_exception_handler(shell: Any) -> None:
     """Install the exception handler in an IPython shell."""
-    running = {"cell": ""}
-    shell.events.register("pre_run_cell", lambda info: running.update(cell=info.raw_cell or ""))
+    shell.events.register("pre_run_cell", lambda info: _running.update(cell=info.raw_cell or ""))
 
     def on_exception(
         shell: Any, kind: Any, error: Any, trace: Any, tb_offset: int | None = None
     ) -> None:
-        message = explain_error(error, trace, running["cell"])
+        message = explain_error(error, trace, _running["cell"])
         is_misused_magic = type(error).__name__ == "UsageError"
         if message:
             # IPython calls this method to get the lines to display.

@@ -83,6 +83,26 @@ def test_a_misused_cell_magic_is_corrected(c, capsys):
     assert "needs a command on its first line" in capsys.readouterr().err
 
 
+@pytest.mark.parametrize(
+    ("cell", "start"),
+    [
+        ("# Mine\n%%experiment tour/scale\nkubectl get pods", "`%%experiment` must be the first"),
+        ("# Mine\n%%experiment tour/scale\nstop scheduler", "`%%experiment` must be the first"),
+        ("%%experiment tour/scale\nls\nkubctl get pods", "In line 3 of this cell: unknown command"),
+        ("\n\n%%experiment tour/scale\nkubctl get pods", "In line 4 of this cell: unknown command"),
+        ("%%experiment tour/scal\nls", "In line 1 of this cell: "),
+    ],
+)
+def test_a_mistake_in_an_experiment_is_reported_once_with_its_line(cell, start):
+    shells = pytest.importorskip("IPython.core.interactiveshell")
+    shell, shown = shells.InteractiveShell(), []
+    shell._showtraceback = lambda kind, error, lines: shown.extend(lines)
+    shell.run_line_magic("load_ext", "kubelab")
+    assert not shell.run_cell(cell).success
+    (message,) = shown
+    assert message.startswith(start) and message.count("line") == 1 and "?." not in message
+
+
 def test_the_magic_in_a_function_uses_the_cluster_of_that_function(c):
     shells = pytest.importorskip("IPython.core.interactiveshell")
     other = c.fork()

@@ -29,7 +29,9 @@ def type_line(page, text):
 
 
 def read_values(cluster):
-    rows = [(one["metadata"]["name"], one["data"]) for one in cluster.moment().list("ConfigMap")]
+    rows = [
+        (one["metadata"]["name"], one.get("data", {})) for one in cluster.moment().list("ConfigMap")
+    ]
     return {name: data["v"] for name, data in rows if "v" in data}
 
 

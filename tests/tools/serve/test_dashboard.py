@@ -90,9 +90,10 @@ def test_another_host_is_accepted_only_from_the_proxy_of_a_hub(server):
 
 
 @pytest.mark.parametrize("view", ["now", "fork"])
-def test_the_page_does_not_reach_the_files_of_the_host(server, tmp_path, view):
+def test_the_page_does_not_reach_the_files_of_the_host(server, tmp_path, view, monkeypatch):
     folder, c = tmp_path / "private", server.cluster
     folder.mkdir()
+    monkeypatch.chdir(folder)
     file = folder / "secret.yaml"
     file.write_text("{apiVersion: v1, kind: ConfigMap, metadata: {name: hunter2}}")
     (folder / "kustomization.yaml").write_text("resources: [secret.yaml]")

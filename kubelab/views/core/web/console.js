@@ -4,6 +4,8 @@ import { LineEditor } from "../../terminal_view/line_editor.js";
 import { listen, make } from "./dom.js";
 import { isNotebookKey } from "./notebook_keys.js";
 
+const MARKED_ROWS = 20;
+
 export function createConsole(send) {
   const screen = make("div");
   let onCompleted = null,
@@ -59,13 +61,16 @@ export function createConsole(send) {
     hint = text ?? "";
     paint();
   }
+  // Only the last rows are marked, because each part that is printed makes the page measure itself.
   function printScreen(text) {
-    const errors = new Set(state?.error ? state.error.split("\n") : []);
+    const errors = state?.error ? state.error.split("\n") : [];
+    const rows = text.match(/[^\n]*\n|[^\n]+/g) ?? [];
     editor.clear();
-    const start = errors.size ? text.lastIndexOf([...errors][0]) : -1;
-    editor.print(start < 0 ? text : text.slice(0, start));
-    for (const row of start < 0 ? [] : text.slice(start).match(/[^\n]*\n?/g))
-      editor.print(row, errors.has(row.replace("\n", "")) ? "kl-command-error" : "");
+    editor.print(rows.slice(0, -MARKED_ROWS).join(""));
+    for (const row of rows.slice(-MARKED_ROWS)) {
+      const className = row.startsWith("kubelab: ") ? "kl-command-remark" : "";
+      editor.print(row, errors.includes(row.replace("\n", "")) ? "kl-command-error" : className);
+    }
   }
   function receive(message) {
     if (message.screen !== undefined) {

@@ -78,6 +78,7 @@ def page(c):
         (["sed s/first/second/ ~/a.yaml | k apply -f -"], "a.yaml"),
         (["k apply -f - < a.yaml"], "a.yaml"),
         (["F=a", 'echo "$(cat $F.yaml)" | k apply -f -'], "a.yaml"),
+        (["cat {a,lost}.yaml 2>/dev/null | k apply -f -"], "a.yaml"),
         (["k apply -f ."], "a.yaml"),
         (["k apply -f app/"], "app/b.yml"),
         (["cd app", "k apply -f b.yml,../a.yaml"], "a.yaml app/b.yml"),
@@ -91,6 +92,12 @@ def test_exactly_the_named_files_are_copied(page, c, lines, copied):
     output = [type_line(page, line) for line in lines][-1]
     assert list_copies(c) == copied.split() and (NOTICE in output) == bool(copied)
     assert sorted(read_values(c)) == [os.path.basename(path)[0] for path in copied.split()]
+
+
+def test_a_script_cannot_name_more_files(page, c, folder):
+    (folder / "deploy.sh").write_text(APPLY)
+    assert "a.yaml was not copied" in type_line(page, "bash deploy.sh")
+    assert list_copies(c) == ["deploy.sh"]
 
 
 def test_a_kustomization_brings_the_files_that_it_lists(page, c, folder):
@@ -133,6 +140,8 @@ def test_a_redirection_writes_only_to_memory_and_its_file_is_kept(page, c, folde
         ("to-hidden.yaml", "hidden"),
         ("../f.yaml", "outside"),
         ("{folder}/../f.yaml", "outside"),
+        ("{folder}/a.yaml", "not a relative path"),
+        ("'app\\b.yml'", "forward slashes"),
         ("up/f.yaml", "outside"),
         ("links", "links/f.yaml is outside"),
         ("large.yaml", "1 MB"),

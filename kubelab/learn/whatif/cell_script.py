@@ -19,6 +19,7 @@ from kubelab.learn.packs.verdicts import truncate_value
 from kubelab.learn.whatif.cell_text import CellCommand
 from kubelab.sim.history import EventLimitReached
 from kubelab.tools.terminal.command_text import tokenize
+from kubelab.tools.terminal.session import INTERRUPTED
 from kubelab.views.core.controls.journal import FILES, get_journal
 
 # The commands of the packs' language that the terminal lacks.
@@ -95,7 +96,10 @@ def _run_command(runner: Runner, command: CellCommand) -> CellResult:
     output, status = get_journal(runner.cluster).perform("run", command.text)
     reason = " ".join(session.last_hints)
     if not reason and not command.fails:
-        reason = session.last_error or (f"the command exited with status {status}" * bool(status))
+        reason = session.last_error
+        # A command such as `kubectl get -w` ends with a Ctrl-C, which its output explains.
+        if not reason and status not in (0, INTERRUPTED):
+            reason = f"the command exited with status {status}"
     return CellResult(output, session.last_error, reason and _describe_problem(command, reason))
 
 

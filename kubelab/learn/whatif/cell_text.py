@@ -15,7 +15,7 @@ from kubelab.learn.packs.runner import ROLE, has_roles
 from kubelab.learn.packs.source import PackError
 from kubelab.node.programs.shell.language.lexer import Lexer, ShellSyntaxError
 from kubelab.node.programs.shell.language.parser import compile_script
-from kubelab.tools.terminal.command_text import split_commands, tokenize
+from kubelab.tools.terminal.command_text import MAX_COMMAND_LINES, split_commands, tokenize
 from kubelab.tools.terminal.remarks import name_pasted_characters
 from kubelab.tools.terminal.session import MAX_INPUT_LENGTH
 
@@ -41,7 +41,7 @@ class CellCommand(NamedTuple):
     @property
     def is_wait(self) -> bool:
         """Whether the command only lets time pass."""
-        return re.fullmatch(r"settle|skip [\w ]+", " ".join(self.words)) is not None
+        return re.fullmatch(r"settle|skip \d{1,9} ?[smhd]?", " ".join(self.words)) is not None
 
 
 def parse_cell(text: str, known: Sequence[str]) -> list[CellCommand]:
@@ -58,11 +58,19 @@ def parse_cell(text: str, known: Sequence[str]) -> list[CellCommand]:
 def _parse_shell_script(text: str, known: Sequence[str]) -> list[CellCommand]:
     commands: list[CellCommand] = []
     has_definitions = False
-    for index, whole, _ in split_commands(textwrap.dedent(text).split("\n")):
+    for index, whole, is_complete in split_commands(textwrap.dedent(text).split("\n")):
         command = whole.lstrip(" \t").removeprefix("$ ").rstrip("\n")
         has_definitions |= _DEFINITION.search(command) is not None
         line = FIRST_LINE + index
-        if problem := _find_problem(command, () if has_definitions else known):
+        try:
+            _check_syntax(command, is_complete=is_complete)
+            problem = "" if has_definitions else _describe_unknown(command, known)
+        except ShellSyntaxError as error:
+            problem = f"{error}."
+            if is_complete and "<<" not in command:
+                # The shell stopped reading at the line with the mistake.
+                line += command.count("\n")
+        if problem:
             raise CellError(line, " ".join([problem, *name_pasted_characters(command)]))
         if tokenize(command):
             commands.append(CellCommand(line, command, command, command.startswith("! ")))
@@ -71,26 +79,29 @@ def _parse_shell_script(text: str, known: Sequence[str]) -> list[CellCommand]:
     return commands
 
 
-def _find_problem(command: str, known: Sequence[str]) -> str:
-    """Return a command's syntax error, or say that it is not one of the known ones, if any."""
+def _check_syntax(command: str, *, is_complete: bool) -> None:
+    """Raise ShellSyntaxError unless the shell can run a command."""
     lexer = Lexer(command)
     try:
         lexer.tokenize()
-        if (delimiter := lexer.missing_delimiter) is not None:
-            return f"the here-document is not closed; add a line with only {delimiter}."
-        code = compile_script(command)
-    except ShellSyntaxError as error:
-        return f"{error}."
+        if (end := lexer.missing_delimiter) is not None:
+            raise ShellSyntaxError(f"the here-document is not closed; add a line with only {end}")
+        if not is_complete and command.count("\n") + 1 >= MAX_COMMAND_LINES:
+            raise ShellSyntaxError(f"a command is limited to {MAX_COMMAND_LINES} lines")
+        compile_script(command)
     except RecursionError:
-        return "the command is nested too deeply."
-    match code:
-        case [("run", [[part], *_], *_), *_] if known and part.kind == "text":
-            if part.text not in known and "/" not in part.text:
-                return _describe_unknown(part.text[:100], known)
-    return ""
+        raise ShellSyntaxError("the command is nested too deeply") from None
 
 
-def _describe_unknown(name: str, known: Sequence[str]) -> str:
+def _describe_unknown(command: str, known: Sequence[str]) -> str:
+    """Return an error if a command begins with a plain name that is not known, or else nothing."""
+    match compile_script(command):
+        case [("run", [[part], *_], *_), *_] if part.kind == "text":
+            name: str = part.text[:100]
+        case _:
+            return ""
+    if name in known or "/" in name:
+        return ""
     matches = difflib.get_close_matches(name, known, n=1, cutoff=0.7) if name.isascii() else []
     return f"unknown command `{name}`" + (f"; did you mean `{matches[0]}`?" if matches else ".")
 

@@ -7,8 +7,10 @@ from collections.abc import Callable, Iterable, Iterator
 from itertools import dropwhile, islice, product, takewhile
 from typing import NamedTuple
 
+from kubelab.node.programs.shell.language.braces import expand_braces
 from kubelab.node.programs.shell.language.lexer import Lexer, ShellSyntaxError, Token, Word
 from kubelab.node.programs.shell.language.parser import CommandBuffer
+from kubelab.node.programs.shell.language.streams import OutOfMemory
 from kubelab.tools.kubectl import options
 from kubelab.tools.terminal import editor
 
@@ -33,6 +35,8 @@ FILTERS = ("grep", "egrep", "sed", "awk", "jq")
 PREFIX = re.compile(r"[!{]|if|then|elif|else|while|until|do|time|sudo|env|watch|timeout|[-\d].*")
 ASSIGNMENT = re.compile(r"([A-Za-z_]\w*)=(.*)", re.S)
 MAX_VALUES, MAX_DEPTH, MAX_PATH_LENGTH = 100, 10, 1_000
+# Each further line makes the shell read the whole command again.
+MAX_COMMAND_LINES = 200
 
 
 class NamedPath(NamedTuple):
@@ -43,11 +47,17 @@ class NamedPath(NamedTuple):
 
 
 def split_commands(lines: Iterable[str]) -> Iterator[tuple[int, str, bool]]:
-    """Yield the index of each command's first line, its text, and whether it is complete."""
-    buffer, first = CommandBuffer(), 0
+    """Yield the index of each command's first line, its text, and whether it is complete.
+
+    It gives up at a command with more than `MAX_COMMAND_LINES` lines outside its here documents.
+    """
+    buffer, first, count = CommandBuffer(), 0, 0
     for index, line in enumerate(lines):
         if not buffer.lines:
-            first, line = index, line.removeprefix("$ ")
+            first, line, count = index, line.removeprefix("$ "), 0
+        count += buffer.delimiter is None
+        if count > MAX_COMMAND_LINES:
+            break
         if (command := buffer.add_line(line)) is not None:
             yield first, command, True
     if buffer.lines:
@@ -95,6 +105,13 @@ class PathReader:
 
     def _expand(self, word: Word) -> list[str]:
         """Return the values that a word can have, or an empty one if only running it can tell."""
+        try:
+            words = expand_braces(word)[:MAX_VALUES]
+        except (OutOfMemory, RecursionError):
+            return [""]
+        return [value for one in words for value in self._expand_variables(one)] or [""]
+
+    def _expand_variables(self, word: Word) -> list[str]:
         choices = []
         for part in word:
             if part.kind == "text":

@@ -31,7 +31,8 @@ PATH_FIELDS = (
     *("resources", "bases", "components", "crds", "configurations", "generators", "transformers"),
     *("patches", "patchesStrategicMerge", "path", "files", "env", "envs"),
 )
-OUTSIDE = "is outside the notebook's folder. Move it there, and use a relative path"
+OUTSIDE = "is outside the notebook's folder. Move it there"
+NOT_PLAIN = "is not a relative path with forward slashes, such as manifests/web.yaml"
 HIDDEN = "is a hidden path"
 TOO_LARGE = f"is over the limit of {MAX_BYTES // 10**6} MB for the files of one command"
 TOO_MANY = f"is over the limit of {MAX_PATHS:,} files and folders for one command"
@@ -86,11 +87,14 @@ class FolderReader:
             texts = {name: text for one in matches for name, text in self._iter_files(one, use)}
         except RefusedPathError as error:
             culprit, reason = error.args
+            is_error = culprit == path and reason in (OUTSIDE, HIDDEN, NOT_PLAIN)
+            if reason == OUTSIDE and Path(path).is_relative_to(self.root):
+                reason = NOT_PLAIN
             subject = "it" if culprit == path or reason in (TOO_LARGE, TOO_MANY) else culprit
             remark = f"{word} was not copied, because {_get_name(subject)} {reason}."
             self._sizes = sizes
             # The command must not quietly use an earlier version.
-            if self._remove_copies(path) or reason not in (OUTSIDE, HIDDEN) or culprit != path:
+            if self._remove_copies(path) or not is_error:
                 self._remarks.notices.append(remark)
             elif not is_known:
                 self._remarks.hints[word] = remark
@@ -99,6 +103,17 @@ class FolderReader:
             self._remarks.hints[word] = f"there is no {word} in the notebook's folder."
         for name, text in texts.items():
             self._add_copy(name, text)
+            if name.endswith(".sh"):
+                self._explain_script(text)
+
+    def _explain_script(self, text: str) -> None:
+        for word, use in uses.PathReader(self.computer.shell.variable).iter_paths(text):
+            path = normalize_path(word, self._directory)
+            if use != uses.WRITE and not (self.files.is_file(path) or self.files.names(path)):
+                self._remarks.hints[word] = (
+                    f"{word} was not copied, because only a script names it. "
+                    "Paste the script's commands instead."
+                )
 
     def _add_copy(self, path: str, text: str) -> None:
         name, own = _get_name(path), self.files.text(path)
@@ -135,7 +150,9 @@ class FolderReader:
     def _locate(self, path: str) -> Path:
         """Return the real place of one of the terminal's paths. Raises RefusedPathError."""
         # Backslashes and colons separate folders, drives and streams on Windows.
-        if not _is_in_home(path) or re.search(r"[\\:\x00\ud800-\udfff]", path):
+        if re.search(r"[\\:\x00\ud800-\udfff]", path):
+            raise RefusedPathError(path, NOT_PLAIN)
+        if not _is_in_home(path):
             raise RefusedPathError(path, OUTSIDE)
         if "/." in path:
             raise RefusedPathError(path, HIDDEN)

@@ -110,6 +110,8 @@ def test_a_failing_command_shows_kubectls_error():
     [
         ("", APPLY, "takes the ID of one question"),
         ("scheduler/to-big", APPLY, "did you mean 'scheduler/too-big'"),
+        ("scheduler/too-big", "for n in 1; do\n ls\n ls )\ndone", "^In line 4 .* syntax error"),
+        pytest.param("scheduler/too-big", "ls \\\n" * 999, "limited to 200 lines", id="long"),
         ("cka/refused", APPLY, "is not a question"),
         ("scheduler/too-big", f"{APPLY}\nkubctl get pods", "3.*did you mean `kubectl`"),
         ("scheduler/too-big", "\n\nkubectl get pods | | wc", "^In line 4 .* syntax error"),

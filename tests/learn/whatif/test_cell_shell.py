@@ -112,6 +112,10 @@ def test_a_failure_names_its_line_and_the_cell_goes_on(line, reason):
     assert output.endswith("learner\n")
 
 
+def test_an_invalid_wait_is_reported_even_in_the_last_line():
+    assert "`soon` is not a duration" in run("skip soon")[0]
+
+
 def test_set_e_ends_the_cell():
     assert run("set -e\necho a\nfalse\necho b")[1] == "a\n"
 

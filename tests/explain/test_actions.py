@@ -106,3 +106,11 @@ def test_a_late_effect_moves_its_consequences_out_of_the_earlier_story(scene):
     story = get_story(c, len(c.trace))
     assert "nginx -s stop" in story.list_chapters(c)[0].title
     assert get_story(c, earlier).seen < story.start
+
+
+def test_waking_a_hollow_node_is_no_change():
+    c = Cluster(nodes=60)
+    c.terminal("kubectl run web --image=nginx; sleep 10")
+    start = len(c.trace)
+    assert "nameserver" in c.terminal(f"ssh node-55 crictl ps; {IN_POD} cat /etc/resolv.conf")
+    assert not has_changes(c, start)

@@ -32,7 +32,16 @@ def choose_subject(
             return _choose_pod(events, tab, asked.get("pod"))
         case "etcd":
             return _choose_keys(events, asked)
+        case "raft" if events and not any(map(_involves_etcd, events)):
+            return MAP, {}
     return (MAP, {}) if asked else (tab, {})
+
+
+def _involves_etcd(event: Event) -> bool:
+    if event.verb in ("halt", "begin"):
+        names = (*event.detail.get("stopped", ()), *event.detail.get("started", ()))
+        return any(name.startswith("etcd") for name in names)
+    return event.target.startswith(("etcd", "you/etcd", "faults"))
 
 
 def _choose_request(cluster: ClusterLike, events: list[Event], tab: str) -> tuple[str, Options]:

@@ -26,7 +26,13 @@ EDITS = (
     (r"(?<=nslookup )\S+", "zebra.example.com", "", "zebra.example.com"),
     (r"10\.96\.0\.80", "web.default", "", "web.default"),
     (r"(?<=create deployment )web|(?<=--name=)shop", "zebra", "", "zebra"),
-    (r"web(?= --as)|(?<=patch service )web", "zebra", "", "zebra"),
+    (r"web(?= --as)", "zebra", "", "zebra"),
+    (
+        r"(?<=service )web",
+        "zebra",
+        "kubectl expose deployment web --name=zebra --port=80\n",
+        "zebra",
+    ),
     (r"(?<=deployment )web|(?<=app=)web|coredns -n kube-system", "zebra", APP, "zebra"),
     (r"-n kube-system -l \S+", "-l app=zebra", APP, "zebra"),
     (r"(?<=kill_container )web web", "zebra zebra", POD, "zebra"),
@@ -78,6 +84,7 @@ def test_an_edited_name_is_in_the_view(id, tmp_path, monkeypatch):
         ("dns/service-name", "web", "web; kubectl exec client -- dig b.c", "dns", "b.c", "Press"),
         ("dns/service-name", "nslookup web", "touch /a", "architecture", "touch /a", "looks up"),
         ("dns/service-name", "client", "missing", "architecture", "Ready", "looks up"),
+        ("etcd/leader-dies", "$leader", "etcd-2", "raft", "etcd-2", "You stop etcd-3"),
         ("kube-proxy/request", "10.96.0.80", "web", "traffic", "request to web", "no DNS lookup"),
     ],
 )

@@ -80,3 +80,13 @@ def test_a_task_keeps_redo_after_looking_around(id):
     look_around(page)
     visit_tabs(page)
     assert "refusal" not in page.ask("redo")
+
+
+@pytest.mark.parametrize("id", ["dns/service-name", "dns/coredns-down"])
+def test_the_verdict_comes_after_a_lookup_and_a_refusal(id):
+    page = Page(learn.what_if(id))
+    for command in ("guess", "finish"):
+        page.ask("type", kind="feed", text="kubectl exec client -- nslookup kubernetes")
+        page.ask("type", kind="feed", text="kubectl delete pod client --as=nobody")
+        press(page, command)
+    assert page.head["experiment"].get("answer") == load(id).lettered[QUESTIONS[id]].says

@@ -55,7 +55,10 @@ function render({ model, el, signal }) {
     toggle.focus();
   });
   // In a low window, the card lies over the workbench's headline, and makes way when that is used.
-  const makeWay = ({ target }) => {
+  const makeWay = ({ target, key }) => {
+    // A result suggests a command, which must stay readable while it is typed.
+    const isTyping = target.matches?.(".kt-input") && key !== "Enter";
+    if (isTyping && model.get("whole").results.length) return;
     const isInBench = root.closest(".jp-OutputArea")?.contains(target.closest?.(".kl"));
     if (isInBench && getComputedStyle(card).position === "absolute") showCard(false);
   };

@@ -125,6 +125,8 @@ class Challenge(Renderable):
     def _leave_fork(self) -> View:
         """Close any fork or preview, and return the tab that shows the task's cluster."""
         view = self.view
+        if view.live is not None:
+            view.live.stop_waiting()
         while view.inner is not None and view.inner.cluster is self.cluster:
             view = view.inner
         view.show_inside(None)

@@ -134,7 +134,8 @@ def test_undo_after_starting_over_brings_the_work_back(task):
 def test_an_answer_is_tested_on_a_fork_that_is_not_recorded(task, way):
     task = learn.challenge("etcd/survive-two", tab="raft")
     page = Page(task.view)
-    task.journal.run(["echo kept > note", *task.item.solution.text.splitlines()])
+    task.journal.run(["etcdctl snapshot save backup.db", "echo kept > note"])
+    task.journal.run(task.item.solution.text.splitlines())
     page.ask("now")
     assert task.check()
     saved, events = attempts.load(task.id, 0, in_workbench=True), list_events(task.cluster)

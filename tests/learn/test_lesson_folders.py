@@ -188,6 +188,17 @@ def test_a_challenge_shows_bold_text_and_what_a_check_counted(lesson):
     assert "The check saw “node/node-1”." in task.check().plain()
 
 
+def test_a_lesson_that_translates_only_saw_gets_no_english_sentences(lesson):
+    text = Path("lesson.yaml").read_text("utf-8").partition("\nlabels:")[0]
+    Path("lesson.yaml").write_text(f"{text}\nlabels: {{saw: vu}}\n", "utf-8")
+    Path("empty.yaml").write_text(
+        "kind: Task\ntitle: Vide\ntext: Vide\nstart: {nodes: 1}\n"
+        "checks: [{that: aucun, kubectl: get nodes -o name, count: 0}]\n"
+    )
+    expected = "✗ aucun · vu: “node/node-1” · `kubectl get nodes -o name`"
+    assert learn.challenge("Été/empty").check().plain() == expected
+
+
 def test_the_dns_tab_of_a_challenge_asks_for_a_click_and_not_for_python(lesson):
     with pytest.raises(ValueError, match=r"press Look up$"):
         learn.challenge("15/short-name", tab="dns").view.innermost.step()

@@ -64,7 +64,9 @@ class NetworkAgent(StatefulHostedProgram):
 
     def write_config(self, process: Process, subnet: str) -> None:
         runtime, text = process.runtime, cni.format_config(self.plugin, subnet)
-        if runtime.disk.text(self.path) != text:
+        # In a saved cluster, the agent has written its file already.
+        has_written = self.was_serving and runtime.kernel.pod_cidr == subnet
+        if runtime.disk.text(self.path) != text and not has_written:
             runtime.disk.write(self.path, text)
             runtime.send(f"kubelet/{runtime.node}", "file_changed", self.path)
 

@@ -45,9 +45,8 @@ def format_built_in_config(subnet: str) -> str:
 
 
 def find_active_file(files: Mapping[str, str]) -> str:
-    """Return the name of the file that the runtime uses, or an empty string."""
-    names = (name for name in files if name.endswith((".conf", ".conflist", ".json")))
-    return min((name for name in names if "/" not in name), default="")
+    """Return the path of the file that the runtime uses, or an empty string."""
+    return min((one for one in files if one.endswith((".conf", ".conflist", ".json"))), default="")
 
 
 def load_config(files: Mapping[str, str]) -> NetworkConfig | None:

@@ -61,8 +61,8 @@ def record_differences(runtime: Runtime) -> None:
     else:
         system += _list_added("linux", runtime, KUBEADM_PATHS)
     hostname = disk.text("/etc/hostname")
-    if (hostname or "").strip() != node:
-        actual = hostname and "changed"
+    if hostname is not None and hostname.strip() != node:
+        actual = hostname.strip()[:64]
         system.append(Difference("linux", node, "/etc/hostname", CONTENTS, node, actual, False))
     notices = []
     for component, rows in (("containerd", own), ("linux", system)):
@@ -101,9 +101,9 @@ def _compare_cni(runtime: Runtime) -> list[Difference]:
     subnet = "" if runtime.kernel.stopped else runtime.kernel.pod_cidr
     if not subnet:
         return []
-    node, files = runtime.node, runtime.disk.ensure_volume(cni.DIRECTORY)
+    node, files = runtime.node, runtime.disk.read_files(cni.DIRECTORY)
     name, plugin = cni.find_active_file(files), cni.load_config(files)
-    path = f"{cni.DIRECTORY}/{name}".rstrip("/")
+    path = name or cni.DIRECTORY
     generated = cni.format_built_in_config(subnet)
     if files.get(name) == generated:
         return []

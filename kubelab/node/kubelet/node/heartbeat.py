@@ -110,11 +110,15 @@ class NodeReporter:
         kubelet = self.kubelet
         if not self.saved_report_ns:
             self.recorder.event(self.reference, "Normal", *STARTING_EVENT)
+        if not kubelet.kernel.pod_cidr:
+            kubelet.runtime.disk.ensure_volume(CNI_DIRECTORY)
         pod_cidr = ""
         if not is_manual(kubelet.world):
             pod_cidr = get(kubelet.manifest, "spec", "podCIDR", default="") or self._load_pod_cidr()
         self.sync_network_plugin()
         self.set_pod_cidr(pod_cidr)
+        if self.saved_report_ns:
+            machine_files.record_differences(kubelet.runtime)
         kubelet.kernel.install_kubelet_chains()
         if not pod_cidr:
             self.configure_network()
@@ -248,7 +252,7 @@ class NodeReporter:
 
     def _load_network_plugin(self) -> bool:
         """Read the CNI directory, and return whether the configuration has changed."""
-        files, before = self.kubelet.runtime.disk.ensure_volume(CNI_DIRECTORY), self.plugin
+        files, before = self.kubelet.runtime.disk.read_files(CNI_DIRECTORY), self.plugin
         is_intact = self.pod_cidr and files == self.built_in_files
         self.plugin = cni.NetworkConfig(self.pod_cidr) if is_intact else cni.load_config(files)
         if self.plugin == before:
@@ -260,16 +264,17 @@ class NodeReporter:
         """Configure the built-in network, which installs its file when the node boots or joins."""
         if cidr:
             kubelet, self.pod_cidr = self.kubelet, cidr
-            self.built_in_files = {CNI_FILE: cni.format_built_in_config(cidr)}
+            text = cni.format_built_in_config(cidr)
+            self.built_in_files = {f"{CNI_DIRECTORY}/{CNI_FILE}": text}
             if kubelet.is_joining or kubelet.kernel.pod_cidr != cidr:
-                kubelet.runtime.disk.ensure_volume(CNI_DIRECTORY).update(self.built_in_files)
+                kubelet.runtime.disk.ensure_volume(CNI_DIRECTORY)[CNI_FILE] = text
             kubelet.is_joining = False
             self._load_network_plugin()
             self.kubelet.note(pod_cidr=cidr)
             cidrs = tuple(get(self.node or EMPTY, "spec", "podCIDRs", default=()))
             second = next((other for other in cidrs if other != cidr), "")
             self.configure_network(cidr, second)
-            if kubelet.incarnation or self.saved_report_ns:
+            if kubelet.incarnation:
                 machine_files.record_differences(kubelet.runtime)
 
     def _load_pod_cidr(self) -> str:
@@ -277,7 +282,7 @@ class NodeReporter:
         kubelet = self.kubelet
         if kubelet.kernel.pod_cidr and not kubelet.is_joining:
             return kubelet.kernel.pod_cidr
-        plugin = cni.load_config(kubelet.runtime.disk.ensure_volume(CNI_DIRECTORY))
+        plugin = cni.load_config(kubelet.runtime.disk.read_files(CNI_DIRECTORY))
         return plugin.subnet if plugin else ""
 
     def configure_network(self, cidr: str = "", second_cidr: str = "") -> None:

@@ -27,7 +27,7 @@ CGROUP_ROOT = "/sys/fs/cgroup"
 # The directories that Debian and the kubelet create on a node.
 NODE_DIRECTORIES = (
     "bin", "boot", "dev", "etc", "home", "lib", "lib64", "media", "mnt", "opt", "proc", "root",
-    "run", "sbin", "srv", "sys", "tmp", "usr/bin", "usr/lib", "usr/local/bin",
+    "run", "sbin", "srv", "sys", "tmp", "etc/cni", "usr/bin", "usr/lib", "usr/local/bin",
     "usr/local/sbin", "usr/share", "var/lib/kubelet/pods", "var/log/pods", "var/run", "var/tmp",
 )  # fmt: skip
 # The operating system, as reported in the Node's status and in /etc/os-release.

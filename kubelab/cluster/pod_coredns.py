@@ -80,7 +80,7 @@ class DnsStartup:
         process, path = self.process, self.options.get("-conf", "")
         for name, value in () if self.is_foreign else self.options.items():
             if error := _check_flag(name, value):
-                self._exit(error, name)
+                self._exit(error, *self.options)
                 return None
         text = process.files.text(path or "/Corefile")
         if text is None and self.is_foreign:

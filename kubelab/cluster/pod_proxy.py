@@ -53,8 +53,8 @@ class ProxyStartup:
 
     def _compare_pod(self, container: Obj) -> list[Difference]:
         process, options = self.process, flags.split_flags(NAME, self.words)
-        if options.get("hostname-override") == process.runtime.node:
-            options["hostname-override"] = "$(NODE_NAME)"
+        if hostname := options.get("hostname-override"):
+            options["hostname-override"] = hostname.replace(process.runtime.node, "$(NODE_NAME)")
         is_release = any(
             process.image.tag == f"v{one}" for row in packages.RELEASES.values() for one in row
         )
@@ -81,8 +81,10 @@ class ProxyStartup:
         """Raise CannotStart if the image does not contain the container's program."""
         if self.program not in (PROGRAM, NAME) and basename(self.program) not in SHELLS:
             problem = CannotStart(self.program)
+            # If the program was removed, the first flag has taken its place.
+            flag = self.program.split("=")[:1]
             self._record(
-                blame(self.differences, f'exec: "{self.program}": {problem.why}', "command")
+                blame(self.differences, f'exec: "{self.program}": {problem.why}', "command", *flag)
             )
             raise problem
 

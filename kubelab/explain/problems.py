@@ -16,7 +16,7 @@ from collections.abc import Iterator, Mapping
 from functools import cached_property
 from typing import NamedTuple
 
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, controller_of, get, labels_of, name_of, uid_of
 from kubelab.api.podstatus import is_true
 from kubelab.api.selectors import compile_selector
@@ -235,13 +235,18 @@ def _from_state(subject: Subject, state: Inference, cause: Problem | None = None
 
 
 class Problems:
-    """What is wrong with a cluster now, or was wrong just after an event."""
+    """What is wrong with a cluster now, or was wrong just after an event.
 
-    def __init__(self, cluster: ClusterLike, event: int | None = None) -> None:
+    `store` replaces the objects at that event, for a chapter that is drawn at a cut.
+    """
+
+    def __init__(
+        self, cluster: ClusterLike, event: int | None = None, store: SnapshotLike | None = None
+    ) -> None:
         size = len(cluster.trace)
         self.cluster, self.event = cluster, size if event is None else event
         now_ns = cluster.trace[self.event - 1].ns if 0 < self.event < size else cluster.world.now
-        self.stored = Stored(cluster.at(event=self.event), now_ns)
+        self.stored = Stored(store or cluster.at(event=self.event), now_ns)
         self.has_api = "apiserver-1" in cluster.world.components
         self._problems: dict[Subject, Problem | None] = {}
 

@@ -150,9 +150,9 @@ def test_one_press_of_step_crosses_a_wait(name, word, by):
 def test_play_counts_down_in_the_present_and_in_a_replay(by):
     view = begin("power cut", by=by).run(1)
     for _ in range(2):
-        left = [view.tick(seconds).frame["waits"][0]["left"] for seconds in (1, 1, 2)]
+        left = [view.play(seconds).frame["waits"][0]["left"] for seconds in (1, 1, 2)]
         assert [left[0] - left[1], left[1] - left[2]] == pytest.approx([5, 10], abs=0.1)
-        assert "node-2" in get_sentence(view.tick(10)) and "waits" not in view.frame
+        assert "node-2" in get_sentence(view.play(10)) and "waits" not in view.frame
         view.replay()
 
 

@@ -594,6 +594,7 @@ def test_the_lookups_controls_stay_in_place_while_coredns_is_scaled(c, page):
     for count in ("1", "0"):
         assert page.use("coredns", count) == ""
         assert find_field() == place
+    page.live.view.end()
     assert "cannot be resolved" in page.head["sentence"]["text"]
 
 

@@ -109,7 +109,7 @@ def test_raft_plays_timers_and_concurrent_messages():
     c.faults.stop(c.leader)
     view, timers, flights = views.raft(c), set(), []
     for _ in range(60):
-        view.tick(0.3)
+        view.play(0.3)
         frame = view.frame
         timers.add(max(member["left_ms"] for member in frame["members"]))
         flights += frame["flights"]

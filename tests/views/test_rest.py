@@ -33,7 +33,7 @@ def test_the_summary_stays_when_nothing_follows(cluster: Any) -> None:
     view = views.cluster(cluster)
     before = view.picture().svg()
     view.step()
-    assert not view.fresh and view.before_step() is None
+    assert not view.player.is_fresh and view.before_step() is None
     assert view.alert and view.picture().svg() == before
 
 

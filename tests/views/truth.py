@@ -24,6 +24,7 @@ from kubelab.views.core.changes import flatten_value
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.evidence import OPERATIONS, describe_source
 from kubelab.views.core.picture import HEIGHT, MIN_FONT_SIZE, STACK_BELOW
+from kubelab.views.core.stepping import cursors
 from kubelab.views.scheduler_view.record import load_record
 
 TEXT = re.compile(r'<text[^>]* font-size="([\d.]+)"[^>]*>(.*?)</text>', re.S)
@@ -200,7 +201,7 @@ def frames(view, since=0):
     try:
         for stop in [stop for stop in view.stops.ids if stop > since]:
             for part in range(view.parts(stop) if view.by == "message" else 1):
-                view.cursor = view.at_stop(stop)._replace(part=part)
+                view.cursor = cursors.at_stop(view, stop)._replace(part=part)
                 yield view.cursor
     finally:
         view.cursor, view.pinned = cursor, pinned

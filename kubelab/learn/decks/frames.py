@@ -10,9 +10,9 @@ from kubelab.explain.story import get_story
 from kubelab.learn.decks.records import Answer, Frame
 from kubelab.learn.packs.items import LETTERS
 from kubelab.learn.whatif.experiment import QuestionExperiment
-from kubelab.views.core import by_chapter
 from kubelab.views.core.experiment import get_open_experiment
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP
+from kubelab.views.core.stepping import by_story, moves
 from kubelab.views.core.view import View
 
 # A story that never ends, such as a crash loop, is cut off here.
@@ -32,7 +32,7 @@ def record_experiment(view: View, id: str) -> Answer:
     story: list[Frame] = [{**_capture(view), "label": ""}]
     for _ in range(MAX_EXPERIMENT_STEPS):
         frame = _capture(view.step())
-        if frame != story[-1] and not view.searched:
+        if frame != story[-1]:
             story[MAX_FRAMES - 1 :] = [frame]
         if "answer" in experiment.describe(view):
             break
@@ -88,8 +88,8 @@ def record_actions(cluster: Cluster, after: int) -> list[Frame]:
         chapters = story.list_chapters(view.cluster)
         if frames and len(frames) + len(chapters) > MAX_FRAMES:
             break
-        for chapter in reversed(chapters):
-            view.cursor = by_chapter.get_cursor(view, chapter)
+        for index in reversed(range(len(chapters))):
+            view.player.go(by_story.arrive(view, story, index))
             frames.insert(0, _capture(view))
         story = get_story(view.cluster, story.start - 1)
     return frames
@@ -116,20 +116,20 @@ def _record_stages(view: View) -> list[Frame]:
     for _ in range(MAX_FRAMES):
         if view.alert or [chapter.start for chapter in view.chapters[:1]] != beginning:
             break
-        frames[by_chapter.locate(view)[1]] = _capture(view)
+        frames[moves.locate(view)[1]] = _capture(view)
         view.step()
     return list(frames.values())
 
 
 def _is_at_ending(view: View) -> bool:
-    chapters, index = by_chapter.locate(view)
+    chapters, index = moves.locate(view)
     return index < len(chapters) and chapters[index].kind == ENDING
 
 
 def _capture(view: View) -> Frame:
     state = view.state()
     head = state["head"]
-    chapters, index = by_chapter.locate(view) if view.by == BY_CHAPTER else ([], 0)
+    chapters, index = moves.locate(view) if view.by == BY_CHAPTER else ([], 0)
     return {
         "label": chapters[index].label if index < len(chapters) else "",
         "clock": head["clock"],

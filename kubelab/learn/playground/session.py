@@ -41,6 +41,7 @@ from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core import widget as live
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.stepping import moves
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view.tabs import MAP, TABS
 
@@ -423,10 +424,9 @@ def _open_at(cluster: Cluster, tab: str, position: dict[str, Any]) -> View:
     view.climb(position["by"])
     cursor = Cursor(*map(int, position["cursor"]))
     view.jump(cursor.event)
-    view.cursor = cursor
-    if not position["past"]:
+    with view.player.moving():
         # Step may have run the cluster slightly ahead of the picture.
-        view.ahead, view.desk.event = (cursor.event, len(view.cluster.trace)), None
+        view.player.go(moves.restore(view, cursor), is_news=not position["past"])
     view.state()
     return bench
 

@@ -157,7 +157,7 @@ class Page:
 
     def show_present(self) -> None:
         """Redraw the views that time has left behind, including those that show the past."""
-        if self.live is not None and self.live.view.desk.event is not None:
+        if self.live is not None and self.live.view.desk.position.is_past:
             self.live.view.now()
         live.refresh_stale_views()
 

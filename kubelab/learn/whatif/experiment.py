@@ -26,12 +26,12 @@ from kubelab.learn.whatif.cell_text import CellCommand
 from kubelab.learn.whatif.files import is_question, read_files, read_script_files
 from kubelab.learn.whatif.subject import Options, choose_subject
 from kubelab.tools.terminal.session import TerminalSession
-from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import Misuse, require_one_of
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.stepping import by_stage, moves
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view.tabs import open_tab
 
@@ -147,8 +147,7 @@ class QuestionExperiment:
             view = open_tab(cluster, self.tab, start)
             if not has_actions(cluster, start.event):
                 return view.now()
-        by_chapter.reveal(view, start._replace(shows=STATE, ns=0), has_advanced=True)
-        view.step()
+        view.player.begin_after(start.event)
         return view
 
     def _run_commands(self, view: View) -> None:
@@ -207,12 +206,13 @@ class QuestionExperiment:
 
     def _is_at_ending(self, view: View) -> bool:
         cursor = view.cursor
-        if view.kind.stages:
-            is_last_part = cursor.part + 1 >= view.parts(cursor.focus)
-            return is_last_part and view.stops.next(view.find_last_shown()) is None
+        if view.player.pending:
+            return False
+        if moves.shows_stage(view):
+            return by_stage.is_last(view, cursor)
         if view.by != BY_CHAPTER and get_time_ns(view.cluster.trace, cursor) >= self.decided_ns:
             # Small steps may never run out, as when a member keeps asking for votes.
             return True
-        chapters, index = by_chapter.locate(view)
+        chapters, index = moves.locate(view)
         is_ending = cursor.shows == STATE and [one.kind for one in chapters[index:]] == [ENDING]
-        return is_ending and not view.searched and get_story(view.cluster, cursor.event).is_latest
+        return is_ending and get_story(view.cluster, cursor.event).is_latest

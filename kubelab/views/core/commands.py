@@ -9,23 +9,21 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from kubelab.explain.chapter import ENDING, STATE
-from kubelab.views.core import actions, by_chapter, images
+from kubelab.explain.chapter import STATE
+from kubelab.views.core import actions, images
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls import messages
 from kubelab.views.core.controls.control import Control, join_command
-from kubelab.views.core.experiment import get_open_experiment
-from kubelab.views.core.kind import BY_CHAPTER, SWEEP
+from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.stepping import moves
 
 if TYPE_CHECKING:
-    from kubelab.views.core.view import View
     from kubelab.views.core.widget import LiveView
 
 Content = dict[str, Any]
 
 MAX_TICK_SECONDS = 10
-MAX_SKIPPED_CHAPTERS = 40
-MOVES = ("step", "replay", "first", "mine", "now", "settle", "act", "pin", "rewind")
+MOVES = ("step", "back", "replay", "first", "mine", "now", "settle", "act", "pin", "rewind")
 
 
 def handle_command(live: LiveView, content: Content) -> None:
@@ -42,18 +40,8 @@ def handle_command(live: LiveView, content: Content) -> None:
         )
 
 
-def _on_back(live: LiveView, content: Content) -> None:
-    """Step back. A summary does not show the latest step, so that step comes first."""
-    view, cursor = live.view, live.view.cursor
-    is_hidden = cursor.shows == STATE and view.by != BY_CHAPTER
-    if is_hidden and cursor.focus:
-        view.scrub(cursor.focus)
-    else:
-        view.back()
-
-
 def _on_tick(live: LiveView, content: Content) -> None:
-    live.view.tick(min(max(float(content["seconds"]), 0), MAX_TICK_SECONDS))
+    live.view.play(min(max(float(content["seconds"]), 0), MAX_TICK_SECONDS))
 
 
 def _on_chapter(live: LiveView, content: Content) -> None:
@@ -64,7 +52,7 @@ def _on_zoom(live: LiveView, content: Content) -> None:
     """Open the current chapter into its steps, or return from them to the chapters."""
     view = live.view
     view.climb(view.step_size if view.by == BY_CHAPTER else BY_CHAPTER)
-    chapters, index = by_chapter.locate(view)
+    chapters, index = moves.locate(view)
     if index < len(chapters) and view.cursor.shows != STATE:
         view.go_to_chapter(index)
 
@@ -152,33 +140,8 @@ def _on_leave(live: LiveView, content: Content) -> None:
 
 def _on_finish(live: LiveView, content: Content) -> None:
     """Go toward the end of the story. While a search is under way, the page asks again."""
-    view, by = live.view, live.view.by
-    if get_open_experiment(view):
-        view.step()
-    if by == SWEEP or view.game is not None:
-        view.step()
-        return
-    view.by = BY_CHAPTER if view.kind.has_chapters else by
-    try:
-        if view.kind.has_chapters and not view.kind.stages:
-            _finish_story(view)
-        elif view.is_past and by_chapter.locate(view)[0]:
-            view.go_to_chapter(-1)
-        else:
-            # A view with an action of its own has nothing to finish until that has run.
-            view.step(0 if view.stops.ids else 1).settle()
-    finally:
-        view.by = by
+    live.view.end()
     live.reply["resume"] = "finish"
-
-
-def _finish_story(view: View) -> None:
-    for _ in range(MAX_SKIPPED_CHAPTERS):
-        view.step()
-        chapters, index = by_chapter.locate(view)
-        if view.searched or view.alert or ENDING in [one.kind for one in chapters[index:][:1]]:
-            break
-    view.alert = "" if view.alert == by_chapter.THE_END else view.alert
 
 
 def _on_stroke(live: LiveView, content: Content) -> None:
@@ -236,7 +199,6 @@ COMMANDS: dict[str, Callable[[LiveView, Content], None]] = {
     "copy": messages.on_copy,
     "leave": _on_leave,
     "finish": _on_finish,
-    "back": _on_back,
     "tick": _on_tick,
     "chapter": _on_chapter,
     "zoom": _on_zoom,

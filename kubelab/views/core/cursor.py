@@ -8,14 +8,15 @@ A view's stops are found incrementally as the trace grows, and again after a rew
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right, insort
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import nullcontext
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
-from kubelab.explain.chapter import STEP, Chapter, Position
+from kubelab.explain.chapter import ENDING, STEP, Chapter
 from kubelab.explain.cut import Cut
 from kubelab.explain.index import MAX_SCANNED_EVENTS
+from kubelab.explain.problems import Problems
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
@@ -49,6 +50,22 @@ class Cursor(NamedTuple):
     cut: Cut | None = None
     pod: str = ""
 
+    @property
+    def order(self) -> tuple[int, int, int]:
+        """A key that sorts cursors and chapters in the order of the story."""
+        return self.event, self.part, self.shows
+
+    @property
+    def is_ending(self) -> bool:
+        return self.chapter is not None and self.chapter.kind == ENDING
+
+    @property
+    def first_event(self) -> int:
+        """The earliest moment that the picture may read."""
+        told = self.chapter.events if self.chapter else ()
+        steps = [event - 1 for event in (self.told, self.focus, *told) if event]
+        return min([self.since or self.event, *steps])
+
     def get_cut(self) -> Cut:
         """Return the events that the picture includes."""
         return self.cut or Cut(self.event)
@@ -56,6 +73,10 @@ class Cursor(NamedTuple):
     def read_store(self, cluster: ClusterLike) -> SnapshotLike:
         """Return the stored objects that the picture shows."""
         return self.get_cut().read_store(cluster)
+
+    def read_problems(self, cluster: ClusterLike) -> Problems:
+        """Return what is wrong with the objects that the picture shows."""
+        return Problems(cluster, self.event, self.read_store(cluster))
 
 
 def get_time_ns(trace: Trace, cursor: Cursor) -> int:
@@ -94,6 +115,8 @@ class Stops:
             self.landings.clear()
             self.stages.clear()
             self.matters = self.make()
+        if size == self.seen and not trace.begins:
+            return
         if size - self.seen > MAX_SCANNED_EVENTS:
             self.seen = self.begins = size - MAX_SCANNED_EVENTS
         if self.ids and self.ids[0] <= trace.begins:
@@ -110,6 +133,17 @@ class Stops:
                     self.actors.append(event.target)
         self.seen = size
         self.newest = trace[size - 1] if size else None
+
+    def __contains__(self, event: int) -> bool:
+        return bool(event) and self.find_last_stop(event) == event
+
+    def iter_forward(self, after: int) -> Iterator[int]:
+        """Iterate over the stops after an event."""
+        return (self.ids[at] for at in range(bisect_right(self.ids, after), len(self.ids)))
+
+    def iter_backward(self, until: int) -> Iterator[int]:
+        """Iterate over the stops at or before an event, newest first."""
+        return (self.ids[at] for at in reversed(range(bisect_right(self.ids, until))))
 
     def mark(self, event: int) -> None:
         """Remember a position that is not a regular stop."""
@@ -138,7 +172,3 @@ class Stops:
     def count_stops_until(self, event: int) -> int:
         """Return the number of stops up to and including an event."""
         return bisect_right(self.ids, event)
-
-
-def get_position(cursor: Cursor) -> Position:
-    return cursor.event, cursor.part, cursor.shows

@@ -1,4 +1,4 @@
-"""The state that all views of one cluster share: the moment shown and the selection.
+"""The state that all views of one cluster share: the position and the selection.
 
 Selecting a pod or moving the cursor in one view does the same in the others. The desk refers to its
 views weakly, so that a view that is no longer displayed can be garbage collected.
@@ -13,11 +13,11 @@ from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.index import Readings, get_readings
+from kubelab.explain.index import get_readings
 from kubelab.sim.kernel import Event
+from kubelab.views.core.stepping.position import Position
 
 if TYPE_CHECKING:
-    from kubelab.explain.chapter import Position
     from kubelab.views.core.experiment import Experiment
     from kubelab.views.core.view import View
 
@@ -27,23 +27,19 @@ PRIVATE_DESKS: ContextVar[weakref.WeakKeyDictionary[Any, Desk]] = ContextVar("de
 
 
 class Desk:
-    """The shared state of one cluster's views. `event` is None when they show the present."""
+    """The shared state of one cluster's views."""
 
-    def __init__(self, number: int, readings: Readings) -> None:
-        self.readings = readings
+    def __init__(self, number: int, cluster: ClusterLike) -> None:
+        self.readings = get_readings(cluster)
         # The page uses this number to recognize the views of the same cluster.
         self.number = number
-        self.event: int | None = None
-        # The length of the trace when the user moved into the past.
-        self.size = 0
+        self.position = Position(cluster)
         self.selection: tuple[str, str] | None = None
         self.experiment: Experiment | None = None
         # The event that all views use as the baseline for a comparison.
         self.since: int | None = None
         # The last chain of causes with its descriptions, most of which the next step shares.
         self.causes: dict[int, tuple[Event, dict[str, object]]] = {}
-        # The length of the trace when Step last found a chapter, and the furthest position shown.
-        self.frontier: tuple[int, Position] = -1, (0, 0, 0)
         # Views in panels next to the notebook. This list is what keeps them alive.
         self.docked: list[View] = []
         self._views: list[weakref.ref[View]] = []
@@ -69,7 +65,7 @@ class Desk:
         """Move the other views to the same moment as `mover`, and redraw all of them."""
         for view in self.iter_views():
             if view is not mover and not view.pinned and not mover.pinned:
-                view.beside(mover)
+                view.player.follow()
                 if view.game is not None:
                     view.game.begin(view)
         mover.deselect_deleted()
@@ -77,7 +73,8 @@ class Desk:
 
     def forget_trace(self) -> None:
         """Drop what was derived from the trace, after the cluster has gone back."""
-        self.event, self.since, self.frontier = None, None, (-1, (0, 0, 0))
+        self.since = None
+        self.position.reset()
         self.readings.actions = self.readings.starts = None
         self.readings.indexes.clear()
         self.readings.stories.clear()
@@ -96,7 +93,7 @@ def get_desk(cluster: ClusterLike) -> Desk:
     desk = desks.get(cluster)
     if desk is None:
         taken = [other.number for other in desks.values()]
-        desk = desks[cluster] = Desk(max(taken, default=0) + 1, get_readings(cluster))
+        desk = desks[cluster] = Desk(max(taken, default=0) + 1, cluster)
     return desk
 
 

@@ -14,8 +14,8 @@ from pathlib import Path
 from typing import Any
 
 from kubelab.sim import storage
-from kubelab.views.core import by_chapter, still
 from kubelab.views.core import page as files
+from kubelab.views.core import still
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.causes import NO_CAUSES
 from kubelab.views.core.controls.plain import PLAIN_CONTROL
@@ -23,6 +23,8 @@ from kubelab.views.core.desk import lock_of
 from kubelab.views.core.experiment import get_open_experiment
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.picture import WIDTH, Picture, diff_pieces
+from kubelab.views.core.stepping import cursors, moves
+from kubelab.views.core.stepping.results import Arrival
 from kubelab.views.core.view import View
 
 DEFAULT_STEPS, DEFAULT_FRAMES = 200, 8
@@ -41,22 +43,23 @@ def iter_states(view: View, steps: int) -> Iterator[dict[str, Any]]:
     cursor.
     """
     with lock_of(view.cluster):
-        before, pinned = view.cursor, view.pinned
+        view.player.catch_up()
+        before, pinned = view.player.arrival, view.pinned
         # An unpinned view that follows the present would jump back to it for every picture.
         view.pinned = True
         try:
             places = [
-                view.get_cursor_at_stop(stop)._replace(part=part)
+                Arrival(cursors.at_stop(view, stop)._replace(part=part))
                 for stop in view.stops.ids[-steps:]
                 for part in range(view.parts(stop) if view.by == "message" else 1)
             ]
             if view.by == BY_CHAPTER:
-                places = [by_chapter.get_cursor(view, one) for one in by_chapter.locate(view)[0]]
-            for cursor in places[-steps:] or [before]:
-                view.cursor = cursor
+                places = [moves.find_chapter(view, at) for at in range(len(moves.locate(view)[0]))]
+            for place in places[-steps:] or [before]:
+                view.player.arrival = place
                 yield _capture(view)
         finally:
-            view.cursor, view.pinned = before, pinned
+            view.player.arrival, view.pinned = before, pinned
 
 
 def _capture(view: View) -> dict[str, Any]:

@@ -5,12 +5,14 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.chapter import CHAPTER, STATE, STEP
+from kubelab.explain.chapter import CHAPTER, ENDING, STATE, STEP
 from kubelab.explain.endings.wording import describe_traffic
 from kubelab.explain.story import get_story
 from kubelab.views.core import causes, headline
+from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.facts import describe_selection
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP, get_detail_levels
+from kubelab.views.core.stepping import moves
 from kubelab.views.core.words import Words
 
 if TYPE_CHECKING:
@@ -42,7 +44,7 @@ def build_header(
         "stops": len(stops.ids),
         "chapters": headline.build_track(view) if kind.has_chapters else None,
         "summary": cursor.shows == STATE,
-        "between_steps": view.is_between_steps,
+        "between_steps": view.player.is_between_steps,
         "by": view.by,
         "rungs": list(get_detail_levels(kind)),
         "between": max(between, 0),
@@ -52,7 +54,7 @@ def build_header(
         "alt": words.alt,
         **(causes.describe_why(cluster, cursor) if has_causes else causes.NO_CAUSES),
         "alert": view.alert,
-        "searching": bool(view.searched),
+        "searching": view.player.pending is not None,
         "tables": [table.to_json() for table in words.tables],
         "action": kind.action[0] if kind.action else "",
         "selected": _build_side_panel(view, frame),
@@ -68,7 +70,11 @@ def build_header(
         narration = {"actor": "you", "who": "", "text": sentence, **causes.split_sentence(sentence)}
         out |= {"sentence": narration, "parts": 1}
         out |= {"part": 1, "between": 0}
-    elif kind.explain and not view.walked and (text := kind.explain(cluster, cursor, view.options)):
+    elif (
+        kind.explain
+        and not view.player.has_moved
+        and (text := kind.explain(cluster, cursor, view.options))
+    ):
         out["sentence"] = {"actor": "", "who": "", "text": text, **causes.split_sentence(text)}
     elif view.has_acted and kind.related and cursor.shows != STEP:
         sentence, story = out["sentence"], get_story(cluster, cursor.event)
@@ -81,9 +87,36 @@ def build_header(
             why = sentence["why"]
             parts = (why, traffic) if headline.find_wait(view) else (traffic, why)
             sentence["why"] = " ".join(parts).strip()
+    out |= _describe_end(view)
+    out["outage"] = "" if swept or is_hypothetical else _find_outage(view, frame)
+    if out["outage"] and not out["sentence"]["what"].startswith(out["outage"]):
+        out["sentence"] = _put_first(out["outage"], out["sentence"])
     out["headline"] = headline.color_sentence(out["sentence"]["what"], out["sentence"]["why"])
     game = view.game.to_json() if view.game is not None else {}
     return {**out, "question": None, "verdict": None, "score": "", **game}
+
+
+def _describe_end(view: View) -> dict[str, object]:
+    """At the end of a story, the player offers Replay, and no notice covers the reason."""
+    if not moves.is_over(view) or all(one.kind == ENDING for one in moves.locate(view)[0]):
+        return {"is_over": False}
+    is_end_notice = view.player.arrival.is_over and view.alert == view.player.arrival.notice
+    return {"is_over": True, "alert": "" if is_end_notice else view.alert}
+
+
+def _find_outage(view: View, frame: dict[str, Any]) -> str:
+    """Say what is wrong with a tab's own component, until the user moves the tab."""
+    if view.kind.outage is None or view.cursor != view.player.opening or frame.get("explains"):
+        return ""
+    # In a task, finding the cause is the learner's job.
+    if get_journal(view.cluster).is_task or view.cluster.history.followed:
+        return ""
+    return view.kind.outage(view.cluster, view.cursor, frame)
+
+
+def _put_first(outage: str, sentence: dict[str, str]) -> dict[str, str]:
+    why = f"{sentence['what']} {sentence.get('age', '')}".strip()
+    return {"actor": "", "who": "", "what": f"{outage}.", "why": why, "text": f"{outage}. {why}"}
 
 
 def describe_words(cluster: ClusterLike, focus: int, words: Words, by: str) -> dict[str, str]:

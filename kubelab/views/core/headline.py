@@ -14,11 +14,11 @@ from kubelab.explain.summary import summarize
 from kubelab.explain.titles import MAX_REASON_LENGTH
 from kubelab.explain.waits import Wait, format_duration, list_pending_waits
 from kubelab.sim.kernel import SECOND
-from kubelab.views.core import by_chapter
 from kubelab.views.core.cursor import get_time_ns
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.landing import is_part_of
 from kubelab.views.core.palette import get_actor
+from kubelab.views.core.stepping import moves
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -63,6 +63,8 @@ def find_wait(view: View) -> Wait | None:
     cluster, cursor = view.cluster, view.cursor
     if cursor.shows in (STEP, CHAPTER):
         return None
+    if cursor.chapter and cursor.chapter.kind == WAIT:
+        return cursor.chapter.wait
     if cursor.event == len(cluster.trace) and not list_pending_waits(cluster.world):
         return None
     now_ns = get_time_ns(cluster.trace, cursor)
@@ -71,8 +73,8 @@ def find_wait(view: View) -> Wait | None:
 
 def describe_moment(view: View, words: Words) -> dict[str, str]:
     """Describe the chapter that a view shows, or else the state of its cluster."""
-    chapters, index = by_chapter.locate(view)
-    chapter = chapters[index] if index < len(chapters) else None
+    chapters, index = moves.locate(view)
+    chapter = view.cursor.chapter or (chapters[index] if index < len(chapters) else None)
     wait, now_ns = find_wait(view), get_time_ns(view.cluster.trace, view.cursor)
     if chapter is not None and view.cursor.shows == CHAPTER:
         what, why = chapter.title, chapter.why
@@ -131,7 +133,7 @@ def describe_later_fault(view: View) -> str:
 
 def build_track(view: View) -> dict[str, object]:
     """Return the chapters for the page, and the view's progress through the current one."""
-    chapters, index = by_chapter.locate(view)
+    chapters, index = moves.locate(view)
     cursor, progress, note = view.cursor, 1.0, ""
     if (
         0 < index < len(chapters)
@@ -160,7 +162,7 @@ def build_track(view: View) -> dict[str, object]:
     now_ns = get_time_ns(view.cluster.trace, cursor)
     start_ns = chapters[0].ns if chapters else now_ns
     last_event = max([cursor.event, *(one.end for one in chapters)])
-    failures = [] if view.kind.stages else _list_failures(view, start_ns, last_event)
+    failures = [] if moves.shows_stage(view) else _list_failures(view, start_ns, last_event)
     failed_ns = round(sum(end - start for start, end in failures) * SECOND)
     return {
         "items": [_describe_stop(one, start_ns) for one in chapters],
@@ -170,7 +172,7 @@ def build_track(view: View) -> dict[str, object]:
         "at": index,
         "progress": round(progress, 3),
         "note": note,
-        "open": not view.kind.stages and not (chapters and chapters[-1].kind == ENDING),
+        "open": not moves.shows_stage(view) and not (chapters and chapters[-1].kind == ENDING),
     }
 
 

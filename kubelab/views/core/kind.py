@@ -101,6 +101,12 @@ class Kind:
     # Returns how many simulated seconds Play covers per second, for a frame. Play then does not
     # pause at each step, so the picture should show what is in flight at the cursor's time.
     pace: Callable[[dict[str, Any]], float] | None = None
+    # For a view with stages, returns the cursor with which a tab shows a position in the story.
+    open_at: Callable[[View, Cursor], Cursor] | None = None
+    # Returns whether a tab passes over a stop, unless it steps by message.
+    folds: Callable[[ClusterLike, Event, Mapping[str, object]], bool] | None = None
+    # Says what is wrong with the view's own component, given a frame. A tab opens with that.
+    outage: Callable[[ClusterLike, Cursor, Mapping[str, object]], str] | None = None
 
 
 def get_detail_levels(kind: Kind) -> tuple[str, ...]:

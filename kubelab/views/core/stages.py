@@ -26,33 +26,21 @@ class Stages(NamedTuple):
     labels: list[str]
     # Recognizes the subject's other events, if those of other subjects can come between them.
     includes: Callable[[Event], bool] | None = None
+    # The pod that the other tabs show at this stage.
+    pod: str = ""
 
 
 def list_stage_chapters(
-    trace: Trace,
-    stops: Stops,
-    focus: int,
-    get_stages: Callable[[Event], Stages],
-    *,
-    is_unbroken: bool = False,
+    trace: Trace, stops: Stops, focus: int, read: Callable[[int], Stages]
 ) -> list[Chapter]:
-    """Return the chapters around a stop. Their titles are left for the view to write.
-
-    With `is_unbroken`, the chapters end at the nearest steps of other subjects.
-    """
-
-    def read(stop: int) -> Stages:
-        if stop not in stops.stages:
-            stops.stages[stop] = get_stages(trace[stop - 1])
-        return stops.stages[stop]
-
+    """Return the chapters around a stop. Their titles are left for the view to write."""
     at = stops.count_stops_until(focus)
     if not at:
         return []
-    subject, _, includes = read(stops.ids[at - 1])
+    subject, _, includes, _ = read(stops.ids[at - 1])
     before, after = (
         [stop for stop in side if includes(trace[stop - 1])]
-        if includes and not is_unbroken
+        if includes
         else list(takewhile(lambda stop: read(stop).subject == subject, side))
         for side in (stops.ids[max(at - MAX_STOPS, 0) : at][::-1], stops.ids[at : at + MAX_STOPS])
     )

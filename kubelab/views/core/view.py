@@ -1,28 +1,29 @@
 """`View`: one kind of picture of one cluster, with a cursor that you can move.
 
-Every button has a corresponding method. The view's `Kind` provides the picture, header.py adds the
-text around it, widget.py displays it in a notebook, and still.py renders it without a kernel.
+Every button calls one of its methods. The `stepping` package moves the cursor, the view's `Kind`
+provides the picture, rendering.py adds the text around it, and widget.py displays it in a notebook.
 """
 
 from __future__ import annotations
 
 import os
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from copy import copy
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.chapter import CHAPTER, STATE, STEP, Chapters
+from kubelab.explain.chapter import STEP, Chapters
 from kubelab.explain.past import find_object
-from kubelab.sim.plurals import join_names
+from kubelab.sim.arguments import validate_number
 from kubelab.sim.public import PublicApi
-from kubelab.views.core import by_chapter, causes, header, headline, playback, still
+from kubelab.views.core import causes, header, still
 from kubelab.views.core.arguments import Misuse, require_cluster, require_integer
 from kubelab.views.core.controls import dispatch
 from kubelab.views.core.controls.control import Control, Refused, Value
 from kubelab.views.core.controls.journal import get_journal, get_terminal, run_command
-from kubelab.views.core.cursor import Cursor, get_time_ns
+from kubelab.views.core.cursor import Cursor, Stops
 from kubelab.views.core.desk import get_desk, lock_of
-from kubelab.views.core.experiment import add_experiment, get_open_experiment
+from kubelab.views.core.experiment import get_open_experiment
 from kubelab.views.core.kind import (
     BY_CHAPTER,
     DETAIL_LEVELS,
@@ -30,18 +31,24 @@ from kubelab.views.core.kind import (
     Kind,
     get_detail_levels,
 )
-from kubelab.views.core.navigation import Navigation
 from kubelab.views.core.nesting import Nesting
-from kubelab.views.core.picture import WIDTH, Picture, find_changed_keys, find_removed_labels
-from kubelab.views.core.quiz import NEXT_ACTOR_QUIZ, QuizSession
-from kubelab.views.core.sweep import describe_sweep, draw_sweep
-from kubelab.views.core.words import Words, mark_changed_cells, plural
+from kubelab.views.core.picture import WIDTH, Picture
+from kubelab.views.core.quiz import CHOOSE, NEXT_ACTOR_QUIZ, QuizSession
+from kubelab.views.core.rendering import Renderer
+from kubelab.views.core.stepping import cursors, moves, playback
+from kubelab.views.core.stepping.player import Player
+from kubelab.views.core.stepping.position import Position
+from kubelab.views.core.stepping.results import Arrival
+from kubelab.views.core.words import Words
 from kubelab.views.core.workload_colors import inherit_colors
 
 __all__ = ["DETAIL_LEVELS", "Kind", "View"]
 
+# The timeout for `until`, in simulated seconds.
+UNTIL_TIMEOUT_SECONDS = 600
 
-class View(Navigation, Nesting, PublicApi):
+
+class View(Nesting, PublicApi):
     """An interactive view of a cluster. Each button has a corresponding method.
 
     Most methods return the view, so that you can chain calls and display the result.
@@ -52,63 +59,46 @@ class View(Navigation, Nesting, PublicApi):
 
     _internal: tuple[str, ...] = (
         "act",
-        "ahead",
         "alert",
-        "at_stop",
-        "before",
         "before_step",
-        "beside",
         "by",
         "climb",
-        "continue_search",
         "copy_for",
         "cursor",
         "descend",
+        "deselect_deleted",
         "desk",
         "drawn_controls",
-        "find_last_shown",
-        "follow",
+        "follows_story",
         "forget_trace",
-        "fresh",
         "game",
-        "get_cursor_at",
-        "get_cursor_at_stop",
         "go_to_chapter",
         "guess",
-        "deselect_deleted",
         "has_acted",
-        "is_between_steps",
         "is_past",
         "is_present",
         "is_stale",
         "kind",
         "live",
-        "look_ahead",
-        "moment",
         "open_twin",
         "options",
         "origin",
         "parts",
-        "patience",
         "picture",
         "pinned",
-        "place",
+        "player",
+        "position",
         "preview",
         "projector",
         "refresh",
         "scrub",
-        "search",
-        "search_from",
         "state",
         "step_size",
         "stops",
         "tables",
-        "take_step",
-        "tick",
         "told",
         "twin",
         "use",
-        "walked",
         "width",
     )
 
@@ -123,7 +113,7 @@ class View(Navigation, Nesting, PublicApi):
         projector: bool = False,
     ) -> None:
         check_detail_level(kind, by)
-        self.cluster = require_cluster(cluster, kind.name)
+        self.cluster: Any = require_cluster(cluster, kind.name)
         self.kind = kind
         self.options = options
         self.by = by
@@ -132,7 +122,8 @@ class View(Navigation, Nesting, PublicApi):
         # Once a control has run a command, the command line stays, and with it Undo.
         self.has_acted = False
         self.projector = projector
-        self.pinned = False
+        # A tab opens on the story's subject, and its steps end when the story does.
+        self.follows_story = False
         # The width of the page. Pictures are drawn to fit it.
         self.width: float = WIDTH
         # `twin` is the latest fork of this view, and `origin` is the view that this one was forked
@@ -140,24 +131,329 @@ class View(Navigation, Nesting, PublicApi):
         self.twin: View | None = None
         self.origin: View | None = None
         self.game = QuizSession(kind.play or NEXT_ACTOR_QUIZ) if play else None
-        self._stops = {}
-        self._swept: tuple[Any, dict[str, Any]] | None = None
-        self._since: tuple[Any, Picture] | None = None
-        self.desk = get_desk(cluster)
-        self.cursor = Cursor(0, 0)
+        self._stops: dict[str, Stops] = {}
+        self._renderer = Renderer(self)
+        self.player = Player(self)
         with lock_of(cluster):
+            self.desk = get_desk(cluster)
             self.desk.join(self)
             get_journal(cluster).mark_start()
-            moved = self.desk.event is not None and len(cluster.trace) != self.desk.size
-            if moved:
-                # A cell has advanced the cluster since the user moved into the past, so show the
-                # present.
-                self.desk.event = None
-            self.follow(self.desk.event)
-            if moved:
+            # If a cell has advanced the cluster since the user went back, show the present.
+            leaves_past = self.position.is_past and self.position.is_outdated
+            if self.position.is_outdated:
+                self.position.reset()
+            self.player.follow()
+            if leaves_past:
                 self.desk.on_view_moved(self)
             if self.game is not None:
                 self.game.begin(self)
+
+    # Where the view is.
+
+    @property
+    def position(self) -> Position:
+        """The position that the view shares with the others, unless it is pinned."""
+        return self.player.position
+
+    @property
+    def cursor(self) -> Cursor:
+        """What this view shows of the position. Setting it moves no other view."""
+        return self.player.arrival.cursor
+
+    @cursor.setter
+    def cursor(self, cursor: Cursor) -> None:
+        self.player.arrival = self.player.arrival._replace(cursor=cursor)
+
+    @property
+    def pinned(self) -> bool:
+        return self.player.pinned_position is not None
+
+    @pinned.setter
+    def pinned(self, pinned: bool) -> None:
+        self.player.pinned_position = copy(self.position) if pinned else None
+
+    @property
+    def is_present(self) -> bool:
+        """Whether the user has seen nothing newer than what the view shows."""
+        return self.position.is_present(self.player.shared.event)
+
+    @property
+    def is_past(self) -> bool:
+        """Whether the view shows an earlier moment."""
+        self.player.catch_up()
+        return not self.is_present
+
+    @property
+    def is_stale(self) -> bool:
+        """Whether the position or the present has moved since the view was last updated."""
+        position = self.position
+        is_behind = position.is_outdated and not position.is_past
+        return not self.pinned and (is_behind or self.player.shared != position.cursor)
+
+    @property
+    def step_size(self) -> str:
+        """The level of detail of the view's stops. Chapters and sweeps are built on top of one."""
+        if self.by == BY_CHAPTER:
+            return "message" if self.kind.stages else "decision"
+        return "outcome" if self.by == SWEEP else self.by
+
+    @property
+    def stops(self) -> Stops:
+        """The up-to-date stops for the current level of detail."""
+        stops = self._stops.get(self.step_size)
+        if stops is None:
+            kind, options = self.kind, self.options
+            by = self.step_size
+            stops = Stops(lambda: kind.matters(self.cluster, by, options))
+            self._stops[by] = stops
+        stops.update(self.cluster.trace)
+        return stops
+
+    def parts(self, event: int) -> int:
+        """Return the number of parts in which an event is shown."""
+        if not event or self.kind.parts is None:
+            return 1
+        return max(self.kind.parts(self.cluster, self.cluster.trace[event - 1], self.options), 1)
+
+    # The player.
+
+    def step(self, n: int = 1) -> View:
+        """Step forward, advancing the cluster if the view is at the present.
+
+        Args:
+            n: The number of steps.
+
+        Returns:
+            This view.
+
+        Example:
+            >>> result = views.cluster(c).step(2)
+        """
+        with self.player.moving(keeps_quiz=True):
+            for _ in range(require_integer(n)):
+                self._step_once()
+        return self
+
+    def _step_once(self) -> None:
+        if experiment := get_open_experiment(self):
+            experiment.run(self)
+        elif self.game is not None and self.game.is_open():
+            self.alert = CHOOSE
+        else:
+            self.player.step()
+            if self.game is not None and not self.player.pending:
+                self.game.on_step(self)
+
+    def back(self, n: int = 1) -> View:
+        """Step backward. The cluster itself is not rewound.
+
+        Args:
+            n: The number of steps.
+
+        Returns:
+            This view.
+
+        Example:
+            >>> result = views.cluster(c).back(2)
+        """
+        with self.player.moving():
+            for _ in range(require_integer(n)):
+                self.player.back()
+        return self
+
+    def end(self) -> View:
+        """Skip to the end of the story, advancing the cluster as far as that takes.
+
+        Returns:
+            This view.
+
+        Example:
+            >>> result = views.architecture(c, by="chapter").end()
+        """
+        if self.by == SWEEP or self.game is not None:
+            return self.step()
+        with self.player.moving():
+            if experiment := get_open_experiment(self):
+                experiment.run(self)
+            self.player.run(moves.skip_to_end)
+        return self
+
+    def play(self, seconds: float = 1) -> View:
+        """Let the clock run through a wait as Play does, or take the next step if it is due.
+
+        Args:
+            seconds: The playing time at normal speed, at which no wait takes more than ten seconds.
+
+        Returns:
+            This view.
+
+        Raises:
+            ValueError: `seconds` is negative.
+
+        Example:
+            >>> result = views.architecture(c, by="chapter").play(2)
+        """
+        validate_number(seconds, "seconds")
+        with self.player.moving(keeps_quiz=True):
+            if self.player.pending or not playback.play_for(self, seconds):
+                self._step_once()
+        return self
+
+    def first(self) -> View:
+        """Go to the beginning of the history.
+
+        Returns:
+            This view.
+
+        Example:
+            >>> result = views.cluster(c).first()
+        """
+        return self._go(moves.go_to_first)
+
+    def mine(self) -> View:
+        """Go to your most recent action, so that you can step through its effects.
+
+        Returns:
+            This view.
+
+        Example:
+            >>> result = views.cluster(c).mine()
+        """
+        return self._go(moves.go_to_last_action)
+
+    def replay(self) -> View:
+        """Go to the beginning of the current story, so that you can step through it again.
+
+        Returns:
+            This view.
+
+        Example:
+            >>> result = views.architecture(c, by="chapter").replay().step()
+        """
+        return self._go(moves.replay)
+
+    def open_chapter(self, index: int) -> View:
+        """Go to the first step of a chapter. From there, `step` moves through its decisions.
+
+        Args:
+            index: The position of the chapter in `chapters`.
+
+        Returns:
+            This view.
+
+        Raises:
+            ValueError: There is no such chapter.
+
+        Example:
+            >>> result = views.architecture(c, by="chapter").open_chapter(0)
+        """
+        self.go_to_chapter(index)
+        index = moves.locate(self)[1]
+        if self.by == BY_CHAPTER:
+            self.by = self.step_size
+            self.go_to_chapter(index)
+        return self
+
+    def go_to_chapter(self, index: int) -> View:
+        """Go to a chapter without changing the size of a step."""
+        return self._go(lambda view: moves.go_to_chapter(view, index))
+
+    def now(self) -> View:
+        """Return to the present.
+
+        Returns:
+            This view.
+
+        Example:
+            >>> result = views.cluster(c).now()
+        """
+        with self.player.moving():
+            self.player.go_to_present()
+        return self
+
+    def jump(self, event: int) -> View:
+        """Go to an event.
+
+        Args:
+            event: The ID of the event.
+
+        Returns:
+            This view.
+
+        Example:
+            >>> result = views.cluster(c).jump(100)
+        """
+        return self._go(lambda view: moves.go_to_event(view, event))
+
+    def scrub(self, event: int) -> View:
+        """Go to one of the view's stops."""
+        return self._go(lambda view: Arrival(cursors.at_stop(view, event)))
+
+    def run(self, seconds: float) -> View:
+        """Advance the cluster by a length of time.
+
+        Args:
+            seconds: The duration, in simulated seconds.
+
+        Returns:
+            This view.
+
+        Example:
+            >>> result = views.cluster(c).run(5)
+        """
+        if not isinstance(seconds, (int, float)):
+            raise Misuse(f"seconds must be a number, got {seconds!r}")
+        return self._run_cluster(lambda: self.cluster.run(seconds))
+
+    def settle(self) -> View:
+        """Advance the cluster until only periodic work remains.
+
+        Returns:
+            This view.
+
+        Example:
+            >>> result = views.cluster(c).settle()
+        """
+        return self._run_cluster(self.cluster.settle)
+
+    def until(self, condition: Any) -> View:
+        """Advance the cluster until a condition is true.
+
+        Args:
+            condition: A condition, as for `Cluster.run_until`.
+
+        Returns:
+            This view.
+
+        Example:
+            >>> result = views.cluster(c).until("pod/client condition=Ready")
+        """
+        return self._run_cluster(
+            lambda: self.cluster.run_until(condition, UNTIL_TIMEOUT_SECONDS),
+            f"{condition} is still not true after {UNTIL_TIMEOUT_SECONDS} simulated seconds.",
+        )
+
+    def act(self) -> View:
+        """Run the action of the view's own button."""
+        with self.player.moving():
+            self.player.go(moves.act(self), is_news=True)
+            self.player.is_fresh = True
+        return self
+
+    def _go(self, find: Callable[[View], Arrival]) -> View:
+        with self.player.moving():
+            self.player.go(find(self))
+        return self
+
+    def _run_cluster(self, run: Callable[[], object], failure: str = "") -> View:
+        with self.player.moving():
+            self.stops.mark(len(self.cluster.trace))
+            result = run()
+            self.player.go_to_present()
+            self.alert = "" if result else failure
+        return self
+
+    # Forks, settings and controls.
 
     def fork(self) -> View:
         """Open the same view on an independent copy of the cluster, from the moment shown.
@@ -182,6 +478,7 @@ class View(Navigation, Nesting, PublicApi):
     def open_twin(self, fork: ClusterLike) -> View:
         """Open this view, with its selection, on a fork of its cluster."""
         self.twin = self.copy_for(fork)
+        self.twin.follows_story = self.follows_story
         self.twin.origin, self.twin.desk.selection = self, self.desk.selection
         get_journal(self.cluster).prepare_fork(fork)
         return self.twin
@@ -205,9 +502,10 @@ class View(Navigation, Nesting, PublicApi):
 
     def forget_trace(self) -> None:
         """Show the present of a cluster that has gone back."""
-        self._stops, self._swept, self._since = {}, None, None
-        self.ahead, self.search, self.searched, self.alert = (0, 0), None, 0, ""
-        self.follow(None)
+        self._stops, self._renderer, self.alert = {}, Renderer(self), ""
+        if self.pinned:
+            self.position.reset()
+        self.player.follow()
 
     def rewind(self) -> View:
         """Rewind the cluster to the moment shown, and discard everything that happened later.
@@ -228,6 +526,7 @@ class View(Navigation, Nesting, PublicApi):
         """
         check_detail_level(self.kind, by)
         self.by = by
+        self.player.forget_steps()
         if self.game is not None:
             self.game.begin(self)
         self.desk.refresh()
@@ -281,7 +580,7 @@ class View(Navigation, Nesting, PublicApi):
         """
         self.pinned = not self.pinned if pinned is None else pinned
         if not self.pinned:
-            self.follow(self.desk.event)
+            self.player.follow()
         self.refresh()
         return self
 
@@ -369,18 +668,8 @@ class View(Navigation, Nesting, PublicApi):
         """
         self.options = {**self.options, **options}
         self._stops = {}
-        self.follow(self.desk.event)
-        return self
-
-    def tick(self, seconds: float) -> View:
-        """Play for a number of real seconds at normal speed, or until the next step."""
-        with lock_of(self.cluster):
-            self._catch_up()
-            if self.searched or not playback.play_for(self, seconds):
-                return self.step()
-            self.alert, self.fresh = "", False
-            self._share_position()
-            self.desk.on_view_moved(self)
+        self.player.catch_up()
+        self.player.show_subject()
         return self
 
     @property
@@ -396,10 +685,10 @@ class View(Navigation, Nesting, PublicApi):
             'The ReplicaSet controller creates 3 new pods of web'
         """
         with lock_of(self.cluster):
-            self._catch_up()
-            chapters = Chapters(by_chapter.locate(self)[0])
-            for index, chapter in enumerate(chapters if self.kind.stages else ()):
-                text = self._describe_step(by_chapter.get_cursor(self, chapter), BY_CHAPTER)
+            self.player.catch_up()
+            chapters = Chapters(moves.locate(self)[0])
+            for index, chapter in enumerate(chapters if moves.shows_stage(self) else ()):
+                text = self._describe_step(moves.find_chapter(self, index).cursor, BY_CHAPTER)
                 chapters[index] = chapter._replace(title=text["what"][:-1], why=text["why"])
             return chapters
 
@@ -421,123 +710,23 @@ class View(Navigation, Nesting, PublicApi):
             True
         """
         with lock_of(self.cluster):
-            self._catch_up()
-            if self.by == SWEEP and self.kind.sweep is not None:
-                return self._compute_sweep()
-            cursor = self.cursor
-            frame = self._build_frame(cursor, has_step=self._shows_messages())
-            if self.kind.summarizes and (wait := headline.find_wait(self)) and wait.holder:
-                frame["waits"] = [wait.to_json(get_time_ns(self.cluster.trace, cursor))]
-            return frame
-
-    def _build_frame(self, cursor: Cursor, *, has_step: bool) -> dict[str, Any]:
-        options = self.options
-        if self.kind.summarizes and not has_step:
-            cursor = cursor._replace(focus=0, since=cursor.event, told=0)
-        elif self.kind.summarizes and cursor.shows == CHAPTER:
-            # The picture shows the events that the headline tells.
-            events = [one for one in self._list_told_events() if one <= cursor.event]
-            cursor, options = (
-                cursor._replace(focus=max(events, default=0)),
-                {**options, "events": events},
-            )
-        return self.kind.frame(self.cluster, cursor, options)
-
-    def _list_told_events(self) -> tuple[int, ...]:
-        chapters, index = by_chapter.locate(self)
-        return chapters[index].events if index < len(chapters) else ()
-
-    def _shows_messages(self) -> bool:
-        """Check whether the last step belongs to the moment shown."""
-        if self.cursor.shows != CHAPTER:
-            return self.cursor.shows != STATE
-        if self.kind.summarizes:
-            return bool(self._list_told_events())
-        chapters, index = by_chapter.locate(self)
-        return index < len(chapters) and self.moment(self.cursor.focus) >= chapters[index].start
-
-    def _compute_sweep(self) -> dict[str, Any]:
-        """Return the outcomes of the sweep. They are computed once for each moment."""
-        assert self.kind.sweep is not None
-        place = (self.cursor.event, len(self.cluster.trace), repr(sorted(self.options.items())))
-        if self._swept is None or self._swept[0] != place:
-            self._swept = place, self.kind.sweep.frame(self)
-        return self._swept[1]
+            self.player.catch_up()
+            return self._renderer.build_frame()
 
     def picture(self) -> Picture:
         """Draw the picture at the cursor."""
-        return self._render(self.frame)[0]
-
-    def _render(self, frame: dict[str, Any]) -> tuple[Picture, Any]:
-        if self.by == SWEEP and self.kind.sweep is not None:
-            return draw_sweep(frame, self.width), describe_sweep(frame)
-        picture = self.kind.draw(frame, self.width)
-        if not self._shows_messages():
-            picture.pieces = [
-                one for one in picture.pieces if not one.way and one.kind != "message"
-            ]
-            picture.keys = {piece.key for piece in picture.pieces}
-        return picture, self.kind.words(frame)
+        return self._renderer.render(self.frame)[0]
 
     def before_step(self, frame: dict[str, Any] | None = None) -> Picture | None:
-        """Draw the picture to show while the step's messages travel, or return None if there is
-        none.
-
-        Pass the current `frame` if you already have it, to avoid computing it again.
-        """
-        if self.kind.before is None or self.by == SWEEP or not self.cursor.focus:
-            return None
-        with lock_of(self.cluster):
-            before = self.kind.before(frame or self.frame) if self._shows_messages() else None
-            return None if before is None else self.kind.draw(before, self.width)
+        return self._renderer.draw_before_step(frame)
 
     def state(
         self, frame: dict[str, Any] | None = None, *, has_causes: bool = True
     ) -> dict[str, Any]:
-        """Return everything needed to render the view: the picture, the header and the text."""
-        with lock_of(self.cluster):
-            frame = frame or self.frame
-            picture, words = self._render(frame)
-            picture.alt = words.alt
-            top = header.build_header(self, frame, words, has_causes=has_causes)
-            top |= dispatch.describe_controls(self, frame, picture)
-            add_experiment(top, self.owner, words)
-            if self.origin is not None:
-                top |= {
-                    "mode": "fork",
-                    "differs": find_changed_keys(self.origin.picture(), picture),
-                }
-                top["comparable"] = "apiserver-1" in self.cluster.world.components
-            elif self.desk.since is not None and self.by != SWEEP:
-                top |= self._compare_with_baseline(picture)
-            return {"picture": picture, "head": top, "words": words}
-
-    def _compare_with_baseline(self, picture: Picture) -> dict[str, Any]:
-        """Find and summarize the differences from the moment that all views use as their
-        baseline.
-        """
-        since = min(self.desk.since or 0, len(self.cluster.trace))
-        place = (since, self.cursor.shows, self.desk.selection, repr(sorted(self.options.items())))
-        if self._since is None or self._since[0] != place:
-            then = self._build_frame(self.get_cursor_at(since), has_step=self._shows_messages())
-            self._since = place, self.kind.draw(then, self.width)
-        differ, lost = (
-            find_changed_keys(self._since[1], picture),
-            find_removed_labels(self._since[1], picture),
-        )
-        summary = f"Since {causes.format_clock(self.cluster, Cursor(since, since))}, "
-        summary += f"{plural(len(differ), 'item')} changed" if differ else "nothing changed"
-        summary += f". Removed: {join_names(lost)}." if lost else "."
-        return {"differs": differ, "since": summary}
+        return self._renderer.build_state(frame, has_causes=has_causes)
 
     def tables(self, words: Words) -> list[dict[str, Any]]:
-        """Return the view's tables, marking the cells that the last step changed."""
-        before = None if self.by == SWEEP else self.before()
-        tables = words.tables
-        if before is not None:
-            frame = self.kind.frame(self.cluster, before, self.options)
-            tables = mark_changed_cells(self.kind.words(frame).tables, tables)
-        return [table.to_json() for table in tables]
+        return self._renderer.build_tables(words)
 
     def story(self) -> str:
         """Describe the causes of the event that is shown.
@@ -552,20 +741,9 @@ class View(Navigation, Nesting, PublicApi):
             return causes.format_causes(self.cluster, self.cursor.focus)
 
     @property
-    def is_past(self) -> bool:
-        """Whether the view shows an earlier moment."""
-        self._catch_up()
-        return not self.is_present
-
-    @property
-    def is_stale(self) -> bool:
-        """Whether the cluster has advanced since the view was last updated."""
-        return self.desk.event is None and not self.pinned and not self.is_present
-
-    @property
     def told(self) -> str:
         """The sentence that describes the current step, preceded by its time."""
-        self._catch_up()
+        self.player.catch_up()
         cursor = self.cursor
         if self.by in (BY_CHAPTER, SWEEP):
             sentence = self.state()["head"]["sentence"]["text"]

@@ -25,7 +25,6 @@ from kubelab.views.core.controls.long_wait import LongWait
 from kubelab.views.core.controls.plain import PLAIN_CONTROL
 from kubelab.views.core.desk import list_desks, lock_of
 from kubelab.views.core.errors import describe_internal_error, is_internal
-from kubelab.views.core.navigation import MAX_EVENTS_PER_UPDATE, MAX_STEP_EVENTS
 from kubelab.views.core.picture import Picture, diff_order, diff_pieces
 from kubelab.views.core.saved_output import Still, define_widget
 
@@ -33,6 +32,8 @@ if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
 MAX_ERROR_LENGTH = 2000
+# A long Step redraws the page after this many events, which keeps a large cluster responsive.
+MAX_EVENTS_PER_UPDATE = 1_000
 REDRAWING_COMMANDS = ("here", "fit", "whole")
 # Any other command stops a long wait.
 WAITING_COMMANDS = (*REDRAWING_COMMANDS, "wait", "open", "complete")
@@ -139,7 +140,7 @@ class LiveView:
         for name in () if self._traits is None else ("selection", "step"):
             # An observer of the first trait may have moved the view.
             view = self.view.owner
-            self._traits = {"selection": view.desk.selection, "step": view.cursor.event}
+            self._traits = {"selection": view.desk.selection, "step": view.player.shared.event}
             setattr(self.widget, name, self._traits[name])
 
     def _on_trait_changed(self, change: dict[str, Any]) -> None:
@@ -164,8 +165,8 @@ class LiveView:
         frame = self.view.frame
         state = self.state = self.view.state(frame, has_causes=bool(self.opened.get("why")))
         out: dict[str, Any] = {}
-        before = self.view.before_step(frame) if self.view.fresh else None
-        self.view.fresh = False
+        before = self.view.before_step(frame) if self.view.player.is_fresh else None
+        self.view.player.is_fresh = False
         if before is not None:
             out["start"] = self._update(before, {})
         out["update"] = self._update(state["picture"], self.build_header(state))
@@ -280,7 +281,7 @@ class LiveView:
     def _handle(self, content: dict[str, Any]) -> None:
         view, command = self.view, content.get("command")
         # The page continues a long search by itself, whereas a cell waits for the result.
-        view.patience = MAX_STEP_EVENTS if command == "control" else MAX_EVENTS_PER_UPDATE
+        view.player.max_events = None if command == "control" else MAX_EVENTS_PER_UPDATE
         self._is_answering, self._is_outdated = True, False
         try:
             if command not in WAITING_COMMANDS and not content.get("phase"):
@@ -305,7 +306,7 @@ class LiveView:
             else:
                 self.view.alert = f"Error: {error}"
         finally:
-            view.patience, self._is_answering = MAX_STEP_EVENTS, False
+            view.player.max_events, self._is_answering = None, False
 
     def stop_waiting(self) -> None:
         """End a long wait at the time that it has reached."""

@@ -20,7 +20,6 @@ from kubelab.explain import summary
 from kubelab.explain.inference import Stored, is_ready
 from kubelab.explain.outages import list_stopped_components
 from kubelab.explain.past import find_object, split_name
-from kubelab.explain.problems import Problems
 from kubelab.sim.kernel import Event
 from kubelab.sim.reasons import Subject
 from kubelab.views.controllers_view.view import KIND as CONTROLLERS
@@ -55,7 +54,7 @@ def build_panel(shown: Any, kind: Kind, options: dict[str, Any], cursor: Cursor)
 
 def explain_item(item: tuple[str, str], cluster: ClusterLike, cursor: Cursor, _: object) -> str:
     """Return what is wrong with an item or, for a healthy pod, how it got its node."""
-    problem = Problems(cluster, cursor.event).find(Subject(*item))
+    problem = cursor.read_problems(cluster).find(Subject(*item))
     if problem is not None and problem.reason != "missing":
         text = summary.explain(problem)
         return f"{text if text.startswith(item[1]) else text[0].upper() + text[1:]}."
@@ -69,7 +68,7 @@ def open_explanation(cluster: ClusterLike, cursor: Cursor) -> View | None:
     if chosen is None or item is None:
         return None
     kind, options = chosen
-    if kind is KUBELET and not Problems(cluster, cursor.event).find(Subject(*item)):
+    if kind is KUBELET and not cursor.read_problems(cluster).find(Subject(*item)):
         kind = SCHEDULER if _find_decision(cluster, item[1], cursor.event) else kind
     return View(cluster, replace(kind, explain=partial(explain_item, item)), options, by="decision")
 
@@ -108,7 +107,7 @@ def choose_tab_view(shown: Any, tab: str, cursor: Cursor) -> dict[str, Any] | No
         return {"pod": name if kind == "Pod" else None}
     if tab == "etcd":
         keys = [f"{each.prefix}{name}" for each in kinds.ALL if each.kind == kind]
-        exists = keys and find_object(shown.at(event=cursor.event), kind, name)
+        exists = keys and find_object(cursor.read_store(shown), kind, name)
         return {"prefix": "/registry/", "noise": False, "owner": keys[0] if exists else ""}
     if tab != "request":
         return None
@@ -125,7 +124,7 @@ def choose_explanation(shown: Any, cursor: Cursor) -> tuple[Kind, dict[str, Any]
     kind, name = selection
     around = {"namespace": split_name(name)[0] or "default", "only": selection}
     if kind == "Pod":
-        pod = find_object(shown.at(event=cursor.event), "Pod", name)
+        pod = find_object(cursor.read_store(shown), "Pod", name)
         return (KUBELET if get(pod, "spec", "nodeName") else SCHEDULER), {"pod": name}
     if kind == "Service":
         last = _get_last_request_to(shown, name, cursor.event)

@@ -13,14 +13,15 @@ from kubelab.explain.idle import is_settled
 from kubelab.explain.problems import Problem, Problems
 from kubelab.explain.summary import list_troubles
 from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.views.core.cursor import Cursor
 
 STUCK_AFTER_NS = 10 * SECOND
 
 
-def list_problems(cluster: ClusterLike, event: int) -> list[dict[str, str]]:
+def list_problems(cluster: ClusterLike, cursor: Cursor) -> list[dict[str, str]]:
     """Return the text of each problem, and the kind and name of the item that it concerns."""
-    problems = Problems(cluster, event)
-    is_at_rest = event >= len(cluster.trace) and is_settled(cluster)
+    problems = cursor.read_problems(cluster)
+    is_at_rest = cursor.event >= len(cluster.trace) and is_settled(cluster)
     troubles = [
         one
         for one in list_troubles(problems)

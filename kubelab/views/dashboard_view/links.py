@@ -8,7 +8,6 @@ from dataclasses import replace
 from kubelab.api.objects import get
 from kubelab.explain.inference import is_ready
 from kubelab.explain.past import find_object
-from kubelab.explain.problems import Problems
 from kubelab.sim.links import get_role
 from kubelab.sim.reasons import Subject
 from kubelab.views.core.controls import objects, workloads
@@ -67,7 +66,7 @@ def list_links(shown: View, tab: str, switch_to: Callable[[str], object]) -> lis
         for pane, label, x in (("etcd", "Keys", -81), ("raft", "Members", -1)):
             switch = replace(link(f"pane-{pane}", label, pane), style="link", at=("", x, 0))
             controls.append(replace(switch, type="note", style="strong") if pane == tab else switch)
-    elif tab == MAP and (problems := list_problems(shown.cluster, shown.cursor.event)):
+    elif tab == MAP and (problems := list_problems(shown.cluster, shown.cursor)):
         entries = [
             link(f"problem-{index}", one["text"], "why", (one["kind"], one["name"]))
             for index, one in enumerate(problems[:MAX_PROBLEMS])
@@ -82,7 +81,7 @@ def _choose_question(shown: View, kind: str, name: str) -> str:
         return "Why is it stopped?" if objects.is_stopped(shown.cluster, name) else ""
     if kind not in QUESTIONS:
         return ""
-    problems = Problems(shown.cluster, shown.cursor.event)
+    problems = shown.cursor.read_problems(shown.cluster)
     obj = find_object(problems.stored.moment, kind, name)
     node = get(obj, "spec", "nodeName")
     if obj is None or get(obj, "status", "phase") in ("Succeeded", "Failed"):

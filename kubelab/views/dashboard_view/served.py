@@ -136,7 +136,12 @@ class ServedPage:
 
     def _follow_present(self) -> None:
         cluster, view = self._cluster, self._live.view
-        if self._live.pages < 1 or view.cluster is not cluster or view.searched or view.is_past:
+        if (
+            self._live.pages < 1
+            or view.cluster is not cluster
+            or view.player.pending
+            or view.is_past
+        ):
             return
         moment = cluster.moment().revision, cluster.world.now // SECOND
         if moment != self._pushed:

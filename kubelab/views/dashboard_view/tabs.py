@@ -38,6 +38,14 @@ def list_tabs(tab: str, home: str) -> list[dict[str, object]]:
 
 def open_tab(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
     """Create a tab's view, narrowed to the selection where that applies."""
+    view = _create_view(cluster, tab, cursor)
+    experiment = view.desk.experiment
+    is_main = tab not in OTHER_TABS or (tab == "why" and view.kind.name == "scheduler")
+    view.follows_story = is_main or bool(experiment and experiment.tab == tab)
+    return view
+
+
+def _create_view(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
     if tab == MAP:
         return views.architecture(cluster, by=BY_CHAPTER)
     # Imported here, so that the map opens without loading every other view.

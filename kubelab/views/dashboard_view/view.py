@@ -1,6 +1,6 @@
 """The workbench: the map and the other views in one widget, with Add, Undo and Save.
 
-Each tab is an ordinary view of the same cluster, so the tabs share its selection and its moment.
+Each tab is an ordinary view of the same cluster, so the tabs share its selection and its position.
 The workbench itself is a view of the map, whose methods move all of them.
 """
 
@@ -11,18 +11,15 @@ from functools import partial
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.chapter import ENDING, STEP
 from kubelab.views.architecture_view.drawing import draw
 from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter
 from kubelab.views.architecture_view.view import KIND as ARCHITECTURE
-from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import require_one_of
 from kubelab.views.core.controls import additions
 from kubelab.views.core.controls.control import Control, Value
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk, lock_of
-from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.landing import are_alike
 from kubelab.views.core.picture import Picture
 from kubelab.views.core.view import View
@@ -95,6 +92,7 @@ class Workbench(View):
 
     def _switch_to(self, tab: str) -> None:
         previous = self._get_tab_view()
+        previous.player.catch_up()
         shown = self.innermost.owner
         if self._views and self.tab in NARROWING_TABS:
             # What was selected inside a tab is no reason to open that tab afresh.
@@ -104,13 +102,7 @@ class Workbench(View):
             if previous is not self:
                 self.desk.leave(previous)
             self.desk.join(view)
-            if view.cursor.event != previous.cursor.event or not view.is_tab:
-                view.beside(previous)
-            if view.by == BY_CHAPTER and tab == MAP and view.cursor.shows == STEP:
-                # The map steps by chapter, so the last event of a story stands for its ending.
-                for last in by_chapter.list_chapters(view)[-1:]:
-                    if (last.kind, last.end) == (ENDING, view.cursor.event):
-                        view.cursor = by_chapter.get_cursor(view, last)
+            view.player.open()
         self.tab, view.is_tab, view.alert = tab, True, ""
         self.home = self.home if tab in OTHER_TABS else tab
         view.deselect_deleted()
@@ -121,7 +113,7 @@ class Workbench(View):
             # A what-if stays open in the other tabs.
             twin = open_tab(shown.cluster, tab, shown.cursor)
             twin.origin, twin.has_acted = None if twin.desk.experiment else view, True
-            twin.beside(shown)
+            twin.player.open()
             view.show_inside(twin)
 
     def _get_view(self, tab: str, cursor: Cursor) -> View:
@@ -131,10 +123,14 @@ class Workbench(View):
         subject = self.desk.selection if tab in NARROWING_TABS else None
         if tab == "why" or tab not in self._views or self._views[tab][1] != subject:
             # A new view would otherwise bring a running cluster's views back from the past.
-            self.desk.size = len(self.cluster.trace)
+            self.desk.position.move(self.desk.position.cursor)
             self._views[tab] = open_tab(self.cluster, tab, cursor), subject
             self._views[tab][0].has_acted = True
         return self._views[tab][0]
+
+    def end(self) -> View:
+        View.end(self._get_tab_view())
+        return self
 
     def get_content(self) -> View:
         return self.inner if self.tab != MAP and self.inner is not None else self
@@ -192,7 +188,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         chosen = answers.choose_explanation(cluster, cursor)
         panel = chosen and answers.build_panel(cluster, *chosen, cursor)
     frame = ARCHITECTURE.frame(cluster, cursor, options)
-    return {**frame, "attention": list_problems(cluster, cursor.event), "panel": panel}
+    return {**frame, "attention": list_problems(cluster, cursor), "panel": panel}
 
 
 def format_title(data: dict[str, Any]) -> str:

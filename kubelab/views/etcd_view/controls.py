@@ -21,6 +21,7 @@ from kubelab.views.core.controls.control import (
     parse_count,
     parse_word,
 )
+from kubelab.views.core.controls.dispatch import show_action
 from kubelab.views.core.controls.objects import add_prefix, list_repairs
 from kubelab.views.core.etcd_journal import USER_CLIENT, get_journal, is_visible
 from kubelab.views.core.fonts import measure_text
@@ -236,7 +237,8 @@ def _reveal_key(view: View, start: int) -> None:
             key = event.detail.get("compared") or event.detail.get("key")
             if key and not is_visible(key, options):
                 view.change(prefix=split_key(key)[0], owner="")
-                return
+                break
+    show_action(view, start)
 
 
 def list_filters(frame: dict[str, Any], options: dict[str, Any]) -> list[Control]:

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from functools import lru_cache
 from itertools import islice
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.actions import USER_CLIENTS
 from kubelab.explain.past import read_key_at
+from kubelab.explain.story import get_story
+from kubelab.explain.writers import get_author, get_request
 from kubelab.sim.kernel import Event
 from kubelab.views.core import scrolling
 from kubelab.views.core.changes import diff_keys
@@ -91,6 +94,16 @@ def select_stops(cluster: ClusterLike, by: str, options: dict[str, Any]) -> Call
     return is_relevant
 
 
+def is_routine_report(cluster: ClusterLike, event: Event, options: Mapping[str, object]) -> bool:
+    """Check for a component's update that is no milestone of its story, such as a status report."""
+    request = get_request(cluster.trace, event)
+    if options.get("noise") or request is None or get_author(event).startswith(USER_CLIENTS):
+        return False
+    if event.detail.get("change") in ("create", "delete"):
+        return False
+    return event.id not in get_story(cluster, event.id).reader.events
+
+
 def has_routine_stops(cluster: ClusterLike, by: str, options: dict[str, Any]) -> bool:
     """Return whether Step should wait for the next heartbeat."""
     return bool(options.get("noise"))
@@ -141,12 +154,23 @@ def _find_current(journal: Journal, focus: Event | None, entries: list[Entry]) -
     return (own or entries)[-1] if entries else None
 
 
+def _find_end_of_revision(journal: Journal, cursor: Cursor) -> int:
+    """Return the last event of a cursor before the entry that follows its focus."""
+    entries = journal.quiet_entries
+    at = bisect_right(entries, cursor.focus, key=lambda entry: entry.event)
+    return min(cursor.event, entries[at].event - 1) if at < len(entries) else cursor.event
+
+
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
     """Describe the store, its recent history and its watchers at the cursor."""
     trace, journal, prefix = cluster.trace, get_journal(cluster), options["prefix"]
     focus = trace[cursor.focus - 1] if cursor.focus else None
+    if cursor.cut and cursor.focus:
+        # A cut has no single revision, so show the store as the write that is being told left it.
+        cursor = cursor._replace(event=_find_end_of_revision(journal, cursor))
     options = narrow_options(cluster, cursor.event, options)
-    entries, has_earlier = _choose_entries(journal, cursor.event, options)
+    until = cursor.focus if cursor.chapter and cursor.focus else cursor.event
+    entries, has_earlier = _choose_entries(journal, until, options)
     entry = _find_current(journal, focus, entries)
     causes = _list_causes(cluster, entry, options) if entry else []
     entries = sorted({*entries, *causes}, key=lambda one: (one.event, one.revision))

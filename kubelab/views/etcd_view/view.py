@@ -13,6 +13,7 @@ from kubelab.explain.write_reader import HEARTBEAT_KEYS
 from kubelab.explain.writes import describe_woken
 from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import describe_component, format_subject
+from kubelab.views.core import health
 from kubelab.views.core.arguments import Misuse, require_cluster, require_string
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.view import Kind, View
@@ -272,6 +273,8 @@ KIND = Kind(
     pick=on_pick,
     answer=describe_stored,
     before=lambda data: data | {"in_flight": True} if data["notification"] else None,
+    folds=model.is_routine_report,
+    outage=health.describe_etcd,
     lands_ns=LANDS_NS,
     panels={"key": describe_key},
 )

@@ -26,6 +26,7 @@ from kubelab.sim.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import EMPTY
 from kubelab.views.architecture_view.pod_rows import get_pod_state
+from kubelab.views.core import health
 from kubelab.views.core.arguments import find_similar_pods, parse_pod_name
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.decisions import is_decision
@@ -157,7 +158,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     pod = options["pod"]
     if pod is None:
         data["pods"] = _list_pods(cluster, cursor, moment, outages)
-        pod = next(iter(lives.rank_pods(moment, outages)), "")
+        pod = cursor.pod or next(iter(lives.rank_pods(moment, outages)), "")
         if cursor.focus and cursor.shows == STEP:
             stepped = get_pod(cluster.trace[cursor.focus - 1])
             is_aside = stepped.startswith("kube-system/") and cursor.focus < cursor.event
@@ -518,9 +519,10 @@ def list_chapters(
 def describe_outcome(cluster: ClusterLike, options: Mapping[str, object]) -> str:
     """Say how the pod that is shown stands now."""
     event = len(cluster.trace)
-    pods = [options["pod"]] if options["pod"] else []
-    pods = pods or [*lives.rank_pods(cluster.at(event=event), Outages(cluster, event)), ""]
-    return describe_pod(cluster, str(pods[0]))
+    pod = options["pod"] or options.get("followed_pod")
+    if not pod:
+        pod = next(iter(lives.rank_pods(cluster.at(event=event), Outages(cluster, event))), "")
+    return describe_pod(cluster, str(pod))
 
 
 def on_click(view: View, kind: str, name: str) -> bool:
@@ -545,6 +547,7 @@ KIND = Kind(
     pick=on_click,
     details=station.describe_selection,
     before=build_frame_before_step,
+    outage=health.describe_node,
     retell=list_chapters,
     answer=describe_outcome,
 )

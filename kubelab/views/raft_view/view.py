@@ -14,13 +14,14 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain import raft as story
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapter import CHAPTER, STATE, STEP
+from kubelab.explain.chapter import STATE, STEP
 from kubelab.explain.past import inspect_at
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import join_names
 from kubelab.views import sweeps
-from kubelab.views.core import by_chapter
+from kubelab.views.core import health
 from kubelab.views.core.controls.control import Control
+from kubelab.views.core.controls.dispatch import show_action
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.evidence import Fact, cite, cite_fields, compute, constant
 from kubelab.views.core.facts import HEAL
@@ -28,6 +29,8 @@ from kubelab.views.core.kind import BY_CHAPTER, Side
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.picture import STACK_BELOW, Picture
 from kubelab.views.core.stand_ins import get_stand_in_name
+from kubelab.views.core.stepping import cursors
+from kubelab.views.core.stepping.results import Arrival
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.etcd_members import ANY_MEMBER, COLORS, DEMO_KEY, Members
@@ -421,19 +424,20 @@ def _build_requests(members: Members, data: dict[str, Any], member: str) -> list
 
 
 def _show_request(view: View, start: int) -> None:
-    """Show the result of a request. By message, go to a successful write, to follow it by Step."""
+    """Begin a request's story. Other views show the result, or by message a write's start."""
     steps = story.list_steps(view.cluster, start + 1, len(view.cluster.trace))
     results = [one for one in steps if story.classify(one) in story.OUTCOMES]
     if not results:
         view.alert = "Your request times out, because no member is running."
         return
-    cursor = view.get_cursor_at(results[-1].id)
-    if view.by == BY_CHAPTER:
-        cursor = cursor._replace(shows=CHAPTER)
-    elif view.by == "message" and story.classify(results[-1]) == story.COMMIT:
-        cursor = view.get_cursor_at(view.stops.next(start) or cursor.event)
-    by_chapter.reveal(view, cursor, has_advanced=True)
-    view.desk.on_view_moved(view)
+    if view.by == BY_CHAPTER or view.follows_story:
+        show_action(view, start)
+        return
+    event = results[-1].id
+    if view.by == "message" and story.classify(results[-1]) == story.COMMIT:
+        event = view.stops.next(start) or event
+    with view.player.moving():
+        view.player.go(Arrival(cursors.at_event(view, event)), is_news=True)
 
 
 def split_by_line(
@@ -457,6 +461,7 @@ KIND = Kind(
     selection_controls=list_selection_controls,
     cut=split_by_line,
     retell=lambda cluster, told, options: story.list_chapters(cluster, told),
+    outage=health.describe_etcd,
     pace=motion.get_pace,
     sweep=sweeps.MEMBER_COUNT,
     before=build_frame_before_step,

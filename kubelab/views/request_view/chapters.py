@@ -3,8 +3,14 @@
 from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.actions import REQUEST_VERBS, get_action_log
+from kubelab.explain.chapter import ACTION
+from kubelab.explain.story import get_story
 from kubelab.sim.kernel import Event
+from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.stages import Stages
+from kubelab.views.core.stepping import by_stage, cursors
+from kubelab.views.core.view import View
 from kubelab.views.request_view.lookups import list_causes
 
 # The verbs of the events in which a request starts.
@@ -16,6 +22,22 @@ def is_in_request(cluster: ClusterLike, event: Event) -> bool:
     verbs = [one.verb for one in list_causes(cluster, event, PROGRAMS)]
     stage = next((verb for verb in verbs if verb in ("lookup", "resolved")), "")
     return verbs[-1] in PROGRAMS and stage != "lookup" and event.verb != "resolved"
+
+
+def open_at(view: View, cursor: Cursor) -> Cursor:
+    """Show the request that a story is about. Only its ending falls back on an older one."""
+    trace, start = view.cluster.trace, get_story(view.cluster, cursor.event).start
+    actions = [one for one in get_action_log(view.cluster).actions if start <= one <= cursor.event]
+    requests = [one for one in actions if trace[one - 1].verb in REQUEST_VERBS]
+    first = view.stops.next(requests[0] - 1) if requests else None
+    if first is None:
+        is_told = cursor.chapter is not None and not cursor.is_ending
+        return cursor if is_told else cursors.at_event(view, cursor.event)
+    if cursor.chapter and cursor.chapter.kind == ACTION:
+        return cursors.at_first_part(view, first)
+    end = by_stage.find_episode_end(view, view.stops.next(requests[-1] - 1) or first)
+    stop = max(view.stops.find_last_stop(min(end, cursor.event)), first)
+    return cursors.at_stop(view, stop)._replace(event=max(stop, cursor.event))
 
 
 def get_lookup_stages(cluster: ClusterLike, event: Event) -> Stages:

@@ -22,6 +22,7 @@ from kubelab.network.addresses import is_address
 from kubelab.network.payloads import describe_reply
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import join_names
+from kubelab.views.core import health
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of, require_string
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.evidence import cite
@@ -37,6 +38,7 @@ from kubelab.views.request_view.chapters import (
     get_lookup_stages,
     get_request_stages,
     is_in_request,
+    open_at,
 )
 from kubelab.views.request_view.dns_controls import (
     build_controls,
@@ -175,7 +177,7 @@ def _build_lookup_frame(
     root = find_root(cluster, cursor.focus, ("lookup",))
     # The cluster may have changed since the lookup, so the objects are those of its last step.
     event = cursor.focus if root else cursor.event
-    moment = cluster.at(event=event)
+    moment = cluster.at(event=event) if root else cursor.read_store(cluster)
     service = find_object(moment, "Service", "kube-system/kube-dns") or EMPTY
     stopped = list_stopped_components(cluster, event)
     data: dict[str, Any] = {
@@ -546,5 +548,7 @@ KIND = Kind(
     pick=on_pick,
     before=build_frame_before,
     stages=get_stages,
+    open_at=open_at,
+    outage=health.describe_dns,
     panels={"hop": describe_hop},
 )

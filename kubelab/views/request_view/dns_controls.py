@@ -31,6 +31,7 @@ from kubelab.explain.past import find_object
 from kubelab.network.addresses import is_address, join_host_port
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
 from kubelab.views.core.controls.control import Control, apply_manifest, join_command, make_field
+from kubelab.views.core.controls.dispatch import show_action
 from kubelab.views.core.fonts import get_workload_name, measure_text
 from kubelab.views.core.view import View
 from kubelab.views.pod_edits import (
@@ -298,7 +299,7 @@ class DnsControls:
         query = self.query | changes
         query |= {"pod": _find_successor(view.cluster, str(query["pod"]))}
         view.desk.selection = None
-        view.change(**query, file=False, expanded=False).now()
+        show_action(view.change(**query, file=False, expanded=False), start)
 
     def _build_change(self, name: str, label: str, *commands: str) -> Control:
         return Control(name, label, run=[*commands, "settle", *self._look_up()], then=self._show)
@@ -352,7 +353,7 @@ class DnsControls:
         if draft["commands"]:
             twin.change(pod=_find_successor(cluster, query["pod"]))
         cluster.await_answer(start_lookup(cluster, twin.options))
-        twin.follow(None)
+        twin.player.go_to_present()
 
     @staticmethod
     def _list_draft_commands(draft: dict[str, Any], pod: Obj) -> list[str]:

@@ -34,7 +34,7 @@ from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.entries import describe_hop, get_last_rule_change
 from kubelab.views.request_view import play
-from kubelab.views.request_view.chapters import PROGRAMS, get_request_stages
+from kubelab.views.request_view.chapters import PROGRAMS, get_request_stages, open_at
 from kubelab.views.request_view.hops import OUTSIDE, describe_drop, describe_refusal, read_gates
 from kubelab.views.request_view.lookups import (
     describe_event,
@@ -527,6 +527,7 @@ KIND = Kind(
     play=play.PROXY,
     sweep=sweeps.REQUEST_COUNT,
     before=build_frame_before,
+    open_at=open_at,
     stages=lambda cluster, event, options: get_request_stages(
         cluster, event, count_parts(cluster, event, options)
     ),

@@ -14,6 +14,7 @@ from kubelab.explain.scheduling import format_amount
 from kubelab.views import pod_edits, sweeps
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
 from kubelab.views.core.controls.control import Control, apply_manifest, make_choice
+from kubelab.views.core.controls.dispatch import show_action
 from kubelab.views.core.controls.objects import add_prefix
 from kubelab.views.core.fonts import get_workload_name
 from kubelab.views.core.view import View
@@ -136,11 +137,12 @@ def _build_pod(name: str, **spec: object) -> dict[str, object]:
 
 
 def _show_result(view: View, start: int, pod: str = "") -> None:
-    """Drop the draft, and show the latest decision about a pod's workload or else about any pod."""
+    """Drop the draft, and turn to the latest decision about a pod's workload, or any pod."""
     decided = [e.detail["pod"] for e in view.cluster.trace.iter_from(start) if is_decision(e)]
     own = [key for key in decided if get_workload_name(key) == get_workload_name(pod)]
     view.desk.selection = None
-    view.change(**draft.NO_DRAFT, pod=own[-1] if own and own[-1] != decided[-1] else None).now()
+    view.change(**draft.NO_DRAFT, pod=own[-1] if own and own[-1] != decided[-1] else None)
+    show_action(view, start)
 
 
 def _decide_again(view: View, start: int) -> None:

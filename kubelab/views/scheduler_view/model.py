@@ -153,14 +153,18 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     """Describe the pod, the nodes and as much of the decision as the cursor reveals."""
     moment = cursor.read_store(cluster)
     focus = cluster.trace[cursor.focus - 1] if cursor.focus else None
-    pod = options.get("pod") or (get_event_pod(focus) if focus else "")
+    pod = options.get("pod") or (get_event_pod(focus) if focus else cursor.pod)
     obj = find_object(moment, "Pod", pod) if pod else None
     event = find_decision(cluster, pod, cursor.focus or cursor.event) if pod else None
+    if event and not focus and not cursor.get_cut().includes(event.id):
+        event = None
     record = None
     if event is not None:
         record, scene = _load_decision(cluster, event, cursor.event, obj, options)
     else:
-        scene = Scene(cluster, cursor.event, pod)
+        scene = Scene(cluster, cursor.event, pod, cursor.cut)
+    # The pods that wait in a cut have not left the queue, although they have by its last event.
+    queued_at = cursor.focus if cursor.cut else cursor.event
     requested = scene.requirements.pod
     experiment = get_desk(cluster).experiment
     is_announced = experiment and experiment.subject.get("pod") == pod and not (obj or record)
@@ -173,7 +177,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         **({"is_announced": True} if is_announced else {}),
         "alike": [] if obj is not None else find_similar_pods(moment, pod),
         "bound": get(obj, "spec", "nodeName", default=""),
-        "waiting": queue.list_pending_pods(cluster.trace, cursor.event, moment, pod),
+        "waiting": queue.list_pending_pods(cluster.trace, queued_at, moment, pod),
         "nodes": len(scene.names),
         "names": scene.names,
         "needs": scene.requirements.summary,

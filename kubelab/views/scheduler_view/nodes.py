@@ -14,6 +14,7 @@ from kubelab.control_plane.scheduler.backend.cache import ZONE_LABELS
 from kubelab.control_plane.scheduler.config.configuration import load_settings
 from kubelab.control_plane.scheduler.framework.interface import CycleState
 from kubelab.control_plane.scheduler.whatif.rejections import build_snapshot_cycle
+from kubelab.explain.cut import Cut
 from kubelab.explain.past import find_object
 from kubelab.explain.scheduling import describe_fault, format_amount, format_resource, shorten_key
 from kubelab.sim.plurals import get_natural_sort_key
@@ -29,8 +30,8 @@ RESOURCES = {"cpu": 0, "memory": 1}
 class Scene:
     """The nodes and their pods after an event, not counting the pod that is being scheduled."""
 
-    def __init__(self, cluster: ClusterLike, event: int, pod: str) -> None:
-        moment, self._cluster = cluster.at(event=event), weakref.proxy(cluster)
+    def __init__(self, cluster: ClusterLike, event: int, pod: str, cut: Cut | None = None) -> None:
+        moment, self._cluster = (cut or Cut(event)).read_store(cluster), weakref.proxy(cluster)
         self.event = event
         self.nodes: dict[str, Obj] = {name_of(node): node for node in moment.list("Node")}
         self.names = sorted(self.nodes, key=get_natural_sort_key)
@@ -44,7 +45,7 @@ class Scene:
             if key_of(other) == pod or get(other, "status", "phase") in ("Succeeded", "Failed"):
                 continue
             node = other["spec"].get("nodeName")
-            if not node and (attempt := find_attempt(cluster, key_of(other), event)):
+            if not (node or cut) and (attempt := find_attempt(cluster, key_of(other), event)):
                 # A pod takes up room on its node before the binding is stored.
                 node = attempt.detail.get("node")
             if node:

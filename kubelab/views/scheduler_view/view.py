@@ -16,6 +16,7 @@ from kubelab.explain.sentences import to_lower
 from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import format_subject
 from kubelab.views import sweeps
+from kubelab.views.core import health
 from kubelab.views.core.arguments import Misuse, parse_pod_name
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.fonts import get_workload_name
@@ -24,7 +25,7 @@ from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.scheduler_view import controls, drawing, model, needs, play, queue
 from kubelab.views.scheduler_view.arithmetic import explain_score
 from kubelab.views.scheduler_view.bars import get_usage
-from kubelab.views.scheduler_view.chapters import get_stages
+from kubelab.views.scheduler_view.chapters import get_stages, open_at
 from kubelab.views.scheduler_view.record import load_record
 from kubelab.views.scheduler_view.table import describe_plugin
 
@@ -324,5 +325,7 @@ KIND = Kind(
     details=build_details,
     before=lambda data: None,
     stages=get_stages,
+    open_at=open_at,
+    outage=health.describe_scheduler,
     explain_end=model.explain_end,
 )

@@ -12,7 +12,7 @@ from statistics import median
 from time import process_time
 
 from kubelab import Cluster, views
-from kubelab.views.core.search import LONG_WAIT_NS
+from kubelab.views.core.stepping.search import LONG_WAIT_NS
 from tests.explain.test_endings import ENDINGS
 from tests.views.stories import STORIES, build_cluster
 

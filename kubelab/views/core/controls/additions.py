@@ -25,6 +25,7 @@ from kubelab.views.core.controls.control import (
 from kubelab.views.core.controls.dispatch import show_action
 from kubelab.views.core.controls.objects import get_snapshot
 from kubelab.views.core.controls.workloads import run_pod
+from kubelab.views.core.stepping.results import Arrival
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -220,6 +221,6 @@ def build_add_menu(view: View) -> Control:
 
 def _show_outcome(kind: str, view: View, start: int) -> None:
     """Show the state that several commands have set up, instead of its last step."""
-    view.cursor = view.cursor._replace(shows=STATE, ns=view.cluster.world.now)
-    view.desk.on_view_moved(view)
+    with view.player.moving():
+        view.player.go(Arrival(view.cursor._replace(shows=STATE, ns=view.cluster.world.now)))
     _select_newest(kind, view, start)

@@ -8,8 +8,6 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 from weakref import ref
 
-from kubelab.explain.chapter import ACTION
-from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.control import (
     Control,
@@ -23,6 +21,7 @@ from kubelab.views.core.controls.objects import list_selection_controls
 from kubelab.views.core.controls.plain import add_plain_control
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP
 from kubelab.views.core.picture import Picture, Piece
+from kubelab.views.core.stepping import moves
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -30,6 +29,7 @@ if TYPE_CHECKING:
 # Where an action runs if the view shows the past or a real cluster. By default, the user is asked.
 COPY, NOW = "copy", "now"
 MAX_ERROR_LENGTH = 2000
+AHEAD = "(The cluster is ahead of the picture, so this output may show later steps.)\n"
 FOLLOWED = "This view follows a real cluster, which kubelab never changes."
 
 
@@ -179,9 +179,18 @@ def run_control(view: View, control: Control, value: Value, where: str) -> tuple
             view.alert = "Nothing was changed, because these values are already set."
         return view, ""
     start, view.has_acted = len(view.cluster.trace), True
-    error = open_journal(view).run(
-        commands, keeps_failure=control.keeps_failure, restore_view=remember_place(view)
-    )
+    journal = open_journal(view)
+
+    def is_look() -> bool:
+        return journal.was_look and not (control.seconds or control.then)
+
+    with view.player.looking(is_look):
+        error = journal.run(
+            commands, keeps_failure=control.keeps_failure, restore_view=remember_place(view)
+        )
+    if is_look():
+        note_if_ahead(view, start)
+        return view, error
     if control.seconds:
         view.cluster.run(control.seconds)
     if control.then is None:
@@ -191,31 +200,34 @@ def run_control(view: View, control: Control, value: Value, where: str) -> tuple
     return view, error
 
 
+def note_if_ahead(view: View, start: int) -> bool:
+    """After a look that began at an event, say so if it may have seen more than the picture."""
+    is_ahead = len(view.cluster.trace) > start and view.position.is_behind_cluster
+    if is_ahead:
+        get_journal(view.cluster).screen += AHEAD
+    return is_ahead
+
+
 def show_action(view: View, start: int) -> None:
     """Show the beginning of the story that an action has started after the event `start`."""
-    view.now()
-    if view.by != BY_CHAPTER or view.kind.stages or view.cluster.history.is_served:
-        return
-    chapters, index = by_chapter.list_chapters(view), 0
-    while [one.kind for one in chapters[index : index + 2]] == [ACTION, ACTION]:
-        index += 1
-    if chapters and chapters[0].start > start:
-        by_chapter.reveal(view, by_chapter.get_cursor(view, chapters[index]), has_advanced=True)
-        view.fresh = True
-        view.desk.on_view_moved(view)
+    with view.player.moving():
+        view.player.go_to_present()
+        tells_story = view.by == BY_CHAPTER or view.follows_story
+        if not tells_story or view.cluster.history.is_served:
+            return
+        if beginning := moves.find_beginning(view, start):
+            view.player.go(beginning, is_news=True)
+            view.player.is_fresh = True
 
 
 def remember_place(view: View) -> Callable[[], None]:
     """Return a function that puts a view back where it is now, once its cluster is restored."""
-    desk = view.desk
-    own = dict(view.options), view.cursor, view.ahead
-    shared = desk.selection, desk.frontier, desk.event, desk.size
+    options, selection = dict(view.options), view.desk.selection
+    restore_position = view.player.remember()
 
     def restore() -> None:
-        view.options = own[0]
+        view.options, view.desk.selection = options, selection
         view.forget_trace()
-        view.cursor, view.ahead = own[1:]
-        desk.selection, desk.frontier, desk.event, desk.size = shared
-        desk.on_view_moved(view)
+        restore_position()
 
     return restore

@@ -64,15 +64,20 @@ def on_type(live: LiveView, content: Content) -> None:
     view = dispatch.choose_target(view, str(content.get("where", dispatch.NOW)))
     start, view.has_acted = len(view.cluster.trace), True
     journal = dispatch.open_journal(view)
-    journal.type(
-        str(content.get("kind")), None if text is None else str(text), in_notebook=live.in_notebook
-    )
+    with view.player.looking(lambda: journal.was_look):
+        journal.type(
+            str(content.get("kind")),
+            None if text is None else str(text),
+            in_notebook=live.in_notebook,
+        )
     # A command that never reaches the cluster leaves the picture and the open output in place.
-    if has_effect := len(view.cluster.trace) != start:
+    has_effect = len(view.cluster.trace) != start
+    has_note = journal.was_look and dispatch.note_if_ahead(view, start)
+    if has_effect and not journal.was_look:
         dispatch.show_action(view, start)
     live.show_result(view)
     output = journal.last_output.strip()
-    is_long = "\n" in output or len(journal.last_command + output) > LINE_LENGTH
+    is_long = has_note or "\n" in output or len(journal.last_command + output) > LINE_LENGTH
     if is_long or has_effect:
         live.reply["shows_output"] = is_long
 

@@ -38,8 +38,7 @@ export function createPlayback(send) {
   function onPicture(head) {
     if (!isPlaying()) return;
     clearTimeout(timer);
-    const isOver = head.by === "chapter" && head.chapters?.items[head.chapters.at]?.[0] === "Done";
-    if (isOver || head.is_last || head.alert || (head.question && !head.question.guess))
+    if (head.is_over || head.is_last || head.alert || (head.question && !head.question.guess))
       setPlaying(false);
     else {
       if (!head.between_steps) lastTick = 0;

@@ -35,6 +35,13 @@ export function controls(send, toggle, playback) {
   const now = command("In the past · Go to now", "Now", "now", {}, { class: "kl-return" });
   const leave = button("", () => send({ command: "leave" }), { class: "kl-return" });
   const stop = command("Stop waiting", "Stop waiting", "stop", {}, { class: "kl-return" });
+  function playAgain() {
+    playback.setPlaying(true);
+    send({ command: "replay" });
+  }
+  const again = tool("The end · Replay", "Replay from the start", playAgain, {
+    class: "kl-return",
+  });
   const fullScreen = panel("Full screen", "Full screen", "fullScreen");
   const player = make(
     "div",
@@ -46,7 +53,7 @@ export function controls(send, toggle, playback) {
       playback.control,
       finish,
     ),
-    make("div", { class: "kl-status" }, stop, now, leave, fullScreen, note),
+    make("div", { class: "kl-status" }, stop, now, again, leave, fullScreen, note),
   );
   const bar = make(
     "div",
@@ -68,10 +75,7 @@ export function controls(send, toggle, playback) {
   });
   const versus = command("Show both side by side", "Side by side", "side_by_side");
   const pin = command("", "Pin this view where it is", "pin");
-  const replay = tool("Replay this story", "Replay", () => {
-    playback.setPlaying(true);
-    send({ command: "replay" });
-  });
+  const replay = tool("Replay this story", "Replay", playAgain);
   const by = make("select", {
     "aria-label": "Step size",
     onchange: (e) => send({ command: "climb", by: e.target.value }),
@@ -176,6 +180,8 @@ export function controls(send, toggle, playback) {
     now.hidden = head.mode !== "past" || head.is_recording;
     const steps = head.chapters?.note ?? "";
     now.textContent = head.can_leave || steps ? "Go to now" : "In the past · Go to now";
+    again.hidden = !head.is_over || !now.hidden || head.is_recording;
+    again.textContent = head.can_leave ? "Replay" : "The end · Replay";
     const state = isFork ? "This is a fork" : head.preview ? "This is a preview" : "";
     note.textContent = head.can_leave ? "" : state || steps;
     details.hidden = !head.selected;

@@ -1,17 +1,19 @@
 """Advance a cluster until a view has something new to show, however long that takes.
 
-Each search is a generator that yields after every event. The caller can therefore redraw the page
-in between, or abandon the search.
+Each search is a generator that yields after each batch of events. The caller can therefore redraw
+the page in between, or abandon the search.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, nullcontext
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain import idle
-from kubelab.explain.chapter import ENDING, REPEAT, WAIT, Position
+from kubelab.explain.chapter import CHAPTER, ENDING, REPEAT, WAIT, Position
 from kubelab.explain.holds import list_holds
+from kubelab.explain.outline import MAX_CHAPTERS, WAVE_GAP_NS
 from kubelab.explain.story import Story, get_story
 from kubelab.explain.waits import DEADLINE, EVICTION, MIN_WAIT_NS, list_pending_waits
 from kubelab.sim import time_skip
@@ -23,6 +25,8 @@ Search = Iterator[None]
 LONG_WAIT_NS, MAX_SKIP_NS = 900 * SECOND, 6 * 3600 * SECOND
 # One Step gives up after this many timers without a result, or this many events after its wait.
 MAX_WAITS, MAX_CHAPTER_EVENTS = 8, 60_000
+# The story is read once for this many events.
+MAX_BATCH_EVENTS = 100
 
 
 def can_run_ahead(cluster: ClusterLike) -> bool:
@@ -30,23 +34,51 @@ def can_run_ahead(cluster: ClusterLike) -> bool:
     return hasattr(cluster.world, "work") and not cluster.history.followed
 
 
-def run_to(cluster: ClusterLike, ns: int, is_found: Callable[[], object]) -> Search:
-    """Handle the events up to a time, unless something is found first."""
-    while not is_found() and (cluster.world.next_time() or ns + 1) <= ns:
-        cluster.history.step()
+def batch(cluster: ClusterLike) -> AbstractContextManager[None]:
+    """Install the signal handlers once for a whole search. Ctrl-C still acts between two events."""
+    return cluster.history.shield.install() if can_run_ahead(cluster) else nullcontext()
+
+
+def complete(search: Search) -> None:
+    """Run a search without pausing."""
+    for _ in search:
+        pass
+
+
+def has_ended(cluster: ClusterLike) -> bool:
+    chapters = get_story(cluster, len(cluster.trace)).list_chapters(cluster)
+    return bool(chapters) and chapters[-1].kind == ENDING
+
+
+def run_work(cluster: ClusterLike, ns: int, is_found: Callable[[], object]) -> Search:
+    """Handle events while work is due before a time, unless something is found first."""
+    while not is_found() and idle.has_work_before(cluster.world, ns):
+        if not cluster.step(1):  # type: ignore[attr-defined]
+            return
         yield
 
 
-def cross(cluster: ClusterLike, ns: int, is_found: Callable[[], object]) -> Search:
+def run_to(
+    cluster: ClusterLike, ns: int, is_found: Callable[[], object], slack_ns: int = 0
+) -> Search:
+    """Handle the events up to a time, or until at most `slack_ns` after something is found."""
+    while not is_found() and (due := cluster.world.next_time()) and due <= ns:
+        cluster.history.step_until(min(due + slack_ns, ns), MAX_BATCH_EVENTS if slack_ns else 1)
+        yield
+
+
+def cross(
+    cluster: ClusterLike, ns: int, is_found: Callable[[], object], slack_ns: int = 0
+) -> Search:
     """Like `run_to`, but skip the heartbeats in the middle of a long wait."""
     if ns - cluster.world.now > LONG_WAIT_NS:
-        yield from run_to(cluster, cluster.world.now + idle.QUIET_NS, is_found)
+        yield from run_to(cluster, cluster.world.now + idle.QUIET_NS, is_found, slack_ns)
     while ns - cluster.world.now > LONG_WAIT_NS and not is_found():
         if time_skip.is_degraded(cluster.world):
             break
         cluster.history.run_to(min(ns - MIN_WAIT_NS, cluster.world.now + MAX_SKIP_NS), quick=True)
         yield
-    yield from run_to(cluster, ns, is_found)
+    yield from run_to(cluster, ns, is_found, slack_ns)
 
 
 def cross_waits(cluster: ClusterLike, is_found: Callable[[], object]) -> Search:
@@ -66,7 +98,7 @@ def finish_wave(cluster: ClusterLike) -> Search:
     while (due := cluster.world.next_time()) and due <= story.wave_ends_ns:
         if story.is_cycling(cluster):
             return
-        cluster.history.step()
+        cluster.history.step_until(story.wave_ends_ns, MAX_BATCH_EVENTS)
         story.read_until(cluster, len(cluster.trace))
         yield
 
@@ -80,6 +112,24 @@ def watch_for_wave(cluster: ClusterLike, story: Story) -> Callable[[], bool]:
         return len(story.waves) > count
 
     return has_new_wave
+
+
+def run_story(cluster: ClusterLike, is_found: Callable[[], object]) -> Search:
+    """Advance from the present until something is found, or the story is over."""
+    if not is_found():
+        yield from follow_story(cluster, (len(cluster.trace), 0, CHAPTER), is_found)
+
+
+def follow_story(cluster: ClusterLike, passed: Position, is_found: Callable[[], object]) -> Search:
+    """Complete the chapters after a position, until something is found or the story is over."""
+    for _ in range(2 * MAX_CHAPTERS):
+        yield from find_next_chapter(cluster, passed)
+        chapters = get_story(cluster, len(cluster.trace)).list_chapters(cluster)
+        if not chapters or chapters[-1].kind == ENDING or is_found():
+            return
+        if chapters[-1].position <= passed and chapters[-1].kind != WAIT:
+            return
+        passed = max(passed, chapters[-1].position)
 
 
 def find_next_chapter(cluster: ClusterLike, position: Position) -> Search:
@@ -130,5 +180,6 @@ def find_next_chapter(cluster: ClusterLike, position: Position) -> Search:
             until = limit if timer <= world.now else timer + idle.AFTER_TIMER_NS
         else:
             until = min(world.get_next_foreground_time() or time_skip.FAR_NS, world.now + SECOND)
-        yield from cross(cluster, max(until, due), watch_for_wave(cluster, story))
+        # A new wave lasts at least as long as a batch, so no batch runs past its end.
+        yield from cross(cluster, max(until, due), watch_for_wave(cluster, story), WAVE_GAP_NS)
         size = len(cluster.trace) if is_crossing else size

@@ -11,9 +11,10 @@ from typing import TYPE_CHECKING
 from kubelab.explain.chapter import ENDING, STATE, STEP, WAIT
 from kubelab.explain.story import find_event_at, get_story
 from kubelab.sim.kernel import SECOND
-from kubelab.views.core import by_chapter, search
 from kubelab.views.core.cursor import get_time_ns
 from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.stepping import by_stop, by_story, cursors, projection, search
+from kubelab.views.core.stepping.results import Arrival
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -27,7 +28,7 @@ def play_for(view: View, seconds: float) -> bool:
     cluster, kind = view.cluster, view.kind
     if view.game or kind.stages or not kind.has_chapters or view.step_size == "outcome":
         return False
-    if not search.can_run_ahead(cluster) or not view.cursor.event:
+    if not search.can_run_ahead(cluster) or not view.cursor.event or view.player.has_reached_ending:
         return False
     now_ns = get_time_ns(cluster.trace, view.cursor)
     if kind.pace is not None and view.by != BY_CHAPTER:
@@ -43,10 +44,9 @@ def play_for(view: View, seconds: float) -> bool:
     size = len(cluster.trace)
     if target > cluster.world.now:
         is_found = search.watch_for_wave(cluster, get_story(cluster, size))
-        for _ in search.cross(cluster, target, is_found):
-            pass
+        search.complete(search.cross(cluster, target, is_found))
         if is_found() or _is_step_due(view, target):
-            view.ahead = view.cursor.event, len(cluster.trace)
+            view.position.move(view.player.shared, is_news=True)
             return False
         cluster.history.run_to(target)
     _show_time(view, target, STATE)
@@ -55,17 +55,20 @@ def play_for(view: View, seconds: float) -> bool:
 
 def _is_step_due(view: View, ns: int) -> bool:
     if view.by == BY_CHAPTER:
-        chapter = by_chapter.find_following(view)
-        return chapter is not None and chapter.kind not in (WAIT, ENDING) and chapter.ns <= ns
-    stop = view.stops.next(view.find_last_shown())
+        following = by_story.find_following(view, view.cursor)
+        if following is None:
+            return False
+        story, index = following
+        chapter = projection.retell(view, story)[index]
+        return chapter.kind not in (WAIT, ENDING) and chapter.ns <= ns
+    stop = by_stop.find_next(view, by_stop.find_last_shown(view, view.cursor))
     return stop is not None and view.cluster.trace[stop - 1].ns <= ns
 
 
 def _glide(view: View, target: int) -> None:
     """Move the clock to a time, or to the next stop if that comes first."""
     cluster, event = view.cluster, view.cursor.event
-    for _ in search.run_to(cluster, target, lambda: view.stops.next(event)):
-        pass
+    search.complete(search.run_to(cluster, target, lambda: view.stops.next(event)))
     if stop := view.stops.next(event):
         target = min(target, cluster.trace[stop - 1].ns)
     if target >= cluster.world.now:
@@ -75,5 +78,6 @@ def _glide(view: View, target: int) -> None:
 
 def _show_time(view: View, ns: int, shows: int) -> None:
     event = find_event_at(view.cluster.trace, ns, view.cursor.event)
-    by_chapter.reveal(view, view.get_cursor_at(event)._replace(shows=shows, ns=ns))
-    view.is_between_steps = True
+    cursor = cursors.at_event(view, event)._replace(shows=shows, ns=ns, pod=view.cursor.pod)
+    view.player.go(Arrival(cursor, cursor))
+    view.player.is_between_steps = True

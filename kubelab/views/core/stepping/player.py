@@ -1,0 +1,264 @@
+"""Carry out the moves of one view, and keep it at the position that all views share."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from copy import copy
+from typing import TYPE_CHECKING, NamedTuple
+
+from kubelab.explain.chapter import STATE, STEP
+from kubelab.sim.kernel import SECOND
+from kubelab.views.core.cursor import Cursor, get_time_ns
+from kubelab.views.core.desk import lock_of
+from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.stepping import by_stage, cursors, moves, notices, projection, search
+from kubelab.views.core.stepping.position import Position
+from kubelab.views.core.stepping.results import Arrival, Stepping
+from kubelab.views.core.stepping.trail import Trail
+
+if TYPE_CHECKING:
+    from kubelab.views.core.view import View
+
+
+class Pending(NamedTuple):
+    """A move that runs the cluster, and where it began."""
+
+    move: Callable[[View], Stepping]
+    steps: Stepping
+    origin: Arrival
+    size: int
+    was_present: bool
+
+
+class Player:
+    """The state of a view's player.
+
+    Attributes:
+        arrival: What the view shows, and the position that this stands for.
+        opening: The cursor at which the view was opened as a tab.
+        pending: A long move that has paused, so that the page can show its progress.
+        max_events: The number of events after which a move pauses, or None if it never does.
+        is_fresh: Whether the page has yet to animate the step.
+        is_between_steps: Whether Play has only moved the clock.
+        has_moved: Whether the user has moved this view yet.
+    """
+
+    def __init__(self, view: View) -> None:
+        self.view = view
+        self.arrival = Arrival(Cursor(0, 0))
+        self.opening: Cursor | None = None
+        self.pending: Pending | None = None
+        self.max_events: int | None = None
+        self.is_fresh = self.is_between_steps = self.has_moved = False
+        self.last_action_shown = 0
+        self.pinned_position: Position | None = None
+        self._trail = Trail()
+
+    @property
+    def position(self) -> Position:
+        return self.pinned_position or self.view.desk.position
+
+    @property
+    def shared(self) -> Cursor:
+        return self.arrival.shared or self.arrival.cursor
+
+    @property
+    def has_reached_ending(self) -> bool:
+        """Whether a move has led to the ending. One that a view merely opens on may be early."""
+        return self.shared.is_ending and self.view.is_present
+
+    # Moves.
+
+    @contextmanager
+    def moving(self, *, keeps_quiz: bool = False) -> Iterator[None]:
+        """Prepare for the moves in a block, and then bring the other views along."""
+        view = self.view
+        with lock_of(view.cluster), search.batch(view.cluster):
+            self.catch_up()
+            if self.position.is_outdated:
+                self.forget_steps()
+            view.alert = ""
+            self.is_fresh = False
+            yield
+            self.has_moved = True
+            if view.game is not None and not keeps_quiz:
+                view.game.begin(view)
+            view.desk.on_view_moved(view)
+
+    def go(self, arrival: Arrival, *, is_news: bool = False) -> None:
+        """Jump to a place that has already happened."""
+        self.forget_steps()
+        self._show(arrival, is_news=is_news)
+
+    def go_to_present(self) -> None:
+        self.position.reset()
+        self.go(Arrival(cursors.at_present(self.view)))
+
+    def step(self) -> None:
+        if not self.pending and (known := self._trail.find_next(self.arrival.cursor)):
+            self._show(known._replace(notice=""))
+            self.is_fresh = known.is_animated
+        else:
+            self.run(moves.step)
+
+    def begin_after(self, event: int) -> None:
+        """Take the first step after an event, although commands have run the cluster further."""
+        with self.moving():
+            self.go(Arrival(cursors.at_event(self.view, event)), is_news=True)
+            steps = moves.step_from(self.view, event)
+            self.pending = Pending(moves.step, steps, self.arrival, event, True)
+            self.step()
+
+    def back(self) -> None:
+        self.pending = None
+        previous = self._trail.find_previous(self.arrival.cursor) or moves.go_back(self.view)
+        if previous is None:
+            self.view.alert = notices.explain_no_earlier_step(self.view)
+        else:
+            self._show(previous._replace(notice=""))
+
+    def run(self, move: Callable[[View], Stepping]) -> None:
+        """Begin or continue a move that may advance the cluster."""
+        view, pending = self.view, self.pending
+        # An interrupt ends the move.
+        self.pending = None
+        if pending is None or pending.move != move:
+            pending = Pending(
+                move, move(view), self.arrival, len(view.cluster.trace), view.is_present
+            )
+        arrival = self._advance(pending.steps)
+        if arrival is None:
+            self._show(Arrival(cursors.at_present(view)))
+            self.pending = pending
+            return
+        arrival = self._keep_clock(pending.origin.cursor, arrival)
+        has_run = len(view.cluster.trace) > pending.size
+        is_latest = view.by != BY_CHAPTER and not view.stops.next(arrival.cursor.focus)
+        self._show(arrival, is_news=pending.was_present or has_run or is_latest)
+        self.is_fresh, self.has_moved = arrival.is_animated, True
+        if move is not moves.step:
+            self._trail.restart(self.arrival)
+        elif not arrival.notice or arrival.cursor == pending.origin.cursor:
+            self._trail.add(pending.origin, self.arrival)
+
+    def _keep_clock(self, origin: Cursor, arrival: Arrival) -> Arrival:
+        """Steps that overlap are told one after another, which must not turn the clock back."""
+        trace = self.view.cluster.trace
+        origin_ns = get_time_ns(trace, origin)
+        if 0 < origin_ns - get_time_ns(trace, arrival.cursor) < SECOND:
+            return arrival._replace(cursor=arrival.cursor._replace(ns=origin_ns))
+        return arrival
+
+    def _advance(self, steps: Stepping) -> Arrival | None:
+        """Return the result of a move, or None if it has used up its events."""
+        cluster = self.view.cluster
+        size = len(cluster.trace)
+        try:
+            while self.max_events is None or len(cluster.trace) - size < self.max_events:
+                next(steps)
+        except StopIteration as stop:
+            arrival: Arrival = stop.value
+            return arrival
+        return None
+
+    def _show(self, arrival: Arrival, *, is_news: bool = False) -> None:
+        shared = arrival.shared or self._share(arrival.cursor)
+        self.arrival = arrival._replace(shared=shared)
+        self.view.alert = arrival.notice
+        self.is_between_steps = False
+        self.position.move(shared, is_news=is_news)
+
+    def _share(self, cursor: Cursor) -> Cursor:
+        """Return the position that one of the view's own cursors stands for."""
+        view = self.view
+        if cursor == self.arrival.cursor and self.arrival.shared:
+            return self.arrival.shared
+        if not cursors.is_at_step(view, cursor):
+            return Cursor(cursor.event, 0, shows=STATE, ns=cursor.ns)
+        if view.kind.stages and cursor.focus in view.stops:
+            return cursor._replace(pod=by_stage.read_stages(view, cursor.focus).pod)
+        return cursor
+
+    def forget_steps(self) -> None:
+        self.pending, self._trail = None, Trail()
+
+    # Following the shared position.
+
+    def follow(self) -> None:
+        """Show the position, after another view or a cell has moved it."""
+        shared = self.position.cursor
+        self.arrival = Arrival(projection.project(self.view, shared), shared)
+        self.is_between_steps = False
+        self.forget_steps()
+
+    def open(self) -> None:
+        """Show the position in a tab, on the story's subject. This does not move the position."""
+        self.catch_up()
+        if not self._trail:
+            self.show_subject()
+        self.opening = self.view.cursor
+
+    def show_subject(self) -> None:
+        """Follow the position. A tab without a step there shows the chapter that it is in."""
+        self.follow()
+        if self.view.follows_story and not self._shows_same_step():
+            cursor = projection.project(self.view, self.position.find_chapter_cursor())
+            self.arrival = Arrival(cursor, self.shared)
+
+    def _shows_same_step(self) -> bool:
+        view, shared = self.view, self.shared
+        has_small_steps = view.by != BY_CHAPTER or view.kind.stages is not None
+        return has_small_steps and shared.shows == STEP and shared.focus == view.cursor.focus
+
+    def catch_up(self) -> None:
+        """If the view shows the present and a cell has changed the cluster, go along with it."""
+        view, position, cursor = self.view, self.position, self.arrival.cursor
+        trace, now_ns = view.cluster.trace, view.cluster.world.now
+        is_live = not (position.is_past or view.pinned)
+        if position.cursor.event > len(trace) or (is_live and position.is_outdated):
+            position.catch_up()
+        if cursor.event > len(trace) or view.is_stale:
+            self.follow()
+        elif is_live and cursor.ns and cursor.event == len(trace) and not self.is_between_steps:
+            # The clock can advance without any event.
+            self.arrival = self.arrival._replace(cursor=cursor._replace(ns=now_ns))
+        if trace.begins:
+            self._leave_discarded_history()
+
+    def _leave_discarded_history(self) -> None:
+        """Move on if a served cluster has discarded the step that the view was showing."""
+        view, cursor, begins = self.view, self.view.cursor, self.view.cluster.trace.begins
+        if self.position.cursor.first_event < begins:
+            event = max(self.position.cursor.event, begins)
+            self.position.cursor = Cursor(event, 0, shows=STATE)
+        if cursor.first_event < begins:
+            view.cursor = cursors.at_event(view, cursor.event)
+            self.forget_steps()
+        if view.desk.since is not None:
+            view.desk.since = max(view.desk.since, begins)
+
+    @contextmanager
+    def looking(self, is_look: Callable[[], bool]) -> Iterator[None]:
+        """Keep the position where it is, if the command in a block turns out only to look."""
+        self.catch_up()
+        position = self.view.desk.position
+        was_outdated, shared = position.is_outdated, position.find_chapter_cursor()
+        yield
+        if was_outdated or not is_look():
+            return
+        position.stay()
+        if shared.is_ending and not position.cursor.is_ending and not self.view.pinned:
+            # The story's ending moves along with the trace, so hold on to the one that is shown.
+            position.move(shared)
+            self.show_subject()
+
+    def remember(self) -> Callable[[], None]:
+        """Return a function that puts the view back here, once its cluster has been restored."""
+        view, arrival, position = self.view, self.arrival, copy(self.view.desk.position)
+
+        def restore() -> None:
+            self.arrival, view.desk.position = arrival, copy(position)
+            view.desk.on_view_moved(view)
+
+        return restore

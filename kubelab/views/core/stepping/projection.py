@@ -1,0 +1,120 @@
+"""Show a position in the story in one view: with its own chapters, and on the story's subject."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import islice
+from typing import TYPE_CHECKING
+
+from kubelab.explain.chapter import CHAPTER, ENDING, STATE, STEP, WAIT, Chapter
+from kubelab.explain.story import Story, get_story
+from kubelab.views.core.cursor import Cursor, get_time_ns
+from kubelab.views.core.stepping import cursors
+from kubelab.views.core.stepping.position import build_chapter_cursor, get_subject
+
+if TYPE_CHECKING:
+    from kubelab.views.core.view import View
+
+# The number of routine stops to search for one that matters.
+MAX_FOLDED_STOPS = 500
+
+
+def retell(view: View, story: Story) -> list[Chapter]:
+    """Return the chapters of a story that concern a view."""
+    if view.kind.retell:
+        return view.kind.retell(view.cluster, story, view.options)
+    return story.list_chapters(view.cluster)
+
+
+def tell(view: View, story: Story, pod: str) -> list[Chapter]:
+    """Like `retell`, but with the view's own answer as the title of the ending."""
+    return [_answer(view, story, chapter, pod) for chapter in retell(view, story)]
+
+
+def _answer(view: View, story: Story, chapter: Chapter, pod: str) -> Chapter:
+    if chapter.kind != ENDING or view.kind.answer is None:
+        return chapter
+    title = view.kind.answer(view.cluster, {**view.options, "followed_pod": pod})
+    if not title or title == chapter.title:
+        return chapter
+    is_repeated = chapter.title.startswith(title) or title.startswith(chapter.title)
+    is_news = (chapter.is_failure or story.waves) and not is_repeated
+    return chapter._replace(title=title, why=f"{chapter.title}." if is_news else "")
+
+
+def find_index(
+    view: View, chapters: Sequence[Chapter], cursor: Cursor, order: tuple[int, int, int]
+) -> int:
+    """Return the index of a cursor's chapter, which is past the end if that has no name yet."""
+    now_ns = get_time_ns(view.cluster.trace, cursor)
+    for index, chapter in enumerate(chapters):
+        is_waiting = chapter.kind == WAIT and chapter.wait and now_ns < chapter.wait.until_ns
+        if chapter.position >= order or (is_waiting and order[2] != CHAPTER):
+            return index
+    return len(chapters)
+
+
+def project(view: View, shared: Cursor) -> Cursor:
+    """Return the cursor with which a view shows a position to which it has not moved itself."""
+    tells_story = view.follows_story or (view.kind.has_chapters and not view.kind.stages)
+    if shared.shows == STEP or not tells_story:
+        return _project_event(view, shared)
+    if shared.shows == STATE and not (shared.chapter or shared.pod):
+        cursor = cursors.at_event(view, shared.event)
+        return cursor._replace(ns=shared.ns) if cursor.shows == STATE else cursor
+    if view.kind.retell:
+        shared = _match_own_chapter(view, shared)
+    return add_focus(view, shared)
+
+
+def _project_event(view: View, shared: Cursor) -> Cursor:
+    if shared.focus in view.stops:
+        # If both views stop at this event, describe it in both, even if later decisions exist.
+        cursor = cursors.at_stop(view, shared.focus)
+        if cursor.event == shared.event:
+            is_same_stage = view.follows_story and shared.pod
+            return cursor._replace(part=min(cursor.part, shared.part)) if is_same_stage else cursor
+    return cursors.at_event(view, shared.event)
+
+
+def _match_own_chapter(view: View, shared: Cursor) -> Cursor:
+    """Replace a chapter with the view's own version of it, or with none."""
+    chapter, story = shared.chapter, get_story(view.cluster, shared.event)
+    chapters = retell(view, story)
+    if chapter is None or chapter.kind == WAIT or chapters == story.list_chapters(view.cluster):
+        return shared
+    for index, own in enumerate(chapters):
+        if own.kind == chapter.kind == ENDING:
+            return shared._replace(chapter=own)
+        if set(own.events or [own.end]) & set(chapter.events):
+            return build_chapter_cursor(view.cluster, story, chapters, index)
+    return shared._replace(chapter=None)
+
+
+def add_focus(view: View, cursor: Cursor) -> Cursor:
+    """Complete a cursor in the story with the stop of the view that belongs to it."""
+    if cursor.chapter and cursor.is_ending:
+        story = get_story(view.cluster, cursor.event)
+        cursor = cursor._replace(chapter=_answer(view, story, cursor.chapter, cursor.pod))
+    if view.kind.open_at:
+        return view.kind.open_at(view, cursor)
+    stop = _find_subject_stop(view, cursor) or _find_last_stop(view, cursor)
+    return cursors.focus_on(view, cursor, stop)
+
+
+def _find_subject_stop(view: View, cursor: Cursor) -> int:
+    """Return the stop at which the chapter tells of its subject, or 0."""
+    if cursor.chapter is None or view.kind.summarizes:
+        return 0
+    stops, subject = view.stops, get_subject(cursor)
+    told = [one for one in cursor.chapter.milestones if one.event in stops]
+    about_subject = [one for one in told if one.subject == subject]
+    return (about_subject or told)[-1].event if told else 0
+
+
+def _find_last_stop(view: View, cursor: Cursor) -> int:
+    stops = filter(cursor.get_cut().includes, view.stops.iter_backward(cursor.event))
+    for stop in islice(stops, MAX_FOLDED_STOPS):
+        if not cursors.is_folded(view, stop):
+            return stop
+    return view.stops.find_last_stop(cursor.event)

@@ -309,7 +309,7 @@ def test_save_keeps_other_files_and_can_download(c, page, tmp_path):
 def test_the_widget_has_observable_traits(c):
     view, seen = c.show(), []
     view.widget.observe(lambda change: seen.append(change.new), ["selection", "step"])
-    view.select(*NODE).back()
+    view.select(*NODE).back(2)
     assert seen == [NODE, view.cursor.event]
     view.widget.selection, view.widget.step = WEB, 900
     assert (view.desk.selection, view.cursor.event) == (WEB, 900)

@@ -643,7 +643,9 @@ class View(Nesting, PublicApi):
             if control.run is None:
                 where = dispatch.apply_setting(self, control, value)
             else:
-                where, _ = dispatch.run_control(self, control, value, dispatch.COPY)
+                needs_fork = self.is_past or getattr(self.cluster, "followed", False)
+                target = dispatch.COPY if needs_fork else dispatch.NOW
+                where, _ = dispatch.run_control(self, control, value, target)
             where.refresh()
         return where
 

@@ -144,6 +144,19 @@ def _read_static_pod(cluster: ClusterLike, event: Event) -> Milestone | None:
     return milestone._replace(is_system=False)
 
 
+def _read_manifest_change(cluster: ClusterLike, event: Event) -> Milestone:
+    change, path = event.detail["manifest_change"], event.detail["manifest"]
+    milestone = _build(
+        event,
+        MilestoneKind.STATIC_POD_STOPPED,
+        _get_pod(event),
+        change,
+        manifest=path,
+        is_invalid=change == "invalid",
+    )
+    return milestone._replace(is_system=False)
+
+
 def _read_unreported_restart(cluster: ClusterLike, event: Event) -> Milestone | None:
     milestone = _build(event, MilestoneKind.RESTARTED, _get_pod(event), is_unreported=True)
     if milestone.is_system or not event.detail.get("attempt"):
@@ -273,7 +286,14 @@ def _read_packet(cluster: ClusterLike, event: Event) -> Milestone | None:
     if _find_user_tool(cluster, event):
         return _narrate(cluster, event, MilestoneKind.NOT_DELIVERED)
     if detail.get("verdict") == "dropped" and detail["rules"][-1][0] == "NetworkPolicy":
-        return _build(event, MilestoneKind.DROPPED, message=detail["why"].replace("default/", ""))
+        destination, why = (
+            detail["packet"].partition(" > ")[2],
+            detail["why"].replace("default/", ""),
+        )
+        is_dns = destination.endswith(":53")
+        return _build(
+            event, MilestoneKind.DROPPED, message=why, destination=destination, is_dns=is_dns
+        )
     return None
 
 
@@ -304,6 +324,7 @@ VERB_READERS: dict[str, Reader] = {
 }
 # These read an event with any verb, if its detail has the key.
 DETAIL_READERS: dict[str, Reader] = {
+    "manifest_change": _read_manifest_change,
     DECISION_KEY: _read_decision,
     "in_a_row": _read_probe,
     "waits_for": _read_blocked_pod,

@@ -11,6 +11,9 @@ from dataclasses import dataclass, field
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Milestone
 
+# With more workloads than this, one tells a step for all of them.
+MAX_TOLD_WORKLOADS = 3
+
 
 @dataclass(eq=False)
 class Draft:
@@ -40,6 +43,12 @@ class Grouping:
         self.repeats: Draft | None = None
         self.has_own_pods = False
         self._drafts: list[Draft] = []
+        # The workloads that have taken each step.
+        self._series: dict[object, set[object]] = {}
+
+    @property
+    def is_crowd(self) -> bool:
+        return any(len(names) > MAX_TOLD_WORKLOADS for names in self._series.values())
 
     def group(self, milestones: list[Milestone]) -> list[Draft]:
         """Return the drafts that a wave completes."""
@@ -72,13 +81,22 @@ class Grouping:
                 return None
         step, key = milestone.step, milestone.key
         # An action that is told in its own words, such as starting another member, is no repeat.
-        is_repeat = step in self.steps and milestone.kind is not MilestoneKind.ACTION
+        is_repeat = self._is_told(milestone) and milestone.kind is not MilestoneKind.ACTION
         self.steps.add(step)
+        self._series.setdefault(step[:-1], set()).add(step[-1])
         free = self._list_free_drafts(causes)
         for draft in free:
             if not draft.is_repeat and draft.milestones[0].key == key:
                 return draft
         return self._place_repeat(milestone, free) if is_repeat else self._open(is_repeat=False)
+
+    def _is_told(self, milestone: Milestone) -> bool:
+        """Check for a step that was told for this workload or, in a crowd, for another one."""
+        step = milestone.step
+        if step in self.steps:
+            return True
+        is_routine = not (milestone.is_failure or milestone.is_user)
+        return is_routine and self.is_crowd and step[:-1] in self._series
 
     def _list_free_drafts(self, causes: list[Draft]) -> list[Draft]:
         earlier = {draft for cause in causes for draft in cause.list_ancestors()}

@@ -321,7 +321,8 @@ HOLD_REASONS = {
         "Toleration",
         "{subject} is not evicted yet, because it tolerates the taint of {on} for a while",
         "for the pods' toleration to expire",
-        "A pod is replaced only once it is deleted or reported as ended.",
+        "A pod stays on the tainted node until its tolerationSeconds ({seconds}) are over.",
+        setting="seconds",
     ),
     # A pod, on its node.
     "node deleted": HoldReason(
@@ -443,6 +444,14 @@ HOLD_REASONS = {
         "for an init container",
         "Init containers run one at a time, before the others.",
     ),
+    "other containers": HoldReason(
+        "Still running",
+        "{subject} is not finished, because container {container} still runs after {exited} has "
+        "exited",
+        "for the other containers to exit",
+        "A pod ends only when all its containers have exited, apart from sidecars in "
+        "initContainers.",
+    ),
     "hook": HoldReason(
         "Hook",
         "the {hook} hook of {subject} is running",
@@ -479,6 +488,13 @@ HOLD_REASONS = {
         "{subject} has begun to fail its {probe} probe: {message:…}",
         "for more results of the {probe} probe",
         "It acts only after {threshold:failure} in a row (failureThreshold).",
+        setting="threshold",
+    ),
+    "success threshold": _timer(
+        "Probe",
+        "{subject} has yet to pass its {probe} probe {threshold} times in a row",
+        "for more results of the {probe} probe",
+        "A pod is Ready only after {threshold} successes in a row (successThreshold).",
         setting="threshold",
     ),
     "next probe": _timer(

@@ -31,6 +31,8 @@ class Row(NamedTuple):
         label: The short name on the time track.
         text: The title.
         why: The reason, if no decision gives one.
+        preface: A sentence that precedes the reason.
+        addendum: What follows the reason.
         uses_decision: False if the decision behind the write is about something else, as when one
             status report tells of a probe's result and of another container's exit.
         importance: The least important chapters are the first to be dropped from a long story.
@@ -50,6 +52,8 @@ class Row(NamedTuple):
     label: Text
     text: Text
     why: Text = ""
+    preface: Text = ""
+    addendum: Text = ""
     uses_decision: bool = True
     importance: int = ESSENTIAL
     importance_for: Mapping[str, int] = EMPTY
@@ -72,10 +76,11 @@ def choose_case(text: Text, values: Mapping[str, object]) -> str:
     return next(filter(values.get, text), "")
 
 
-def _user(label: Text, text: Text) -> Row:
-    return Row(label, text, uses_decision=False, topic=USER, is_ageless=True)
+def _user(label: Text, text: Text, why: Text = "") -> Row:
+    return Row(label, text, why, uses_decision=False, topic=USER, is_ageless=True)
 
 
+_NODE_NAME = {"has_node": "With nodeName set, a pod bypasses the scheduler", "": ""}
 _SCALING = Row(
     {"is_up": "Scaled up", "": "Scaled down"},
     {"is_up": "{actor} scale{v} {who} up to {note}", "": "{actor} scale{v} {who} down to {note}"},
@@ -111,7 +116,7 @@ class MilestoneKind(Enum):
         },
         {"join": "You enlarge the cluster", "": "{narration}"},
     )
-    USER_CREATED = _user("Create", "You create {who}")
+    USER_CREATED = _user("Create", "You create {who}")._replace(addendum=_NODE_NAME)
     USER_UPDATED = _user("Update", "You update {who}")
     USER_DELETED = _user("Delete", "You delete {who}")
     USER_EVICTED = _user("Evict", "You evict {who}")
@@ -122,7 +127,11 @@ class MilestoneKind(Enum):
     USER_UNTAINTED = _user("Untaint", "You remove the taint {note} from {who}")
     USER_RESTARTED = _user("Restart", "You restart {who}")
     USER_ROLLED_BACK = _user("Roll back", "You roll back {who}")
-    USER_SET_IMAGE = _user("New image", "You set the image of {who} to {note}")
+    USER_SET_IMAGE = _user(
+        "New image",
+        "You set the image of {who} to {note}",
+        {"changes": "Also changed: {changes}", "": ""},
+    )
     USER_SCALED = _user("Scale", "You scale {who} to {note}")
     USER_EDITED = _user(
         "Edit", {"changes": "You change {who}: {changes}", "": "You change {who}: the status"}
@@ -133,6 +142,7 @@ class MilestoneKind(Enum):
         "{noun} created",
         "{actor} create{v} {who}",
         importance_for={"VolumeAttachment": 1, "PersistentVolume": MINOR_DETAIL},
+        addendum=_NODE_NAME,
     )
     DELETED = Row(
         {"is_terminating": "Terminating", "": "{noun} deleted"},
@@ -197,6 +207,7 @@ class MilestoneKind(Enum):
         "Scheduled",
         # "a and b go to x and y" would read as if a went to x.
         {
+            "is_pinned": "{actor} assign{v} {who} to {nodes}",
             "several_notes": "{actor} spread{v} {who} across {nodes}",
             "": "{actor} assign{v} {who} to {note}",
         },
@@ -205,6 +216,7 @@ class MilestoneKind(Enum):
         lists_notes=True,
         note_is_news=False,
         is_general=True,
+        addendum="{placement}",
     )
     BLOCKED = Row(
         "Blocked",
@@ -267,7 +279,10 @@ class MilestoneKind(Enum):
     RUNNING = Row(
         "Running",
         "{actor} start{v} {who}",
-        "A running pod is not Ready until its probes succeed",
+        {
+            "has_exits": "A pod is Running as long as one of its containers runs",
+            "": "A running pod is not Ready until its probes succeed",
+        },
         uses_decision=False,
         importance=4,
     )
@@ -275,6 +290,8 @@ class MilestoneKind(Enum):
         "Ready",
         "{actor} report{v} {who} Ready",
         {
+            "successes": "The readiness probe has succeeded {successes} times in a row "
+            "(successThreshold)",
             "is_probed": "The readiness probe succeeds",
             "": "The containers are running, and there is no readiness probe to wait for",
         },
@@ -318,7 +335,11 @@ class MilestoneKind(Enum):
             "is {memory_limit}",
             "is_oom": "The kernel killed it for using too much memory, and its memory limit is "
             "not set",
+            "ended_by_sandbox": "The pod's sandbox was stopped, which kills all of its containers",
+            "ended_by_request": "The container runtime was asked to stop it",
+            "ended_by_sigkill": "It was killed with SIGKILL",
             "message": "{message}",
+            "log": "The container's program has failed: {logged_error}",
             "is_success": "The container's program has finished",
             "": "The container's program has failed",
         },
@@ -326,6 +347,7 @@ class MilestoneKind(Enum):
         is_failure=True,
         sums_up_round=True,
         is_ageless=True,
+        addendum={"setting": "The pod sets {setting}", "": ""},
     )
     RESTARTED = Row(
         {"is_unreported": "Restarted", "": "Restart"},
@@ -373,6 +395,14 @@ class MilestoneKind(Enum):
     EVICTED = Row("Evicted", "{actor} evict{v} {who}", "{message}")
     SIGNALED = Row("Signal", "{actor} tell{v} {who} to stop")
     STOPPED = Row("Stopped", "{actor} stop{v} {who}")
+    STATIC_POD_STOPPED = Row(
+        "Stopped",
+        "{actor} stop{v} {who}",
+        {
+            "is_invalid": "Its manifest, {manifest}, is no longer valid",
+            "": "Its manifest, {manifest}, was {note}",
+        },
+    )
     SIGKILL = Row(
         "SIGKILL",
         "{actor} kill{v} {who} with SIGKILL",
@@ -393,24 +423,27 @@ class MilestoneKind(Enum):
     # Services and requests.
     ENDPOINTS = Row(
         "Endpoints",
-        {"is_added": "{actor} add{v} {total} to {who}", "": "{actor} remove{v} {total} from {who}"},
         {
-            "is_deleted": "The EndpointSlice that listed them is deleted",
-            "": "A Service sends traffic only to the Ready pods that match its selector",
+            "is_replaced": "{actor} replace{v} the endpoints of {who}",
+            "is_added": "{actor} add{v} {total} to {who}",
+            "": "{actor} remove{v} {total} from {who}",
         },
-        uses_decision=False,
+        "A Service sends traffic only to the Ready pods that match its selector",
+        preface={"is_deleted": "The EndpointSlice that listed them is deleted", "": ""},
         importance=12,
         topic=NETWORK,
         is_minor=True,
         lists_notes=True,
         note_is_news=False,
         is_cumulative=True,
+        is_general=True,
     )
     PORT = Row(
         "Port",
         "{actor} point{v} {who} at port {ports} of its pods",
         "An EndpointSlice lists the Service's targetPort along with the pods' addresses",
         topic=NETWORK,
+        uses_decision=False,
     )
     RULES = Row(
         "Rules",
@@ -422,7 +455,15 @@ class MilestoneKind(Enum):
         lists_notes=True,
         note_is_news=False,
     )
-    DROPPED = Row("Dropped", "A NetworkPolicy drops a connection", "{message}", is_failure=True)
+    DROPPED = Row(
+        "Dropped",
+        {
+            "is_dns": "A NetworkPolicy drops a DNS query to {destination}",
+            "": "A NetworkPolicy drops a connection to {destination}",
+        },
+        "{message}",
+        is_failure=True,
+    )
     NOT_DELIVERED = Row("Not delivered", "{narration}", is_failure=True, is_minor=True)
     RESPONSE = Row("Response", "{narration}", is_failure=True)
     RESOLVED = Row("DNS", "{narration}", is_failure=True)

@@ -38,6 +38,8 @@ class MilestoneReader:
         self, cluster: ClusterLike, event: Event, holds: Sequence[Hold] = ()
     ) -> list[Milestone]:
         """Return the milestones in an event and in the holds that it begins. Most have none."""
+        if "exits" in event.detail:
+            self._write_reader.remember_exits(event)
         found = self._read_event(cluster, event)
         for hold in holds:
             found += self._read_hold(cluster, event, hold)

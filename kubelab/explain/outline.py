@@ -11,7 +11,14 @@ from dataclasses import dataclass
 
 from kubelab.explain.chapter import ACTION, CHANGE, REPEAT, WAIT, Chapter
 from kubelab.explain.grouping import Draft, Grouping
-from kubelab.explain.milestone_kinds import DETAIL, MINOR_DETAIL, NETWORK, REPEATS, MilestoneKind
+from kubelab.explain.milestone_kinds import (
+    DETAIL,
+    ESSENTIAL,
+    MINOR_DETAIL,
+    NETWORK,
+    REPEATS,
+    MilestoneKind,
+)
 from kubelab.explain.milestones import Milestone
 from kubelab.explain.sentences import join_sentences, shorten_note, split_title
 from kubelab.explain.titles import (
@@ -98,9 +105,14 @@ class Outline:
             return
         if wait.timer is UNNAMED and all(one.step in self._grouping.steps for one in following):
             return
+        # In a crowd, another workload's setting is no reason to tell a wait again.
+        is_told = self._grouping.is_crowd and wait.timer.reason in {
+            one.reason for one in self.timers
+        }
         self.timers.add(wait.timer)
-        self._add_repeats()
-        self.chapters.append(pause)
+        if not is_told:
+            self._add_repeats()
+            self.chapters.append(pause)
 
     def _add_repeats(self) -> None:
         if self._grouping.repeats:
@@ -146,12 +158,17 @@ class Outline:
         chapters = self.chapters
         while len(chapters) > max(most, first):
             latest_first = reversed(range(max(first, 1), len(chapters)))
-            at = min(latest_first, key=lambda at: chapters[at].importance)
-            if chapters[at].importance > importance:
+            at = min(latest_first, key=self._weigh)
+            if self._weigh(at) > importance:
                 return
             start = chapters.pop(at).start
             if at < len(chapters):
                 chapters[at] = chapters[at]._replace(start=start)
+
+    def _weigh(self, at: int) -> int:
+        """Return a chapter's importance. A story's last wait must lead to something."""
+        is_result = at == len(self.chapters) - 1 and self.chapters[at - 1].kind == WAIT
+        return ESSENTIAL if is_result else self.chapters[at].importance
 
     def _shorten(self) -> None:
         """Leave room for the ending: omit details, and then fold what is still too much."""

@@ -9,6 +9,7 @@ from kubelab.api.podresources import get_pod_requests, to_node_units
 from kubelab.api.podstatus import is_true
 from kubelab.api.status_conditions import get_condition
 from kubelab.explain.field_changes import has_changed
+from kubelab.explain.logs import ERROR_LINE
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Transition
 from kubelab.explain.transitions import (
@@ -20,6 +21,12 @@ from kubelab.explain.transitions import (
 )
 from kubelab.sim.tree import EMPTY
 
+# The fields of a pod that can cause these errors of the operating system.
+SYMPTOMS = {
+    "readOnlyRootFilesystem": "Read-only file system",
+    "runAsUser": "Permission denied",
+    "hostNetwork": " in use",
+}
 BACK_OFFS = {
     "CrashLoopBackOff": MilestoneKind.CRASH_BACK_OFF,
     "ImagePullBackOff": MilestoneKind.PULL_BACK_OFF,
@@ -73,7 +80,12 @@ def _iter_progress(old: Obj, new: Obj) -> Iterator[Transition]:
     elif was_ready and not is_ready:
         yield _read_unready(new)
     elif get(new, "status", "phase") == "Running" != get(old, "status", "phase"):
-        yield Transition(MilestoneKind.RUNNING)
+        yield Transition(MilestoneKind.RUNNING, values=Obj(has_exits=_has_exits(new)))
+
+
+def _has_exits(pod: Obj) -> bool:
+    statuses = get(pod, "status", "containerStatuses") or ()
+    return any(get(one, "state", "terminated") for one in statuses)
 
 
 def _is_final_exit(transition: Transition, pod: Obj) -> bool:
@@ -83,8 +95,9 @@ def _is_final_exit(transition: Transition, pod: Obj) -> bool:
 
 
 def _read_probes(pod: Obj) -> Obj:
-    containers = get(pod, "spec", "containers") or ()
-    return Obj(is_probed=any(one.get("readinessProbe") for one in containers))
+    probes = [one.get("readinessProbe") for one in get(pod, "spec", "containers") or ()]
+    successes = max((one.get("successThreshold", 1) for one in probes if one), default=0)
+    return Obj(is_probed=successes > 0, successes=successes if successes > 1 else None)
 
 
 def _read_unready(pod: Obj) -> Transition:
@@ -136,6 +149,20 @@ def _read_exit(old: Obj, new: Obj, status: Obj) -> Transition:
         message=ended.get("message"),
     )
     return Transition(MilestoneKind.EXITED, describe_exit(ended), values)
+
+
+def explain_exit(pod: Obj, container: str, record: Obj) -> Obj:
+    """Return what ended a container, given the runtime's record of its exit."""
+    if "ended_by" in record:
+        return Obj({f"ended_by_{record['ended_by']}": True})
+    error = next(filter(ERROR_LINE.search, reversed(record.get("last_lines", ()))), "")
+    spec = pod["spec"]
+    own_context = get_container(pod, container).get("securityContext", EMPTY)
+    settings = {**spec, **spec.get("securityContext", EMPTY), **own_context}
+    for name, symptom in SYMPTOMS.items():
+        if settings.get(name) and symptom in error:
+            return Obj(log=error, setting=f"{name}: {str(settings[name]).lower()}")
+    return Obj(log=error)
 
 
 def _read_waiting(pod: Obj, status: Obj, reason: str) -> Transition:

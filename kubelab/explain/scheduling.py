@@ -100,7 +100,7 @@ def _inflect(fault: str, count: int) -> str:
     return fault
 
 
-def _group_rejections(decision: Record) -> list[tuple[str, str]]:
+def group_rejections(decision: Record) -> list[tuple[str, str]]:
     """Return the rejected nodes that have the same fault, and that fault."""
     groups: dict[str, list[str]] = {}
     for plugin, count in decision["refused"].items():
@@ -132,7 +132,7 @@ def describe_filtering(decision: Record) -> Caption:
         title = f"{nodes or f'All {looked:,} nodes pass'} the filters"
         why = f"{_describe_room(decision)}, and no taint or rule keeps it away."
         return Caption(title, join_sentences(f"T{why[1:]}", unchecked))
-    groups = _group_rejections(decision)
+    groups = group_rejections(decision)
     left = f"{describe_remaining(feasible)}." if feasible else "No node is left."
     if len(groups) <= MAX_TITLED_FAULTS:
         clauses = ", and ".join(f"{nodes}, which {fault}" for nodes, fault in groups)
@@ -144,7 +144,7 @@ def describe_filtering(decision: Record) -> Caption:
 def describe_failure(decision: Record) -> Caption:
     """Sum up a decision in which the filters rejected every node."""
     title = f"No node fits {decision['pod'].rpartition('/')[2]}, so it stays Pending"
-    return Caption(title, _list_faults(_group_rejections(decision)))
+    return Caption(title, _list_faults(group_rejections(decision)))
 
 
 def _list_faults(groups: list[tuple[str, str]]) -> str:

@@ -43,8 +43,15 @@ def join_sentences(clauses: Iterable[str]) -> str:
 
 def split_title(title: str) -> tuple[str, str]:
     """Take the reason or the consequence out of a title that is too long."""
-    parts = re.split(", because |, so | so that |: ", title, maxsplit=1)
-    return (parts[0], parts[1]) if parts[1:] and len(title) > MAX_TITLE_LENGTH else (title, "")
+    link = re.search(", because |, so | so that |: ", mask_quotes(title))
+    if link is None or len(title) <= MAX_TITLE_LENGTH:
+        return title, ""
+    return title[: link.start()], title[link.end() :]
+
+
+def mask_quotes(text: str) -> str:
+    """Blank out what the user typed, so that its punctuation does not divide a sentence."""
+    return re.sub("“[^”]*|`[^`]*`", lambda quote: "_" * len(quote[0]), text)
 
 
 def shorten_message(message: str) -> str:

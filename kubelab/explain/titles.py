@@ -21,6 +21,7 @@ from kubelab.explain.milestone_kinds import (
 )
 from kubelab.explain.milestones import NEW, Milestone
 from kubelab.explain.naming import name_actors, name_subjects
+from kubelab.explain.placement import describe_placement
 from kubelab.explain.sentences import (
     join_sentences,
     shorten_message,
@@ -31,6 +32,7 @@ from kubelab.explain.sentences import (
 from kubelab.sim.plurals import format_count, get_natural_sort_key, join_names
 from kubelab.sim.reasons import Hold
 from kubelab.sim.templates import ROLE_NAMES, fill_template, get_placeholders
+from kubelab.sim.tree import Obj
 
 # The space below a title, in characters.
 MAX_REASON_LENGTH = 210
@@ -80,7 +82,26 @@ def _describe_hold(hold: Hold) -> tuple[str, str]:
 
 
 def write_reason(group: Group) -> str:
-    """Give the reason for a group. One milestone's reason must not stand for the others."""
+    """Give the reason for a group, with the facts that go with it."""
+    row = group[0].row
+    preface, addendum = _fill(row.preface, group), _fill(row.addendum, group)
+    return join_sentences([preface, _write_shared_reason(_merge_pods(group)), addendum])
+
+
+def _merge_pods(group: Group) -> Group:
+    """Combine the decisions that differ only in their `pods`, as a Service's updates do."""
+    decisions = [one.decision for one in group if one.decision]
+    lists = [one.values.get("pods") for one in decisions]
+    is_same = len({(one.reason, one.subject) for one in decisions}) == 1
+    if not is_same or not all(isinstance(one, list) for one in lists):
+        return group
+    pods = sorted({pod for one in decisions for pod in one.values["pods"]})
+    merged = decisions[0]._replace(values=Obj(decisions[0].values, pods=pods))
+    return [group[0]._replace(decision=merged)]
+
+
+def _write_shared_reason(group: Group) -> str:
+    """Give the reason that a group has in common. One milestone must not stand for the others."""
     first = group[0]
     others = [one for one in group if one.subject != first.subject]
     distinct = dict.fromkeys(describe_reason(one, is_plural=bool(others)) for one in group)
@@ -249,6 +270,8 @@ PHRASES: dict[str, Callable[[Group], str]] = {
     "total": _count_endpoints,
     "changes": lambda group: shorten_note(describe_changes(group[0].values["changes"])),
     "error": lambda group: shorten_message(group[0].values["message"]),
+    "logged_error": lambda group: shorten_note(group[0].values["log"]),
+    "placement": describe_placement,
     "request": _name_request,
     "rejections": _describe_rejections,
     "narration": _quote_narration,

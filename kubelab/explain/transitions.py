@@ -76,8 +76,13 @@ def read_update(old: Obj, new: Obj) -> Transition:
     return Transition(MilestoneKind.UPDATED, repr(changes), Obj(changes=changes))
 
 
-def iter_endpoint_transitions(old: Obj | None, new: Obj | None) -> Iterator[Transition]:
+def iter_endpoint_transitions(
+    old: Obj | None, new: Obj | None, reason: str
+) -> Iterator[Transition]:
     before, after = list_ready_endpoints(old), list_ready_endpoints(new)
+    if reason == "replace-endpoints" and before.isdisjoint(after):
+        yield Transition(MilestoneKind.ENDPOINTS, str(len(after)), Obj(is_replaced=True))
+        return
     if removed := before - after:
         yield Transition(MilestoneKind.ENDPOINTS, str(len(removed)), Obj(is_deleted=new is None))
     if added := after - before:

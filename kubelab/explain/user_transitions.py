@@ -52,8 +52,13 @@ def _find_rollout(old: Obj, new: Obj) -> Transition | None:
     if has_changed(old, new, "spec", "template") and _is_written_by(old, new, "kubectl-rollout"):
         return Transition(MilestoneKind.USER_ROLLED_BACK)
     if images := [image for image in list_images(new) if image not in list_images(old)]:
-        return Transition(MilestoneKind.USER_SET_IMAGE, images[0])
+        changes = [one for one in list_changed_fields(old, new) if _is_setting(one.path)]
+        return Transition(MilestoneKind.USER_SET_IMAGE, images[0], Obj(changes=changes))
     return None
+
+
+def _is_setting(path: str) -> bool:
+    return not path.endswith((".image", "containers")) and not path.startswith("annotations")
 
 
 def _read_edit(old: Obj, new: Obj) -> Transition:

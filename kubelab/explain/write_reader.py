@@ -23,11 +23,11 @@ from kubelab.explain.milestones import (
     read_object,
 )
 from kubelab.explain.outages import list_unstarted_components
-from kubelab.explain.pod_transitions import iter_pod_transitions
+from kubelab.explain.pod_transitions import explain_exit, iter_pod_transitions
 from kubelab.explain.user_transitions import find_server_effects, find_user_transition
 from kubelab.explain.writers import get_author, get_decision, list_messages
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.reasons import Decision, Subject
+from kubelab.sim.reasons import Decision, Subject, get_reason
 from kubelab.sim.tree import EMPTY
 
 HEARTBEAT_KEYS = ("/registry/leases/", "/registry/events/", "/registry/masterleases/", "compact_")
@@ -67,6 +67,7 @@ class WriteReader:
     def __init__(self) -> None:
         self.new_pods: set[str] = set()
         self._growing_workloads: set[str] = set()
+        self._exits: dict[tuple[str, str], Obj] = {}
 
     def read(self, cluster: ClusterLike, event: Event, record: Obj, key: str) -> list[Milestone]:
         """Return the milestones for one key in etcd's record of a write."""
@@ -99,7 +100,9 @@ class WriteReader:
         return Milestone(
             event.id,
             event.ns,
-            *transition,
+            transition.kind,
+            transition.note,
+            Obj(transition.values | self._read_records(cluster, write, transition)),
             subject=_get_subject(obj),
             actor=_get_actor(write, decision),
             workload=get_workload(obj) if obj["kind"] in ("Pod", "ReplicaSet") else "",
@@ -111,6 +114,23 @@ class WriteReader:
             effects=_get_effects(write),
         )
 
+    def _read_records(self, cluster: ClusterLike, write: Write, transition: Transition) -> Obj:
+        """Return the values that explain a pod's transition, beyond those that have changed."""
+        pod, decision = write.obj, get_decision(write.event)
+        if transition.kind is MilestoneKind.EXITED:
+            container = transition.values["container"]
+            return explain_exit(pod, container, self._exits.get((key_of(pod), container), EMPTY))
+        if transition.kind is MilestoneKind.SCHEDULED and decision:
+            return _read_attempt(cluster, decision)
+        if pod["kind"] == "Pod" and write.old is None and not _is_mirror_pod(pod):
+            return Obj(has_node=bool(get(pod, "spec", "nodeName")))
+        return EMPTY
+
+    def remember_exits(self, event: Event) -> None:
+        """Keep the runtime's records, because a status does not say what ended a container."""
+        for record in event.detail["exits"]:
+            self._exits[record["pod"], record["container"]] = record
+
     def _get_age(self, cluster: ClusterLike, write: Write) -> str:
         obj = write.obj
         if obj["kind"] == "Pod" and obj["metadata"].get("uid") in self.new_pods:
@@ -118,6 +138,15 @@ class WriteReader:
         is_replaced = obj["kind"] == "Pod" and get_workload(obj) in self._growing_workloads
         may_be_old = is_replaced or obj["kind"] == "ReplicaSet"
         return OLD if may_be_old and _is_outdated(cluster, write.revision, obj) else ""
+
+
+def _read_attempt(cluster: ClusterLike, decision: Decision) -> Obj:
+    """Return the built-in scheduler's record of the filters and scores behind a binding."""
+    if decision.reason == "bind-to-named-node":
+        return Obj(is_pinned=True)
+    trace = cluster.trace
+    detail = trace[decision.event - 1].detail if decision.event > trace.begins else EMPTY
+    return Obj(attempt=detail) if "looked" in detail else EMPTY
 
 
 def _read_plain_key(event: Event, record: Obj, key: str) -> list[Milestone]:
@@ -149,7 +178,7 @@ def _list_transitions(write: Write) -> list[Transition]:
 def _iter_known_transitions(write: Write) -> Iterator[Transition]:
     kind, old, new = write.obj["kind"], write.old, write.new
     if kind == "EndpointSlice":
-        yield from transitions.iter_endpoint_transitions(old, new)
+        yield from transitions.iter_endpoint_transitions(old, new, get_reason(write.event.detail))
     elif transition := transitions.find_lifecycle_transition(kind, old, new):
         yield transition
     elif old and new and not is_terminating(new):

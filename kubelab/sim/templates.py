@@ -10,7 +10,7 @@ A placeholder names a value in the event's detail, or one of three that are alwa
 of the message; and `{whose}` is the sender as a possessive, such as "your".
 
 There are three format specs. `{count:pod}` gives a number with its noun, "1 pod" or "3 pods".
-`{count:is|are}` gives the first word for 1 and the second for any other number. `{text:…}`
+`{count:is|are}` gives the first word for 1 or a list of one, and else the second. `{text:…}`
 truncates a long text, and can appear once in a template. Objects in the `default` namespace are
 shown without their namespace, as in kubectl.
 """
@@ -192,7 +192,8 @@ class _SentenceFormatter(Formatter):
             return TEXT_MARKER
         one, bar, many = format_spec.partition("|")
         if bar:
-            return one if value == 1 else many
+            count = len(value) if isinstance(value, (list, tuple)) else value
+            return one if count == 1 else many
         if format_spec:
             return format_count(value, format_spec)
         if isinstance(value, float):

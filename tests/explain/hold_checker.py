@@ -190,6 +190,10 @@ PREDICATES = {
     "failure threshold": lambda s: (
         s.probe["failureThreshold"] == s.values["threshold"] and s.is_running()
     ),
+    "success threshold": lambda s: (
+        s.probe["successThreshold"] == s.values["threshold"] and is_not_ready(s)
+    ),
+    "other containers": lambda s: s.is_running() and is_not_ready(s),
     "next probe": lambda s: s.probe["periodSeconds"] == s.values["seconds"],
     "readiness gates": lambda s: s.spec["readinessGates"] and is_not_ready(s),
     "program": lambda s: s.status["phase"] in ("Pending", "Running"),

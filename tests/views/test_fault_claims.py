@@ -3,6 +3,8 @@
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.story import get_story
 from kubelab.explain.summary import summarize
 from kubelab.views.architecture_view.steps import get_api_stages
 from kubelab.views.core.causes import summarize_event
@@ -439,7 +441,9 @@ def test_a_pod_has_not_been_terminating_since_it_became_unready():
 def test_the_routine_errors_of_a_restarted_api_server_are_not_a_chapter():
     c = break_cluster("stop apiserver-1; start apiserver-1", 3)
     assert any(one.detail.get("code") == 422 for one in c.trace)
-    assert "from the API server fails" not in str(list_titles(c))
+    waves = get_story(c, len(c.trace)).waves
+    kinds = [one.kind for wave in waves for one in wave.milestones]
+    assert MilestoneKind.ACTION in kinds and MilestoneKind.REFUSED not in kinds
 
 
 def test_the_cleanup_after_a_shutdown_is_not_an_eviction():

@@ -42,6 +42,8 @@ class Reason(NamedTuple):
         return f"{{who}} {self.action}{self.link if self.because else ''}{self.because}."
 
 
+UPDATES_ENDPOINTS = "updates the endpoints of Service {key}"
+ENDPOINTS_RULE = "a Service sends traffic only to the Ready pods that match its selector"
 PODS = "{count:pod|pods}"
 ELIGIBLE_NODES = (
     "{resource} wants a pod on each node whose labels and taints allow it, which makes "
@@ -290,12 +292,35 @@ REASONS = {
         "publishes the endpoints of Service {key}, which selects {desired:pod} with an IP address",
     ),
     "update-endpoint-states": Reason(
-        "update 1", "updates the endpoints of Service {key}", "its pods or its ports changed"
+        "update 1", UPDATES_ENDPOINTS, "its pods or its ports changed", detail=ENDPOINTS_RULE
     ),
     "update-endpoints": Reason(
         "update 1",
-        "updates the endpoints of Service {key}",
+        UPDATES_ENDPOINTS,
         "it now selects {desired:pod} with an IP address instead of {current}",
+        detail=ENDPOINTS_RULE,
+    ),
+    "add-ready-endpoints": Reason(
+        "update 1",
+        UPDATES_ENDPOINTS,
+        "{pods:pod|pods} {pods} {pods:is|are} Ready and {pods:matches|match} the selector "
+        "{selector}",
+    ),
+    "replace-endpoints": Reason(
+        "update 1", UPDATES_ENDPOINTS, "the selector {selector} matches {pods}, and no longer {old}"
+    ),
+    "remove-unselected-endpoints": Reason(
+        "update 1",
+        UPDATES_ENDPOINTS,
+        "the selector {selector} no longer matches {pods:pod|pods} {pods}",
+    ),
+    "remove-unready-endpoints": Reason(
+        "update 1",
+        UPDATES_ENDPOINTS,
+        "{pods:pod|pods} {pods} {pods:is|are} not Ready, and only Ready pods get traffic",
+    ),
+    "remove-deleted-endpoints": Reason(
+        "update 1", UPDATES_ENDPOINTS, "{pods:pod|pods} {pods} {pods:has|have} been deleted"
     ),
     "delete-endpoints": Reason(
         "delete 1", "deletes the endpoints of Service {key}", "they are no longer needed"
@@ -452,7 +477,11 @@ REASONS = {
     ),
     "lack-scale-target": Reason("no scale", "cannot find the scale target of HPA {key}"),
     "lack-metrics": Reason(
-        "no metrics", "cannot compute a replica count for HPA {key}", "no metrics are available"
+        "no metrics",
+        "cannot compute a replica count for HPA {key}",
+        "{message:…}",
+        ": ",
+        "the autoscaler reports: {message:…}",
     ),
     "reject-selector": Reason("nothing", "does not scale the target of HPA {key}", "{why:…}", ": "),
     "allow-disruptions": Reason(
@@ -651,6 +680,12 @@ REASONS = {
         "assigns pod {key} to {node}",
         "it is the only node that fits",
         detail="{node} is the only node that fits",
+    ),
+    "bind-to-named-node": Reason(
+        "",
+        "assigns pod {key} to {node}",
+        "the pod's node affinity ties it to that node",
+        plural="each pod's node affinity ties it to one node, so there is nothing to choose",
     ),
     "bind-to-best-node": Reason(
         "",

@@ -239,6 +239,15 @@ def _derive_values(event: Event) -> dict[str, Any]:
     return values
 
 
+def find_decisive_plugin(scores: Obj, node: str, rival: str) -> str:
+    """Return the plugin that contributes most to one node's lead over another."""
+    gaps = {
+        plugin: (column[node][1] - column[rival][1]) * column[node][2]
+        for plugin, column in scores.items()
+    }
+    return str(max(gaps, key=lambda name: gaps[name]))
+
+
 def _find_runner_up(detail: Any) -> dict[str, Any]:
     """Find the runner-up node, and the plugin that contributes most to the gap in scores."""
     scores = dict(detail.get("totals") or {})
@@ -247,11 +256,7 @@ def _find_runner_up(detail: Any) -> dict[str, Any]:
     if score is None or not scores:
         return {}
     rival, best = max(scores.items(), key=lambda entry: entry[1])
-    gaps = {
-        plugin: (column[node][1] - column[rival][1]) * column[node][2]
-        for plugin, column in detail["scores"].items()
-    }
-    cause = max(gaps, key=lambda name: gaps[name])
+    cause = find_decisive_plugin(detail["scores"], node, rival)
     tied = list(scores.values()).count(score)
     if best == score and tied > 1:
         is_truncated = tied == len(scores) < detail["feasible"] - 1

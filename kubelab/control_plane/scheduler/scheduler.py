@@ -331,6 +331,10 @@ class Scheduler(Candidate):
         self.queue.remove(pod.key)
         self.release(Subject("Pod", pod.key))
         self.promote()
+        if chosen.taints and "TaintToleration" in decision.ran:
+            self.note(
+                tolerated=[one.key for one in chosen.taints if one.effect != "PreferNoSchedule"]
+            )
         self._decide_on_node(decision)
         self.binder.begin(queued, pod, chosen, cycle)
 
@@ -341,6 +345,8 @@ class Scheduler(Candidate):
             reason = "bind-to-nominated-node"
         elif len(result.feasible) > 1:
             reason = "bind-to-tied-node" if tied > 1 else "bind-to-best-node"
+        elif len(result.verdicts) == 1 and "NodeAffinity" in result.refused_by:
+            reason = "bind-to-named-node"
         else:
             reason = "bind-to-only-node"
         fitting = len(result.feasible)

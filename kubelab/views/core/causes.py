@@ -15,6 +15,7 @@ from kubelab.control_plane.controllers.narrator import format_controller_subject
 from kubelab.explain.actions import is_user_action
 from kubelab.explain.outages import Outages
 from kubelab.explain.past import find_object
+from kubelab.explain.sentences import mask_quotes
 from kubelab.explain.transitions import get_replica_failure
 from kubelab.sim import templates
 from kubelab.sim.kernel import Event
@@ -154,8 +155,9 @@ def split_sentence(text: str) -> dict[str, str]:
     The second part can also be a consequence that follows a semicolon.
     """
     for sign, begin in ((": ", ""), (" because ", "Because "), ("; ", "")):
-        what, separator, why = text.partition(sign)
-        if separator and "{" not in what and "[" not in what:
+        at = mask_quotes(text).find(sign)
+        what, why = text[:at], text[at + len(sign) :]
+        if at >= 0 and "{" not in what and "[" not in what:
             # Do not capitalize the name of an object or a program.
             first = why.partition(" ")[0].strip(".,")
             named = any(sign in first for sign in "/-.:")

@@ -33,6 +33,7 @@ from kubelab.api.objects import (
 )
 from kubelab.api.status_conditions import is_condition_true, is_ready
 from kubelab.control_plane.controllers.endpoint import topology_hints
+from kubelab.control_plane.controllers.endpoint.decisions import decide_slice_update
 from kubelab.control_plane.controllers.endpoint.service_pods import (
     TRIGGER,
     PodFollower,
@@ -276,7 +277,7 @@ class EndpointSliceController(PodFollower):
         for item, ports, rows in plan.updates:
             desired = self._build_slice(service, plan.family, ports, rows, trigger_timestamp, item)
             if desired != item:
-                decide_endpoints(self, "update")
+                decide_slice_update(self, service, item, desired, self.matcher.pods.get)
                 self.update(desired)
         for ports, rows in plan.creates:
             decide_endpoints(self, "create")

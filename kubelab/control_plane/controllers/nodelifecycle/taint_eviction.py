@@ -32,6 +32,7 @@ class Eviction(NamedTuple):
     uid: str
     due_ns: int
     done: bool = False
+    toleration_seconds: float = 0
 
 
 def get_no_execute_taints(node: Obj) -> list[Obj]:
@@ -108,7 +109,13 @@ class TaintEvictionController(Controller):
             node = index_by_node(pod)
             taints = [taint["key"] for taint in self.tainted.get(node, ())]
             on = Subject("Node", node)
-            self.hold("toleration", until_ns=plan.due_ns, on=on, taints=taints)
+            self.hold(
+                "toleration",
+                until_ns=plan.due_ns,
+                on=on,
+                taints=taints,
+                seconds=plan.toleration_seconds,
+            )
 
     def _sync_eviction(self, key: str) -> None:
         pod, plan = self.pods.get(key), self.planned.get(key)
@@ -139,7 +146,7 @@ class TaintEvictionController(Controller):
             return
         if toleration_seconds and plan is None:
             due = self._get_toleration_start_ns(taints) + round(toleration_seconds * SECOND)
-            self.planned[key] = Eviction(uid_of(pod), due)
+            self.planned[key] = Eviction(uid_of(pod), due, False, toleration_seconds)
             remaining = max(0, due - now) / SECOND
             self.decide("plan-eviction", time=f"{remaining:.0f} s")
             self.enqueue_after(key, remaining)

@@ -284,7 +284,7 @@ class HorizontalController(Controller):
     def _report_failed_metrics(
         self, scaler: Obj, status: dict[str, Any], error: MetricError, failed: int
     ) -> None:
-        self.decide("lack-metrics")
+        self.decide("lack-metrics", message=error.text)
         message = (
             f"invalid metrics ({failed} invalid out of {len(status['currentMetrics'])}), first "
             f"error is: {error.around}{error.text}"

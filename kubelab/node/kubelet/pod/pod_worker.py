@@ -36,7 +36,7 @@ from kubelab.node.kubelet.preemption import Preemptor
 from kubelab.node.kubelet.status import pod_status
 from kubelab.node.kubelet.status.status_manager import StatusWriter
 from kubelab.node.kubelet.volume.volume_manager import VolumeManager
-from kubelab.node.runtime.cri.api import RUNNING, CallResult, ContainerStatus, Sandbox
+from kubelab.node.runtime.cri.api import EXITED, RUNNING, CallResult, ContainerStatus, Sandbox
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.sim.reasons import Subject
 
@@ -402,6 +402,8 @@ class PodWorker:
         action = action or self.resizing.compute_next_action(state)
         if self.pod["spec"].get("initContainers"):
             self._hold_for_init_container(state)
+        if len(self.pod["spec"]["containers"]) > 1:
+            self._hold_for_other_containers(state)
         if action is None:
             self.end_pass()
         elif action.kind == container_actions.END:
@@ -421,6 +423,21 @@ class PodWorker:
                 self.hold("init container", "init", container=name, goal=goal)
                 return
         self.release("init")
+
+    def _hold_for_other_containers(self, state: container_actions.PodState) -> None:
+        """Record which container keeps a pod running after another has exited for good."""
+        running, exited = [], []
+        for item in self.pod["spec"]["containers"]:
+            record = state.newest.get(item["name"])
+            if record and record.state == RUNNING:
+                running.append(record.name)
+            elif record and record.state == EXITED:
+                if not container_actions.should_restart(self.pod, item, record.exit_code):
+                    exited.append(record.name)
+        if running and exited:
+            self.hold("other containers", "others", container=running[0], exited=exited[0])
+        else:
+            self.release("others")
 
     def record_setup_failure(self, reason: str, message: str) -> None:
         """Record that the pod's sandbox or devices failed, and end the pass."""

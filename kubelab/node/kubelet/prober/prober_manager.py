@@ -218,6 +218,9 @@ class Prober:
             values |= {"message": probe.output, "threshold": threshold}
         elif has_failed:
             reason, values["message"] = "probe fails", probe.output
+        elif probe.asked and probe.result is not True and probe.get_threshold("success") > 1:
+            reason, values["threshold"] = "success threshold", probe.get_threshold("success")
+            due_ns += max(probe.get_threshold("success") - probe.run - 1, 0) * probe.period_ns
         elif record and self.kubelet.now < _get_initial_delay_end_ns(probe, record):
             reason, values["seconds"] = "probe delay", probe.spec["initialDelaySeconds"]
         else:

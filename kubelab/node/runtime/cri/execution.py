@@ -161,7 +161,7 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
         self.note(image=name, program=program.__name__)
         self.programs[name] = program
 
-    def exited(self, process: Process, code: int, reason: str = "") -> None:
+    def exited(self, process: Process, code: int, reason: str = "", ended_by: str = "") -> None:
         """Handle the exit of the main process, which ends the container."""
         container = self.containers[process.container_id]
         tail = process.tail()
@@ -188,6 +188,7 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
         self.promote()
         self.note(ended=container.config.name, pod=container.pod, exit_code=code)
         self.note(reason=container.status.reason)
+        self._record_exit(container, "request" if container.waiting else ended_by)
         for session in container.sessions.values():
             self.answer(session.caller, session.call_id, CallResult(True, ExecResult(137, "")))
         container.sessions = {}
@@ -199,6 +200,15 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
         container.waiting = []
         if not self.orphaned:
             self.send(f"kubelet/{self.node}", "changed", container.status.pod_uid)
+
+    def _record_exit(self, container: Container, ended_by: str) -> None:
+        """Record what ended a container. One event can end several."""
+        record: dict[str, object] = {"pod": container.pod, "container": container.config.name}
+        if ended_by:
+            record["ended_by"] = ended_by
+        elif container.status.exit_code:
+            record["last_lines"] = container.status.log_tail.splitlines()[-3:]
+        self.note(exits=[*self.world.detail.get("exits", ()), record])
 
     def release_process(self, container: Container, process: Process) -> None:
         """Release the timers, ports and hosted component of a process."""
@@ -248,11 +258,13 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
         for ip, protocol, port in owned_ports:
             self.kernel.close(ip, protocol, port)
 
-    def force_kill_container(self, container: Container, reason: str = "") -> None:
+    def force_kill_container(
+        self, container: Container, reason: str = "", ended_by: str = "sigkill"
+    ) -> None:
         """Kill a container with SIGKILL, which its program cannot handle."""
         if container.process is not None and container.running:
             container.runs_elsewhere = False
-            self.exited(container.process, 137, reason)
+            self.exited(container.process, 137, reason, ended_by)
 
     def overuse(self, container_id: str) -> None:
         """Schedule an OOM kill for a container that has exceeded its memory limit."""

@@ -37,7 +37,9 @@ class NodeEventsMixin(Component):
 
         def reload_files(self) -> None: ...
 
-        def force_kill_container(self, container: Container, reason: str = "") -> None: ...
+        def force_kill_container(
+            self, container: Container, reason: str = "", ended_by: str = "sigkill"
+        ) -> None: ...
 
     def kill(self, namespace: str, pod: str, container: str) -> None:
         """Kill a container's main process from outside. The name POD selects the sandbox."""
@@ -60,7 +62,7 @@ class NodeEventsMixin(Component):
         """Kill everything in a sandbox and release its IP address."""
         for container in list(self.containers.values()):
             if container.sandbox.id == sandbox.id and container.running:
-                self.force_kill_container(container)
+                self.force_kill_container(container, ended_by="sandbox")
         if sandbox.ready:
             self.kernel.detach(sandbox.id)
             self.sandboxes[sandbox.id] = sandbox._replace(ready=False)

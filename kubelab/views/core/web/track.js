@@ -35,7 +35,9 @@ export function layOutStops(given, width, isOpen) {
   // On a phone, the stops move closer together, to leave room for a few labels.
   const gap = width < NARROW_PX ? Math.min(STOP_GAP, room / stops.length / 3) : STOP_GAP;
   for (const { index, side } of labels.sort((a, b) => b.rank - a.rank)) {
-    if (side === "below" && stops.filter((stop) => stop.below).length >= MAX_NAMED) continue;
+    const names = stops.filter((stop) => stop.below).map((stop) => stop.label);
+    const isRepeated = stops[index].label && names.includes(stops[index].label);
+    if (side === "below" && (names.length >= MAX_NAMED || isRepeated)) continue;
     stops[index][side] = given[index][side];
     const { places, overhang } = packStops(stops, gap);
     if (places.at(-1) + overhang > room) stops[index][side] = 0;

@@ -1,0 +1,63 @@
+"""Say which filter, score or toleration decided where a chapter's pods went."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kubelab.control_plane.scheduler.narration import find_decisive_plugin
+from kubelab.explain.milestones import Milestone
+from kubelab.explain.scheduling import PREFERENCES, Record, group_rejections
+from kubelab.explain.sentences import join_sentences
+from kubelab.sim.plurals import join_names
+
+# The Score plugins that act on every pod. They explain one choice, but not a whole group.
+ROUTINE_SCORES = (
+    "NodeResourcesFit",
+    "NodeResourcesBalancedAllocation",
+    "ImageLocality",
+    "PodTopologySpread",
+)
+
+
+def describe_placement(group: Sequence[Milestone]) -> str:
+    attempts = [one.values["attempt"] for one in group if one.values.get("attempt")]
+    if not attempts:
+        return ""
+    sentences = _describe_score(attempts), _describe_filters(attempts), _describe_taints(attempts)
+    return join_sentences(sentences)
+
+
+def _describe_filters(attempts: list[Record]) -> str:
+    """Name the nodes that were ruled out for the pod that had the least choice."""
+    strictest = max(attempts, key=lambda one: one["looked"] - one["feasible"])
+    if not strictest.get("refused"):
+        return ""
+    faults = ", and ".join(f"{nodes} {fault}" for nodes, fault in group_rejections(strictest))
+    is_shared = all(one.get("rejected") == strictest["rejected"] for one in attempts)
+    return faults if is_shared else f"For at least one pod, {faults}"
+
+
+def _describe_score(attempts: list[Record]) -> str:
+    for attempt in attempts:
+        totals, plugin = list(attempt.get("totals", {}).values()), _find_decisive_score(attempt)
+        is_sole_winner = len(attempts) == 1 and totals.count(max(totals, default=0)) == 1
+        if plugin and (is_sole_winner or plugin not in ROUTINE_SCORES):
+            purpose = f", which {PREFERENCES[plugin]}" if plugin in PREFERENCES else ""
+            return f"The lead comes from {plugin}{purpose}"
+    return ""
+
+
+def _find_decisive_score(attempt: Record) -> str:
+    """Return the plugin that gave the chosen node most of its lead over the best loser."""
+    node, totals = attempt["node"], attempt.get("totals", {})
+    losers = [name for name in totals if totals[name] < totals.get(node, 0)]
+    if not losers:
+        return ""
+    return find_decisive_plugin(attempt["scores"], node, max(losers, key=totals.get))
+
+
+def _describe_taints(attempts: list[Record]) -> str:
+    for attempt in attempts:
+        if taints := attempt.get("tolerated"):
+            return f"A toleration allows {attempt['node']} despite its taint {join_names(taints)}"
+    return ""

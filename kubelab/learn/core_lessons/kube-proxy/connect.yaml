@@ -21,7 +21,7 @@ checks:
     exec $(kubectl get pods -l app=shop --sort-by=.metadata.creationTimestamp -o jsonpath={.items[0].metadata.name})
     -- sh -c 'curl -sS -m 5 http://${API_SERVICE_HOST:?is not set}/'
   matches: api-
-- that: the variable comes from the Service, so a new pod would not have it otherwise
+- that: the variable is not set by hand
   after: |
     kubectl delete service api --ignore-not-found
     kubectl delete pods -l app=shop

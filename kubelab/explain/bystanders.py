@@ -190,14 +190,14 @@ def _get_habits(pod: Obj, hold: str, now_ns: int) -> Container[MilestoneKind] | 
     statuses = list_container_statuses(pod)
     if get(pod, "status", "phase") in ("Succeeded", "Failed"):
         return None
-    if any(_is_crashing(one, now_ns) for one in statuses):
+    if any(is_crashing(one, now_ns) for one in statuses):
         return CRASHING
     reasons = [get(one, "state", "waiting", "reason") for one in statuses]
     is_stuck = any(one not in (None, *STARTING_REASONS) for one in reasons)
     return RETRYING if is_stuck or hold else None
 
 
-def _is_crashing(status: Obj, now_ns: int) -> bool:
+def is_crashing(status: Obj, now_ns: int) -> bool:
     """Check whether a container has been restarted, and has not outlived its previous run."""
     last, running = get(status, "lastState", "terminated"), get(status, "state", "running")
     if not last or not running:

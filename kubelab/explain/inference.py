@@ -327,7 +327,8 @@ def _infer_container(stored: Stored, pod: Obj, status: Obj) -> Inference | None:
         if kill and _get_event_time(kill) >= str(ended.get("startedAt")):
             message = find_probe_failure(stored, pod, probe) or "no details were reported"
             return Inference("probe kills", {**values, "probe": probe, "message": message})
-    if not state and not started and not ended.get("exitCode"):
+    is_loop = status.get("restartCount") and get(pod, "spec", "restartPolicy") == "Always"
+    if not (state or started or is_loop or ended.get("exitCode")):
         return None
     values |= {"exit_code": ended.get("exitCode"), "exit_reason": ended.get("reason")}
     if not started:

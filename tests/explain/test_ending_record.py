@@ -85,6 +85,16 @@ def test_an_earlier_problem_does_not_take_the_headline(c, pod):
     assert finish(c, "label pod broken a=b")[0].change.fate is Fate.IN_EFFECT
 
 
+@pytest.mark.parametrize("seconds", [16, 21, 26, 31])
+def test_the_service_of_a_crash_loop_is_no_news_in_any_phase(c, seconds):
+    c.apply(manifest("flaky", 1, image="busybox", command=["sh", "-c", "sleep 6; exit 1"]))
+    c.kubectl("expose deployment flaky --port=80")
+    c.run(seconds)
+    c.kubectl("label pod client a=b")
+    for _ in range(6):
+        assert finish(c)[0].subject == Subject("Pod", "default/client")
+
+
 def test_a_change_that_a_controller_reverts_is_undone(c):
     ending, text = finish(c, "scale replicaset -l app=web --replicas=5")
     assert ending.change.fate is Fate.UNDONE and "Deployment web wants 2" in text

@@ -100,7 +100,8 @@ def _is_request(action: Event | None) -> bool:
 def _find_reversal(story: Comparison) -> Change | None:
     for subject, write in story.writes.items():
         if fact := _find_undoing(story, write):
-            return Change(Fate.UNDONE, subject, Rank.REJECTED, (fact, *_iter_undoer(story, write)))
+            steps = () if write.kind is MilestoneKind.USER_DELETED else _iter_undoer(story, write)
+            return Change(Fate.UNDONE, subject, Rank.REJECTED, (fact, *steps))
     return None
 
 

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, controller_of, get, uid_of
 from kubelab.explain.actions import is_action
+from kubelab.explain.bystanders import is_crashing
 from kubelab.explain.field_changes import list_changed_fields
 from kubelab.explain.holds import find_subject
 from kubelab.explain.inference import count_restarts, get_subject, is_active, is_deleted
@@ -16,6 +17,7 @@ from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Milestone, is_well_formed
 from kubelab.explain.problems import WORKLOADS, Problem, Problems
 from kubelab.explain.summary import list_troubles
+from kubelab.explain.transitions import list_container_statuses
 from kubelab.sim.kernel import Event
 from kubelab.sim.reasons import Subject
 
@@ -141,6 +143,8 @@ class Comparison:
 
     def is_unchanged(self, problem: Problem) -> bool:
         """Check whether a problem, or its app's, had the same root cause before the story."""
+        if self.action and self.is_flapping(problem.root.subject):
+            return True
         subjects = problem.subject, self.get_owner(problem.subject)
         earlier = filter(None, map(self.find_earlier_problem, subjects))
         return any(one.root_cause.reason == problem.root_cause.reason for one in earlier)
@@ -152,7 +156,24 @@ class Comparison:
         if subject.kind == "CronJob":
             return True
         earlier = self.find_earlier_problem(subject)
-        return earlier is not None and earlier.root.subject not in self.touched
+        if earlier is None:
+            return self.was_crashing(subject)
+        return earlier.root.subject not in self.touched
+
+    def was_crashing(self, subject: Subject) -> bool:
+        """Check whether an app was in a crash loop at the start, even if it was running then."""
+        app, now_ns = self.before.apps.get(subject), self.before.problems.stored.now_ns
+        pods = app.active if app else []
+        return any(is_crashing(one, now_ns) for pod in pods for one in list_container_statuses(pod))
+
+    def is_flapping(self, subject: Subject) -> bool:
+        """Check for a pod or an app whose crash loop goes on, with no part in the story."""
+        owner = self.get_owner(subject)
+        return owner not in self._mentioned and self.was_crashing(owner)
+
+    @cached_property
+    def _mentioned(self) -> set[Subject]:
+        return {self.get_owner(one.subject) for one in self.milestones} | self.touched
 
     @cached_property
     def changed(self) -> list[App]:
@@ -166,6 +187,7 @@ class Comparison:
             or self.before.apps[subject].state != app.state
             or not told.isdisjoint(map(get_subject, app.active))
         ]
+        changed = [app for app in changed if not self.is_flapping(app.subject)]
         changed.sort(key=lambda app: (app.subject not in self.writes, app.obj["kind"] == "Pod"))
         return changed
 
@@ -184,8 +206,9 @@ class Comparison:
         return [
             one._replace(values={**one.values, "owner": self.get_owner(one.subject)})
             for one in list_troubles(self.now.problems)
+            if is_failing(one)
             # The system's pods on a failed node are part of that node's fault.
-            if not (one.subject.kind == "Pod" and is_system(one.subject) and _is_on_bad_node(one))
+            and not (one.subject.kind == "Pod" and is_system(one.subject) and _is_on_bad_node(one))
         ]
 
 

@@ -33,10 +33,14 @@ from kubelab.sim.reasons import Subject
 MAX_CLIENTS, MAX_ROUTES = 4, 12
 # A rule picks an endpoint at random, so the routes share this many more connections.
 MAX_REPEATS, MAX_REPEATS_PER_ENDPOINT = 48, 4
+# Each client tries the cluster's DNS this often, because only one of its pods may be at fault.
+LOOKUPS = 3
 API_SERVICE = Subject("Service", "default/kubernetes")
 NETWORK_KINDS = ("Service", "Endpoints", "EndpointSlice", "NetworkPolicy", "Namespace", "Pod")
 # Deleting a Service, or all of its pods, is meant to cut its clients off.
 INTENDED = ("missing", "no matching pods")
+# These failures depend on the node of the client.
+LOCAL = ("stale rules", "partitioned", "no local endpoint")
 
 
 class Route(NamedTuple):
@@ -53,6 +57,7 @@ class Prober:
 
     def __init__(self, story: Comparison, new_faults: list[Problem]) -> None:
         self.story = story
+        self._flapping = set(filter(story.is_flapping, story.now.apps))
         self.affected = _find_affected(story, new_faults)
 
     def test(self) -> Clients:
@@ -94,9 +99,18 @@ class Prober:
             for service in state.list_kind("Service")
             if get(service, "spec", "type") != "ExternalName"
             for row in get(service, "spec", "ports") or ()
+            if isinstance(get(row, "port"), int)
         ]
-        own = [one for one in ports if one[0] != API_SERVICE and not is_system(one[0])]
+        own = [one for one in ports if self._is_worth_testing(one[0])]
         return sorted(dict.fromkeys(own), key=lambda one: one[0] not in self.affected)
+
+    def _is_worth_testing(self, service: Subject) -> bool:
+        """Leave out the cluster's own Services, and those that come and go with a crash loop."""
+        story = self.story
+        if service == API_SERVICE or is_system(service):
+            return False
+        flapping = self._flapping and self._flapping & _list_servers(story.now, service)
+        return service in story.writes or not flapping
 
     def _choose_routes(
         self, clients: list[Subject], ports: list[tuple[Subject, int, str]]
@@ -147,7 +161,7 @@ class Prober:
         self, state: State, route: Route, sender: Client, repeats: int
     ) -> Iterator[Probe]:
         if route.service == DNS_SERVICE:
-            yield Probe(sender, "resolve", ("kubernetes.default",))
+            yield from [Probe(sender, "resolve", ("kubernetes.default",))] * LOOKUPS
             return
         service = state.find(route.service) or self.story.before.find(route.service)
         if service is None:
@@ -193,7 +207,9 @@ class Prober:
             is_news = earlier is None or root.subject in story.writes
         is_intended = root.reason in INTENDED and route.service != DNS_SERVICE
         rank = Rank.OUTAGE if is_news and not is_intended else Rank.ASIDE
-        return connection._replace(problem=problem, is_news=is_news, rank=rank)
+        is_local = route.client.kind not in ("Pod", "Node") and problem.reason in LOCAL
+        node = new[0].probe.client.node if is_local else ""
+        return connection._replace(problem=problem, is_news=is_news, rank=rank, node=node)
 
 
 def _explain(state: State, route: Route, results: list[Result]) -> Problem | None:
@@ -210,9 +226,10 @@ def _measure_reach(results: list[Result]) -> Reach:
         return Reach.UNTESTED
     if not any(one.has_failed for one in results):
         return Reach.ALL
-    has_name = not any(one.failed_lookup for one in results)
-    has_connected = any(one.probe.program == "connect" and not one.has_failed for one in results)
-    return Reach.SOME if has_name and has_connected else Reach.NONE
+    # A client needs both a lookup and a connection to succeed.
+    needed = {one.probe.program for one in results}
+    passed = {one.probe.program for one in results if not one.has_failed}
+    return Reach.SOME if passed == needed else Reach.NONE
 
 
 def _has_dns(story: Comparison) -> bool:

@@ -107,6 +107,7 @@ class Connection(NamedTuple):
         subject: The Service. That of the cluster's DNS is tested with a lookup.
         problem: Why connections fail now.
         is_news: Whether the action has broken or restored it.
+        node: The node of the tested pod, if the client's pods on other nodes may fare better.
     """
 
     client: Subject
@@ -117,6 +118,7 @@ class Connection(NamedTuple):
     problem: Problem | None = None
     is_news: bool = False
     rank: Rank = Rank.ASIDE
+    node: str = ""
 
 
 class Traffic(NamedTuple):

@@ -259,7 +259,10 @@ def _describe_connections(first: Connection, others: list[Connection]) -> str:
         goal = f"reach {_name_services(services)}"
     clients = [client for client, _ in pairs if all((client, one) in pairs for one in services)]
     clients.sort(key=lambda one: one.kind == "Pod")
-    who = join_names(dict.fromkeys(map(name_app, clients)), MAX_LISTED)
+    places = {one.client: f" on {one.node}" for one in alike if one.node}
+    who = join_names(
+        dict.fromkeys(name_app(one) + places.get(one, "") for one in clients), MAX_LISTED
+    )
     if first.after is Reach.ALL:
         return f"{who} can now {goal}"
     if first.after is Reach.SOME:
@@ -323,7 +326,8 @@ def _describe_requests(traffic: Traffic, *, explains: bool = False) -> str:
 def _describe_tests(ending: Ending) -> str:
     """Say that the probes have found nothing, and what they left out."""
     clients = ending.clients
-    if clients.untested is None or clients.traffic or clients.lost or ending.is_failure:
+    has_news = clients.traffic or clients.lost or clients.restored or ending.is_failure
+    if clients.untested is None or has_news:
         return ""
     if not clients.connections:
         return describe_fact(clients.untested)

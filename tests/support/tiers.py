@@ -65,6 +65,7 @@ views/test_view.py
 EXCLUDED_MARKERS = {"browser", "native", "pyodide", "skipif", "slow"}
 # It also includes the tests whose names match these patterns, whatever their markers are.
 TESTS = {
+    "explain/laws/test_laws.py": "test_a_quick_sample*",
     "compat/test_grading_files.py": "*",
     "explain/test_told.py": "*[[]deployment*",
     "learn/diy/test_finale.py": "test_a_single_reference_solution*",

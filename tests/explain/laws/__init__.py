@@ -1,0 +1,1 @@
+"""Generated stories, and the laws that every story must obey."""

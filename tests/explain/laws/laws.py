@@ -1,0 +1,275 @@
+"""Play a case in the workbench, and check what it draws and how it ends.
+
+The cluster is observed through its API and with curl, on forks, and never with the code under test.
+"""
+
+import json
+import random
+from functools import lru_cache
+from itertools import pairwise
+from typing import NamedTuple
+
+from kubelab import ApiError
+from kubelab.explain.endings.record import EffectKind, Fate, Reach
+from tests.explain.laws import cases
+from tests.views.test_controls import Page
+
+MAX_PRESSES = 30
+TABS = ("scheduler", "etcd", "dns", "node")
+LOOKS = ("kubectl get pods -o wide", "kubectl auth can-i get pods", "etcdctl member list")
+WEB = ("Service", "default/web")
+REQUESTS = 4
+DIAGNOSED_KINDS = ("Pod", "Deployment", "Service", "StatefulSet", "DaemonSet", "Job")
+
+
+class Shot(NamedTuple):
+    """What the map shows: its text, and the node and status of each pod."""
+
+    text: str
+    pods: dict
+
+
+def take_shot(page):
+    frame = page.live.view.owner.frame
+    rows = [*frame["tray"], *(pod for node in frame["nodes"] for pod in node["pods"])]
+    pods = {row["name"]: (row["node"], row["word"]) for row in rows}
+    sentence = page.head["sentence"]
+    # Until the first Step, an invitation to press it takes the place of an action's reason.
+    chapter = page.live.view.position.chapter
+    why = "" if chapter and chapter.kind == "action" else sentence.get("why", "")
+    return Shot(f"{sentence['what']} {why}", pods)
+
+
+def press(page, command):
+    page.ask(command)
+    while page.head["searching"]:
+        page.ask(command)
+
+
+def count_replies(cluster):
+    """Return how many of the client's requests web answers, or None if there is no client."""
+    fork = cluster.fork()
+    try:
+        return sum(fork.curl("client", "http://web/").status == 200 for _ in range(REQUESTS))
+    except (ApiError, ValueError, LookupError):
+        return None
+
+
+def read_deployments(cluster):
+    """Return whether each Deployment has what it asks for, or None if the API is down."""
+    try:
+        listed = json.loads(cluster.fork().kubectl("get deployments -o json"))["items"]
+    except Exception:
+        return None
+    counts = ("replicas", "readyReplicas", "updatedReplicas")
+    return {
+        f"default/{one['metadata']['name']}": all(
+            one.get("status", {}).get(count, 0) == one["spec"]["replicas"] for count in counts
+        )
+        for one in listed
+    }
+
+
+class Run:
+    """One case. `faults` has a law's name and a description for each time that it is broken."""
+
+    def __init__(self, case):
+        self.case, self.chance = case, random.Random(str(case))
+        self.cluster = cases.build_cluster(case.surrounding, case.seed).fork()
+        self.page = Page(self.cluster.show())
+        self.faults, self.log, self.endings = [], [], []
+
+    @property
+    def position(self):
+        return self.page.live.view.position
+
+    def require(self, law, holds, description):
+        if not holds:
+            self.faults.append((law, description))
+
+    def play(self):
+        for action in self.case.actions:
+            self.play_story(action)
+        if self.case.surrounding == "crash-loop" and len(self.case.actions) == 1 and self.endings:
+            self.check_bystanders(self.endings[0])
+        return self
+
+    def play_story(self, action):
+        page, start = self.page, len(self.cluster.trace)
+        before = self.cluster.fork()
+        self.log.append("$ " + cases.perform(page, self.cluster, action))
+        if self.position.story.start <= start:
+            # The action only looked, or it cannot be used here.
+            return
+        shots, chapters = [], []
+        detour = self.chance.randrange(4)
+        for number in range(MAX_PRESSES):
+            shots.append(take_shot(page))
+            chapters.append(self.position.chapter)
+            self.log.append(f"  {number}. {shots[-1].text}")
+            if page.head["is_over"]:
+                break
+            if number == detour:
+                self.check_tabs()
+                self.check_look()
+            press(page, "step")
+        else:
+            self.require("ending", False, f"there is none after {MAX_PRESSES} steps")
+            return
+        self.check_order(shots, chapters)
+        self.check_tabs()
+        self.check_retracing(shots)
+        ending = chapters[-1].ending
+        self.endings.append(ending)
+        self.check_clients(ending, before)
+        self.check_effects(ending, before)
+        self.check_steadiness(ending)
+
+    def check_order(self, shots, chapters):
+        """Nothing is drawn before its chapter, and no pod moves backward."""
+        for number, chapter in enumerate(chapters):
+            for event in chapter.events if chapter and number else ():
+                self.check_write(event, number, shots)
+        for number, (old, new) in enumerate(pairwise(shots), 1):
+            for name in old.pods.keys() & new.pods.keys():
+                # A StatefulSet's replacement has the name of its predecessor.
+                if not name.startswith("default/db-"):
+                    (node, word), (new_node, new_word) = old.pods[name], new.pods[name]
+                    is_back = node not in ("", new_node)
+                    is_back |= word == "Running" and new_word in ("Pending", "ContainerCreating")
+                    self.require("order", not is_back, f"{name} moves backward in step {number}")
+
+    def check_write(self, event, number, shots):
+        key = str(self.cluster.trace[event - 1].detail.get("key"))
+        if not key.startswith("/registry/pods/default/") or "/db-" in key:
+            return
+        name = key.removeprefix("/registry/pods/")
+        old, new = (self.read_node(name, at) for at in (event - 1, event))
+        drawn = shots[number - 1].pods.get(name, [None])[0]
+        if old is None and new is not None:
+            self.require("order", drawn is None, f"{name} is drawn before step {number} creates it")
+        elif not old and new:
+            self.require("order", not drawn, f"{name} has a node before step {number} binds it")
+
+    def read_node(self, name, event):
+        for pod in self.cluster.at(event=event).list("Pod", "default"):
+            if f"default/{pod['metadata']['name']}" == name:
+                return pod["spec"].get("nodeName", "")
+        return None
+
+    def check_retracing(self, shots):
+        """Step stands still after the end, and Back shows what Step has shown."""
+        page, now = self.page, self.cluster.now
+        press(page, "step")
+        is_still = take_shot(page) == shots[-1] and self.cluster.now == now
+        self.require("order", is_still, "Step moves on after the ending")
+        for number in reversed(range(len(shots) - 1)):
+            press(page, "back")
+            if (shot := take_shot(page)) != shots[number]:
+                difference = dict(shot.pods.items() ^ shots[number].pods.items())
+                self.require("order", False, f"Back to {number} shows: {shot.text} {difference}")
+                break
+        press(page, "finish")
+
+    def check_tabs(self):
+        """Every tab draws the same subject, and visiting it changes nothing."""
+        page, place, shot = self.page, self.position.place, take_shot(self.page)
+        pod = self.position.pod
+        for tab in TABS:
+            page.select("tab", tab)
+            self.require("agreement", not page.head["alert"], f"{tab}: {page.head['alert']}")
+            self.require("looking", self.position.place == place, f"{tab} moves the position")
+            if pod and tab in ("scheduler", "node") and not page.head.get("outage"):
+                drawn = page.live.view.owner.frame.get("pod")
+                self.require("agreement", drawn == pod, f"{tab} shows {drawn} instead of {pod}")
+        page.select("tab", "map")
+        self.require("looking", take_shot(page) == shot, "the map differs after the other tabs")
+
+    def check_look(self):
+        page, shot, look = self.page, take_shot(self.page), self.chance.choice(LOOKS)
+        self.log.append(f"$ {look}")
+        page.ask("type", kind="feed", text=look)
+        after = take_shot(page)
+        self.require("looking", after == shot, f"after {look}, the map says: {after.text}")
+
+    def check_clients(self, ending, before):
+        """The ending mentions a request that has stopped working, and invents no failure."""
+        clients, replies = ending.clients, count_replies(self.cluster)
+        if replies == 0 and count_replies(before) == REQUESTS:
+            is_told = clients.lost or (clients.traffic and clients.traffic.failing_share)
+            is_told = is_told or any(one.subject.key == "default/client" for one in ending.effects)
+            self.require("ending", is_told, "client no longer reaches web, but it does not say so")
+        for one in clients.connections:
+            if (one.client.key, one.subject[:2]) == ("default/client", WEB):
+                is_false = (one.after, replies) in ((Reach.NONE, REQUESTS), (Reach.ALL, 0))
+                self.require("ending", not is_false, f"it says {one.after}, with {replies} replies")
+
+    def check_effects(self, ending, before):
+        """What it says about each Deployment agrees with kubectl."""
+        old, new = read_deployments(before), read_deployments(self.cluster)
+        if old is None or new is None:
+            return
+        told = {
+            (one.kind, one.subject.key)
+            for one in ending.effects
+            if one.subject.kind == "Deployment"
+        }
+        for kind, key in told:
+            if key.startswith("default/"):
+                is_true = {
+                    EffectKind.NEW: key in new and key not in old,
+                    EffectKind.GONE: key not in new,
+                    EffectKind.REPAIRED: new.get(key),
+                }.get(kind, key in new)
+                self.require("ending", is_true, f"{key} is not {kind.name}")
+        for key, is_complete in new.items():
+            if not is_complete and old.get(key, True):
+                is_told = (EffectKind.BROKEN, key) in told or ending.change.fate is Fate.WAITING
+                self.require("ending", is_told, f"{key} falls short, but it does not say so")
+
+    def check_steadiness(self, ending):
+        """`diagnose` gives the ending's root cause, now and later."""
+        subject, cause = ending.subject, ending.root_cause
+        is_passing = ending.change.fate in (Fate.REFUSED, Fate.UNDONE)
+        if not cause or is_passing or subject.kind not in DIAGNOSED_KINDS:
+            return
+        fork = self.cluster.fork()
+        namespace, _, name = subject.key.partition("/")
+        if not any(
+            one["metadata"]["name"] == name for one in fork.moment().list(subject.kind, namespace)
+        ):
+            return
+        for seconds in (0, self.chance.randrange(5, 60), self.chance.randrange(120, 240)):
+            fork.terminal(f"skip {seconds}s")
+            found = fork.diagnose(f"{subject.kind}/{name}", namespace=namespace).root_cause
+            if not found or found.reason != cause.reason:
+                self.require("steadiness", False, f"{cause} becomes {found} after {seconds} s more")
+                return
+
+    def check_bystanders(self, ending):
+        """An unrelated broken pod changes neither the headline nor the cause."""
+        clean = summarize_clean_ending(self.case._replace(surrounding="clean"))
+        summary = summarize(ending)
+        self.require("bystanders", summary == clean, f"{summary} is {clean} without it")
+
+    def report(self):
+        faults = [f"{law}: {text}" for law, text in dict.fromkeys(self.faults)]
+        arguments, commands = cases.SURROUNDINGS[self.case.surrounding]
+        setup = f"In Cluster(3, seed={self.case.seed}, **{arguments}).show(), after:"
+        again = f"python -m tests.explain.laws {self.case}"
+        return "\n".join([again, *faults, setup, cases.APP, commands, *self.log])
+
+
+def summarize(ending):
+    """Return the headline without the generated parts of names."""
+    subject, cause = ending.subject, ending.root_cause
+    name = subject and (subject.kind, subject.key.partition("-")[0])
+    return name, ending.change.fate.name, cause and cause.reason
+
+
+@lru_cache
+def summarize_clean_ending(case):
+    run = Run(case)
+    cases.perform(run.page, run.cluster, case.actions[0])
+    press(run.page, "finish")
+    return summarize(run.position.chapter.ending)

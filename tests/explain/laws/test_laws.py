@@ -1,0 +1,40 @@
+"""A quick sample of the generated stories, a larger one, and all of them in the sweep."""
+
+import os
+
+import pytest
+
+from tests.explain.laws import cases
+from tests.explain.laws.laws import Run
+
+EVERY = bool(os.environ.get("KUBELAB_EVERY"))
+QUICK = """
+clean:0:typed/two-objects clean:0:app/deny clean:0:app/unhealthy clean:0:typed/replicaset
+crash-loop:0:service/delete fault:0:app/replicas load:0:typed/no-coredns
+""".split()  # noqa: SIM905
+
+
+def check(*chosen):
+    runs = (Run(case).play() for case in chosen)
+    reports = [run.report() for run in runs if run.faults]
+    assert not reports, "\n\n".join(reports)
+
+
+@pytest.mark.parametrize("name", QUICK)
+def test_a_quick_sample(name):
+    run = Run(cases.Case.parse(name)).play()
+    assert run.endings and not run.faults, run.report()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("number", range(600 if EVERY else 24))
+def test_a_random_case(number):
+    check(cases.draw_case(number))
+
+
+@pytest.mark.skipif(not EVERY, reason="runs in the sweep")
+@pytest.mark.parametrize("menu", [*cases.MENUS, "typed"])
+@pytest.mark.parametrize("surrounding", cases.SURROUNDINGS)
+def test_every_action(surrounding, menu):
+    actions = [one for one in cases.list_actions(surrounding) if one.startswith(f"{menu}/")]
+    check(*(cases.Case(surrounding, 0, (action,)) for action in actions))

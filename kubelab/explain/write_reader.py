@@ -11,7 +11,7 @@ from kubelab.control_plane.controllers.deployment.rolling import REVISION
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.explain import transitions
 from kubelab.explain.event_reader import is_kill
-from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.milestone_kinds import USER, MilestoneKind
 from kubelab.explain.milestones import (
     NEW,
     OLD,
@@ -103,7 +103,7 @@ class WriteReader:
             transition.kind,
             transition.note,
             Obj(transition.values | self._read_records(cluster, write, transition)),
-            subject=_get_subject(obj),
+            subject=_get_subject(obj, transition),
             actor=_get_actor(write, decision),
             workload=get_workload(obj) if obj["kind"] in ("Pod", "ReplicaSet") else "",
             age=self._get_age(cluster, write),
@@ -188,8 +188,8 @@ def _iter_known_transitions(write: Write) -> Iterator[Transition]:
                 yield one
 
 
-def _get_subject(obj: Obj) -> Subject:
-    if obj["kind"] != "EndpointSlice":
+def _get_subject(obj: Obj, transition: Transition) -> Subject:
+    if obj["kind"] != "EndpointSlice" or transition.kind.row.topic == USER:
         return Subject(str(obj["kind"]), key_of(obj))
     service = get(obj, "metadata", "labels", "kubernetes.io/service-name")
     return Subject("Service", f"{namespace_of(obj)}/{service}" if service else key_of(obj))

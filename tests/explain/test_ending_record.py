@@ -100,6 +100,11 @@ def test_a_change_that_a_controller_reverts_is_undone(c):
     assert ending.change.fate is Fate.UNDONE and "Deployment web wants 2" in text
 
 
+def test_deleting_an_endpoint_slice_is_not_deleting_its_service(c):
+    ending, _ = finish(c, "delete endpointslice -l kubernetes.io/service-name=web")
+    assert ending.subject.kind == "EndpointSlice"
+
+
 def test_the_effects_name_new_objects_and_changed_fields(c):
     ending, text = finish(c, "scale deployment web --replicas=3")
     assert ending.headline.fields == ("spec.replicas",) and "were not tested" in text

@@ -1,7 +1,7 @@
 """Measure the costliest Step of each test story, beyond the cost of simulating its interval.
 
 `python -m tests.project.bench.bench_step_cost` prints it in boots of a default cluster, and fails
-if a story misses the target.
+if a story misses the target. `bench_story_cost` measures whole stories.
 """
 
 from __future__ import annotations

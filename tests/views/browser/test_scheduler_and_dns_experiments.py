@@ -50,7 +50,7 @@ def test_drag_the_requests_until_the_winner_changes_and_nothing_fits(schedule):
     bench.drag("memory", 2048, 4096)
     assert "would stay Pending" in bench.sentence
     assert get_node(bench) == "node-1"
-    bench.use("apply")
+    bench.use("apply").finish()
     assert get_node(bench) is None
     assert "Smallest change" in bench.drawn
     bench.use("fix")
@@ -87,7 +87,7 @@ def test_switch_between_spreading_and_bin_packing(schedule):
     for strategy, node in (("MostAllocated", "node-3"), ("LeastAllocated", "node-1")):
         bench.select("score", "node-2").use("selected-strategy", strategy)
         assert f"would go to {node}" in bench.sentence
-        bench.use("apply")
+        bench.use("apply").finish()
         assert get_node(bench) == node
 
 
@@ -108,7 +108,7 @@ def look_up(open_bench):
         view = "views.dns(c)" if alone else "c.show()"
         bench = open_bench(f"{setup if objects else 'c = Cluster()'}\n{view}")
         bench.keyboard = keyboard
-        return (bench if alone else bench.tab("DNS")).use("name", name)
+        return (bench if alone else bench.tab("DNS")).use("name", name).finish()
 
     return open_lookup
 
@@ -116,7 +116,7 @@ def look_up(open_bench):
 def test_look_up_one_name_from_two_namespaces(look_up):
     bench = look_up("api", objects=True)
     assert bench.python("c.get('service/api')['spec']['clusterIP']") in bench.drawn
-    bench.use("pod", "shop/client")
+    bench.use("pod", "shop/client").finish()
     assert get_lookup(bench, "result") == "NXDOMAIN"
     bench.press("Try api.default")
     assert (get_lookup(bench, "result"), get_lookup(bench, "questions")) == ("NOERROR", 2)
@@ -147,11 +147,11 @@ def test_compare_a_headless_service_with_a_normal_one_while_a_pod_is_unready(loo
 
 def test_scale_coredns_to_zero_and_then_block_it(look_up):
     bench = look_up("www.example.com")
-    bench.use("coredns", 0)
+    bench.use("coredns", 0).finish()
     assert "coredns" not in bench.python("str(c.kubectl('get pods -A'))")
     assert "connection refused" in bench.drawn
     bench.use("coredns", 1)
     assert get_lookup(bench, "result") == "NOERROR"
-    bench.use("deny-egress")
+    bench.use("deny-egress").finish()
     assert get_lookup(bench, "result") == "TIMEOUT"
     assert "deny-egress" in bench.drawn

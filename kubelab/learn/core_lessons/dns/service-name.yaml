@@ -21,4 +21,4 @@ options:
 - say: The addresses of all three pods.
   when: {kubectl: exec client -- dig +search +short web, count: 3}
   because: The Service hides its pods behind one address, which stays the same when they are replaced.
-try: Press Send a request, to see the rules choose a pod.
+try: Press Send a request and Step, to see the rules choose a pod.

@@ -45,9 +45,10 @@ def arrive_at_action(view: View, start: int) -> Arrival | None:
     """Go to the action that the user took after an event, if it has begun a story."""
     story = get_story(view.cluster, len(view.cluster.trace))
     chapters = projection.retell(view, story)
-    index = next((at for at, one in enumerate(chapters) if one.start > start), None)
-    if index is None or story.start <= start:
+    is_new = [one.start > start and (one.kind == ACTION or story.start > start) for one in chapters]
+    if not any(is_new):
         return None
+    index = is_new.index(True)
     while [one.kind for one in chapters[index : index + 2]] == [ACTION, ACTION]:
         index += 1
     return arrive(view, story, index)

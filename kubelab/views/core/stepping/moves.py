@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.explain.actions import is_direct_etcd_write, is_user_action
+from kubelab.explain.actions import has_actions, is_direct_etcd_write, is_user_action
 from kubelab.explain.chapter import CHAPTER, ENDING, STATE, STEP, WAIT, Chapter
 from kubelab.explain.story import get_story
 from kubelab.views.core.arguments import Misuse, require_integer
@@ -108,8 +108,8 @@ def go_back(view: View) -> Arrival | None:
 
 def find_beginning(view: View, start: int) -> Arrival | None:
     """Return the first step of what the user did after an event."""
-    stop = by_stop.find_next(view, start)
     if view.by != BY_CHAPTER:
+        stop = by_stop.find_next(view, start) if has_actions(view.cluster, start) else None
         return Arrival(cursors.at_first_part(view, stop)) if stop else None
     if view.kind.stages and not view.follows_story:
         return None

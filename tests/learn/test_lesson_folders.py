@@ -200,8 +200,7 @@ def test_a_lesson_that_translates_only_saw_gets_no_english_sentences(lesson):
 
 
 def test_the_dns_tab_of_a_challenge_asks_for_a_click_and_not_for_python(lesson):
-    with pytest.raises(ValueError, match=r"press Look up$"):
-        learn.challenge("15/short-name", tab="dns").view.innermost.step()
+    assert "Press Look up" in learn.challenge("15/short-name", tab="dns").view.innermost.step().told
 
 
 def test_a_lesson_that_is_used_as_a_pack_runs_no_code(lesson, tmp_path):

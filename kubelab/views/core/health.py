@@ -8,7 +8,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get, labels_of, name_of
 from kubelab.explain.inference import is_ready
 from kubelab.explain.outages import Outages
-from kubelab.sim.links import get_role
+from kubelab.sim.links import OUTSIDE, get_role
 from kubelab.sim.plurals import join_names
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.words import plural
@@ -21,6 +21,9 @@ def describe_scheduler(cluster: ClusterLike, cursor: Cursor, frame: Frame) -> st
     names = [name for name in cluster.world.components if get_role(name) == "scheduler"]
     running = [name for name in names if name not in outages.stopped]
     if not names or any(map(outages.can_write, running)):
+        return ""
+    if any(name.startswith(OUTSIDE) and "scheduler" in name for name in cluster.world.components):
+        # A real scheduler may have taken over.
         return ""
     state = "cannot write to the API" if running else _describe_stop(outages, names[0])
     pods = cursor.read_store(cluster).list("Pod")

@@ -165,6 +165,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     """Describe the store, its recent history and its watchers at the cursor."""
     trace, journal, prefix = cluster.trace, get_journal(cluster), options["prefix"]
     focus = trace[cursor.focus - 1] if cursor.focus else None
+    read = options.get("read")
+    shows_read = read and read.is_shown(cluster, cursor)
     if cursor.cut and cursor.focus:
         # A cut has no single revision, so show the store as the write that is being told left it.
         cursor = cursor._replace(event=_find_end_of_revision(journal, cursor))
@@ -236,7 +238,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         data["notification"] = [cite(focus, "actor"), cite(focus, "target")]
         if is_expired_watch(focus):
             expired, data["expiry"] = focus.id, describe_expiry(cluster, focus.id)
-    if (read := options.get("read")) and read.is_shown(cluster, cursor):
+    if read and shows_read:
         data["explains"] = True
         data["read"] = describe_read(cluster, read, moment.revision, data["compacted"])
     write = current if current and current["verb"] == "write" else None

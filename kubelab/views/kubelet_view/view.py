@@ -15,6 +15,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
 from kubelab.explain.chapter import STATE, STEP, Chapter
+from kubelab.explain.cut import Cut
 from kubelab.explain.holds import list_holds
 from kubelab.explain.index import index_of
 from kubelab.explain.outages import Outages
@@ -196,7 +197,7 @@ def _describe_life(
     numbers = sorted([*numbers, *_list_pull_starts(cluster, pod, numbers, cursor.event)])
     numbers = list(filter(cursor.get_cut().includes, numbers))
     now_ns = get_time_ns(cluster.trace, cursor)
-    life = _replay_lifecycle(cluster, pod, numbers, cursor.event, now_ns)
+    life = _replay_lifecycle(cluster, pod, numbers, cursor.get_cut(), now_ns)
     obj = find_object(moment, "Pod", pod)
     # A question's commands may be about to create the pod.
     absent = strip.NOT_CREATED if get_desk(cluster).experiment else "No such pod"
@@ -233,7 +234,7 @@ def _describe_life(
         data["sends"] = build_messages(cluster.trace[cursor.focus - 1])
         data["sends"] += _find_report(cluster.trace, cursor, life["reports"])
         earlier = [number for number in numbers if number < cursor.focus]
-        data["was"] = _replay_lifecycle(cluster, pod, earlier, cursor.focus - 1, now_ns)
+        data["was"] = _replay_lifecycle(cluster, pod, earlier, Cut(cursor.focus - 1), now_ns)
     return data
 
 
@@ -310,22 +311,22 @@ def _changes_pod(event: Event) -> bool:
 
 
 def _replay_lifecycle(
-    cluster: ClusterLike, pod: str, numbers: Iterable[int], until: int, now_ns: int
+    cluster: ClusterLike, pod: str, numbers: Iterable[int], cut: Cut, now_ns: int
 ) -> dict[str, Any]:
-    """Return the lifecycle after the event `until` as plain data, given the pod's events."""
+    """Return the lifecycle at a cut as plain data, given the pod's events."""
+    until, obj = cut.end, find_object(cut.read_store(cluster), "Pod", pod)
     life, events = PodLifecycle(pod), [cluster.trace[number - 1] for number in numbers]
     arrivals = [at for at, event in enumerate(events) if event.detail.get("arrives")]
     events = events[max(arrivals, default=0) :]
     # A kubelet that has just started lists its pods, which may have been running for a long time.
     if not arrivals or events[0].verb != "watched":
         start = next((event.id - 1 for event in events if _changes_pod(event)), until)
-        stored = find_object(cluster.at(event=start), "Pod", pod)
+        stored = obj if start == until else find_object(cluster.at(event=start), "Pod", pod)
         if stored is not None and get(stored, "status", "containerStatuses"):
             life.restore(stored, start)
     for event in events:
         life.apply_event(event)
     at, last = life.station, max([STAGES.index(name) for name in life.done], default=0)
-    obj = find_object(cluster.at(event=until), "Pod", pod)
     if obj is None and events:
         obj = find_object(cluster.at(event=events[0].id), "Pod", pod)
     holds = list_holds(cluster, until, Subject("Pod", pod))

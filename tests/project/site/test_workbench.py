@@ -64,7 +64,7 @@ def test_drag_a_request_until_another_node_wins(bench):
 
 
 def test_race_two_writers(bench):
-    bench.tab("etcd").use("put").use("race")
+    bench.tab("etcd").use("put").use("race").press("Step")
     assert "Stored only if the key is still at" in bench.drawn
     bench.press("Undo").use("race", compares=False)
     assert read(bench.page, "etcdctl get /demo/color") == "/demo/color bob"

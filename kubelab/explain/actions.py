@@ -13,6 +13,7 @@ from itertools import islice
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.index import MAX_SCANNED_EVENTS, get_readings
+from kubelab.explain.writers import iter_causes
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import ATTEMPT_KEY, EFFECT_KEY, SECOND, Event
 from kubelab.sim.links import OUTSIDE
@@ -116,8 +117,10 @@ class ActionLog:
         command = _find_command(trace, request)
         if command is None or ("code" in event.detail and "stores_nothing" in command.detail):
             return
-        if not _contains(self.changes, command.id) or "author" in event.detail:
-            self.effects.append(event.id)
+        if "author" not in event.detail:
+            if _contains(self.changes, command.id) or _wakes_hollow_node(trace, event):
+                return
+        self.effects.append(event.id)
         if is_change:
             _add(self.changes, command.id)
         if command.actor == "you":
@@ -147,6 +150,11 @@ def _find_command(trace: Trace, event: int) -> Event | None:
     # Giving a hollow node its own runtime starts containers, which is not the user's doing.
     is_command = root.verb in (*CARRIER_VERBS, "write_file") and root.verb != "make"
     return root if is_command and _is_from_user(root) else None
+
+
+def _wakes_hollow_node(trace: Trace, event: Event) -> bool:
+    """Check whether an event belongs to the start of components that a command has needed."""
+    return event.verb == "needed" or any(one.verb == "start" for one in iter_causes(trace, event))
 
 
 def _contains(ids: list[int], event: int) -> bool:

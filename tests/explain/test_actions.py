@@ -13,6 +13,7 @@ LOOKS = (
     "kubectl get pods -o wide | grep web",
     "kubectl get pod missing",
     "kubectl logs web",
+    f"{'kubectl config view; ' * 12} kubectl get pods",
     "kubectl auth can-i get pods",
     "kubectl auth whoami",
     "kubectl create token default",
@@ -112,5 +113,9 @@ def test_waking_a_hollow_node_is_no_change():
     c = Cluster(nodes=60)
     c.terminal("kubectl run web --image=nginx; sleep 10")
     start = len(c.trace)
+    twin = c.fork()
+    twin.terminal(f"{IN_POD} touch /a")
+    assert has_changes(twin, start)
     assert "nameserver" in c.terminal(f"ssh node-55 crictl ps; {IN_POD} cat /etc/resolv.conf")
+    c.run(120)
     assert not has_changes(c, start)

@@ -44,6 +44,8 @@ MAX_FILES, MAX_FILE_BYTES = 5_000, 50_000_000
 MIN_SLEEP_NS = SECOND // 1000
 # The step by which a cluster other than the current one advances while a command waits for it.
 OTHER_CLUSTER_STEP_SECONDS = 0.25
+# A shorter pause is the time that a command takes to start.
+MIN_WAIT_NS = SECOND // 4
 # An extra command. It takes the arguments and stdin, and returns the output and the exit status.
 ExtraCommand = Callable[[list[str], str], tuple[str, int]]
 
@@ -347,7 +349,8 @@ class Computer:
         seconds = max(0, duration_ns) / SECOND
         if not self.waits:
             self.cluster.run(seconds)
-            self.waited_ns += max(0, duration_ns)
+            if duration_ns >= MIN_WAIT_NS:
+                self.waited_ns += duration_ns
             return False
         start_ns = self.elapsed_ns
         has_ended = self.cluster.history.run_until(

@@ -23,7 +23,7 @@ from kubelab.api.clusterlike import ClusterLike, TerminalLike
 from kubelab.explain.actions import has_actions, has_changes
 from kubelab.explain.index import get_readings
 from kubelab.sim import time_skip
-from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.kernel import Event
 from kubelab.views.core.controls.control import Refused
 from kubelab.views.core.desk import get_desk
 
@@ -31,8 +31,6 @@ if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
 MAX_UNDO_STEPS = 50
-# Some commands pause for less than this while they start.
-MIN_WAIT_NS = SECOND // 2
 MAX_SCREEN_LENGTH = 30_000
 # What a command line can send, named after the methods of the terminal session.
 KEYBOARD_INPUTS = ("feed", "interrupt", "end_input", "close_editor")
@@ -249,8 +247,10 @@ class Journal:
         else:
             raise ValueError(f"unknown kind of input {kind!r}")
         end = self.mark()
-        waited_ns = session.waited_ns - waited_ns if session else end.ns - start.ns
-        has_waited = waited_ns >= MIN_WAIT_NS if self.has_sent(start) else waited_ns > 0
+        if session:
+            has_waited = session.waited_ns > waited_ns
+        else:
+            has_waited = start.ns < end.ns and not self.has_sent(start)
         self.entries.append(Entry(kind, text, start, end, is_whole, has_waited))
         is_told = has_actions(self.cluster, start.events)
         self.was_look = not (has_waited or is_told or self.has_changes(start.inputs))

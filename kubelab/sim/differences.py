@@ -15,6 +15,8 @@ from typing import NamedTuple
 CONTENTS = "contents"
 # The setting of an etcd member that has lost its data and started empty. The file is its directory.
 EMPTY_DATA = "empty-data"
+# The setting of an etcd member whose database has been removed, damaged or replaced.
+DATA = "data"
 # The node of kube-proxy and CoreDNS, whose replicas share their settings.
 ALL_NODES = ""
 
@@ -107,6 +109,11 @@ def list_notices(differences: Iterable[Difference]) -> list[str]:
 
 def _describe(difference: Difference) -> str:
     setting, file, is_removed = difference.setting, difference.file, difference.actual is None
+    if setting == DATA:
+        return (
+            "kubelab: restoring one of several members, or from an archive of an open database, is "
+            f"not simulated, so etcd keeps its previous data instead of that in {file}"
+        )
     if setting == "image":
         image = f"the image {difference.actual} in {file}"
         return f"kubelab: {image} is not simulated, so it is assumed to exist and to work as usual"

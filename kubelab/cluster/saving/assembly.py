@@ -181,10 +181,10 @@ def _add_machine(
         # It starts before the shared informers do.
         world.components[writer].on_demand = False
     kubelet.runtime.private = dict(saved.registry_credentials)
+    # The saved manifests may be those of another version or membership.
+    kubelet.runtime.generated_files = {}
     if machine.control_plane_slot:
         kubelet.runtime.control_plane_slot = machine.control_plane_slot
-        # The saved manifests may be those of another version or membership.
-        kubelet.runtime.generated_files = {}
         add_replicas(world, name)
 
 

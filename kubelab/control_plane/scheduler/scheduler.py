@@ -84,7 +84,10 @@ class Scheduler(Candidate):
     def configure(self, text: str | None) -> None:
         """Load a configuration file for the next start, or stop using one. Raises ValueError."""
         if text is not None:
-            self.settings = config.load_settings(config.read_configuration(text))
+            try:
+                self.settings = config.load_settings(config.read_configuration(text))
+            except (TypeError, AttributeError, KeyError):
+                raise ValueError("a field is missing or has the wrong type") from None
         elif self.has_config_file:
             self.settings = config.load_settings(self.configuration)
         self.has_config_file = text is not None

@@ -15,7 +15,7 @@ from kubelab.node.kubeadm import review
 from kubelab.node.runtime.filesystem import modes
 from kubelab.node.runtime.filesystem.disk import normalize_path
 from kubelab.node.runtime.process import Process
-from kubelab.sim.differences import EMPTY_DATA, Difference, list_notices
+from kubelab.sim.differences import DATA, EMPTY_DATA, Difference, list_notices
 
 # The path of etcd's database within its data directory.
 DATABASE = "member/snap/db"
@@ -47,7 +47,7 @@ class DataDirectory:
             elif not self.has_started_empty():
                 review.record_data(runtime)
         except ValueError as problem:
-            self.record(review.DATA, None if text is None else "invalid", str(problem))
+            self.record(DATA, None if text is None else "invalid", str(problem))
             raise
         try:
             files.make_directory(self.folder)
@@ -101,7 +101,7 @@ class DataDirectory:
         if is_marker or (has_peers and not joins):
             # The member keeps its previous data, and catches up from any others.
             if previous.kept:
-                self.record(review.DATA, None if text is None else "replaced", is_simulated=False)
+                self.record(DATA, None if text is None else "replaced", is_simulated=False)
             return
         if not (text or joins) and DATABASE in runtime.generated_files:
             self.record(EMPTY_DATA, "empty")

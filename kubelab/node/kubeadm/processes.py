@@ -25,7 +25,7 @@ from kubelab.node.kubeadm.startup import PORTS, Failure, Invocation
 from kubelab.node.runtime.cri.errors import CannotStart
 from kubelab.node.runtime.hosted import StatefulHostedProgram
 from kubelab.node.runtime.process import Deferred, Process, Refuse
-from kubelab.sim.differences import EMPTY_DATA
+from kubelab.sim.differences import DATA, EMPTY_DATA
 from kubelab.sim.kernel import World, from_datetime, to_datetime
 from kubelab.sim.logbook import format_klog
 
@@ -212,7 +212,7 @@ class Etcd(ControlPlane):
             super().timer(process, name)
         elif not self.data.exists():
             error = f"open {self.data.folder}: {clientcmd.NO_SUCH_FILE}"
-            self.data.record(review.DATA, None, error)
+            self.data.record(DATA, None, error)
             self.fail(Failure(error), "failed to purge snap db file")
 
     def end(self, world: World) -> None:

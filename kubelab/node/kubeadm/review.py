@@ -17,7 +17,7 @@ from kubelab.node.kubeadm.manifest_reader import MOUNTS, Manifest
 from kubelab.node.kubeadm.manifests import BUILDERS, KUBERNETES_DIR, PKI
 from kubelab.node.kubeadm.startup import Failure, Invocation
 from kubelab.node.runtime import images
-from kubelab.sim.differences import CONTENTS, EMPTY_DATA, Difference, blame, compare_settings
+from kubelab.sim.differences import CONTENTS, DATA, EMPTY_DATA, Difference, blame, compare_settings
 
 if TYPE_CHECKING:
     from kubelab.node.runtime.cri.runtime_service import Runtime
@@ -33,8 +33,6 @@ POD_FIELDS = (
 UNUSED_KEYS = ("sa.", "front-proxy-", "etcd/peer.", "etcd/ca.key")
 # The CAs whose keys only kubeadm needs.
 OFFLINE_AUTHORITIES = {"etcd": "etcd/ca", "kube-apiserver": "front-proxy-ca"}
-# The setting for etcd's database. etcd records it, like `EMPTY_DATA`, when it opens the file.
-DATA = "data"
 
 
 def review_node(runtime: Runtime) -> None:

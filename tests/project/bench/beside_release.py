@@ -75,6 +75,11 @@ if hasattr(view, "preview"):
     moves = [drag | {"value": f"{tenths}00"} for tenths in range(1, 11)]
     times["ten previews of the scheduler"] = time_commands(view, moves)
 
+for kind in (None, "kubeadm"):
+    start = process_time()
+    Cluster(nodes=3, control_plane=kind, seed=1).settle()
+    times[f"another {kind or 'default'} cluster"] = process_time() - start
+
 if "--quick" not in sys.argv:
     c.kubectl("create deployment web --image=nginx --replicas=300")
     start = process_time()

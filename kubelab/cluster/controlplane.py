@@ -128,7 +128,7 @@ def _add_host(
 def _mount_minikube_certificates(text: str) -> str:
     """Make etcd's manifest mount its certificates where minikube keeps them, too."""
     pod = load_configuration(text)
-    mount = {"mountPath": "/var/lib/minikube/certs/etcd", "name": "etcd-certs"}
+    mount = {"mountPath": manifests.MINIKUBE_CERTS, "name": "etcd-certs"}
     pod["spec"]["containers"][0]["volumeMounts"].append(mount)
     return to_yaml(freeze(pod))
 

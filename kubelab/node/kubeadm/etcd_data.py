@@ -29,6 +29,7 @@ class DataDirectory:
         self.process, self.member, self.flags = process, member, flags
         self.path = normalize_path(flags.get("data-dir") or f"{flags.get('name', 'default')}.etcd")
         self.file = f"{self.path}/{DATABASE}"
+        self.has_started_empty = False
         self.folder = self.file.rpartition("/")[0]
         self.marker = f"{MARKER} (container {process.container_id[:13]})\n"
 
@@ -38,13 +39,15 @@ class DataDirectory:
     def open(self) -> None:
         """Give the member the data in the directory. Raises ValueError with etcd's error."""
         files, runtime = self.process.files, self.process.runtime
-        text = files.text(self.file)
+        text, known = files.text(self.file), runtime.world.differences.get("etcd", runtime.node)
         try:
             if text is None and (error := self._check_membership()):
                 raise ValueError(error)
             if text != runtime.world.components[self.member].kept:
                 self._load(text)
-            elif not self.has_started_empty():
+            elif any(one.setting == EMPTY_DATA for one in known):
+                self.has_started_empty = True
+            else:
                 review.record_data(runtime)
         except ValueError as problem:
             self.record(DATA, None if text is None else "invalid", str(problem))
@@ -112,16 +115,12 @@ class DataDirectory:
             fresh.mark_replacement()
         world.switches[name] = switches
 
-    def has_started_empty(self) -> bool:
-        runtime = self.process.runtime
-        known = runtime.world.differences.get("etcd", runtime.node)
-        return any(one.setting == EMPTY_DATA for one in known)
-
     def record(
         self, setting: str, state: str | None, error: str = "", *, is_simulated: bool = True
     ) -> None:
         """Record what has become of the data."""
         runtime = self.process.runtime
+        self.has_started_empty = setting == EMPTY_DATA
         values = "the cluster's data", state, is_simulated, error
         difference = Difference("etcd", runtime.node, self._get_host_path(), setting, *values)
         review.record_data(runtime, difference)

@@ -87,7 +87,7 @@ class Manifest(NamedTuple):
             "containers": len(spec["containers"]),
             "command": "".join(self.argv[:1]).removeprefix("/usr/local/bin/"),
             startup.ARGUMENTS: " ".join(word for word in words if not word.startswith("-")),
-            MOUNTS: self.mounts,
+            MOUNTS: {**self.mounts, manifests.MINIKUBE_CERTS: None},
             **name_flags(defaults | call.flags),
         }
 

@@ -22,6 +22,8 @@ CA_CERT_DIRS = {
     "usr-local-share-ca-certificates": "/usr/local/share/ca-certificates",
     "usr-share-ca-certificates": "/usr/share/ca-certificates",
 }
+# Where minikube mounts etcd's certificates a second time.
+MINIKUBE_CERTS = "/var/lib/minikube/certs/etcd"
 FLEXVOLUME_DIR = "/usr/libexec/kubernetes/kubelet-plugins/volume/exec"
 
 

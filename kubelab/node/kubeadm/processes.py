@@ -221,8 +221,7 @@ class Etcd(ControlPlane):
             self.data.close()
 
     def save_state(self) -> str:
-        is_running = self.component and not self.process.exited
-        return EMPTY_DATA if is_running and self.data.has_started_empty() else ""
+        return EMPTY_DATA if self.component and self.data.has_started_empty else ""
 
     def restore_state(self, process: Process, state: str) -> None:
         if state == EMPTY_DATA and self.component:

@@ -73,7 +73,9 @@ PROBES = {
     "data-dir": partial(shell, f"{ETCDCTL} get /registry/minions --prefix --keys-only"),
     "allow-privileged": partial(shell, "kubectl run a --image=nginx --privileged"),
     "authorization-mode": partial(shell, "kubectl get secrets --as=jane"),
-    "enable-admission-plugins": partial(shell, f"kubectl label node {FIRST} a=b {AS_NODE}"),
+    "enable-admission-plugins": partial(
+        shell, f"kubectl label node node-1 node-restriction.kubernetes.io/a=b {AS_NODE}"
+    ),
     "enable-bootstrap-token-auth": join_node,
     "allocate-node-cidrs": join_node,
     "controllers": join_node,
@@ -155,7 +157,7 @@ def c():
 
 
 def reopen(c, tmp_path):
-    c.save(tmp_path / "saved.kubelab")
+    c.fork().save(tmp_path / "saved.kubelab")
     return Cluster.open(tmp_path / "saved.kubelab")
 
 

@@ -10,6 +10,7 @@ class Caption(NamedTuple):
 
     title: str
     why: str = ""
+    is_failure: bool = False
 
     @property
     def text(self) -> str:

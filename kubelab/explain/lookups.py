@@ -106,7 +106,7 @@ class LookupRecord:
             return Caption(title, "It has no IPv6 address." * (start["type"] == "AAAA"))
         verb = "is not found" if end["result"] == "NXDOMAIN" else "cannot be resolved"
         cause = self._explain_missing() if end["result"] == "NXDOMAIN" else self._explain_error()
-        return Caption(f"{self.name} {verb}, because {cause.title}", cause.why)
+        return Caption(f"{self.name} {verb}, because {cause.title}", cause.why, is_failure=True)
 
     def _describe_success(self, end: Detail) -> Caption:
         response = self._find_response(end["name"])

@@ -39,6 +39,16 @@ def name_actors(group: Sequence[Milestone]) -> str:
     return f"The kubelets on {join_names(one.partition('/')[2] for one in actors)}"
 
 
+def name_leader(group: Sequence[Milestone]) -> tuple[str, str]:
+    """Return the component that a title starts with, and its name there."""
+    first = group[0]
+    if first.kind is MilestoneKind.RULES:
+        return first.actor, first.role
+    if not first.actor and not first.subject.kind:
+        return first.name, describe_actor(first.name)
+    return first.actor, name_actors(group)
+
+
 def name_subjects(group: Sequence[Milestone], more: str = "") -> str:
     """Name the subjects, kind by kind. A pod without an owner is not a workload."""
     kinds: dict[tuple[str, bool], list[Milestone]] = {}

@@ -169,12 +169,16 @@ def _describe_failure(cluster: ClusterLike, event: Event) -> Caption:
     noun = CALLS.get(event.detail.get("method") or call.detail.get("method", call.verb), "request")
     error = event.detail.get("error", "").removeprefix("etcdserver: ")
     if event.verb == "undelivered":
-        return Caption(f"Your {noun} fails", f"{event.detail['unanswered']} cannot be reached.")
+        return Caption(
+            f"Your {noun} fails",
+            f"{event.detail['unanswered']} cannot be reached.",
+            is_failure=True,
+        )
     if error and "timed out" not in error:
-        return Caption(f"Your {noun} fails", f"{event.actor} answers: {error}.")
+        return Caption(f"Your {noun} fails", f"{event.actor} answers: {error}.", is_failure=True)
     why = f"{call.detail.get('member', event.actor)} gets no confirmation from a majority in time."
     may_commit = " The write may still be committed later." * (noun == "write")
-    return Caption(f"Your {noun} times out, without a result", why + may_commit)
+    return Caption(f"Your {noun} times out, without a result", why + may_commit, is_failure=True)
 
 
 def conclude(cluster: ClusterLike) -> Caption:
@@ -183,9 +187,11 @@ def conclude(cluster: ClusterLike) -> Caption:
     for event in reversed(steps):
         step = classify(event)
         if "overwritten_writes" in event.detail:
-            return Caption("Your write is lost, because it was never committed", f"{state}.")
+            return Caption(
+                "Your write is lost, because it was never committed", f"{state}.", is_failure=True
+            )
         if step in OUTCOMES and (caption := describe_step(cluster, event)):
-            return Caption(caption.title, f"{state}.")
+            return caption._replace(why=f"{state}.")
         if step == ELECTION and classify(steps[0]) == FAULT:
             took = f"{(event.ns - steps[0].ns) / SECOND:.1f} s"
             return Caption(f"{event.target} has become the leader, after {took}", f"{state}.")
@@ -205,9 +211,11 @@ def list_chapters(cluster: ClusterLike, story: Story) -> list[Chapter]:
     chapters = [_build_chapter(cluster, list(run)) for _, run in runs][-MAX_CHAPTERS:]
     latest = get_story(cluster, size).list_chapters(cluster) if after == len(firsts) else []
     if latest and latest[-1].kind == ENDING:
-        title, why = conclude(cluster)
+        title, why, is_failure = conclude(cluster)
         begins = min(chapters[-1].end + 1, size) if chapters else latest[-1].start
-        chapters.append(latest[-1]._replace(title=title, why=why, start=begins))
+        chapters.append(
+            latest[-1]._replace(title=title, why=why, start=begins, is_failure=is_failure)
+        )
     return chapters
 
 
@@ -218,6 +226,7 @@ def _build_chapter(cluster: ClusterLike, steps: list[Event]) -> Chapter:
         label = FAULT_LABELS.get(event.verb) or write_label(read_action(cluster, event))
     elif event.actor == USER_CLIENT and event.verb in CALLS:
         label = f"Your {CALLS[event.verb]}"
-    title, why = describe_step(cluster, event) or (cluster.tell(event).rstrip("."), "")
+    caption = describe_step(cluster, event) or Caption(cluster.tell(event).rstrip("."))
     kind = ACTION if step in (FAULT, REQUEST) else CHANGE
-    return Chapter(title, label, kind, steps[0].id, event.id, event.ns, why)
+    chapter = Chapter(caption.title, label, kind, steps[0].id, event.id, event.ns, caption.why)
+    return chapter._replace(actor=event.target, is_failure=caption.is_failure)

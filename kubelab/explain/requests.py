@@ -41,7 +41,11 @@ def explain_failed_request(cluster: ClusterLike, start: Event, end: Event) -> Ca
         outcome = "times out" if packets[-1].detail["verdict"] == "timeout" else "is refused"
     if cause is None:
         return None
-    return Caption(f"The request to {detail['host']} {outcome}, because {cause.title}", cause.why)
+    return Caption(
+        f"The request to {detail['host']} {outcome}, because {cause.title}",
+        cause.why,
+        is_failure=True,
+    )
 
 
 def _list_last_attempt(events: list[Event], key: str) -> list[Event]:

@@ -144,7 +144,7 @@ def describe_filtering(decision: Record) -> Caption:
 def describe_failure(decision: Record) -> Caption:
     """Sum up a decision in which the filters rejected every node."""
     title = f"No node fits {decision['pod'].rpartition('/')[2]}, so it stays Pending"
-    return Caption(title, _list_faults(group_rejections(decision)))
+    return Caption(title, _list_faults(group_rejections(decision)), is_failure=True)
 
 
 def _list_faults(groups: list[tuple[str, str]]) -> str:

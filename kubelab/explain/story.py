@@ -279,7 +279,7 @@ class Story:
     ) -> Chapter:
         milestones = [one for wave in self.waves for one in wave.milestones]
         ending = self._ending.build(cluster, milestones, repeated)
-        title, why = write_ending(ending)
+        title, why, _ = write_ending(ending)
         label = write_label(ending, is_waiting=bool(pending))
         chapters, upcoming = self.outline.chapters, pending[0] if pending else None
         start = min(chapters[-1].end + 1 if chapters else self.start, self.seen)

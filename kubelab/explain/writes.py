@@ -8,6 +8,7 @@ from collections.abc import Iterable
 from kubelab.api.objects import Obj, get
 from kubelab.explain.captions import Caption
 from kubelab.explain.decisions import describe_actor, describe_decision
+from kubelab.explain.field_changes import describe_changes, list_changed_fields
 from kubelab.explain.milestones import is_well_formed
 from kubelab.explain.sentences import to_upper
 from kubelab.explain.transitions import summarize_update
@@ -40,12 +41,12 @@ def describe_write(write: Event, kind: str, name: str, old: Obj | None, new: Obj
     elif get(old, *GRACE_PERIOD) and get(new, *GRACE_PERIOD) == 0:
         verb, before = "end", "the grace period of"
     elif change := summarize_update(old, new):
-        field = re.match(r"the change is ([^\s,=]+=[^\s,]+)(,| and|$)", change)
+        field = _describe_assignment(old, new)
         if old.get("spec") == new.get("spec") and old.get("status") != new.get("status"):
             # A controller also reports the status after a decision about something else.
             verb, before, why = "report", "the status of", f"{to_upper(change)}."
-        elif field and len(field[1]) <= MAX_FIELD_LENGTH:
-            verb, before = "set", f"{field[1]} on"
+        elif field and len(field) <= MAX_FIELD_LENGTH:
+            verb, before = "set", f"{field} on"
         else:
             why = why or f"{to_upper(change)}."
     verb += "s" * (who != "You")
@@ -70,6 +71,13 @@ def describe_woken(watchers: Iterable[str]) -> str:
         else:
             names.append(WATCHER_NAMES.get(role) or describe_component(role))
     return f"This wakes {join_names(names, 3)}." if names else ""
+
+
+def _describe_assignment(old: Obj, new: Obj) -> str:
+    """Return `path=value` for the first changed field, if its value is a single word."""
+    changes = [] if new["kind"] == "EndpointSlice" else list_changed_fields(old, new)[:1]
+    is_word = changes and re.fullmatch(r"[^\s,]+", changes[0].value or "")
+    return describe_changes(changes) if is_word else ""
 
 
 def _is_newly_set(old: Obj, new: Obj, *path: str) -> bool:

@@ -4,6 +4,9 @@ from functools import cache
 
 import pytest
 
+from kubelab.api.client.controller import Controller
+from kubelab.api.client.reasons import REASONS, Reason
+from kubelab.control_plane.controllers.replicaset import ReplicaSetController
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.story import get_story
 from tests.explain.hold_checker import check_story
@@ -167,3 +170,17 @@ def test_a_name_keeps_its_spelling(c, name):
     c.kubectl(f"create deployment {name} --image=nginx")
     c.run(30)
     assert f"{name} is running" in get_story(c, len(c.trace)).list_chapters(c)[-1].title
+
+
+@pytest.mark.parametrize("label", [None, "Hunch"])
+def test_a_new_reason_needs_one_call_and_one_row(c, monkeypatch, label):
+    row = Reason("create {count}", "follows a hunch", "{resource} feels lonely", label=label)
+    monkeypatch.setitem(REASONS, "hunch", row)
+
+    def decide(self, reason, **values):
+        Controller.decide(self, "hunch" if reason == "create-pods" else reason, **values)
+
+    monkeypatch.setattr(ReplicaSetController, "decide", decide)
+    c.kubectl("scale deployment green --replicas=2")
+    assert "feels lonely" in tell(c, MilestoneKind.CREATED)
+    assert ("follows a hunch" in tell(c, MilestoneKind.DECIDED)) == bool(label)

@@ -225,7 +225,7 @@ def test_the_node_view_ends_with_a_restart_and_its_cause():
     pod = c.list("pods")[0]["metadata"]["name"]
     c.faults.kill_container(pod, "nginx")
     view = step_until(views.kubelet(c, pod=pod, by="chapter"))
-    assert_tells(view, f"The kubelet has restarted the container in pod {pod}|program has failed")
+    assert_tells(view, f"The kubelet has restarted the container in pod {pod}|killed with SIGKILL")
 
 
 def test_a_cluster_that_is_being_assembled_says_what_has_started():

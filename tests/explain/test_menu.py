@@ -10,6 +10,7 @@ import pytest
 from kubelab import learn
 from kubelab.explain.story import get_story
 from kubelab.learn.whatif import menu
+from tests.explain.nonsense import NONSENSE, SENTENCES, garble, get_facts, read_again
 from tests.views.test_controls import Page
 
 FOLDER = Path(__file__).with_name("menu")
@@ -21,20 +22,20 @@ def get_path(id):
     return FOLDER / f"{id.replace('/', '.')}.txt"
 
 
-def write_transcript(id):
+def write_transcript(page):
     """Return each headline of the question's own tab, and then the chapters of the map."""
-    page = Page(learn.what_if(id, tabs=False))
     lines = ["# Headlines"]
     for _ in range(MAX_PRESSES):
         page.ask("step")
         while page.head["searching"]:
             page.ask("step")
-        sentence = page.head["sentence"]
-        lines += [sentence["what"], f"    {sentence.get('why', '')}"]
+        spans = page.head["headline"][0]
+        what = "".join(f"<{color}: {text}>" if color else text for text, color in spans)
+        lines += [what, f"    {page.head['sentence']['why']}"]
         if "answer" in page.head["experiment"]:
             break
     else:
-        pytest.fail(f"{id} has no verdict after {MAX_PRESSES} steps")
+        pytest.fail(f"no verdict after {MAX_PRESSES} steps")
     cluster = page.live.view.cluster
     lines.append("# Chapters")
     for one in get_story(cluster, len(cluster.trace)).list_chapters(cluster):
@@ -42,12 +43,32 @@ def write_transcript(id):
     return "".join(f"{line}\n" for line in lines if line.strip())
 
 
-@pytest.mark.parametrize("id", QUESTIONS)
-def test_a_story_matches_its_transcript(id, update_golden):
-    transcript = write_transcript(id)
+@pytest.fixture(scope="module", params=QUESTIONS)
+def played(request):
+    """Return a question's ID, its transcript, and its cluster at the end of the story."""
+    page = Page(learn.what_if(request.param, tabs=False))
+    return request.param, write_transcript(page), page.live.view.cluster
+
+
+def test_a_story_matches_its_transcript(played, update_golden):
+    question, transcript, _ = played
     if update_golden:
-        get_path(id).write_text(transcript, encoding="utf-8", newline="\n")
-    assert transcript == get_path(id).read_text(encoding="utf-8")
+        get_path(question).write_text(transcript, encoding="utf-8", newline="\n")
+    assert transcript == get_path(question).read_text(encoding="utf-8")
+
+
+def test_no_logic_reads_a_label_or_a_sentence(played, monkeypatch):
+    cluster = played[2]
+    story = get_story(cluster, len(cluster.trace))
+    chapters, told = story.list_chapters(cluster), story.outline.chapters
+    garble(monkeypatch, ["label"])
+    relabeled = read_again(cluster, story).outline.chapters
+    assert [(one.title, one.why) for one in relabeled] == [(one.title, one.why) for one in told]
+    garble(monkeypatch, SENTENCES)
+    monkeypatch.setattr(type(cluster), "tell", lambda *_: NONSENSE)
+    garbled = read_again(cluster, story).list_chapters(cluster)
+    assert garbled[0].title == NONSENSE
+    assert list(map(get_facts, garbled)) == list(map(get_facts, chapters))
 
 
 def test_every_transcript_belongs_to_a_question():

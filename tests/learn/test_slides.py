@@ -161,7 +161,9 @@ def test_projected_question_is_large_and_has_no_answer():
 
 def test_a_caption_shows_backticks_as_code_and_escapes_the_rest():
     frame = dict.fromkeys(("label", "svg", "alt", "clock"), "")
-    html = markup.render_frames([{**frame, "what": "Run `ls <a>`.", "why": "<i> is `text`."}])
+    html = markup.render_frames(
+        [{**frame, "headline": [[("Run `ls <a>`.", "")], [("<i> is `text`.", "")]]}]
+    )
     assert "<b>Run <code>ls &lt;a&gt;</code>.</b> &lt;i&gt; is <code>text</code>." in html
 
 
@@ -214,6 +216,7 @@ def test_python_is_shown_as_its_commands_unless_the_cell_is_tagged():
 def test_an_experiment_with_a_chart_is_not_also_shown_on_the_map():
     question = {"id": "a", "text": "?", "options": ["x"], "first_label": "1"}
     frame = dict.fromkeys(("label", "svg", "alt", "clock", "what", "why"), "")
+    frame["headline"] = [[], []]
     answer = {"question": question, "correct": 0, "reason": "", "evidence": "", "feedback": [""]}
     ask, check = ("", {"question": question}), ("", {"answer": answer | {"story": [frame]}})
     chart = "", {"image": "data:,"}

@@ -10,7 +10,7 @@ import pytest
 
 from kubelab import views
 from kubelab.views.core import still
-from kubelab.views.core.headline import color_sentence
+from kubelab.views.core.headline import Headline, color_sentence
 from tests.views.stand_in import story
 
 
@@ -59,18 +59,21 @@ def test_who_acts_is_named_once() -> None:
 
 
 @pytest.mark.parametrize(
-    ("what", "colored"),
+    ("headline", "colored"),
     [
-        ("The ReplicaSet controller creates 2 pods.", {"ReplicaSet controller": "controllers"}),
-        ("The kubelet restarts the container that failed.", {"kubelet": "kubelet"}),
-        ("Every request fails, because CoreDNS has no pods.", {"Every request fails": "alarm"}),
-        ("No request fails.", {}),
-        ("Pod scheduler is Ready.", {}),
+        (
+            Headline("The Job controller acts", "", "job", "The Job controller"),
+            {"Job controller": "controllers"},
+        ),
+        (Headline("Blorp zigs", "", "kubelet/node-1", "Blorp"), {"Blorp": "kubelet"}),
+        (Headline("Blorp zigs, because it zags", is_failure=True), {"Blorp zigs": "alarm"}),
+        (Headline("A pod named x fails"), {}),
+        (Headline("scheduler is running"), {}),
     ],
 )
-def test_the_headline_colors_its_actor_or_its_failure(what, colored):
-    spans, _ = color_sentence(what, "")
-    assert "".join(text for text, _ in spans) == what
+def test_the_headline_colors_its_actor_or_its_failure(headline, colored):
+    spans, _ = color_sentence(headline.to_sentence())
+    assert "".join(text for text, _ in spans) == f"{headline.what}."
     assert {text: tone for text, tone in spans if tone} == colored
 
 

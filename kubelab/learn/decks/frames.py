@@ -135,6 +135,7 @@ def _capture(view: View) -> Frame:
         "clock": head["clock"],
         "what": head["sentence"]["what"],
         "why": head["sentence"]["why"],
+        "headline": head["headline"],
         "svg": state["picture"].svg(),
         "alt": head["alt"],
     }

@@ -12,7 +12,6 @@ from itertools import accumulate
 
 from kubelab.learn.decks.execution import to_data_url
 from kubelab.learn.decks.records import Answer, Frame, Question
-from kubelab.views.core.headline import color_sentence
 from kubelab.views.core.still import format_spans
 
 LOCAL_LINK = re.compile(r"!?\[([^\]]+)\]\((?!https?:)[^)]+\)")
@@ -157,7 +156,7 @@ def render_frames(frames: list[Frame]) -> str:
     for frame in frames:
         strip += f"<li>{escape(frame['label'])}</li>" if frame["label"] and frames[1:] else ""
         image = render_image(to_data_url(frame["svg"].encode(), "image/svg+xml"), frame["alt"])
-        what, why = (_render_spans(spans) for spans in color_sentence(frame["what"], frame["why"]))
+        what, why = (_render_spans(spans) for spans in frame["headline"])
         html += (
             f"<figure><figcaption><b>{what}</b> {why}</figcaption>{image}"
             f"<nav><time>{escape(frame['clock'])}</time><ol>{strip}</ol></nav></figure>"

@@ -17,6 +17,7 @@ class Frame(TypedDict):
     clock: str
     what: str
     why: str
+    headline: list[list[tuple[str, str]]]
     svg: str
     alt: str
 

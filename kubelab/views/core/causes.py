@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from kubelab.api.client.reasons import IDLE
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.control_plane.controllers.narrator import format_controller_subject
@@ -136,7 +137,7 @@ def describe_event(cluster: ClusterLike, focus: int, sentence: str = "") -> dict
         # With a quota, admission has yet to decide whether the pods fit.
         if is_refused or cluster.at(event=focus).list("ResourceQuota", namespace):
             text = re.sub(r" creates (?=([\d,]+ )?pod)", " tries to create ", text, count=1)
-    if event.detail.get("controller") == "deployment" and " nothing to do " in text:
+    if event.detail.get("controller") == "deployment" and event.detail.get("act") == IDLE:
         owner = find_object(cluster.at(event=focus), "Deployment", str(event.detail.get("key")))
         if owner and owner["spec"].get("paused"):
             text = text.replace(" because ", " because its rollout is paused and ", 1)
@@ -183,6 +184,7 @@ def find_subject(event: Any, text: str) -> str:
         templates.format_subject(who),
         get_label(who),
         who,
+        "CoreDNS",
         "curl",
         "The program",
     ):

@@ -57,7 +57,7 @@ def add_experiment(head: dict[str, Any], view: View, words: Words) -> None:
     elif "answer" in state and head["summary"] and head["by"] != BY_CHAPTER and head["focus"]:
         # In a view that goes write by write, the last step is the answer.
         step = head["sentence"] = header.describe_step(view, words)
-        head["headline"] = headline.color_sentence(step["what"], step["why"])
+        head["headline"] = headline.color_sentence(step)
 
 
 def _hide_cause(head: dict[str, Any], view: View) -> None:

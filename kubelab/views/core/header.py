@@ -5,9 +5,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.chapter import CHAPTER, ENDING, STATE, STEP
+from kubelab.explain.decisions import describe_actor
 from kubelab.explain.endings.wording import describe_traffic
 from kubelab.explain.story import get_story
+from kubelab.explain.writers import get_decision
 from kubelab.views.core import causes, headline
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.facts import describe_selection
@@ -91,7 +94,7 @@ def build_header(
     out["outage"] = "" if swept or is_hypothetical else _find_outage(view, frame)
     if out["outage"] and not out["sentence"]["what"].startswith(out["outage"]):
         out["sentence"] = _put_first(out["outage"], out["sentence"])
-    out["headline"] = headline.color_sentence(out["sentence"]["what"], out["sentence"]["why"])
+    out["headline"] = headline.color_sentence(out["sentence"])
     game = view.game.to_json() if view.game is not None else {}
     return {**out, "question": None, "verdict": None, "score": "", **game}
 
@@ -116,7 +119,7 @@ def _find_outage(view: View, frame: dict[str, Any]) -> str:
 
 def _put_first(outage: str, sentence: dict[str, str]) -> dict[str, str]:
     why = f"{sentence['what']} {sentence.get('age', '')}".strip()
-    return {"actor": "", "who": "", "what": f"{outage}.", "why": why, "text": f"{outage}. {why}"}
+    return headline.Headline(outage, why, is_failure=True).to_sentence()
 
 
 def describe_words(cluster: ClusterLike, focus: int, words: Words, by: str) -> dict[str, str]:
@@ -125,8 +128,13 @@ def describe_words(cluster: ClusterLike, focus: int, words: Words, by: str) -> d
     description = causes.describe_event(cluster, focus, result.text if result else words.sentence)
     if result:
         description |= {"what": f"{result.title}.", "why": result.why}
+        description |= headline.FAILED if result.is_failure else {}
     if words.actor:
         description |= {"actor": words.actor, "who": words.who}
+    decision = get_decision(cluster.trace[focus - 1]) if result and focus else None
+    if decision and decision.actor in ACTORS:
+        # The result of a write names the controller, and not the manager that runs it.
+        description["who"] = describe_actor(decision.actor)
     return description | {"why": f"{description['why']} {words.why}".strip()}
 
 

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-import re
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
+from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.chapter import CHAPTER, ENDING, STEP, WAIT, Chapter
+from kubelab.explain.decisions import describe_actor
 from kubelab.explain.endings.wording import MAX_LENGTH
+from kubelab.explain.naming import name_leader
 from kubelab.explain.outages import find_last_link_change, list_faults_until
 from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper
 from kubelab.explain.story import get_story
@@ -28,34 +30,42 @@ if TYPE_CHECKING:
 MEANWHILE = "meanwhile"
 # Requests are counted once a second, so failures that are this close form one period.
 MAX_FAILURE_GAP_SECONDS = 2.5
-
-# A sentence's subject takes its actor's color, and an opening clause that reports a failure is red.
-SUBJECT = re.compile(
-    r"(?:The |An? )?(?:(?P<scheduler>scheduler)|(?P<api>API server)|(?P<etcd>etcd(?:-\d+)?)"
-    r"|(?P<kubelet>kubelets?|containerd|(?:container )?runtime)|(?P<proxy>kube-proxy)"
-    r"|(?P<dns>CoreDNS|resolver)|(?P<controllers>controller manager|garbage collector"
-    r"|(?:(?!You |Pod |No )[\w-]+ ){0,2}(?:controller|autoscaler)|HorizontalPodAutoscaler))(?= )"
-)
-FAILURE = re.compile(
-    r"Stuck\b|(?!No |None |You |If |When |Because )(?:(?!that |which |whose )[\w%/.-]+ ){1,6}?"
-    r"(?:fails?|failed|times? out|(?:is|are) (?:lost|not found|refused|stuck)|stays? Pending)"
-    r"(?=[,.:;]| because| with)"
-)
+# The field that marks a sentence about a failure.
+FAILED = {"tone": "alarm"}
 
 
-def color_sentence(what: str, why: str) -> list[list[tuple[str, str]]]:
-    """Split what happened, and its reason, into spans of text with their color roles."""
-    spans = _color_failure(what)
-    if len(spans) == 1 and (subject := SUBJECT.match(what)):
-        actor = str(subject.lastgroup)
-        before, after = what[: subject.start(actor)], what[subject.end() :]
-        spans = [(before, ""), (subject[actor], actor), (after, "")]
-    return [spans, _color_failure(why)]
+class Headline(NamedTuple):
+    """A clause and its reason. `actor` is a component or controller, and `who` is its name."""
+
+    what: str
+    why: str = ""
+    actor: str = ""
+    who: str = ""
+    is_failure: bool = False
+
+    def to_sentence(self) -> dict[str, str]:
+        what = f"{self.what}."
+        return {
+            "actor": "controllers" if self.actor in ACTORS else get_actor(self.actor),
+            "who": self.who if what.startswith(f"{self.who} ") else "",
+            "what": what,
+            "why": self.why,
+            "text": f"{what} {self.why}".strip(),
+            **(FAILED if self.is_failure else {}),
+        }
 
 
-def _color_failure(text: str) -> list[tuple[str, str]]:
-    failure = FAILURE.match(text)
-    return [(failure[0], "alarm"), (text[failure.end() :], "")] if failure else [(text, "")]
+def color_sentence(sentence: dict[str, str]) -> list[list[tuple[str, str]]]:
+    """Split a sentence into colored spans. Its actor leads in color, or else its failure in red."""
+    what, who, actor = sentence["what"], sentence["who"], sentence["actor"]
+    spans = [(what, "")]
+    if who and actor not in ("", "you") and what.startswith(f"{who} "):
+        name = who.removeprefix("The ")
+        spans = [(who.removesuffix(name), ""), (name, actor), (what.removeprefix(who), "")]
+    elif "tone" in sentence:
+        clause = what.removesuffix(".").partition(", ")[0]
+        spans = [(clause, sentence["tone"]), (what.removeprefix(clause), "")]
+    return [spans, [(sentence["why"], "")]]
 
 
 def find_wait(view: View) -> Wait | None:
@@ -75,43 +85,63 @@ def describe_moment(view: View, words: Words) -> dict[str, str]:
     """Describe the chapter that a view shows, or else the state of its cluster."""
     chapters, index = moves.locate(view)
     chapter = view.cursor.chapter or (chapters[index] if index < len(chapters) else None)
-    wait, now_ns = find_wait(view), get_time_ns(view.cluster.trace, view.cursor)
     if chapter is not None and view.cursor.shows == CHAPTER:
-        what, why = chapter.title, chapter.why
-        if view.kind.name == "etcd" and view.cursor.focus not in chapter.events:
-            why = f"{why} The picture shows another write.".strip()
-        elif view.kind.name == "etcd" and words.result:
-            why = words.result.why
+        headline = _describe_chapter(view, chapter, words)
     elif chapter is not None and chapter.kind == ENDING and chapter.end == view.cursor.event:
-        what, why = chapter.title, chapter.why
-        if wait and len(what + why + wait.describe(now_ns)) < MAX_LENGTH:
-            why = f"{why} {wait.describe(now_ns)}.".strip()
+        headline = _describe_ending(view, chapter)
+    elif wait := find_wait(view):
+        headline = _describe_wait(view, wait)
     else:
-        summary = summarize(view.cluster, view.cursor.event)
-        troubles = summary.describe_troubles()
-        what, why = to_upper(summary.counts), f"For now, {troubles}." if troubles else ""
-        if wait is not None:
-            what = wait.describe(now_ns)
-            if len(why) + len(wait.timer.why) > MAX_REASON_LENGTH:
-                why = f"For now, {summary.describe_troubles(1)}."
-            why = f"{wait.timer.why} {why}".strip()
-        elif view.kind.name == "etcd" and words.result:
-            what, why = words.result.title, f"{describe_age(view)} {why}".strip()
-        elif troubles:
-            # What is wrong matters more than the counts, which can hide a stopped component.
-            first, _, rest = troubles.partition("; ")
-            title, cause = split_title(first)
-            what, why = to_upper(title), join_sentences([cause, rest, summary.counts])
-        elif index and len(why) + len(chapters[index - 1].title) < MAX_REASON_LENGTH:
-            why = f"Latest: {to_lower(chapters[index - 1].title)}. {why}".strip()
-    actor = get_actor(wait.holder) if wait and wait.holder else "you"
-    return {
-        "actor": actor,
-        "who": "",
-        "what": f"{what}.",
-        "why": why,
-        "text": f"{what}. {why}".strip(),
-    }
+        headline = _describe_state(view, words, chapters[index - 1].title if index else "")
+    return headline.to_sentence()
+
+
+def _describe_chapter(view: View, chapter: Chapter, words: Words) -> Headline:
+    why = chapter.why
+    if view.kind.name == "etcd" and view.cursor.focus not in chapter.events:
+        why = f"{why} The picture shows another write.".strip()
+    elif view.kind.name == "etcd" and words.result:
+        why = words.result.why
+    group = [one for one in chapter.milestones if one.key == chapter.milestones[0].key]
+    actor, who = name_leader(group) if group else (chapter.actor, describe_actor(chapter.actor))
+    return Headline(chapter.title, why, actor, who, chapter.is_failure)
+
+
+def _describe_ending(view: View, ending: Chapter) -> Headline:
+    why = ending.why
+    if wait := find_wait(view):
+        countdown = wait.describe(get_time_ns(view.cluster.trace, view.cursor))
+        if len(ending.title + why + countdown) < MAX_LENGTH:
+            why = f"{why} {countdown}.".strip()
+    return Headline(ending.title, why, is_failure=ending.is_failure)
+
+
+def _describe_wait(view: View, wait: Wait) -> Headline:
+    summary = summarize(view.cluster, view.cursor.event)
+    troubles = _introduce(summary.describe_troubles())
+    if len(troubles) + len(wait.timer.why) > MAX_REASON_LENGTH:
+        troubles = _introduce(summary.describe_troubles(1))
+    what = wait.describe(get_time_ns(view.cluster.trace, view.cursor))
+    why = f"{wait.timer.why} {troubles}".strip()
+    return Headline(what, why, wait.actor, describe_actor(wait.actor))
+
+
+def _describe_state(view: View, words: Words, latest: str) -> Headline:
+    summary = summarize(view.cluster, view.cursor.event)
+    troubles = summary.describe_troubles()
+    if view.kind.name == "etcd" and words.result:
+        return Headline(words.result.title, f"{describe_age(view)} {_introduce(troubles)}".strip())
+    if troubles:
+        # What is wrong matters more than the counts, which can hide a stopped component.
+        first, _, rest = troubles.partition("; ")
+        title, cause = split_title(first)
+        return Headline(to_upper(title), join_sentences([cause, rest, summary.counts]))
+    why = f"Latest: {to_lower(latest)}." if 0 < len(latest) < MAX_REASON_LENGTH else ""
+    return Headline(to_upper(summary.counts), why)
+
+
+def _introduce(troubles: str) -> str:
+    return f"For now, {troubles}." if troubles else ""
 
 
 def describe_age(view: View) -> str:
@@ -135,30 +165,11 @@ def build_track(view: View) -> dict[str, object]:
     """Return the chapters for the page, and the view's progress through the current one."""
     chapters, index = moves.locate(view)
     cursor, progress, note = view.cursor, 1.0, ""
-    if (
-        0 < index < len(chapters)
-        and chapters[index].kind == WAIT
-        and (wait := chapters[index].wait)
-    ):
-        # The quick retries before a long back-off are not part of it.
-        if get_time_ns(view.cluster.trace, cursor) < wait.since_ns:
-            index -= 1
-    elif cursor.shows == STEP and 0 < index < len(chapters) and chapters[index].label == "Done":
-        # Nothing is done while steps remain.
+    if 0 < index < len(chapters) and not _has_begun(view, chapters[index]):
         index -= 1
-    for chapter in chapters[index : index + 1]:
-        if chapter.kind == WAIT and chapter.wait:
-            passed_ns = get_time_ns(view.cluster.trace, cursor) - chapter.wait.since_ns
-            progress = passed_ns / (chapter.wait.until_ns - chapter.wait.since_ns)
-        elif cursor.shows == STEP and (steps := _count_steps(view, chapter, chapter.end)) > 1:
-            done = min(_count_steps(view, chapter, cursor.focus), steps)
-            progress = done / steps
-            # After a whole stage, "step 2 of 2" would read as the end of the story.
-            is_whole_stage = view.kind.stages and view.by == BY_CHAPTER and done == steps
-            note = "" if is_whole_stage else f"step {done} of {steps}"
-        if cursor.shows == STEP and cursor.focus and chapter.events and not view.kind.stages:
-            if not is_part_of(view.cluster.trace, cursor.focus, chapter):
-                note = MEANWHILE
+    if index < len(chapters):
+        progress, note = _measure_progress(view, chapters[index])
+        note = MEANWHILE if _is_meanwhile(view, chapters[index]) else note
     now_ns = get_time_ns(view.cluster.trace, cursor)
     start_ns = chapters[0].ns if chapters else now_ns
     last_event = max([cursor.event, *(one.end for one in chapters)])
@@ -174,6 +185,34 @@ def build_track(view: View) -> dict[str, object]:
         "note": note,
         "open": not moves.shows_stage(view) and not (chapters and chapters[-1].kind == ENDING),
     }
+
+
+def _has_begun(view: View, chapter: Chapter) -> bool:
+    if chapter.kind == WAIT and chapter.wait:
+        # The quick retries before a long back-off are not part of it.
+        return get_time_ns(view.cluster.trace, view.cursor) >= chapter.wait.since_ns
+    # Nothing is done while steps remain.
+    return chapter.kind != ENDING or chapter.is_failure or view.cursor.shows != STEP
+
+
+def _measure_progress(view: View, chapter: Chapter) -> tuple[float, str]:
+    """Return the share of a chapter that has passed, and a note that counts its steps."""
+    if chapter.kind == WAIT and (wait := chapter.wait):
+        passed_ns = get_time_ns(view.cluster.trace, view.cursor) - wait.since_ns
+        return passed_ns / (wait.until_ns - wait.since_ns), ""
+    if view.cursor.shows != STEP or (steps := _count_steps(view, chapter, chapter.end)) <= 1:
+        return 1.0, ""
+    done = min(_count_steps(view, chapter, view.cursor.focus), steps)
+    # After a whole stage, "step 2 of 2" would read as the end of the story.
+    is_whole_stage = view.kind.stages and view.by == BY_CHAPTER and done == steps
+    return done / steps, "" if is_whole_stage else f"step {done} of {steps}"
+
+
+def _is_meanwhile(view: View, chapter: Chapter) -> bool:
+    cursor = view.cursor
+    if cursor.shows != STEP or view.kind.stages or not (cursor.focus and chapter.events):
+        return False
+    return not is_part_of(view.cluster.trace, cursor.focus, chapter)
 
 
 def _describe_stop(chapter: Chapter, start_ns: int) -> list[object]:

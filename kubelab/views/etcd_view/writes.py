@@ -166,7 +166,7 @@ def describe_value(
     if entry.type == "write" and is_object:
         write, name = cluster.trace[entry.event - 1], key.rpartition("/")[2]
         kind = get_journal(cluster).find_kind(key) or "key"
-        value["meaning"], value["reason"] = describe_write(write, kind, name, *objects)
+        value["meaning"], value["reason"], _ = describe_write(write, kind, name, *objects)
     for name in ("create_revision", "mod_revision", "version") if kv else ():
         value[name] = cite_key(key, revision - (after is None), getattr(kv, name), name)
     return fields, value

@@ -89,7 +89,7 @@ def _concerns_pod(trace: Trace, milestone: Milestone, pod: str, node: str) -> bo
     if milestone.is_user:
         return True
     if milestone.kind is MilestoneKind.IMAGE_PULL:
-        return find_causing_pod(trace, event) == pod
+        return milestone.target.key == pod
     if milestone.kind is MilestoneKind.REFUSED:
         return event.target == "you" or get_pod(event) == pod
     if milestone.subject.kind and milestone.kind is not MilestoneKind.DECIDED:

@@ -209,7 +209,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
         alt=alt,
         sentence=f"{text.removesuffix('.')}{note}." if text else "",
         why=_explain_decisive_score(data),
-        result=Caption(stage[0] + note, stage[1]) if (stage := data["stage"]) else None,
+        result=Caption(stage[0] + note, *stage[1:]) if (stage := data["stage"]) else None,
         tables=tuple(table for table in tables if table.rows),
     )
 

@@ -1,0 +1,45 @@
+"""Replace the words in the tables of milestones, holds and decisions with one nonsense word."""
+
+from kubelab.api.client.reasons import REASONS
+from kubelab.explain.hold_reasons import HOLD_REASONS
+from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.story import Story
+from kubelab.explain.waits import TIMERS
+
+NONSENSE = "blorp"
+SENTENCES = (
+    *("text", "why", "preface", "addendum"),
+    *("sentence", "purpose", "rule", "remedy"),
+    *("action", "because", "detail", "plural"),
+)
+
+
+def garble_row(row, fields):
+    texts = {name: text for name, text in row._asdict().items() if name in fields and text}
+    for name, text in texts.items():
+        texts[name] = NONSENSE if isinstance(text, str) else dict.fromkeys(text, NONSENSE)
+    return row._replace(**texts)
+
+
+def garble(monkeypatch, fields):
+    for kind in MilestoneKind:
+        monkeypatch.setattr(kind, "row", garble_row(kind.row, fields))
+    for table in (REASONS, HOLD_REASONS):
+        for name, row in table.items():
+            monkeypatch.setitem(table, name, garble_row(row, fields))
+    for timer in TIMERS.values():
+        for name in vars(timer).keys() & fields:
+            monkeypatch.setitem(vars(timer), name, NONSENSE)
+
+
+def read_again(cluster, story):
+    again = Story(cluster, story.start)
+    again.read_until(cluster, story.seen)
+    return again
+
+
+def get_facts(chapter):
+    """Return everything about a chapter but its words, including the records behind its reason."""
+    milestones = [one._replace(narration="") for one in chapter.milestones]
+    ending = chapter.ending and (chapter.ending.change.fate, chapter.ending.root_cause)
+    return chapter._replace(title="", label="", why="", milestones=milestones, ending=ending)

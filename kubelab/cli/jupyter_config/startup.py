@@ -27,14 +27,20 @@ def _prepare_kernel() -> None:
 
     def on_cell_start(info: ExecutionInfo) -> None:
         cell = info.raw_cell or ""
-        called = re.findall(r"(?m)^(?:\w+ *= *)?(challenge|practice|report|what_if) *\(", cell)
+        names = "challenge|incident|practice|report|what_if"
+        called = re.findall(rf"(?m)^(?:\w+ *= *)?({names}) *\(", cell)
         missing = [name for name in called if name not in shell.user_ns]
         if missing or re.search(r"(?m)^\s*%%experiment\b", cell):
+            earlier = list(shell.events.callbacks["pre_run_cell"])
             from kubelab import learn, load_ipython_extension
 
             shell.user_ns.update({name: getattr(learn, name) for name in missing})
             if not is_loaded():
                 load_ipython_extension(shell)
+            # IPython would call the hooks that kubelab has just added only from the next cell on.
+            for hook in list(shell.events.callbacks["pre_run_cell"]):
+                if hook not in earlier:
+                    hook(info)
 
     def on_cell_end(result: ExecutionResult | None) -> None:
         error = result.error_in_exec if result else None

@@ -131,7 +131,7 @@ def test_a_redirection_writes_only_to_memory_and_its_file_is_kept(page, c, folde
     assert "first" in (folder / "a.yaml").read_text() and not list_copies(c)
 
 
-@pytest.mark.skipif(os.name != "posix", reason="needs links and named pipes")
+@pytest.mark.skipif(not hasattr(os, "mkfifo"), reason="needs links and named pipes")
 @pytest.mark.parametrize(
     ("path", "reason"),
     [

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.explain.chapter import ACTION, Chapter
@@ -19,18 +20,25 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
 
 
+class Version(NamedTuple):
+    """The revision at which to read a key, and an event after which it had that value."""
+
+    revision: int
+    event: int
+
+
 @dataclass(frozen=True)
 class Cut:
     """The events up to `end`, without those in `hidden`.
 
     Attributes:
-        revisions: For each key that has a hidden write, the revision at which to read it.
+        versions: For each key that has a hidden write, the version just before it.
         before: The cut just before the chapter, which is drawn while its messages travel.
     """
 
     end: int
     hidden: frozenset[int] = frozenset()
-    revisions: Mapping[str, int] = field(default_factory=dict, compare=False)
+    versions: Mapping[str, Version] = field(default_factory=dict, compare=False)
     before: Cut | None = field(default=None, compare=False)
 
     def includes(self, event: int) -> bool:
@@ -39,9 +47,9 @@ class Cut:
     def read_store(self, cluster: ClusterLike) -> SnapshotLike:
         """Return the stored objects."""
         snapshot = cluster.at(event=self.end)
-        if not self.revisions or "apiserver-1" not in cluster.world.components:
+        if not self.versions or "apiserver-1" not in cluster.world.components:
             return snapshot
-        records = {key: read_key_at(cluster, at, key) for key, at in self.revisions.items()}
+        records = {key: read_key_at(cluster, at.revision, key) for key, at in self.versions.items()}
         return snapshot.with_records(records)
 
 
@@ -66,7 +74,7 @@ def build_cut(
 ) -> Cut:
     """Hide the untold events up to `end` and their effects, but nothing that has been told."""
     hidden: set[int] = set()
-    revisions: dict[str, int] = {}
+    versions: dict[str, Version] = {}
     # Every etcd member applies the same write, and the first one stands for all of them.
     first_applied: dict[int, int] = {}
     for number in range(min(untold, default=end + 1), end + 1):
@@ -78,12 +86,12 @@ def build_cut(
                 hidden.add(number)
         elif number in told:
             for key in writes:
-                revisions.pop(key, None)
-        elif number in untold or _get_cause(event) in hidden or writes.keys() & revisions.keys():
+                versions.pop(key, None)
+        elif number in untold or _get_cause(event) in hidden or writes.keys() & versions.keys():
             hidden.add(number)
             for key, revision in writes.items():
-                revisions.setdefault(key, revision - 1)
-    return Cut(end, frozenset(hidden), revisions, before)
+                versions.setdefault(key, Version(revision - 1, number - 1))
+    return Cut(end, frozenset(hidden), versions, before)
 
 
 def _collect_events(chapters: Iterable[Chapter]) -> set[int]:

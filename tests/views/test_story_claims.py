@@ -336,6 +336,8 @@ def test_pods_that_are_scheduled_together_keep_their_chapters():
     c.run(1)
     view = views.scheduler(c, by="chapter")
     assert [one.label for one in view.chapters] == ["Queue", "Filter", "Score", "Bind"]
+    pod = view.frame["pod"]
+    assert [view.back().frame["pod"] for _ in range(3)] == [pod] * 3
     assert "has bound" in get_sentence(view.back())
 
 

@@ -7,14 +7,19 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.actions import is_user_action
+from kubelab.explain.cut import Cut, build_cut
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
 from kubelab.sim.plurals import join_names
+from kubelab.sim.trace import Trace
 from kubelab.views.architecture_view import frame, view
 from kubelab.views.architecture_view.frame import Frame
+from kubelab.views.architecture_view.steps import is_write
 from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter
+from kubelab.views.architecture_view.store import get_pod_name
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.decisions import is_decision
+from kubelab.views.core.etcd_journal import get_key_of
 from kubelab.views.core.landing import DecisionEffects, are_alike
 from kubelab.views.core.view import View
 from kubelab.views.core.words import Table, Words, plural
@@ -62,9 +67,32 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         same = [number for number in effects.decisions if number <= cursor.event]
         writes = [number for number in effects.writes if number <= cursor.event]
         options = {**options, "events": writes or same}
+        cursor = cursor._replace(cut=_cut_off_bindings(trace, writes, cursor.event))
     data = frame.build_frame(cluster, cursor, {**options, "requests": True})
+    if cursor.cut and cursor.cut.versions:
+        _date_facts([value for key, value in data.items() if key != "before"], cursor.cut)
     names = dict.fromkeys(_name_subject(trace[number - 1]) for number in same)
     return data | {"down": data["stopped"], "same": list(filter(None, names))[1:]}
+
+
+def _cut_off_bindings(trace: Trace, writes: list[int], end: int) -> Cut:
+    """The first pod is bound while a step still creates the last, but that is the next step."""
+    created = (trace[number - 1] for number in writes)
+    pods = {get_pod_name(trace, one) for one in created if one.detail["change"] == "create"} - {""}
+    later = trace[writes[0] : end] if pods else ()
+    untold = {one.id for one in later if is_write(one) and get_pod_name(trace, one) in pods}
+    return build_cut(trace, end, set(writes), untold - set(writes))
+
+
+def _date_facts(data: object, cut: Cut) -> None:
+    """Make each fact about an object that a cut holds back name the event at which it was true."""
+    if type(data) is dict and "object" in data and "field" in data:
+        kind, namespace, name = data["object"]
+        if version := cut.versions.get(get_key_of(kind, f"{namespace}/{name}")):
+            data["event"] = version.event
+    elif isinstance(data, dict | list):
+        for item in data.values() if isinstance(data, dict) else data:
+            _date_facts(item, cut)
 
 
 def _name_subject(event: Event) -> str:

@@ -189,7 +189,7 @@ def _read_state(
         "no_quorum": [
             name for name in outages.members if name not in stopped and not outages.has_quorum(name)
         ],
-        "revision": last_write["value"] if last_write and cut.revisions else snapshot.revision,
+        "revision": last_write["value"] if last_write and cut.versions else snapshot.revision,
         "last_write": last_write,
         "objects": rows,
         "hidden": tree.count_hidden(rows),
@@ -233,7 +233,7 @@ def _describe_missing_parts(outages: Outages, nodes: list[Obj]) -> Frame:
 
 def _cite_revision(cluster: ClusterLike, index: Index, cut: Cut, told: list[Event]) -> Fact | None:
     """Cite the store's revision. A cut that hides writes has none, so cite the write being told."""
-    if not cut.revisions:
+    if not cut.versions:
         has_writes = index.find_last("write", cut.end)
         return _cite_newest_revision(cluster, index, cut.end) if has_writes else None
     own = sorted((one.id for one in told if steps.is_write(one)), reverse=True)

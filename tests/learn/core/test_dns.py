@@ -17,7 +17,7 @@ def test_a_short_name_is_completed_and_resolves_to_the_cluster_ip():
     assert_in_order(tell(page), "web.default.svc.cluster.local", "ClusterIP of Service web")
     assert all(word in page.live.view.picture().svg() for word in ("DNAT", "TTL"))
     assert page.use("request") == ""
-    assert "The response comes from pod web-" in page.head["sentence"]["text"]
+    assert "The response comes from pod web-" in press_end(page)
     resolv_conf = type_command(page, "kubectl exec client -- cat /etc/resolv.conf")
     assert any(resolv_conf in cell["source"] for cell in read_cells("dns"))
 
@@ -28,14 +28,14 @@ def test_another_namespace_must_be_named():
     assert "shop.svc.cluster.local" in page.live.view.picture().svg()
     assert sum("returns NXDOMAIN" in line for line in tell(page)) == 4
     assert page.use("remedy") == ""
-    assert page.head["sentence"]["what"].startswith("api.default resolves to")
+    assert press_end(page).startswith("api.default resolves to")
 
 
 def test_ndots_or_a_final_dot_saves_three_queries():
     page = run_cell("dns/outside-name")
     assert tell(page)[-1].endswith("took 4 queries.")
     assert page.use("name", "www.example.com.") == ""
-    assert page.head["sentence"]["text"].endswith("took 1 query.")
+    assert press_end(page).endswith("took 1 query.")
     assert page.use("name", "www.example.com") == page.use("ndots", "2") == ""
     assert page.head["sentence"]["what"].endswith("would resolve after 1 query.")
 
@@ -52,7 +52,7 @@ def test_a_pod_has_a_name_only_below_its_service():
     address = page.live.view.cluster.get("pod", "web-1")["status"]["podIP"]
     assert f"answers {address} for web-1.peers.default.svc.cluster.local" in " ".join(tell(page))
     assert page.use("name", "web-1") == ""
-    assert page.head["sentence"]["what"].startswith("web-1 is not found")
+    assert press_end(page).startswith("web-1 is not found")
 
 
 def test_coredns_is_replaced_like_any_other_pod():

@@ -54,7 +54,7 @@ def test_three_members_survive_one_failure_but_not_two():
     [follower] = list_members(page, "follower")
     assert page.use(f"stop-{follower}") == ""
     page.use("put")
-    assert "times out" in page.head["sentence"]["text"]
+    assert "times out" in press_end(page)
 
 
 def test_the_minority_commits_nothing_and_its_write_is_discarded():

@@ -23,4 +23,4 @@ options:
 - say: The namespace blocks the query.
   when: {kubectl: exec -n shop client -- nslookup api, matches: timed out}
   because: Namespaces separate names, not networks. CoreDNS answers every pod about every Service.
-try: Press Try api.default, which names the namespace too.
+try: Press Try api.default, which names the namespace too, and step.

@@ -17,4 +17,4 @@ options:
 - say: The addresses of all three pods.
   when: {kubectl: exec client -- dig +search +short web-1.peers, count: 3}
   because: That is the answer for peers. The hostname in front of it picks one of its pods.
-try: Change the name to web-1. Is the name of a pod enough?
+try: Change the name to web-1, and press End. Is the name of a pod enough?

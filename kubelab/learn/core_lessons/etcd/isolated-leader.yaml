@@ -23,4 +23,4 @@ options:
 - say: The members disagree about the color.
   when: {etcdctl: "--endpoints=$follower1:2379,$follower2:2379 get /demo/color --consistency=s", matches: blue}
   because: A member applies only committed entries, and those are the same on every member.
-try: Isolate a follower under ⋯ › Members, and press Write. Does it succeed?
+try: Isolate a follower under ⋯ › Members, and press Write and End. Does it succeed?

@@ -21,4 +21,4 @@ options:
 - say: No, the data is lost with the leader.
   when: {etcdctl: get /demo/color --print-value-only, lacks: red}
   because: A write is confirmed only when a majority has stored it, so a surviving member has every one.
-try: Stop a second member under ⋯ › Members, and press Write.
+try: Stop a second member under ⋯ › Members, and press Write and End.

@@ -19,6 +19,7 @@ import json
 import math
 import os
 from collections.abc import Iterator
+from functools import lru_cache
 from typing import Any
 
 from kubelab.api import bodies, yamlreader
@@ -84,6 +85,12 @@ def load_configuration(text: str) -> dict[str, Any]:
     if not isinstance(value, dict | None):
         raise ManifestError("the configuration must be a YAML or JSON object")
     return value or {}
+
+
+@lru_cache(maxsize=32)
+def load_first_document(text: str) -> tuple[Obj, ...]:
+    """Return the objects in the first document of a static pod's file. Raises ManifestError."""
+    return tuple(expand_list(next(iter_documents(text), {})))
 
 
 def _check_size(size: int) -> None:

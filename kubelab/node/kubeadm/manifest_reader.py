@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from functools import lru_cache, partial
 from typing import TYPE_CHECKING, NamedTuple
 
-from kubelab.api.manifests import load
+from kubelab.api.manifests import load_first_document
 from kubelab.api.objects import EMPTY, Obj
 from kubelab.node.kubeadm import flags, manifests, packages, startup
 from kubelab.node.runtime.filesystem.disk import Disk, normalize_path
@@ -104,7 +104,7 @@ def _is_image_of(program: str, container: Obj) -> bool:
 def parse_manifest(program: str, path: str, text: str) -> Manifest | None:
     """Read a file as a program's manifest, or return None if it is not a valid Pod."""
     try:
-        pod = load(text)[0]
+        (pod,) = load_first_document(text)
         spec = pod["spec"]
         container = max(spec["containers"], key=partial(_is_image_of, program))
         argv = tuple(map(str, (*(container.get("command") or ()), *(container.get("args") or ()))))

@@ -50,7 +50,7 @@ def is_mirror(pod: Obj) -> bool:
 def _read_manifest(text: str) -> Obj:
     """Return the first document in a file, which must be a Pod. Raises ValueError."""
     try:
-        objects = manifests.expand_list(next(manifests.iter_documents(text), {}))
+        objects = manifests.load_first_document(str(text))
         if len(objects) != 1:
             raise ValueError("a manifest must contain one Pod")
         version, kind = objects[0]["apiVersion"], objects[0]["kind"]

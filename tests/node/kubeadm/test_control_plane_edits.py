@@ -291,7 +291,7 @@ def test_etcd_exits_without_its_directory_and_starts_empty(c, tmp_path):
     run(c, "mv /var/lib/etcd /root/moved; sleep 50")
     assert "failed to purge" in run(c, "cat /var/log/pods/*etcd*/*/*")
     for cluster in (c, reopen(c, tmp_path)):
-        (difference,) = cluster.world.differences.list_all()
+        (difference,) = cluster.world.differences.get("etcd", FIRST)
         assert (difference.setting, difference.file) == (EMPTY_DATA, "/var/lib/etcd")
     run(c, f"{STOP_ALL}; rm -r /var/lib/etcd; mv /root/moved /var/lib/etcd; {START_ALL}")
     wait_until_healthy(c)

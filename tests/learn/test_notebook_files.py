@@ -80,6 +80,15 @@ def page(c):
         (["F=a", 'echo "$(cat $F.yaml)" | k apply -f -'], "a.yaml"),
         (["cat {a,lost}.yaml 2>/dev/null | k apply -f -"], "a.yaml"),
         (["k apply -f ."], "a.yaml"),
+        (["alias ka='kubectl apply -f'", "ka a.yaml"], "a.yaml"),
+        (["k apply -f $(pwd)/a.yaml"], "a.yaml"),
+        (["cd app && k apply -f $PWD/b.yml"], "app/b.yml"),
+        (["(cd app; k apply -f .); k apply -f a.yaml"], "a.yaml app/b.yml"),
+        (["X=$(cd app; pwd); k apply -f a.yaml"], "a.yaml"),
+        (["cp a.yaml app; k apply -f app"], "a.yaml app/b.yml"),
+        (["cat a.yaml > app/deep/new.yaml; k apply -f app/deep/new.yaml"], "a.yaml"),
+        (["mv app new; k apply -Rf new"], "app/b.yml app/deep/c.yaml"),
+        (["cp -a app new; k apply -Rf new"], "app/b.yml app/deep/c.yaml"),
         (["k apply -f app/"], "app/b.yml"),
         (["cd app", "k apply -f b.yml,../a.yaml"], "a.yaml app/b.yml"),
         (["cd app && k apply -Rf ."], "app/b.yml app/deep/c.yaml"),
@@ -230,3 +239,24 @@ def test_links_and_controls_cannot_name_the_files(c):
     old_links.send_command(c.show(), {"command": "type", "kind": "feed", "text": APPLY})
     assert "does not exist" in get_journal(c).last_output
     assert "does not exist" in get_journal(c).run([APPLY], keeps_failure=True)
+
+
+def test_curl_reads_a_request_body_from_the_folder(page):
+    output = type_line(page, "curl -d @a.yaml localhost")
+    assert NOTICE in output and "Failed to open" not in output
+
+
+def test_the_fork_of_a_task_copies_a_changed_file_again(folder):
+    task = learn.challenge("kubelet/stuck")
+    page = Page(task.view)
+    type_line(page, APPLY)
+    task.on_command({"do": "test"})
+    write(folder / "a.yaml", value="second")
+    type_line(page, APPLY)
+    assert read_values(page.live.view.cluster) == {"a": "second"}
+    assert read_values(task.cluster) == {"a": "first"}
+
+
+def test_a_cell_says_why_helm_failed():
+    alert = open_cell("scheduler/stopped", "helm install web missing").alert
+    assert "needs Helm" in alert or "real Helm" in alert or "the chart must be" in alert

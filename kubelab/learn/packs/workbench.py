@@ -10,7 +10,6 @@ from kubelab.learn.packs import actions
 from kubelab.learn.packs.stage import Stage
 from kubelab.learn.packs.task_terminal import list_forbidden_verbs, restrict_to_learner
 from kubelab.tools.terminal.commands import STAND_INS
-from kubelab.tools.terminal.computer import HOME
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core.controls.control import Refused
 from kubelab.views.core.controls.dispatch import COPY
@@ -75,9 +74,9 @@ class TaskJournal(Journal):
     def prepare_fork(self, fork: ClusterLike) -> None:
         """Give a fork the learner's files. Its own terminal allows every fault."""
         super().prepare_fork(fork)
-        names = [name for name in self.session.list_files() if name != ".kube/config"]
-        files = {name: self.session.read_file(f"{HOME}/{name}") for name in names}
-        fork.terminal_session.copy_files(files)
+        session = fork.terminal_session
+        assert isinstance(session, TerminalSession)
+        session.take_files_from(self.session)
 
     def start_over(self, restore_view: RestoreView = None) -> None:
         """Return the same cluster object, and its terminal, to the start of the task."""

@@ -100,6 +100,9 @@ def _run_command(runner: Runner, command: CellCommand) -> CellResult:
         # A command such as `kubectl get -w` ends with a Ctrl-C, which its output explains.
         if not reason and status not in (0, INTERRUPTED):
             reason = f"the command exited with status {status}"
+            # These commands print their errors as ordinary output.
+            if command.words[0] in PACK_COMMANDS:
+                reason = output or reason
     return CellResult(output, session.last_error, reason and _describe_problem(command, reason))
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from itertools import dropwhile, islice, product, takewhile
 from typing import NamedTuple
 
@@ -18,6 +18,8 @@ from kubelab.tools.terminal import editor
 # manifests, those of its subfolders too, all its files, or its kustomization.
 FILE, MANIFESTS, TREE, DATA, KUSTOMIZATION = "file", "manifests", "tree", "data", "kustomization"
 ENTER, LIST, WRITE = "enter", "list", "write"
+# These come without a path. The end of a subshell takes back its `cd`.
+BEGIN_SUBSHELL, END_SUBSHELL = "(", ")"
 KUBECTL_FLAGS = {
     **dict.fromkeys(("-f", "--filename"), MANIFESTS),
     **dict.fromkeys(("-k", "--kustomize"), KUSTOMIZATION),
@@ -75,8 +77,10 @@ def tokenize(command: str) -> list[Token]:
 class PathReader:
     """Finds the paths in consecutive commands, and follows the variables that they assign."""
 
-    def __init__(self, get_variable: Callable[[str], str]) -> None:
-        self.get_variable = get_variable
+    def __init__(
+        self, get_variable: Callable[[str], str], aliases: Mapping[str, str] | None = None
+    ) -> None:
+        self.get_variable, self.aliases = get_variable, aliases or {}
         self.values: dict[str, list[str]] = {}
 
     def iter_paths(self, command: str, depth: int = 0) -> Iterator[NamedPath]:
@@ -87,16 +91,20 @@ class PathReader:
         for token in [*tokenize(command), Token("operator", "\n")]:
             for part in token.word:
                 if part.kind in ("output", "file") and depth < MAX_DEPTH:
-                    yield from self.iter_paths(part.text, depth + 1)
+                    yield from self.iter_paths(f"( {part.text}\n)", depth + 1)
             if token.kind == "operator":
                 yield from self._read_simple_command(words)
                 yield from redirected
+                if token.text in (BEGIN_SUBSHELL, END_SUBSHELL):
+                    yield NamedPath("", token.text)
                 words, redirected, use = [], [], ""
             elif token.kind == "redirect" and token.text != "<<":
                 use = FILE if token.text in ("<", ">>") else WRITE
             elif token.kind == "word" and use:
                 redirected += [NamedPath(path, use) for path in self._expand(token.word)]
                 use = ""
+            elif token.kind == "word" and not words and token.text in self.aliases:
+                words = self.aliases[token.text].split()
             elif token.kind == "word":
                 # In a loop, a flag such as `-f $name` stands for one flag with each value.
                 flag = [word for word in words[-1:] if word in KUBECTL_FLAGS]
@@ -116,6 +124,8 @@ class PathReader:
         for part in word:
             if part.kind == "text":
                 choices.append([part.text])
+            elif (part.kind, part.text) in (("variable", "PWD"), ("output", "pwd")):
+                choices.append(["."])
             elif part.kind == "variable" and not part.operation:
                 choices.append(self.values.get(part.text) or [self.get_variable(part.text)])
             else:
@@ -141,8 +151,12 @@ class PathReader:
         elif name == "ls":
             yield from (NamedPath(path, LIST) for path in operands or ["."])
         elif name in ("cp", "mv", "tee"):
+            use = TREE if name == "mv" or "-a" in args else use
+            appends = name == "tee" and "-a" in args
             yield from (NamedPath(path, use) for path in operands[:-1])
-            yield from (NamedPath(path, FILE if "-a" in args else WRITE) for path in operands[-1:])
+            yield from (NamedPath(path, FILE if appends else WRITE) for path in operands[-1:])
+        elif name == "curl":
+            yield from (NamedPath(word[1:], FILE) for word in operands if word.startswith("@"))
         elif name in READERS or name in FILTERS:
             has_program = name in FILTERS and "-f" not in args
             yield from (NamedPath(path, use) for path in operands[has_program:])

@@ -52,7 +52,7 @@ class FolderReader:
         self.computer, self.files = computer, computer.process.files
         self.root = Path(os.path.realpath(folder))
         self.copies: dict[str, str | None] = {}
-        self._paths = uses.PathReader(computer.shell.variable)
+        self._paths = uses.PathReader(computer.shell.variable, computer.shell.aliases)
         self._directory = computer.shell.directory
         self._written: set[str] = set()
         self._sizes: dict[str, int] = {}
@@ -63,10 +63,15 @@ class FolderReader:
         """Add the files that a command names, and return what to tell the user about them."""
         remarks = self._remarks = Remarks()
         earlier = set(self.copies)
+        outer_directories: list[str] = []
         for word, use in self._paths.iter_paths(command):
             path = normalize_path(re.sub(r"^~(?=/|$)", HOME, word), self._directory)
-            if use == uses.WRITE:
-                self._written.add(path)
+            if use == uses.BEGIN_SUBSHELL:
+                outer_directories.append(self._directory)
+            elif use == uses.END_SUBSHELL and outer_directories:
+                self._directory = outer_directories.pop()
+            elif use == uses.WRITE:
+                self._add_destination(path)
             elif word and path not in self._written and not path.startswith("/dev/"):
                 self._add_path(word, path, use)
             if use == uses.ENTER:
@@ -78,6 +83,17 @@ class FolderReader:
                 f"Work that you save or hand in includes {'them' if new[1:] else 'it'}."
             )
         return remarks
+
+    def _add_destination(self, path: str) -> None:
+        """Provide the folder that a command writes into, but none of its files."""
+        with suppress(RefusedPathError):
+            real = self._locate(path)
+            if os.path.isdir(real):
+                self._add_copy(f"{path}/", "")
+                return
+            if os.path.isdir(real.parent):
+                self._add_copy(f"{path.rpartition('/')[0]}/", "")
+        self._written.add(path)
 
     def _add_path(self, word: str, path: str, use: str) -> None:
         is_known = self.files.is_file(path) or self.files.is_directory(path)
@@ -109,7 +125,8 @@ class FolderReader:
     def _explain_script(self, text: str) -> None:
         for word, use in uses.PathReader(self.computer.shell.variable).iter_paths(text):
             path = normalize_path(word, self._directory)
-            if use != uses.WRITE and not (self.files.is_file(path) or self.files.names(path)):
+            is_known = self.files.is_file(path) or self.files.names(path)
+            if word and use != uses.WRITE and not is_known:
                 self._remarks.hints[word] = (
                     f"{word} was not copied, because only a script names it. "
                     "Paste the script's commands instead."

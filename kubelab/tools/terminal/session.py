@@ -585,6 +585,12 @@ class TerminalSession:
         """Store copies of the notebook's files, by relative path. None removes an earlier copy."""
         self._handle_input("copies", json.dumps(copies))
 
+    def take_files_from(self, other: TerminalSession) -> None:
+        """Copy another session's files. Those from the notebook's folder keep following it."""
+        names = [name for name in other.list_files() if name != ".kube/config"]
+        self.copy_files({name: other.read_file(f"{HOME}/{name}") for name in names})
+        self._computer.copied_files.update(other._computer.copied_files)
+
     def expire_copies(self) -> None:
         """Copy each of the notebook's files again when a command next names it."""
         self._computer.unrecorded_copies = dict.fromkeys(self._computer.copied_files)

@@ -10,7 +10,7 @@ from kubelab.explain.scheduling import PREFERENCES, Record, group_rejections
 from kubelab.explain.sentences import join_sentences
 from kubelab.sim.plurals import join_names
 
-# The Score plugins that act on every pod. They explain one choice, but not a whole group.
+# The Score plugins that act on every pod. They are named only if nothing else decided.
 ROUTINE_SCORES = (
     "NodeResourcesFit",
     "NodeResourcesBalancedAllocation",
@@ -41,7 +41,8 @@ def _describe_score(attempts: list[Record]) -> str:
     for attempt in attempts:
         totals, plugin = list(attempt.get("totals", {}).values()), _find_decisive_score(attempt)
         is_sole_winner = len(attempts) == 1 and totals.count(max(totals, default=0)) == 1
-        if plugin and (is_sole_winner or plugin not in ROUTINE_SCORES):
+        is_whole_reason = is_sole_winner and not attempt.get("refused")
+        if plugin and (is_whole_reason or plugin not in ROUTINE_SCORES):
             purpose = f", which {PREFERENCES[plugin]}" if plugin in PREFERENCES else ""
             return f"The lead comes from {plugin}{purpose}"
     return ""

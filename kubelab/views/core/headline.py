@@ -8,6 +8,8 @@ from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.chapter import CHAPTER, ENDING, STEP, WAIT, Chapter
 from kubelab.explain.decisions import describe_actor
 from kubelab.explain.endings.wording import MAX_LENGTH
+from kubelab.explain.grouping import MAX_TOLD_WORKLOADS
+from kubelab.explain.milestone_kinds import DETAIL
 from kubelab.explain.naming import name_leader
 from kubelab.explain.outages import find_last_link_change, list_faults_until
 from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper
@@ -223,7 +225,11 @@ def _describe_stop(chapter: Chapter, start_ns: int) -> list[object]:
         name = name.lower() if name == name.capitalize() else name
         label = f"{format_duration(wait.until_ns - wait.since_ns)}: {name}"
     seconds = (chapter.ns - start_ns) / SECOND
-    return [label, chapter.title, chapter.kind, chapter.start, seconds, chapter.importance]
+    weight = min(chapter.importance, DETAIL + 1)
+    # A step that a whole crowd takes matters more than the peculiarities of one workload.
+    if len({one.workload for one in chapter.milestones}) > MAX_TOLD_WORKLOADS:
+        weight += 2
+    return [label, chapter.title, chapter.kind, chapter.start, seconds, weight]
 
 
 def _list_failures(view: View, start_ns: int, last_event: int) -> list[list[float]]:

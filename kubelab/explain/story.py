@@ -338,7 +338,7 @@ def get_story(cluster: ClusterLike, event: int) -> Story:
 
 def _adds_next_member(last: Event, event: Event) -> bool:
     return (
-        event.verb == "add_member"
+        (event.verb == "add_member" or event.detail.get("method") == "member_add")
         and event.ns - last.ns <= MEMBER_JOIN_NS
         and any(name.startswith("etcd-") for name in last.detail.get("started") or ())
     )

@@ -192,6 +192,8 @@ def _find_sparing_rule(story: Comparison, write: Milestone) -> Fact | None:
     subject = write.subject
     if subject in story.before.apps and subject in story.now.apps:
         return apps.find_update_rule(story.before.apps[subject], story.now.apps[subject])
+    if any(taint.endswith(":NoExecute") for taint in write.values.get("taints", ())):
+        return None
     is_unused = subject.kind in SETTINGS and write.kind is MilestoneKind.USER_CREATED
     if subject.kind not in NO_EFFECT or is_unused or all(map(is_system, story.now.apps)):
         return None

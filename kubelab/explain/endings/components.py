@@ -12,7 +12,7 @@ from kubelab.explain.inference import get_subject
 from kubelab.explain.outages import PERMANENT, Outages
 from kubelab.explain.problems import Problem
 from kubelab.explain.summary import describe_counts
-from kubelab.sim.kernel import Event
+from kubelab.sim.kernel import EFFECT_KEY, Event
 from kubelab.sim.reasons import Subject
 
 ROLES = ("apiserver", "controller-manager", "scheduler")
@@ -131,7 +131,8 @@ def _iter_node_changes(story: Comparison) -> Iterator[Effect]:
 def _concerns_etcd(action: Event) -> bool:
     groups = [action.detail.get("started") or (), action.detail.get("stopped") or ()]
     names = [name for group in (*groups, *action.detail.get("groups", ())) for name in group]
-    return action.verb.endswith("_member") or any(name.startswith("etcd-") for name in names)
+    is_membership = action.verb.endswith("_member") or action.detail.get(EFFECT_KEY) == "member"
+    return is_membership or any(name.startswith("etcd-") for name in names)
 
 
 def find_etcd_state(cluster: ClusterLike) -> Fact:

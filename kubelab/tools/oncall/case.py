@@ -88,8 +88,10 @@ class Case:
             return answer
         if problem := self.problems.find_for(obj):
             return answer._replace(root_cause=problem.root_cause)
-        causes = (one.root_cause for one in (answer, *answer.parts) if one.root_cause)
-        return answer._replace(root_cause=next(causes, None))
+        causes = [one.root_cause for one in (answer, *answer.parts) if one.root_cause]
+        subject = get_subject(obj)
+        causes += [one.root_cause for one in self.problems.switches if one.subject == subject]
+        return answer._replace(root_cause=next(iter(causes), None))
 
     def follow_unhealthy(self, *objects: Obj) -> tuple[Answer, ...]:
         """Like `follow`, but leave out the objects that work."""

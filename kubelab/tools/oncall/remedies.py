@@ -96,6 +96,8 @@ def find_remedies(
     if explain_why_unschedulable_is_unknown(get_import_facts(cluster), pod):
         return []  # A fix cannot be tested when part of the cluster is missing.
     classes = cluster.moment().list("PriorityClass")
+    # A snapshot during one of the dry runs would take the scheduler out of its world.
+    cluster.history.stop_snapshots()
     trial = Trial(scheduler, pod)
     for solutions in generate_solution_rounds(trial, classes):
         remedies: list[Remedy] = []

@@ -35,7 +35,7 @@ def main():
         try:
             run.play()
         except Exception:
-            run.faults.append(("error", traceback.format_exc(-2)))
+            run.faults.append(("error", traceback.format_exc(-5)))
         totals.update(cases=1, stories=len(run.endings), failed=int(bool(run.faults)))
         totals.update({law for law, _ in run.faults})
         lines = [f"{case} {law}: {text}" for law, text in dict.fromkeys(run.faults)]

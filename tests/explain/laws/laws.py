@@ -21,6 +21,10 @@ WEB = ("Service", "default/web")
 REQUESTS = 4
 DIAGNOSED_KINDS = ("Pod", "Deployment", "Service", "StatefulSet", "DaemonSet", "Job")
 
+WRITTEN_KINDS = (*DIAGNOSED_KINDS, "CronJob", "Node", "ConfigMap", "Namespace", "NetworkPolicy")
+# These run on, and show their outcome at once. Their stories are stepped through after Replay.
+SHOWS_OUTCOME = ("add/add-configured-app", "add/add-namespace", "app/traffic", "service/traffic")
+
 
 class Shot(NamedTuple):
     """What the map shows: its text, and the node and status of each pod."""
@@ -70,6 +74,17 @@ def read_deployments(cluster):
     }
 
 
+def read_requests(cluster):
+    """Return what has been asked of the cluster: its objects' specs, and which processes run."""
+    moment = cluster.moment()
+    specs = [
+        (one["metadata"]["uid"], one["metadata"].get("labels"), one.get("spec"), one.get("data"))
+        for kind in WRITTEN_KINDS
+        for one in moment.list(kind)
+    ]
+    return specs, [name for name, one in cluster.world.components.peek_items() if one.stopped]
+
+
 class Run:
     """One case. `faults` has a law's name and a description for each time that it is broken."""
 
@@ -92,6 +107,8 @@ class Run:
             self.play_story(action)
         if self.case.surrounding == "crash-loop" and len(self.case.actions) == 1 and self.endings:
             self.check_bystanders(self.endings[0])
+        if self.endings:
+            self.check_redo()
         return self
 
     def play_story(self, action):
@@ -99,8 +116,11 @@ class Run:
         before = self.cluster.fork()
         self.log.append("$ " + cases.perform(page, self.cluster, action))
         if self.position.story.start <= start:
-            # The action only looked, or it cannot be used here.
+            self.check_silence(before)
             return
+        if action in SHOWS_OUTCOME:
+            press(page, "finish")
+            press(page, "replay")
         shots, chapters = [], []
         detour = self.chance.randrange(4)
         for number in range(MAX_PRESSES):
@@ -124,6 +144,25 @@ class Run:
         self.check_clients(ending, before)
         self.check_effects(ending, before)
         self.check_steadiness(ending)
+
+    def check_silence(self, before):
+        """An action without a story has changed nothing that waiting would not have."""
+        before.run((self.cluster.world.now - before.world.now) / 1e9)
+        is_same = read_requests(before) == read_requests(self.cluster)
+        self.require("ending", is_same, "the action has changed the cluster, but begins no story")
+
+    def check_redo(self):
+        """After Undo, neither a tab nor a look takes Redo away."""
+        page, state = self.page, read_requests(self.cluster)
+        page.ask("undo")
+        label, look = page.head["console"]["redo"], self.chance.choice(LOOKS)
+        self.require("looking", label, "Undo leaves nothing to redo")
+        page.select("tab", self.chance.choice(TABS))
+        page.ask("type", kind="feed", text=look)
+        self.require("looking", page.head["console"]["redo"] == label, f"{look} discards Redo")
+        refusal = page.ask("redo").get("refusal")
+        is_back = not refusal and read_requests(self.cluster) == state
+        self.require("looking", is_back, f"Redo fails after {look}: {refusal}")
 
     def check_order(self, shots, chapters):
         """Nothing is drawn before its chapter, and no pod moves backward."""
@@ -182,8 +221,18 @@ class Run:
             if pod and tab in ("scheduler", "node") and not page.head.get("outage"):
                 drawn = page.live.view.owner.frame.get("pod")
                 self.require("agreement", drawn == pod, f"{tab} shows {drawn} instead of {pod}")
+            if tab == "etcd" and not page.head.get("outage"):
+                self.check_key(place.subject)
         page.select("tab", "map")
         self.require("looking", take_shot(page) == shot, "the map differs after the other tabs")
+
+    def check_key(self, subject):
+        """If the chapter has written its subject, the etcd tab is on that key."""
+        details = (self.cluster.trace[event - 1].detail for event in self.position.chapter.events)
+        written = [str(one.get("key")) for one in details if "revision" in one]
+        if keys := [key for key in written if subject and key.endswith(f"/{subject.key}")]:
+            drawn = (self.page.live.view.owner.frame["current"] or {}).get("key")
+            self.require("agreement", drawn in keys, f"etcd shows {drawn} instead of {keys[0]}")
 
     def check_look(self):
         page, shot, look = self.page, take_shot(self.page), self.chance.choice(LOOKS)

@@ -124,7 +124,9 @@ class Outline:
             return
         chapter = self._build_chapter(draft)
         if draft.is_repeat:
-            title, why = describe_repeats(draft.milestones, self._grouping.known)
+            rounds = [one for one in self.chapters if one.kind == REPEAT]
+            begun = {one.subject for told in rounds[-1:] for one in told.milestones}
+            title, why = describe_repeats(draft.milestones, self._grouping.known, begun)
             chapter = chapter._replace(label="Repeats", kind=REPEAT, importance=REPEATS)
         else:
             title, why = _describe_change(draft)

@@ -307,9 +307,9 @@ def _list_starts(cluster: ClusterLike) -> list[int]:
 
 
 def _has_recent_fault(cluster: ClusterLike) -> bool:
-    """Check whether any story began with a fault that may not have been noticed yet."""
-    for start in reversed(_list_starts(cluster)):
-        action = cluster.trace[start - 1]
+    """Check whether the user has caused a fault that may not have been noticed yet."""
+    for event in reversed(get_action_log(cluster).actions):
+        action = cluster.trace[event - 1]
         if cluster.world.now >= action.ns + FAULT_DETECTION_NS:
             break
         if action.target == "faults":

@@ -129,10 +129,13 @@ def _join_reasons(group: Group, reasons: list[str]) -> str:
     return join_sentences([f"For example, {to_lower(reasons[0])}"])
 
 
-def describe_repeats(milestones: Sequence[Milestone], known: Container[object]) -> tuple[str, str]:
+def describe_repeats(
+    milestones: Sequence[Milestone], known: Container[object], begun: Container[object] = ()
+) -> tuple[str, str]:
     """Return the title and the reason for steps that the story has told before.
 
-    `known` has each earlier milestone's step, paired with its subject.
+    `known` has each earlier milestone's step, paired with its subject. `begun` has the subjects
+    whose round an earlier chapter of repeats has begun to tell.
     """
     groups = _group_by_key(one for one in milestones if one.row.topic != NETWORK)
     # Endpoints that both come and go, as in a rollout, add nothing to the story.
@@ -143,7 +146,7 @@ def describe_repeats(milestones: Sequence[Milestone], known: Container[object]) 
     for group in groups:
         if len(groups) == 1 or (group[0].row.sums_up_round and all(_check_known(group, known))):
             return _write_repeat(group, known), join_sentences([write_reason(group), effect])
-    return _write_round_title(groups, known), _write_round(groups, known)
+    return _write_round_title(groups, known, begun), _write_round(groups, known)
 
 
 def _check_known(milestones: Iterable[Milestone], known: Container[object]) -> list[bool]:
@@ -156,11 +159,16 @@ def _write_repeat(group: Group, known: Container[object]) -> str:
     return f"{title} again" if all(is_known) and not group[0].row.is_cumulative else title
 
 
-def _write_round_title(groups: list[Group], known: Container[object]) -> str:
+def _write_round_title(
+    groups: list[Group], known: Container[object], begun: Container[object]
+) -> str:
     steps = [one for group in groups for one in group if one.name]
     pods = [one for one in steps if one.is_pod]
     subjects = [one for one in pods if one.age == NEW] or pods or steps
-    who = name_subjects(subjects, "" if any(_check_known(subjects, known)) else "more ")
+    is_again = any(_check_known(subjects, known))
+    if subjects and not is_again and all(one.subject in begun for one in subjects):
+        return f"The remaining steps follow for {name_subjects(subjects, '')}"
+    who = name_subjects(subjects, "" if is_again else "more ")
     return f"The same steps repeat for {who}" if who else "The same steps repeat"
 
 

@@ -7,6 +7,7 @@ import pytest
 from kubelab.api.client.controller import Controller
 from kubelab.api.client.reasons import REASONS, Reason
 from kubelab.control_plane.controllers.replicaset import ReplicaSetController
+from kubelab.explain.inference import is_ready
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.story import get_story
 from tests.explain.hold_checker import check_story
@@ -66,17 +67,29 @@ def get_pod(c, app):
     return c.list("Pod", "default", selector=f"app={app}")[0]["metadata"]["name"]
 
 
-@pytest.mark.parametrize("words", TWINS)
-def test_a_field_that_changes_the_outcome_is_named(c, words):
-    c.apply(manifest("web", 3, **TWINS[words]))
-    assert words in tell(c, seconds=25)
+@cache
+def play_twin(words=None):
+    """Deploy web with one field or none. Return its story, and the outcome that kubectl sees."""
+    c = build_start().fork()
+    c.apply(manifest("web", 3, **TWINS.get(words, {})))
+    c.run(8)
+    observer = c.fork()
+    pods = sorted(
+        (pod["spec"]["nodeName"], is_ready(pod), pod["status"]["podIP"].startswith("10.244."))
+        for pod in observer.list("Pod", "default", selector="app=web")
+        if "podIP" in pod["status"]
+    )
+    shell = str(observer.terminal("kubectl exec deploy/web -- touch /file 2>&1 || true"))
+    text = tell(c, seconds=17)
     check_story(c)
+    return text, (pods, shell)
 
 
-def test_no_field_is_named_without_it(c):
-    c.apply(manifest("web", 3))
-    text = tell(c)
-    assert [words for words in TWINS if words in text] == []
+@pytest.mark.parametrize("words", TWINS)
+def test_a_field_that_changes_the_outcome_is_named(words):
+    (text, outcome), (plain_text, plain_outcome) = play_twin(words), play_twin()
+    assert outcome != plain_outcome
+    assert words in text and words not in plain_text
 
 
 def test_a_new_image_does_not_hide_the_other_changes(c):

@@ -58,9 +58,13 @@ def _list_keys(fault: Problem, outages: Outages) -> list[tuple[str, str]]:
     return [(fault.reason, name) for name in names]
 
 
-def _build_fault(story: Comparison, fault: Problem) -> Effect:
+def _list_lost_roles(story: Comparison) -> list[str]:
     before, now = story.before.problems, story.now.problems
-    lost = [role for role in ROLES if now.find_outage(role) and not before.find_outage(role)]
+    return [role for role in ROLES if now.find_outage(role) and not before.find_outage(role)]
+
+
+def _build_fault(story: Comparison, fault: Problem) -> Effect:
+    lost = _list_lost_roles(story)
     facts = [Fact(f"no {lost[0]}" if lost else "fault", {"fault": fault.text})]
     if not story.writes:
         facts += _list_spared(story) or [Fact("same pods")] * (not story.changed)
@@ -71,7 +75,7 @@ def _build_fault(story: Comparison, fault: Problem) -> Effect:
 
 def _list_spared(story: Comparison) -> list[Fact]:
     has_own_apps = not all(map(is_system, story.now.apps))
-    is_spared = has_own_apps and any(map(story.now.problems.find_outage, ROLES))
+    is_spared = has_own_apps and _list_lost_roles(story)
     return [Fact("pods spared")] if is_spared else []
 
 

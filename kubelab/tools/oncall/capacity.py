@@ -41,7 +41,9 @@ def estimate_capacity(cluster: ClusterLike, kind: str, obj: Obj) -> DryRunResult
         raise ValueError(
             f"{about} is a {kind}; expected a pod or a scalable workload such as deploy/web"
         )
-    scheduler, pod = cluster.scheduler.component(), _choose_sample_pod(cluster, kind, obj)
+    pod = _choose_sample_pod(cluster, kind, obj)
+    # The sample's dry run may take a snapshot, which would invalidate an earlier reference.
+    scheduler = cluster.scheduler.component()
     claims = claim_template_names(obj)
     info = parse_pod(_without_volumes(pod, claims))._replace(node="", gates=())
     if info.scheduler_name not in scheduler.profiles:

@@ -36,7 +36,7 @@ def can_run_ahead(cluster: ClusterLike) -> bool:
 
 def batch(cluster: ClusterLike) -> AbstractContextManager[None]:
     """Install the signal handlers once for a whole search. Ctrl-C still acts between two events."""
-    return cluster.history.shield.install() if can_run_ahead(cluster) else nullcontext()
+    return cluster.history.batch_run() if can_run_ahead(cluster) else nullcontext()
 
 
 def complete(search: Search) -> None:

@@ -176,12 +176,13 @@ export function controls(send, toggle, playback) {
     const close = head.experiment ? "Leave the question" : "Close this view";
     const left = isFork ? "Leave the fork" : head.preview ? "Leave the preview" : close;
     stop.hidden = !head.is_waiting;
-    Object.assign(leave, { hidden: !head.can_leave || !stop.hidden, textContent: left });
+    Object.assign(leave, { hidden: !head.can_leave || !stop.hidden, textContent: left, ariaLabel: left });
     now.hidden = head.mode !== "past" || head.is_recording;
     const steps = head.chapters?.note ?? "";
     now.textContent = head.can_leave || steps ? "Go to now" : "In the past · Go to now";
     again.hidden = !head.is_over || !now.hidden || head.is_recording;
     again.textContent = head.can_leave ? "Replay" : "The end · Replay";
+    if (!again.hidden) leave.textContent = left.split(" ")[0];
     const state = isFork ? "This is a fork" : head.preview ? "This is a preview" : "";
     note.textContent = head.can_leave ? "" : state || steps;
     details.hidden = !head.selected;

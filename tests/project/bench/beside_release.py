@@ -16,7 +16,7 @@ from statistics import median
 
 ROOT = Path(__file__).resolve().parents[3]
 PROGRAM = """
-import json, sys
+import gc, json, sys
 from time import process_time
 times, start = {}, process_time()
 from kubelab import Cluster
@@ -76,6 +76,7 @@ if hasattr(view, "preview"):
     times["ten previews of the scheduler"] = time_commands(view, moves)
 
 for kind in (None, "kubeadm"):
+    gc.collect()
     start = process_time()
     Cluster(nodes=3, control_plane=kind, seed=1).settle()
     times[f"another {kind or 'default'} cluster"] = process_time() - start

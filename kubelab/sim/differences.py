@@ -114,6 +114,9 @@ def _describe(difference: Difference) -> str:
             "kubelab: restoring one of several members, or from an archive of an open database, is "
             f"not simulated, so etcd keeps its previous data instead of that in {file}"
         )
+    if setting.startswith("resources.limits") and not is_removed:
+        usage = f"the real resource usage of {difference.component} is not simulated"
+        return f"kubelab: {usage}, so {setting} in {file} may never be reached"
     if setting == "image":
         image = f"the image {difference.actual} in {file}"
         return f"kubelab: {image} is not simulated, so it is assumed to exist and to work as usual"

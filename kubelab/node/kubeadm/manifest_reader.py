@@ -78,6 +78,9 @@ class Manifest(NamedTuple):
         if "$(" in " ".join(words):
             # The variables take effect through the flags that refer to them.
             fields.pop("env", None)
+        for mount in self.container.get(MOUNTS) or ():
+            if mount.get("readOnly") and mount.get("mountPath") == call.flags.get("data-dir"):
+                fields["readOnly"] = True
         defaults = {**DEFAULT_FLAGS, "secure-port": str(startup.PORTS.get(self.program))}
         return {
             **fields,

@@ -185,7 +185,7 @@ class Etcd(ControlPlane):
             else:
                 self.data.open()
         except ValueError as error:
-            self.fail(call.blame(str(error), "data-dir"))
+            self.fail(Failure(str(error), ("--data-dir", self.data.path, "readOnly")))
             return
         world.components[self.own_component].advertise(self.flags, process.image.tag)
         self.begin()

@@ -28,6 +28,8 @@ POD_FIELDS = (
     "hostNetwork", "hostAliases", "dnsPolicy", "imagePullPolicy", "lifecycle", "livenessProbe",
     "readinessProbe", "startupProbe", "ports", "priority", "priorityClassName", "nodeSelector",
     "resources.requests", "restartPolicy", "terminationGracePeriodSeconds", "tolerations",
+    "activeDeadlineSeconds", "affinity", "readinessGates", "runtimeClassName", "readOnly",
+    "securityContext.runAsNonRoot", "container.securityContext.runAsNonRoot",
 )  # fmt: skip
 # Programs check that these files are valid, but then use the keys that follow from the seed.
 UNUSED_KEYS = ("sa.", "front-proxy-", "etcd/peer.", "etcd/ca.key")
@@ -105,6 +107,9 @@ def _compare(runtime: Runtime, program: str) -> list[Difference]:
     generated = manifest_reader.get_generated(runtime, manifest)
     call, original = manifest.invoke(runtime), generated.invoke(runtime)
     differences = list(_compare_files(runtime, original))
+    if runtime.disk.text(usual_path) not in (None, manifest.text):
+        # As on a real node, a copy beside the manifest hides the edits to it.
+        differences.append(Difference(program, node, usual_path, "file", usual_path, manifest.path))
     if manifest.text != generated.text:
         simulated = (*POD_FIELDS, *flag_effects.list_simulated_flags(call))
         settings = generated.list_settings(original), manifest.list_settings(call)

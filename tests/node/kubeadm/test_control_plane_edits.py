@@ -211,6 +211,12 @@ def edit_kubeconfig(script):
         (sed(API, "s,/apiserver.key,/sa.key,"), API, "does not match", "--tls-private-key-file"),
         (sed(API, "s,pki/ca.crt,pki/etcd/ca.crt,"), SCHEDULER, "Unauthorized", "--client-ca-file"),
         (sed("etcd", "s/1:2379/1:2389/"), API, "2379: connect: connection", "--listen-client-urls"),
+        (
+            sed("etcd", "s/- mountPath: .var.*/&\\n      readOnly: true/"),
+            "etcd",
+            "not writable",
+            "readOnly",
+        ),
         (edit_kubeconfig("s/6443/6444/"), SCHEDULER, "dial tcp 192.168.0.2:6444", "server"),
         (edit_kubeconfig("s/192.168.0.2/127.0.0.1/"), SCHEDULER, "not 127.0.0.1", "server"),
         (
@@ -243,6 +249,12 @@ def test_a_notice_appears_once_where_the_user_works(c):
     c.run(40)
     assert kubectl(c, "get nodes").count(NOTICE) == 1
     assert NOTICE not in run(c, f"{restart('etcd')}; sleep 20") + kubectl(c, "get nodes")
+
+
+def test_a_backup_that_hides_an_edit_is_recorded(c):
+    path = f"{MANIFESTS}/{SCHEDULER}.yaml"
+    run(c, f"cp {path} {path}.bak; {add_flag(SCHEDULER, '--bogus')}")
+    assert [one.actual for one in c.world.differences.list_all()] == [f"{path}.bak"]
 
 
 def test_without_the_signing_flags_a_request_is_only_approved(c):

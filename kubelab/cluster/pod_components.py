@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from kubelab.api.client.client import Client
 from kubelab.api.objects import EMPTY, Obj
 from kubelab.cluster.pod_coredns import DnsStartup
+from kubelab.control_plane.apiserver.storage.snapshot import Moment
 from kubelab.network.load_balancer import is_manual
 from kubelab.node.kubelet.kubelet import Kubelet
 from kubelab.node.programs.coredns import CoreDns
@@ -31,12 +32,21 @@ def start_coredns(process: Process) -> str:
 
 
 def _find_specs(process: Process) -> tuple[Obj, Obj]:
-    """Return the specs of a process's pod and container. While a cluster opens, they are empty."""
+    """Return the specs of a process's pod and container, which are empty if the pod is gone."""
     kubelet = process.runtime.world.components[f"kubelet/{process.runtime.node}"]
     worker = getattr(kubelet, "workers", EMPTY).get(process.sandbox.config.uid)
-    spec = worker.pod["spec"] if worker else EMPTY
+    spec = worker.pod["spec"] if worker else _find_saved_spec(process)
     containers = (one for one in spec.get("containers", ()) if one["name"] == process.config.name)
     return spec, next(containers, EMPTY)
+
+
+def _find_saved_spec(process: Process) -> Obj:
+    """Return a pod's spec while a saved cluster opens, which is before its kubelet starts."""
+    world, sandbox = process.runtime.world, process.sandbox.config
+    if not world.is_reopened:
+        return EMPTY
+    pods = Moment(world.components["etcd-1"].store).list("Pod", sandbox.namespace)
+    return next((pod["spec"] for pod in pods if pod["metadata"]["uid"] == sandbox.uid), EMPTY)
 
 
 def get_kube_proxy_name(process: Process) -> str:

@@ -20,10 +20,12 @@ from kubelab.api.objects import name_of
 from kubelab.cluster.faults import NODE_ROLES, SHARED, get_static_pod_host
 from kubelab.cluster.saving.assembly import assemble_world, list_own_machines
 from kubelab.cluster.saving.caches import RULE_WRITERS, StoredObjects
+from kubelab.cluster.saving.generated import regenerate_manifests
 from kubelab.cluster.saving.schema import SavedMachine, SavedWorld
 from kubelab.control_plane.apiserver.storage.snapshot import Moment
 from kubelab.network.fabric import FABRIC
 from kubelab.node.kubeadm.processes import COMPONENTS as CONTROL_PLANE_PROGRAMS
+from kubelab.node.kubeadm.review import review_node
 from kubelab.node.runtime import images
 from kubelab.node.runtime.cri import checkpoint
 from kubelab.node.runtime.cri.api import RUNNING
@@ -170,6 +172,9 @@ class WorldRestorer:
         world, saved, parts = self.world, self.saved, self.world.components
         world.links.partition(*saved.faults.partition)
         self._restore_disks()
+        runtimes = (parts[f"runtime/{node}"] for node in self._machines)
+        hosts = [runtime for runtime in runtimes if runtime.control_plane_slot]
+        regenerate_manifests(hosts, Moment(parts["etcd-1"].store))
         self._resume_components(
             one for one in self._running if one.saved.component or one.is_control_plane
         )
@@ -191,6 +196,8 @@ class WorldRestorer:
                 self._fill_caches(name)
         for node, machine in self._machines.items():
             self._start_systemd(node, machine)
+        for runtime in hosts:
+            review_node(runtime)
         for name, identity in saved.identities.items():
             if isinstance(part := parts.get(name), Candidate):
                 part.identity = identity

@@ -107,13 +107,13 @@ def _parse_bind_address(value: object, name: str, default: tuple[str, int]) -> t
 
 @lru_cache(maxsize=8)
 def compare(text: str | None, initial: Config, *, in_pod: bool) -> tuple[Difference, ...]:
-    """Compare a file with the one that has the mode and the CIDRs that the cluster began with.
+    """Compare a file with the one that has the CIDRs that the cluster began with.
 
     Outside of a pod, kube-proxy has no kubeconfig and never exits.
     """
     cidrs = ",".join(initial.cluster_cidrs)
-    generated = render("" if initial.mode == "iptables" else initial.mode, cidrs)
-    if text in (generated, render(initial.mode, cidrs)):
+    generated = render("", cidrs)
+    if text in (generated, render("iptables", cidrs)):
         return ()
     whole = Difference(NAME, ALL_NODES, PATH, CONTENTS, "valid", text and "invalid", in_pod)
     if not text:

@@ -46,7 +46,7 @@ MAX_LISTED_SERVICES = 20
 class KubeProxy(OnDemand):
     """The kube-proxy of a node, named `kube-proxy/<node>`."""
 
-    # The first configuration that it saw, with which later ones are compared.
+    # The first configuration that it saw, with whose CIDRs later ones are compared.
     initial_config: config.Config | None = None
     # The configuration of a pod whose file does not come from the usual ConfigMap.
     own_config: config.Config | None = None

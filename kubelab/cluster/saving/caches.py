@@ -14,6 +14,7 @@ from kubelab.api.client.informer import Informer
 from kubelab.api.objects import Obj, key_of
 from kubelab.api.selectors import parse_fields
 from kubelab.control_plane.apiserver.storage.snapshot import Moment
+from kubelab.node.proxy.proxy import KubeProxy
 
 # The components that write a node's packet rules, which stay in the kernel when they stop.
 RULE_WRITERS = ("kube-proxy", "kube-network-policies")
@@ -36,9 +37,10 @@ class StoredObjects:
         return [obj for obj in self._lists[key] if selector.matches(obj)]
 
     def find_stale_caches(self, client: Client) -> dict[str, tuple[Obj, ...]]:
+        rule_sources = client.rule_sources if isinstance(client, KubeProxy) else None
         return {
             key: tuple(informer)
-            for key, informer in client.informers.items()
+            for key, informer in (rule_sources or client.informers).items()
             if informer.synced
             and _get_versions(informer) != _get_versions(self._list_for(informer))
         }

@@ -19,6 +19,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from kubelab.api.client.client import InFlightRequest, get_component_identity
+from kubelab.api.client.informer import Informer
 from kubelab.api.client.sharedinformers import OnDemand
 from kubelab.api.clientcmd import CONNECTION_FIELDS
 from kubelab.api.objects import Obj, get, key_of, labels_of, namespace_of
@@ -50,6 +51,8 @@ class KubeProxy(OnDemand):
     initial_config: config.Config | None = None
     # The configuration of a pod whose file does not come from the usual ConfigMap.
     own_config: config.Config | None = None
+    # The caches that the kernel's rules were written from, which may be those of an earlier run.
+    rule_sources: dict[str, Informer] | None = None
 
     def __init__(
         self,
@@ -245,6 +248,7 @@ class KubeProxy(OnDemand):
             self.note(skipped="the node is off")
             return
         self.sync_durations.observe(0)
+        self.rule_sources = self.informers
         full, self.everything = self.everything, False
         mode = MODES[self.config.mode]
         if full:

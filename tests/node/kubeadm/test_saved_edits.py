@@ -54,3 +54,18 @@ def test_a_reopened_cluster_has_the_same_differences(name, tmp_path):
         assert NOTICE not in run(reopened, command.format(new, old))
     wait_until_healthy(reopened)
     assert list_edits(reopened) == set()
+
+
+def test_a_proxy_with_the_wrong_server_gains_no_rules_when_it_is_opened(tmp_path):
+    c = get_healthy_cluster().fork()
+    restart = f"sleep 1; {SYSTEM} delete pod -l k8s-app=kube-proxy; sleep 5"
+    edit = f"{edit_object('cm/kube-proxy')}; {restart}"
+    run(c, edit.format(":6443", ":6444"))
+    c.kubectl("create service clusterip new --tcp=80")
+    for name in ("first", "second"):
+        c = Cluster.open(c.save(tmp_path / f"{name}.kubelab").path)
+        rules = run(c, "sleep 5; iptables-save")
+        assert "kube-dns" in rules
+        assert "default/new" not in rules
+    run(c, edit.format(":6444", ":6443"))
+    assert "default/new" in run(c, "iptables-save")

@@ -31,6 +31,7 @@ def explain_image(world: World, container: Obj, previous: str) -> str:
             f"kubelab cannot check that the image {name} exists, and assumes that it does; to make "
             'the pull fail, use the tag "missing"'
         )
+        world.differences.named_images[reference.repository] = name
     elif _gets_stand_in(container, reference):
         warning = stand_in_warning.format_warning([name])
     else:

@@ -135,6 +135,8 @@ class DifferenceLog:
         self._history: dict[tuple[str, str], list[tuple[int, tuple[Difference, ...]]]] = {}
         # The notices that the user has not seen yet.
         self.unread: list[str] = []
+        # The image that the API server last warned about in each repository. It needs no notice.
+        self.named_images: dict[str, str] = {}
 
     def get(self, component: str, node: str) -> tuple[Difference, ...]:
         """Return the current differences of one component."""
@@ -156,9 +158,8 @@ class DifferenceLog:
                 (_describe(one), one.actual) for one in self.list_all() if not one.is_simulated
             }
             self._history.setdefault((component, node), []).append((event, current))
-            added = list_notices(
-                one for one in current if (_describe(one), one.actual) not in known
-            )
+            new = (one for one in current if (_describe(one), one.actual) not in known)
+            added = list_notices(one for one in new if one.actual not in self.named_images.values())
             valid = list_notices(self.list_all())
             self.unread = [line for line in dict.fromkeys(self.unread + added) if line in valid]
         return list_notices(current)

@@ -132,7 +132,7 @@ def iter_addon_edits():
             path = f"{container}/{field}/{at}"
             yield edit_object(f"{word} changed", target, set_to(path, f"{word}x"))
             yield edit_object(f"{word} removed", target, set_to(path, None))
-        yield edit_object("image", target, set_to(f"{container}/image", f"registry.k8s.io/{image}"))
+        yield edit_object("image", target, set_to(f"{container}/image", f"quay.io/{image}"))
         for name in ("securityContext", "volumeMounts"):
             yield edit_object(f"{name} removed", target, set_to(f"{container}/{name}", None))
     for target, key in (
@@ -177,6 +177,16 @@ def iter_addon_edits():
 )
 def test_edit_takes_effect_or_is_named(edit):
     edits.check_edit(edit)
+
+
+@pytest.mark.parametrize("target", ["ds/kube-proxy", "deploy/coredns"])
+def test_an_unknown_tag_is_named_once_and_logged(target):
+    c = edits.get_healthy_cluster().fork()
+    output = run(c, f"{SYSTEM} get {target} -o yaml | sed s/:v1/:v7/ | kubectl replace -f -")
+    assert "cannot check that the image" in output
+    assert "kubelab" not in run(c, "sleep 30")
+    assert NOTICE in run(c, f"{SYSTEM} logs {target}")
+    assert [one.setting for one in c.world.differences.list_all()] == ["image"]
 
 
 def test_harmless_edits_change_nothing():

@@ -290,6 +290,7 @@ def _read_start(data: dict[str, Any], cluster: ClusterLike, moment: Moment, root
     detail = root.detail
     data["name"], data["type"], data["client"] = detail["name"], detail["type"], detail["source"]
     data["node"] = root.target.partition("/")[2]
+    data["is_busybox"] = bool(root.cause) and "is_busybox" in cluster.trace[root.cause - 1].detail
     data["pod"] = (
         find_client(cluster.trace, root)
         or find_host(moment, detail["source"])["name"]

@@ -93,6 +93,8 @@ def explain_order(data: Frame) -> str:
     """Explain how the ndots rule orders the queries for a name."""
     if data["known"]:
         return f"No query is needed, because {data['known']}."
+    if data.get("is_busybox"):
+        return "BusyBox's nslookup uses the search list only for names without dots."
     if data["absolute"]:
         return "The name ends with a dot, so the search list is not used."
     if not data["search"]:

@@ -171,7 +171,7 @@ def _send_next_query(
     type_, _, name = queries[0].partition(" ")
     full = f"{name.rstrip('.')}."
     words = ("busybox", server, state, answer, *queries)
-    conf = _with_server(script, server) | {"has_answer": bool(answer)}
+    conf = _with_server(script, server) | {"is_busybox": True, "has_answer": bool(answer)}
     return _start_lookup(script, words, full, type_, conf)
 
 

@@ -32,7 +32,7 @@ def choose_subject(
             return _choose_pod(events, tab, asked.get("pod"))
         case "etcd":
             return _choose_keys(events, asked)
-        case "raft" if events and not any(map(_involves_etcd, events)):
+        case "raft" if not any(map(_involves_etcd, events)):
             return MAP, {}
     return (MAP, {}) if asked else (tab, {})
 

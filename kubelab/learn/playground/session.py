@@ -422,7 +422,9 @@ def _open_at(cluster: Cluster, tab: str, position: dict[str, Any]) -> View:
     if position["scene"] == tab:
         view.change(**position["options"])
     view.climb(position["by"])
-    cursor = Cursor(*map(int, position["cursor"]))
+    # Older links have fewer numbers.
+    event, focus, part, since, told, shows, ns = [*map(int, position["cursor"]), *[0] * 5][:7]
+    cursor = Cursor(event, focus, part, since, told, shows, ns)
     view.jump(cursor.event)
     with view.player.moving():
         # Step may have run the cluster slightly ahead of the picture.

@@ -56,8 +56,8 @@ def step(view: View, cursor: Cursor) -> Stepping:
             cluster, cluster.world.now + SECOND, lambda: view.stops.next(size)
         )
         yield from search.run_story(cluster, lambda: view.stops.next(size))
-    if stop := view.stops.next(size):
-        return (yield from finish_stage(view, stop))
+    if new_stop := view.stops.next(size):
+        return (yield from finish_stage(view, new_stop))
     return by_story.arrive_at_ending(view, cursor)
 
 

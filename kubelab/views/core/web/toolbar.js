@@ -176,7 +176,11 @@ export function controls(send, toggle, playback) {
     const close = head.experiment ? "Leave the question" : "Close this view";
     const left = isFork ? "Leave the fork" : head.preview ? "Leave the preview" : close;
     stop.hidden = !head.is_waiting;
-    Object.assign(leave, { hidden: !head.can_leave || !stop.hidden, textContent: left, ariaLabel: left });
+    Object.assign(leave, {
+      hidden: !head.can_leave || !stop.hidden,
+      textContent: left,
+      ariaLabel: left,
+    });
     now.hidden = head.mode !== "past" || head.is_recording;
     const steps = head.chapters?.note ?? "";
     now.textContent = head.can_leave || steps ? "Go to now" : "In the past · Go to now";

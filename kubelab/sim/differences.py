@@ -117,6 +117,11 @@ def _describe(difference: Difference) -> str:
     if setting.startswith("resources.limits") and not is_removed:
         usage = f"the real resource usage of {difference.component} is not simulated"
         return f"kubelab: {usage}, so {setting} in {file} may never be reached"
+    if setting == "file":
+        return (
+            f"kubelab: the kubelet runs {difference.actual} instead of {file}, so the edit has no "
+            "effect; move the copy out of that directory"
+        )
     if setting == "image":
         image = f"the image {difference.actual} in {file}"
         return f"kubelab: {image} is not simulated, so it is assumed to exist and to work as usual"

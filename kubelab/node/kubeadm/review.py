@@ -108,8 +108,9 @@ def _compare(runtime: Runtime, program: str) -> list[Difference]:
     call, original = manifest.invoke(runtime), generated.invoke(runtime)
     differences = list(_compare_files(runtime, original))
     if runtime.disk.text(usual_path) not in (None, manifest.text):
-        # As on a real node, a copy beside the manifest hides the edits to it.
-        differences.append(Difference(program, node, usual_path, "file", usual_path, manifest.path))
+        # A copy beside the manifest hides the edits to it. A real kubelet may run either one.
+        paths = usual_path, manifest.path
+        differences.append(Difference(program, node, usual_path, "file", *paths, False))
     if manifest.text != generated.text:
         simulated = (*POD_FIELDS, *flag_effects.list_simulated_flags(call))
         settings = generated.list_settings(original), manifest.list_settings(call)
@@ -121,10 +122,23 @@ def _compare(runtime: Runtime, program: str) -> list[Difference]:
         )
     if program in startup.CLIENTS:
         differences += _compare_client_files(runtime, call)
+    if program == "kube-apiserver" and differences:
+        differences += _compare_kubelet_user(runtime, call)
     # A setting that will stop the program has an effect.
     for failure in call.iter_failures() if differences else ():
         differences = _blame(differences, failure._replace(error=""))
     return differences
+
+
+def _compare_kubelet_user(runtime: Runtime, call: Invocation) -> Iterator[Difference]:
+    """Name another user in a trusted certificate, because kubelets do not authorize their peer."""
+    flag, authority = "kubelet-client-certificate", str(runtime.disk.text(f"{PKI}/ca.crt") or "")
+    generated = "kube-apiserver-kubelet-client"
+    for text in x509.split_certificates(call.read_flag(flag))[:1]:
+        user = dict(x509.parse_certificate(text).subject).get("CN", "")
+        if user != generated and not x509.verify_client(text, authority):
+            path = call.flags[flag]
+            yield Difference(call.program, runtime.node, path, "the user", generated, user, False)
 
 
 def _check_image(difference: Difference, manifest: Manifest) -> Difference:

@@ -251,10 +251,17 @@ def test_a_notice_appears_once_where_the_user_works(c):
     assert NOTICE not in run(c, f"{restart('etcd')}; sleep 20") + kubectl(c, "get nodes")
 
 
-def test_a_backup_that_hides_an_edit_is_recorded(c):
+def test_a_backup_that_hides_an_edit_is_named(c):
     path = f"{MANIFESTS}/{SCHEDULER}.yaml"
-    run(c, f"cp {path} {path}.bak; {add_flag(SCHEDULER, '--bogus')}")
+    assert run(c, f"cp {path} {path}.bak") == ""
+    assert f"runs {path}.bak instead" in run(c, add_flag(SCHEDULER, "--bogus"))
     assert [one.actual for one in c.world.differences.list_all()] == [f"{path}.bak"]
+
+
+def test_another_user_for_the_kubelets_is_named():
+    copy = f"cp {certificates.KUBELET_CLIENT_CERT} {PKI}/node.pem"
+    change = f"{copy}; {sed(API, 's/apiserver-kubelet-client.*/node.pem/')}"
+    check_edit(edit_file("user", f"{MANIFESTS}/{API}.yaml", change))
 
 
 def test_without_the_signing_flags_a_request_is_only_approved(c):

@@ -57,6 +57,7 @@ def test_a_copied_cell_makes_exactly_the_declared_calls(c):
     declared = {f"{owner}.{name}" for owner, row in rows for name in re.findall(r"\w+", row)}
     twin, journal = c.fork(), get_journal(c)
     journal.mark_start()
+    journal.perform("files", '{"mine.txt": "text"}')
     journal.run(["kubectl create configmap mine"])
     c.run(1)
     for line, kind in (

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from kubelab.explain.milestone_kinds import ESSENTIAL
 from kubelab.explain.milestones import Milestone
 from kubelab.explain.waits import Wait
+from kubelab.sim.extended_tuple import ExtendedTuple
 from kubelab.sim.reasons import Subject
 from kubelab.sim.tables import Table, Tabular
 from kubelab.sim.times import to_datetime
@@ -23,7 +24,20 @@ STEP, CHAPTER, STATE = range(3)
 Position = tuple[int, int, int]
 
 
-class Chapter(NamedTuple):
+class _ChapterItems(NamedTuple):
+    title: str
+    label: str
+    kind: str
+    start: int
+    end: int
+    ns: int
+    why: str = ""
+    wait: Wait | None = None
+    part: int = 0
+    events: tuple[int, ...] = ()
+
+
+class Chapter(ExtendedTuple, _ChapterItems):
     """One stretch of a story.
 
     Attributes:
@@ -45,26 +59,12 @@ class Chapter(NamedTuple):
         ending: The record that an ending puts into words.
     """
 
-    title: str
-    label: str
-    kind: str
-    start: int
-    end: int
-    ns: int
-    why: str = ""
-    wait: Wait | None = None
-    part: int = 0
-    events: tuple[int, ...] = ()
     milestones: tuple[Milestone, ...] = ()
     subject: Subject | None = None
     actor: str = ""
     is_failure: bool = False
     importance: int = ESSENTIAL
     ending: Ending | None = None
-
-    def __hash__(self) -> int:
-        # The values in the records cannot be hashed.
-        return hash(self.position)
 
     @property
     def position(self) -> Position:

@@ -140,7 +140,7 @@ class Outline:
         start, earliest_ns = self.start, 0
         if self.chapters:
             start, earliest_ns = self.chapters[-1].end + 1, self.chapters[-1].ns
-        return Chapter(
+        chapter = Chapter(
             title="",
             label=write_label(first),
             kind=ACTION if first.is_user else CHANGE,
@@ -148,6 +148,8 @@ class Outline:
             end=max(last.event, start),
             ns=max(last.ns, earliest_ns),
             events=tuple(one.event for one in milestones),
+        )
+        return chapter._replace(
             milestones=milestones,
             subject=first.subject if first.subject.kind else None,
             actor=first.actor,
@@ -200,7 +202,7 @@ def _describe_change(draft: Draft) -> tuple[str, str]:
 
 
 def _fold(chapters: list[Chapter]) -> Chapter:
-    return Chapter(
+    folded = Chapter(
         title=f"{len(chapters)} more steps follow",
         label="More",
         kind=CHANGE,
@@ -209,5 +211,5 @@ def _fold(chapters: list[Chapter]) -> Chapter:
         ns=chapters[-1].ns,
         why=shorten_note(join_sentences(one.title for one in chapters), MAX_REASON_LENGTH),
         events=tuple(event for one in chapters for event in one.events),
-        milestones=tuple(milestone for one in chapters for milestone in one.milestones),
     )
+    return folded._replace(milestones=tuple(fact for one in chapters for fact in one.milestones))

@@ -1,8 +1,12 @@
-"""Replace the words in the tables of milestones, holds and decisions with one nonsense word."""
+"""Replace the words in the tables of milestones, holds, decisions and endings with nonsense."""
 
 from kubelab.api.client.reasons import REASONS
+from kubelab.explain.endings.texts import TEXTS
+from kubelab.explain.endings.wording import SYMPTOMS
 from kubelab.explain.hold_reasons import HOLD_REASONS
 from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.milestones import Milestone
+from kubelab.explain.problems import Problem
 from kubelab.explain.story import Story
 from kubelab.explain.waits import TIMERS
 
@@ -32,6 +36,12 @@ def garble(monkeypatch, fields):
             monkeypatch.setitem(vars(timer), name, NONSENSE)
 
 
+def garble_endings(monkeypatch):
+    for table in (TEXTS, SYMPTOMS):
+        for name in table:
+            monkeypatch.setitem(table, name, NONSENSE)
+
+
 def read_again(cluster, story):
     again = Story(cluster, story.start)
     again.read_until(cluster, story.seen)
@@ -40,6 +50,14 @@ def read_again(cluster, story):
 
 def get_facts(chapter):
     """Return everything about a chapter but its words, including the records behind its reason."""
-    milestones = [one._replace(narration="") for one in chapter.milestones]
-    ending = chapter.ending and (chapter.ending.change.fate, chapter.ending.root_cause)
-    return chapter._replace(title="", label="", why="", milestones=milestones, ending=ending)
+    return chapter._replace(title="", label="", why=""), strip_words(vars(chapter))
+
+
+def strip_words(record):
+    if isinstance(record, Milestone):
+        return record._replace(narration="")
+    if isinstance(record, Problem):
+        return [(one.reason, one.subject) for one in record.chain]
+    if isinstance(record, dict):
+        return {name: strip_words(value) for name, value in record.items()}
+    return list(map(strip_words, record)) if isinstance(record, tuple) else record

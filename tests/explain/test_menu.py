@@ -10,7 +10,14 @@ import pytest
 from kubelab import learn
 from kubelab.explain.story import get_story
 from kubelab.learn.whatif import menu
-from tests.explain.nonsense import NONSENSE, SENTENCES, garble, get_facts, read_again
+from tests.explain.nonsense import (
+    NONSENSE,
+    SENTENCES,
+    garble,
+    garble_endings,
+    get_facts,
+    read_again,
+)
 from tests.views.test_controls import Page
 
 FOLDER = Path(__file__).with_name("menu")
@@ -65,6 +72,7 @@ def test_no_logic_reads_a_label_or_a_sentence(played, monkeypatch):
     relabeled = read_again(cluster, story).outline.chapters
     assert [(one.title, one.why) for one in relabeled] == [(one.title, one.why) for one in told]
     garble(monkeypatch, SENTENCES)
+    garble_endings(monkeypatch)
     monkeypatch.setattr(type(cluster), "tell", lambda *_: NONSENSE)
     garbled = read_again(cluster, story).list_chapters(cluster)
     assert garbled[0].title == NONSENSE

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from kubelab.sim.extended_tuple import ExtendedTuple
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.sim.plurals import format_count as format_count
 
@@ -22,9 +23,7 @@ NO_ANSWER = "NoAnswer"
 MINUTE, HOUR, DAY = 60, 3600, 86400
 
 
-class Answer(NamedTuple):
-    """A diagnosis for an on-call engineer."""
-
+class _AnswerItems(NamedTuple):
     # The subject, such as `pod/shop/web`.
     about: str
     # A machine-readable state, such as `Unschedulable`, `ImagePullBackOff` or `Healthy`.
@@ -38,6 +37,11 @@ class Answer(NamedTuple):
     notes: tuple[str, ...] = ()
     # Nested answers.
     parts: tuple[Any, ...] = ()
+
+
+class Answer(ExtendedTuple, _AnswerItems):
+    """A diagnosis for an on-call engineer."""
+
     # The reason and the object at the end of the chain, as the ending of a story gives them.
     root_cause: RootCause | None = None
 

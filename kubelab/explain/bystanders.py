@@ -14,6 +14,7 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.explain.actions import REQUEST_VERBS
+from kubelab.explain.holds import find_subject
 from kubelab.explain.index import index_of
 from kubelab.explain.milestone_kinds import NETWORK, MilestoneKind
 from kubelab.explain.milestones import (
@@ -71,6 +72,17 @@ WORKLOAD_KINDS = ("Pod", "ReplicaSet", "Deployment", "StatefulSet", "DaemonSet",
 # A pod refers to these by name.
 NAMED_KINDS = ("ConfigMap", "Secret", "PersistentVolumeClaim", "ServiceAccount", "Service")
 RBAC_KINDS = ("Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding")
+# The API server admits or refuses another workload's pods whatever these say.
+NEUTRAL_KINDS = (*WORKLOAD_KINDS, "ConfigMap", "Secret", "Service", "NetworkPolicy", "Node")
+REFUSAL_HOLDS = ("refused", "progress deadline")
+FREES_QUOTA = (
+    MilestoneKind.USER_DELETED,
+    MilestoneKind.EVICTED,
+    MilestoneKind.POD_COMPLETED,
+    MilestoneKind.POD_FAILED,
+    MilestoneKind.POD_REMOVED,
+    MilestoneKind.REMOVED,
+)
 # A program that runs for longer is not in a crash loop, and no other story waits for its end.
 SHORT_RUN_NS = 120 * SECOND
 # A status gives its times in whole seconds, and a probe's period shifts them further.
@@ -109,6 +121,8 @@ class Bystanders:
 
     def __init__(self) -> None:
         self._workloads: dict[tuple[str, str], Bystander] = {}
+        # The workloads whose pods the API server keeps refusing, for example because of a quota.
+        self._refused: list[tuple[str, str]] = []
         # The workloads of their pods and Jobs.
         self._owners: dict[Subject, str] = {}
         self._ignored_events: set[int] = set()
@@ -124,7 +138,13 @@ class Bystanders:
             self._workloads[namespace_of(obj), name_of(obj)] = Bystander(RECURRING)
         for pod in filter(is_well_formed, moment.list("Pod")):
             self._read_pod(cluster, action, pod, lasting.get(key_of(pod), ""))
+        for hold in holds:
+            if hold.reason == "refused" and hold.subject.kind in WORKLOAD_KINDS:
+                if owner := get_workload(find_subject(moment, hold.subject) or Obj()):
+                    self._owners[hold.subject] = owner
+                self._refused.append(self._identify(hold.subject))
         self._involve(action)
+        self._involve_refused(action)
 
     def _read_pod(self, cluster: ClusterLike, action: Milestone, pod: Obj, hold: str) -> None:
         habits, name = _get_habits(pod, hold, action.ns), get_workload(pod) or name_of(pod)
@@ -139,7 +159,7 @@ class Bystanders:
 
     def admit(self, milestone: Milestone) -> bool:
         """Check whether the next milestone belongs to the story."""
-        if not self._workloads:
+        if not self._workloads and not self._refused:
             return True
         if milestone.workload and milestone.subject.kind in ("Pod", "ReplicaSet"):
             self._owners.setdefault(milestone.subject, milestone.workload)
@@ -148,17 +168,23 @@ class Bystanders:
             return False
         if milestone.is_user or milestone.row.topic == NETWORK:
             self._involve(milestone)
+        self._involve_refused(milestone)
         return True
 
     def owns(self, wait: Wait) -> bool:
         """Check whether a wait is one of a bystander's usual timers."""
         if wait.hold is None or wait.hold.reason in IMPOSED_HOLDS:
             return False
-        return self._identify(wait.hold.subject) in self._workloads
+        workload = self._identify(wait.hold.subject)
+        is_refused = wait.hold.reason in REFUSAL_HOLDS and workload in self._refused
+        return is_refused or workload in self._workloads
 
     def _is_habit(self, milestone: Milestone) -> bool:
         if milestone.row.topic == NETWORK:
             return milestone.cause in self._ignored_events
+        if milestone.kind in (MilestoneKind.REFUSED, MilestoneKind.STALLED):
+            if self._identify(milestone.source or milestone.subject) in self._refused:
+                return True
         bystander = self._workloads.get(self._identify(milestone.target))
         return bystander is not None and milestone.kind in bystander.habits
 
@@ -171,6 +197,13 @@ class Bystanders:
             if bystander.depends_on(change) or change.subject == Subject("Namespace", key[0]):
                 del self._workloads[key]
 
+    def _involve_refused(self, change: Milestone) -> None:
+        """Make the refused workloads part of the story if their next attempt may succeed."""
+        changed = self._identify(change.subject) if change.is_user else None
+        self._refused = [
+            one for one in self._refused if one != changed and not _may_admit(change, one[0])
+        ]
+
     def _identify(self, subject: Subject) -> tuple[str, str]:
         if subject.kind not in WORKLOAD_KINDS:
             return "", ""
@@ -178,6 +211,19 @@ class Bystanders:
         if subject.kind == "Job":
             return namespace, strip_schedule_time(name)
         return namespace, self._owners.get(subject, name)
+
+
+def _may_admit(change: Milestone, namespace: str) -> bool:
+    """Check whether a change may let the API server admit pods that it has refused so far."""
+    if change.kind is MilestoneKind.ACTION:
+        return bool(change.values["may_repair"])
+    if change.subject.kind == "Namespace":
+        return change.name == namespace
+    if split_name(change.subject.key)[0] not in ("", namespace):
+        return False
+    if change.is_pod:
+        return change.kind in FREES_QUOTA
+    return change.is_user and change.subject.kind not in NEUTRAL_KINDS
 
 
 def _is_lasting(hold: Hold, now_ns: int) -> bool:

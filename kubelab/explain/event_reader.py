@@ -229,7 +229,7 @@ def _read_refusal(cluster: ClusterLike, event: Event) -> Milestone | None:
     decision = get_decision(source)
     if decision is None or event.target.startswith((*OWN_CONTROLLERS, "you")):
         return milestone
-    return milestone._replace(actor=decision.actor)
+    return milestone._replace(actor=decision.actor, source=decision.subject)
 
 
 def _is_refusal(response: Event) -> bool:

@@ -20,6 +20,12 @@ BYSTANDERS = {
     ],
     "bad image": ["run other --image=ngnix"],
     "CronJob": ["create cronjob other --image=busybox --schedule='* * * * *' -- sleep 20"],
+    "over quota": [
+        "create namespace team",
+        "create quota small -n team --hard=pods=1",
+        "run first -n team --image=nginx",
+        "create deployment other -n team --image=nginx",
+    ],
     "long Job": ["create job other --image=busybox -- sleep 3600"],
 }
 
@@ -64,6 +70,8 @@ def test_a_bystander_changes_no_chapter(bystander, command):
     ("bystander", "command", "kind"),
     [
         ("bad image", "set image pod other other=ngnix:2", MilestoneKind.PULL_FAILED),
+        ("over quota", "delete quota small -n team", MilestoneKind.READY),
+        ("over quota", "delete pod first -n team --wait=false", MilestoneKind.READY),
         ("exposed crash loop", "scale deployment other --replicas=2", MilestoneKind.READY),
         (
             "client of a missing Service",
@@ -74,3 +82,8 @@ def test_a_bystander_changes_no_chapter(bystander, command):
 )
 def test_a_workload_that_the_action_reaches_is_told(bystander, command, kind):
     assert kind in list_kinds(tell(bystander, command), "other")
+
+
+def test_scaling_a_refused_workload_tells_the_refusal():
+    chapters = tell("over quota", "scale deployment other -n team --replicas=2")
+    assert MilestoneKind.REFUSED in [one.kind for told in chapters for one in told.milestones]

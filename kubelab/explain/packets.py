@@ -115,14 +115,14 @@ class Failure:
             text, rule = f"a NetworkPolicy drops the {noun}", f"{why[0].upper()}{why[1:]}."
             problem = build_problem(Subject("NetworkPolicy", policy), "denied", text, rule)
             return problem._replace(brief=f"NetworkPolicy {shorten(policy)} drops the {noun}")
-        if self.service and (cause := self._explain_service(why)):
+        if self.service and (cause := self._explain_service(detail.get("verdict", ""), why)):
             return cause
         if "listening" in detail:
             return self._explain_closed_port(detail["listening"])
         other = build_problem(Subject("Node", self.node), "not delivered", why) if why else None
         return self._explain_loss(noun) or other
 
-    def _explain_service(self, why: str) -> Problem | None:
+    def _explain_service(self, verdict: str, why: str) -> Problem | None:
         """Recognize a Service that cannot take the packet, and rules that no longer match it."""
         spec = get(find_object(self.moment, "Service", self.service), "spec")
         if self.target:
@@ -140,12 +140,12 @@ class Failure:
             title, cause = f"{self.name} has no ready endpoints", self.problems.find(self.subject)
             why = "" if spec.get("selector") else "It has no selector, so no controller adds any."
             return build_problem(self.subject, "no endpoints", title, why, cause)
-        # These are the comments of kube-proxy's rules, and the kernel's words if none matched.
+        # These are the comments of upstream's rules. A packet that matches no rule is lost.
         if why.endswith(" has no local endpoints"):
             why = "Its traffic policy is Local, so a node uses only its own pods."
             title = f"{self.name} has no endpoint on {self.node}"
             return build_problem(self.subject, "no local endpoint", title, why)
-        if why.endswith(" has no endpoints") or why.startswith("no Service rule"):
+        if why.endswith(" has no endpoints") or verdict == "lost":
             if not self._has_target_port(spec):
                 title = f"no pod of {self.name} has the port that its targetPort names"
                 return build_problem(self.subject, "no named port", title)

@@ -54,9 +54,10 @@ def list_links(shown: View, tab: str, switch_to: Callable[[str], object]) -> lis
     kind, name = shown.desk.selection or ("", "")
     writes = (("etcd", "Who has changed it?"),) if kind[:1].isupper() and kind != "Node" else ()
     targets = VIEWS.get(get_role(name) if kind == "component" else kind, writes)
-    if question := _choose_question(shown, kind, name):
+    question, is_healthy = _choose_question(shown, kind, name)
+    if question:
         # Only a healthy pod can send a request.
-        is_idle = kind == "Pod" and not question.startswith("Why is it on")
+        is_idle = kind == "Pod" and not is_healthy
         targets = (("why", question), *(() if is_idle else targets))
     links = [link(target, label, target) for target, label in targets if target != tab]
     is_question = bool(links) and links[0].label.endswith("?")
@@ -75,20 +76,22 @@ def list_links(shown: View, tab: str, switch_to: Callable[[str], object]) -> lis
     return controls
 
 
-def _choose_question(shown: View, kind: str, name: str) -> str:
-    """Return what a learner is most likely to ask about an item in its present state."""
+def _choose_question(shown: View, kind: str, name: str) -> tuple[str, bool]:
+    """Return what a learner is most likely to ask about an item, and whether it is healthy."""
     if kind == "component":
-        return "Why is it stopped?" if objects.is_stopped(shown.cluster, name) else ""
+        is_stopped = objects.is_stopped(shown.cluster, name)
+        return ("Why is it stopped?" if is_stopped else ""), not is_stopped
     if kind not in QUESTIONS:
-        return ""
+        return "", True
     problems = shown.cursor.read_problems(shown.cluster)
     obj = find_object(problems.stored.moment, kind, name)
     node = get(obj, "spec", "nodeName")
     if obj is None or get(obj, "status", "phase") in ("Succeeded", "Failed"):
-        return "What happened to it?"
+        return "What happened to it?", False
     if get(obj, "metadata", "deletionTimestamp"):
-        return "Why is it still here?"
+        return "Why is it still here?", False
     if kind == "Pod" and not is_ready(obj):
-        return "Why is it not Ready?" if node else "Why is it Pending?"
-    is_troubled = problems.find(Subject(kind, name)) is not None
-    return "What is wrong with it?" if is_troubled else QUESTIONS[kind].format(node)
+        return ("Why is it not Ready?" if node else "Why is it Pending?"), False
+    if problems.find(Subject(kind, name)) is not None:
+        return "What is wrong with it?", False
+    return QUESTIONS[kind].format(node), True

@@ -7,6 +7,8 @@ and never run code that the user wrote, which could be slow or have effects outs
 from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.control_plane.scheduler.framework.profile import REGISTRY
+from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.explain.endings.record import Fact
 from kubelab.network.dns.resolver import PORT
 from kubelab.node.runtime.custom_images.store import added_images
@@ -28,12 +30,20 @@ def find_obstacle(cluster: ClusterLike) -> Fact | None:
 
 
 def has_own_code(cluster: ClusterLike) -> bool:
-    """Check whether running a copy could run one of the user's apps or controllers."""
+    """Check whether running a copy could run one of the user's apps, controllers or plugins."""
     world = cluster.world
     return (
         any(image.runs_python for image in added_images(world).values())
         or not all(map(is_built_in, world.components["you"].programs.values()))
         or any(name.startswith("operator/") for name in world.components)
+        or _has_own_plugin(cluster)
+    )
+
+
+def _has_own_plugin(cluster: ClusterLike) -> bool:
+    return any(
+        isinstance(one, Scheduler) and one.settings.registry.keys() - REGISTRY.keys()
+        for _, one in cluster.world.components.peek_items()
     )
 
 

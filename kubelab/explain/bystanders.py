@@ -126,6 +126,8 @@ class Bystanders:
         # The workloads of their pods and Jobs.
         self._owners: dict[Subject, str] = {}
         self._ignored_events: set[int] = set()
+        # These stay listed even if the story comes to involve them.
+        self._crashing: set[tuple[str, str]] = set()
 
     def begin(self, cluster: ClusterLike, action: Milestone) -> None:
         """Find the bystanders at the moment of an action."""
@@ -149,6 +151,8 @@ class Bystanders:
     def _read_pod(self, cluster: ClusterLike, action: Milestone, pod: Obj, hold: str) -> None:
         habits, name = _get_habits(pod, hold, action.ns), get_workload(pod) or name_of(pod)
         self._owners[Subject("Pod", key_of(pod))] = name
+        if habits is CRASHING:
+            self._crashing.add((namespace_of(pod), name))
         if habits is None or namespace_of(pod) == SYSTEM:
             return
         hosts = _list_hosts(cluster, key_of(pod), action.event) if habits is CRASHING else []
@@ -170,6 +174,13 @@ class Bystanders:
             self._involve(milestone)
         self._involve_refused(milestone)
         return True
+
+    def was_crashing(self, subject: Subject) -> bool:
+        """Check whether an app was in a crash loop at the action, even if it was running then."""
+        return self._identify(subject) in self._crashing
+
+    def changes_by_itself(self, subject: Subject) -> bool:
+        return subject.kind == "CronJob" or self.was_crashing(subject)
 
     def owns(self, wait: Wait) -> bool:
         """Check whether a wait is one of a bystander's usual timers."""

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get, name_of, namespace_of
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.packets import Failure, list_consequences, name_root_cause, shorten
-from kubelab.explain.problems import Problems
+from kubelab.explain.problems import Problem, Problems, blame_setting
 from kubelab.network.dns.narration import NO_RESPONSE, explain_missing_name
 from kubelab.network.dns.resolver import PORT
-from kubelab.network.resolvconf import CLUSTER_DOMAIN, parse
+from kubelab.network.resolvconf import CLUSTER_DNS, CLUSTER_DOMAIN, parse
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import format_count, join_names
 from kubelab.sim.reasons import Subject
@@ -27,6 +27,11 @@ NAME_SERVER_REASONS = {
     "clusterDNS": "The kubelet has no clusterDNS, so the pod uses the name server {server}.",
     "edited": "The pod's /etc/resolv.conf was edited to use the name server {server}.",
 }
+PLUGIN_FAILURES = {
+    "hosts": "Without fallthrough, the hosts plugin returns {rcode} for every other name.",
+    "template": "The template plugin returns {rcode}.",
+    "forward": "CoreDNS reports: {problem}.",
+}
 ADDRESS_TYPES = ("A", "AAAA", "A+AAAA")
 
 Detail = Mapping[str, Any]
@@ -36,6 +41,46 @@ def explain_name_server(start: Event) -> str:
     """Say which setting chose the name server of a lookup, unless it is the usual one."""
     server = next(iter(start.detail.get("servers") or ()), "")
     return NAME_SERVER_REASONS.get(start.detail.get("chosen_by", ""), "").format(server=server)
+
+
+def find_lookup_setting(
+    problems: Problems, start: Event, events: Sequence[Event]
+) -> Problem | None:
+    """Return the changed setting of the kubelet or of CoreDNS that has made a lookup fail."""
+    settings, kubelet = problems.settings, f"kubelet/{start.target.partition('/')[2]}"
+    responses = [
+        one.detail for one in events if one.target.startswith("coredns/") and "rcode" in one.detail
+    ]
+    server, chosen_by = (*start.detail.get("servers", ()), "")[0], start.detail.get("chosen_by")
+    if not responses:
+        setting = settings.find(kubelet, ["clusterDNS"])
+        if setting is None or server == CLUSTER_DNS:
+            return None
+        is_used = chosen_by == "clusterDNS" if chosen_by else f'"{server}"' in str(setting.actual)
+        why = f"The kubelet gives new pods the name server {server}, and not {CLUSTER_DNS}."
+        return blame_setting(setting, why) if is_used else None
+    for response in responses:
+        plugin = "forward" if response.get("problem") else response.get("plugin", "")
+        if plugin in PLUGIN_FAILURES and response["rcode"] != "NOERROR":
+            if setting := settings.find("coredns", [plugin]):
+                return blame_setting(setting, PLUGIN_FAILURES[plugin].format_map(response))
+    services = map(name_of, problems.stored.list_kind("Service"))
+    is_service = start.detail["name"].partition(".")[0] in services
+    if not is_service or any(one.get("plugin") == "kubernetes" for one in responses):
+        return None
+    domain = _get_searched_domain(start)
+    if not any(one["name"].endswith(f".{domain}.") for one in responses):
+        return None
+    setting = settings.find(kubelet, ["clusterDomain"])
+    if setting is None or setting.actual != domain:
+        setting = settings.find("coredns", ["kubernetes"])
+    why = f"The pod searches {domain}, which CoreDNS does not serve."
+    return blame_setting(setting, why) if setting else None
+
+
+def _get_searched_domain(start: Event) -> str:
+    searches = parse(start.detail["resolv_conf"]).get("searches", ())
+    return next((one.removeprefix("svc.") for one in searches if one.startswith("svc.")), "")
 
 
 def describe_response(response: Detail) -> str:
@@ -105,7 +150,13 @@ class LookupRecord:
             title = f"{self.name} exists, but has no {start['type'].replace('+', ' or ')} record"
             return Caption(title, "It has no IPv6 address." * (start["type"] == "AAAA"))
         verb = "is not found" if end["result"] == "NXDOMAIN" else "cannot be resolved"
-        cause = self._explain_missing() if end["result"] == "NXDOMAIN" else self._explain_error()
+        problems = Problems(self.cluster, self.events[-1].id)
+        if setting := find_lookup_setting(problems, self.start, self.events):
+            cause = Caption(setting.text, setting.detail)
+        elif end["result"] == "NXDOMAIN":
+            cause = self._explain_missing(problems)
+        else:
+            cause = self._explain_error()
         return Caption(f"{self.name} {verb}, because {cause.title}", cause.why, is_failure=True)
 
     def _describe_success(self, end: Detail) -> Caption:
@@ -162,9 +213,8 @@ class LookupRecord:
             return Caption("CoreDNS is down", cause.text)
         return cause
 
-    def _explain_missing(self) -> Caption:
+    def _explain_missing(self, problems: Problems) -> Caption:
         """Explain NXDOMAIN by the Service that the name seems to mean."""
-        problems = Problems(self.cluster, self.events[-1].id)
         namespaces = set(map(name_of, problems.stored.list_kind("Namespace")))
         zones = (one["zone"].removesuffix(".") for one in self.responses if one.get("zone"))
         zone = next(zones, CLUSTER_DOMAIN)
@@ -185,6 +235,11 @@ class LookupRecord:
                 return _explain_empty_service(problems, response)
         searches = parse(self.start.detail["resolv_conf"]).get("searches", ())
         own = [one.partition(".")[0] for one in searches if one.endswith(f".svc.{zone}")]
+        domain = _get_searched_domain(self.start)
+        if domain not in ("", zone) and (services or short.endswith(f".{domain}")):
+            if not any(one.get("zone") for one in self.responses):
+                why = "A pod keeps the search domains that it was created with."
+                return Caption(f"the pod searches {domain}, which CoreDNS does not serve", why)
         searched = [wanted] if wanted else own
         if here := next((one for one in searched if one in services), ""):
             return self._explain_unasked(f"{here}/{labels[-1]}", zone)

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj, freeze
-from kubelab.explain.lookups import LookupRecord, explain_name_server
+from kubelab.explain.lookups import LookupRecord, explain_name_server, find_lookup_setting
 from kubelab.explain.packets import Failure
 from kubelab.explain.problems import Problem, Problems, build_problem
 from kubelab.explain.requests import explain_failed_request
@@ -146,6 +146,8 @@ def _find_lookup_problem(
     problems: Problems, result: Result, lookup: Resolution, service: Subject
 ) -> Problem:
     start = next((one for one in result.events if one.verb == "lookup"), None)
+    if start and (setting := find_lookup_setting(problems, start, result.events)):
+        return setting
     if start and result.uses_other_dns:
         pod, text = Subject("Pod", result.probe.client.pod), "it does not use the cluster's DNS"
         return build_problem(pod, "other name server", text, explain_name_server(start))

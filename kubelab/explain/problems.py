@@ -21,7 +21,7 @@ from kubelab.api.objects import Obj, controller_of, get, labels_of, name_of, uid
 from kubelab.api.podstatus import is_true
 from kubelab.api.selectors import compile_selector
 from kubelab.api.status_conditions import get_condition
-from kubelab.explain import faults, inference, transitions
+from kubelab.explain import faults, inference, settings, transitions
 from kubelab.explain.faults import COMPONENT, Fault
 from kubelab.explain.hold_reasons import HOLD_REASONS
 from kubelab.explain.holds import fill_hold_text, find_subject, get_reason
@@ -29,6 +29,8 @@ from kubelab.explain.inference import Inference, Stored, get_subject, is_active,
 from kubelab.explain.milestones import is_well_formed
 from kubelab.explain.outages import Outages
 from kubelab.explain.sentences import shorten_message
+from kubelab.explain.settings import SETTING, Settings
+from kubelab.sim.differences import Difference
 from kubelab.sim.links import get_role
 from kubelab.sim.reasons import Hold, Subject
 
@@ -36,6 +38,7 @@ WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Replicatio
 # The states that are no component's hold. The texts are templates, as in `hold_reasons.py`.
 STATES = {
     "missing": "{subject} does not exist",
+    "unregistered": "{subject} does not exist, and its kubelet registers it only when it starts",
     "degraded": "{subject} has {ready} of {wanted:pod} Ready",
     "rollout": "the rollout of {subject} is incomplete",
     "unobserved": "no controller has acted on the latest change to {subject}",
@@ -109,7 +112,15 @@ IN_PROGRAM = (
     "failed",
 )
 # These are stored facts, to which no component could add a reason.
-FACTS = ("missing", "failed", "job failed", "cordoned", "unavailable", "under pressure")
+FACTS = (
+    "missing",
+    "unregistered",
+    "failed",
+    "job failed",
+    "cordoned",
+    "unavailable",
+    "under pressure",
+)
 # What a user has switched off on purpose.
 SWITCHES = (
     ("Deployment", "paused", "the rollout of {} is paused"),
@@ -117,6 +128,8 @@ SWITCHES = (
 )
 # The holds on a pod that only delay the remedy for its node's problem.
 NODE_HOLDS = ("toleration", "node deleted")
+# The reasons that an unusable CNI file leads to.
+NEEDS_NETWORK = ("no setup", "sandbox")
 HOST_PORT, ANTI_AFFINITY = "host port", "anti-affinity rule"
 
 
@@ -142,6 +155,8 @@ class Problem(NamedTuple):
         ends_by_itself: Whether it is a normal stage, such as the download of an image.
         hold: The record that it comes from, if there is one.
         detail: Full sentences that add to the text.
+        parts: For a fault of several nodes or components, the same fault for each of them.
+        setting: The changed setting, if that is what this link is.
     """
 
     subject: Subject
@@ -155,6 +170,8 @@ class Problem(NamedTuple):
     ends_by_itself: bool = False
     hold: Hold | None = None
     detail: str = ""
+    parts: tuple[Problem, ...] = ()
+    setting: Difference | None = None
 
     @property
     def chain(self) -> list[Problem]:
@@ -164,6 +181,11 @@ class Problem(NamedTuple):
     @property
     def root(self) -> Problem:
         return self.chain[-1]
+
+    @property
+    def last_symptom(self) -> Problem:
+        """The root cause or, if that is a changed setting, what the setting leads to."""
+        return self.chain[-2] if self.cause and self.root.setting else self.root
 
     @property
     def root_cause(self) -> RootCause:
@@ -196,6 +218,15 @@ def build_problem(
 ) -> Problem:
     """Return a problem that no hold or state shows, such as one that a packet has run into."""
     return Problem(subject, reason, text, text, cause, detail=detail)
+
+
+def blame_setting(setting: Difference, detail: str = "") -> Problem:
+    """Return a changed setting as a root cause. `detail` says how it does harm without an error."""
+    subject = Subject(COMPONENT, settings.get_component(setting.component, setting.node))
+    if setting.error and not setting.error.startswith(setting.file):
+        detail = f"The error is: {setting.error}"
+    problem = build_problem(subject, SETTING, settings.describe_setting(setting), detail)
+    return problem._replace(setting=setting, values={"file": setting.file, "name": setting.setting})
 
 
 def _from_fault(fault: Fault, cause: Problem | None = None) -> Problem:
@@ -255,6 +286,15 @@ class Problems:
         return Outages(self.cluster, self.event)
 
     @cached_property
+    def settings(self) -> Settings:
+        return Settings(self.cluster.world, self.event)
+
+    @cached_property
+    def failed_settings(self) -> list[Problem]:
+        """The changed settings that have caused an error, whether or not any object shows it."""
+        return [blame_setting(one) for one in self.settings.list_failures()]
+
+    @cached_property
     def holds(self) -> dict[Subject, list[Hold]]:
         """The open holds by subject, including those that block nothing."""
         holds = defaultdict(list)
@@ -279,7 +319,7 @@ class Problems:
                     states[f"under {condition}"].append(name)
         found += [faults.describe_nodes(names, state) for state, names in states.items()]
         loads = faults.iter_failing_loads(self.cluster, self.event)
-        return [*map(_from_fault, found), *self.switches, *map(_from_fault, loads)]
+        return [*map(self._explain_fault, found), *self.switches, *map(_from_fault, loads)]
 
     @cached_property
     def switches(self) -> list[Problem]:
@@ -294,8 +334,20 @@ class Problems:
     def narrow_fault(self, fault: Problem, names: list[str]) -> Problem:
         """Return a fault as it concerns only some of its nodes or components."""
         if fault.subject.kind == COMPONENT:
-            return _from_fault(faults.describe_stopped(names, self.outages))
-        return _from_fault(faults.describe_nodes(names, fault.reason))
+            return self._explain_fault(faults.describe_stopped(names, self.outages))
+        return self._explain_fault(faults.describe_nodes(names, fault.reason))
+
+    def _explain_fault(self, fault: Fault) -> Problem:
+        """Add the parts of a fault, and the cause if they have the same one."""
+        problem = _from_fault(fault)
+        names = problem.names
+        if len(names) > 1:
+            parts = tuple(self.narrow_fault(problem, [name]) for name in names)
+            is_shared = all(one.cause and one.root == parts[0].root for one in parts)
+            return _from_fault(fault, parts[0].cause if is_shared else None)._replace(parts=parts)
+        if names and fault.subject.kind == COMPONENT:
+            return _from_fault(fault, self._explain_stop(names[0]))
+        return problem
 
     def find_outage(self, role: str = "apiserver") -> Problem | None:
         """Say why the API server cannot store anything, or why a role cannot do its work.
@@ -309,8 +361,7 @@ class Problems:
             stopped = [name for name in group if name in outages.stopped]
             is_etcd = group is outages.members
             if stopped and (faults.lacks_majority(outages) if is_etcd else stopped == group):
-                cause = self._find_static_pod_problem(get_role(stopped[0]))
-                return _from_fault(faults.describe_stopped(stopped, outages), cause)
+                return self._explain_fault(faults.describe_stopped(stopped, outages))
         running = [name for name in own if name not in outages.stopped]
         if outages.groups and outages.members and running:
             if not any(map(outages.can_write, running)):
@@ -322,15 +373,65 @@ class Problems:
         for fault in self.faults:
             if fault.reason == "expired" and fault.values["certificate"] == "apiserver":
                 return fault
+        for group in (running, outages.servers, outages.members):
+            failures = list(filter(None, map(self.settings.find_failure, group)))
+            if failures and len(failures) == len(group):
+                text = f"{faults.name_component(group[0], self.cluster.world)} does not work"
+                cause = blame_setting(failures[0])
+                return build_problem(Subject(COMPONENT, group[0]), "failing", text, cause=cause)
         leases = (one for holds in self.holds.values() for one in holds if one.reason == "lease")
         return next((_from_hold(one) for one in leases if one.holder in running), None)
 
-    def _find_static_pod_problem(self, role: str) -> Problem | None:
-        for pod in self.stored.list_kind("Pod"):
-            if labels_of(pod).get("component") in (role, f"kube-{role}"):
-                if hold := self._choose_hold(pod):
-                    return _from_hold(hold) if get_reason(hold).is_retry else None
-        return None
+    def _explain_stop(self, component: str) -> Problem | None:
+        """Return the problem of a stopped component's static pod, or the setting that stops it."""
+        problem = self.static_pod_problems.get(component)
+        setting = self.settings.find_failure(component)
+        if setting and not (problem and problem.root.setting):
+            return blame_setting(setting)
+        return problem
+
+    @cached_property
+    def static_pod_problems(self) -> dict[str, Problem]:
+        """The lasting problems of the control plane's own pods, by component."""
+        problems = {}
+        is_kubeadm = self.has_api and "runtime/control-plane" in self.cluster.world.components
+        for pod in self.stored.list_kind("Pod") if is_kubeadm else ():
+            if settings.is_static(pod) and (component := settings.get_pod_component(pod)):
+                # While the API server is down, the stored status is out of date.
+                state, hold = inference.infer(self.stored, pod), self._choose_hold(pod)
+                problem = self._find_kill(pod, state)
+                if state and state.reason == "failed":
+                    problem = _from_state(get_subject(pod), state)
+                elif hold and not problem:
+                    problem = _from_hold(hold)
+                if problem and (problem := self._add_setting(pod, problem)).is_lasting:
+                    problems[component] = problem
+        return problems
+
+    def _add_setting(self, obj: Obj, problem: Problem) -> Problem:
+        """Continue the problem of a pod or a node to the changed setting that lies behind it."""
+        if problem.cause or not self.settings.changed:
+            return problem
+        node = name_of(obj) if obj["kind"] == "Node" else get(obj, "spec", "nodeName")
+        if problem.reason in NEEDS_NETWORK:
+            component = f"runtime/{node}"
+        elif obj["kind"] == "Node":
+            component = f"kubelet/{node}"
+        else:
+            component = settings.get_pod_component(obj)
+        if problem.reason in (*IN_PROGRAM, *NEEDS_NETWORK, "pull failed", "cannot start"):
+            if setting := self.settings.find_failure(component):
+                return problem._replace(cause=blame_setting(setting))
+        names = (*settings.SUSPECTS.get(problem.reason, ()), f"{problem.values.get('probe')}Probe")
+        if setting := self.settings.find(component, names):
+            return problem._replace(cause=blame_setting(setting)._replace(is_inferred=True))
+        return problem
+
+    def _find_controller_outage(self, kind: str) -> Problem | None:
+        outage = self.find_outage("controller-manager")
+        if outage is None and (setting := self.settings.find_disabled_controller(kind)):
+            return blame_setting(setting, f"That turns off a controller that a {kind} needs.")
+        return outage
 
     def find(self, subject: Subject, obj: Obj | None = None) -> Problem | None:
         """Return what is wrong with an object or a component, or None if nothing is known to be."""
@@ -372,14 +473,29 @@ class Problems:
     def _classify(self, subject: Subject) -> Problem | None:
         if subject.kind == COMPONENT:
             if subject.key in self.outages.stopped:
-                return _from_fault(faults.describe_stopped([subject.key], self.outages))
+                return self._explain_fault(faults.describe_stopped([subject.key], self.outages))
             return self.find_outage(get_role(subject.key))
         obj = find_subject(self.stored.moment, subject)
         if obj is None:
+            kubelet = f"kubelet/{subject.key}"
+            if subject.kind == "Node" and kubelet in self.cluster.world.components:
+                if kubelet not in self.outages.stopped and not self.find_outage(kubelet):
+                    return _from_state(subject, Inference("unregistered"))._replace(
+                        reason="missing"
+                    )
             return _from_state(subject, Inference("missing"))
         return self._classify_object(obj) if is_well_formed(obj) else None
 
     def _classify_object(self, obj: Obj) -> Problem | None:
+        if obj["kind"] == "Pod" and settings.is_static(obj):
+            if own := self.static_pod_problems.get(settings.get_pod_component(obj)):
+                return own
+        problem = self._find_symptom(obj)
+        if problem and obj["kind"] in ("Pod", "Node") and problem.subject == get_subject(obj):
+            return self._add_setting(obj, problem)
+        return problem
+
+    def _find_symptom(self, obj: Obj) -> Problem | None:
         kind, subject = obj["kind"], get_subject(obj)
         if kind in WORKLOADS and not inference.is_deleted(obj):
             return self._classify_workload(obj)
@@ -415,7 +531,8 @@ class Problems:
         holds = [
             hold
             for hold in self.holds.get(get_subject(obj), ())
-            if hold.uid in ("", uid_of(obj))
+            # A mirror pod has another UID than the static pod that the kubelet runs.
+            if (hold.uid in ("", uid_of(obj)) or settings.is_static(obj))
             and get_reason(hold).blocks
             and hold.reason not in NODE_HOLDS
         ]
@@ -469,6 +586,11 @@ class Problems:
         cause = self.find_node_outage(name_of(node))
         if state is None or state.reason != "NotReady":
             return cause or (_from_state(get_subject(node), state) if state else None)
+        is_silent = get_condition(node, "Ready").get("status") == "Unknown"
+        if cause is None and is_silent and (flag := self.settings.find_missing_node_authorizer()):
+            cause = blame_setting(flag, "Without the Node authorizer, kubelets are refused.")
+        if cause is None and (file := self.settings.find_failure(f"runtime/{name_of(node)}")):
+            cause = blame_setting(file)
         if hold and hold.reason in ("all nodes down", "zone down"):
             return _from_hold(hold, cause or _from_state(hold.subject, state))
         return _from_state(get_subject(node), state, cause or (_from_hold(hold) if hold else None))
@@ -500,7 +622,7 @@ class Problems:
         problems = [problem for pod in active if (problem := self.find_for(pod))]
         ready = len(active) - len(problems)
         if inference.is_unobserved(obj):
-            cause, hold = self.find_outage("controller-manager"), self._choose_hold(obj)
+            cause, hold = self._find_controller_outage(obj["kind"]), self._choose_hold(obj)
             if hold and hold.reason == "refused":
                 cause = cause or self._follow(hold)
             return _from_state(subject, Inference("unobserved"), cause)
@@ -516,7 +638,7 @@ class Problems:
         if len(active) < wanted or not causes:
             values = {"count": len(active), "wanted": wanted}
             unknown = _from_state(subject, Inference("not created", values))
-            causes.append(self.find_outage("controller-manager") or unknown)
+            causes.append(self._find_controller_outage(obj["kind"]) or unknown)
         return _from_state(subject, state, max(causes, key=lambda one: one.is_lasting))
 
     def _is_forbidden(self, pod: Obj) -> bool:

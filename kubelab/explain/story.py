@@ -70,7 +70,8 @@ class Story:
         self.waves: list[Wave] = []
         # The user's pods may wait out a toleration while the cluster's own are already evicted.
         self.is_latest, self._has_own_pods = True, False
-        self.cycles, self._ending = CycleDetector(), EndingBuilder(start)
+        self.bystanders = Bystanders()
+        self.cycles, self._ending = CycleDetector(), EndingBuilder(start, self.bystanders)
         # The action, until a milestone has told what it did.
         self._action: Milestone | None = None
         self._outline: Outline | None = None
@@ -79,7 +80,6 @@ class Story:
         self._possible_fix = start
         # The time of the latest milestone.
         self.quiet_ns = trace[start - 1].ns if start <= len(trace) else cluster.world.now
-        self.bystanders = Bystanders()
         if start <= len(trace) and is_action(cluster, trace[start - 1]):
             self._action = read_action(cluster, trace[start - 1])
             self.bystanders.begin(cluster, self._action)

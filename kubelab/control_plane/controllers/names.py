@@ -41,20 +41,23 @@ def get_enabled_controllers(words: Sequence[str], known: Sequence[str]) -> tuple
 
     Raises ValueError, with upstream's message, for an unknown name.
     """
-    enabled, disabled, errors = dict[str, None](), dict[str, None](), []
-    for entry in words:
-        name = entry.removeprefix("-")
-        short = name.removesuffix("-controller")
-        short = ALIASES.get(short, short)
-        if name != "*" and short not in known and short not in ABSENT:
-            errors.append(f'"{name}" is not in the list of known controllers')
-        (disabled if entry.startswith("-") else enabled)[short] = None
+    errors = [
+        f'"{entry.removeprefix("-")}" is not in the list of known controllers'
+        for entry in words
+        if _get_short_name(entry) not in ("*", *known, *ABSENT)
+    ]
     if errors:
         raise ValueError(errors[0] if len(errors) == 1 else f"[{', '.join(errors)}]")
-    enable_all = "*" in enabled
-    return tuple(
-        name
-        for name in known
-        if name not in disabled
-        and (name in enabled or (enable_all and name not in DISABLED_BY_DEFAULT))
-    )
+    return tuple(name for name in known if is_controller_enabled(name, words))
+
+
+def is_controller_enabled(name: str, words: Sequence[str]) -> bool:
+    entries = [entry for entry in words if _get_short_name(entry) == name]
+    if entries:
+        return not any(entry.startswith("-") for entry in entries)
+    return "*" in words and name not in DISABLED_BY_DEFAULT
+
+
+def _get_short_name(entry: str) -> str:
+    short = entry.removeprefix("-").removesuffix("-controller")
+    return ALIASES.get(short, short)

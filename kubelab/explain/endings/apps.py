@@ -125,7 +125,7 @@ def _iter_evidence(story: Comparison, root: Problem) -> Iterator[Fact]:
     if root.reason in ("no endpoints", "no matching pods"):
         yield Fact("no name" if get(obj, "spec", "clusterIP") == "None" else "no connections")
     if root.is_inferred:
-        yield Fact("inferred")
+        yield Fact("suspected" if root.setting else "inferred")
 
 
 def _iter_pod_evidence(story: Comparison, root: Problem, pod: Obj) -> Iterator[Fact]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.bystanders import Bystanders
 from kubelab.explain.endings import components, remedies
 from kubelab.explain.endings.change import find_change
 from kubelab.explain.endings.comparison import Comparison, State, find_action
@@ -19,7 +20,8 @@ from kubelab.explain.problems import Problem, RootCause
 class EndingBuilder:
     """Builds the ending of one story, and keeps its experiments' results while time passes."""
 
-    def __init__(self, start: int) -> None:
+    def __init__(self, start: int, bystanders: Bystanders) -> None:
+        self.bystanders = bystanders
         self.start, self.endpoints = start, EndpointHistory()
         self._before: State | None = None
         # The probes are repeated only when what they depend on has changed.
@@ -34,7 +36,8 @@ class EndingBuilder:
         action = find_action(cluster, self.start)
         if action and self._before is None:
             self._before = State(cluster, self.start - 1)
-        story = Comparison(cluster, action, self._before if action else None, milestones)
+        before = self._before if action else None
+        story = Comparison(cluster, action, before, milestones, self.bystanders)
         new_faults, old_faults = components.split_faults(story)
         effects, earlier = list_effects(story), []
         for trouble in story.list_troubles():
@@ -53,7 +56,7 @@ class EndingBuilder:
 
     def _probe(self, story: Comparison, new_faults: list[Problem]) -> Clients:
         own = [
-            one for one in story.milestones if not story.is_bystander(story.get_owner(one.subject))
+            one for one in story.milestones if not story.is_unrelated(story.get_owner(one.subject))
         ]
         inputs = len(own), story.cluster.world.differences.list_all()
         if inputs != self._probed:

@@ -12,11 +12,15 @@ from kubelab.explain.endings.record import Change, Fact, Fate, Rank
 from kubelab.explain.field_changes import list_changed_fields
 from kubelab.explain.holds import describe_hold, find_subject
 from kubelab.explain.inference import is_deleted
+from kubelab.explain.lookups import LookupRecord, find_lookup_setting
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Milestone, is_well_formed
 from kubelab.explain.packets import list_slices
 from kubelab.explain.problems import Problem
+from kubelab.explain.settings import describe_setting, name_setting
 from kubelab.explain.transitions import list_ready_endpoints
+from kubelab.explain.writers import iter_causes
+from kubelab.sim.differences import DATA, EMPTY_DATA
 from kubelab.sim.kernel import Event
 from kubelab.sim.reasons import Subject
 
@@ -142,8 +146,23 @@ def _find_response(story: Comparison) -> Change | None:
     """Return the result of a request or a lookup that the user sent from a pod."""
     for one in reversed(story.milestones):
         if one.kind in (MilestoneKind.RESPONSE, MilestoneKind.RESOLVED):
-            return Change(Fate.IN_EFFECT, None, Rank.RESPONSE, (Fact("response", {"step": one}),))
+            facts = Fact("response", {"step": one}), *_iter_lookup_causes(story, one)
+            return Change(Fate.IN_EFFECT, None, Rank.RESPONSE, facts)
     return None
+
+
+def _iter_lookup_causes(story: Comparison, response: Milestone) -> Iterator[Fact]:
+    """Yield the changed setting that has made the lookup behind a response fail."""
+    problems, trace = story.now.problems, story.cluster.trace
+    causes = iter_causes(trace, trace[response.event - 1]) if problems.settings.changed else ()
+    start = next((one for one in causes if one.verb == "lookup"), None)
+    if start is None:
+        return
+    lookup = LookupRecord(story.cluster, start, response.event)
+    if lookup.results and not any(one.get("found") for one in lookup.results):
+        if setting := find_lookup_setting(problems, start, lookup.events):
+            yield Fact("cause", {"reason": setting.text})
+            yield Fact("cause", {"reason": setting.detail})
 
 
 def _build_success(story: Comparison) -> Change:
@@ -207,4 +226,17 @@ def _list_action_facts(story: Comparison) -> tuple[Fact, ...]:
         return (counts,)
     if action.target == "load":
         return Fact("load stopped" if action.verb == "end" else "load running"), counts
-    return Fact("nothing new" if _is_request(action) else "no pod changed"), counts
+    result = Fact("nothing new" if _is_request(action) else "no pod changed")
+    return result, *_iter_setting_facts(story), counts
+
+
+def _iter_setting_facts(story: Comparison) -> Iterator[Fact]:
+    old = {name_setting(one): one for one in story.before.problems.settings.changed}
+    new = {name_setting(one): one for one in story.now.problems.settings.changed}
+    for name, one in new.items():
+        if name not in old or old[name].actual != one.actual:
+            yield Fact("setting changed", {"change": describe_setting(one)})
+    remaining = {(one.node, one.file) for one in story.cluster.world.differences.list_all()}
+    for name, one in old.items():
+        if (one.node, one.file) not in remaining and one.setting not in (DATA, EMPTY_DATA):
+            yield Fact("setting restored", {"name": name})

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, controller_of, get, uid_of
 from kubelab.explain.actions import is_action
-from kubelab.explain.bystanders import is_crashing
+from kubelab.explain.bystanders import Bystanders
 from kubelab.explain.field_changes import list_changed_fields
 from kubelab.explain.holds import find_subject
 from kubelab.explain.inference import count_restarts, get_subject, is_active, is_deleted
@@ -17,7 +17,6 @@ from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Milestone, is_well_formed
 from kubelab.explain.problems import WORKLOADS, Problem, Problems
 from kubelab.explain.summary import list_troubles
-from kubelab.explain.transitions import list_container_statuses
 from kubelab.sim.kernel import Event
 from kubelab.sim.reasons import Subject
 
@@ -110,7 +109,9 @@ class Comparison:
         action: Event | None,
         before: State | None,
         milestones: Sequence[Milestone],
+        bystanders: Bystanders,
     ) -> None:
+        self.bystanders = bystanders
         self.cluster, self.action, self.milestones = cluster, action, milestones
         self.now = State(cluster)
         self.before = before or self.now
@@ -147,29 +148,22 @@ class Comparison:
             return True
         subjects = problem.subject, self.get_owner(problem.subject)
         earlier = filter(None, map(self.find_earlier_problem, subjects))
-        return any(one.root_cause.reason == problem.root_cause.reason for one in earlier)
+        return any(_identify_cause(one) == _identify_cause(problem) for one in earlier)
 
-    def is_bystander(self, subject: Subject) -> bool:
-        """Check for an object that the action left alone, and that changes or fails by itself."""
+    def is_unrelated(self, subject: Subject) -> bool:
+        """Check for a bystander, or an object with an earlier problem, that was left alone."""
         if subject in self.touched or self.action is None:
             return False
-        if subject.kind == "CronJob":
-            return True
-        earlier = self.find_earlier_problem(subject)
-        if earlier is None:
-            return self.was_crashing(subject)
-        return earlier.root.subject not in self.touched
-
-    def was_crashing(self, subject: Subject) -> bool:
-        """Check whether an app was in a crash loop at the start, even if it was running then."""
-        app, now_ns = self.before.apps.get(subject), self.before.problems.stored.now_ns
-        pods = app.active if app else []
-        return any(is_crashing(one, now_ns) for pod in pods for one in list_container_statuses(pod))
+        if earlier := self.find_earlier_problem(subject):
+            if setting := earlier.root.setting:
+                return setting in self.now.problems.settings.changed
+            return earlier.root.subject not in self.touched
+        return self.bystanders.changes_by_itself(subject)
 
     def is_flapping(self, subject: Subject) -> bool:
         """Check for a pod or an app whose crash loop goes on, with no part in the story."""
         owner = self.get_owner(subject)
-        return owner not in self._mentioned and self.was_crashing(owner)
+        return owner not in self._mentioned and self.bystanders.was_crashing(owner)
 
     @cached_property
     def _mentioned(self) -> set[Subject]:
@@ -210,6 +204,11 @@ class Comparison:
             # The system's pods on a failed node are part of that node's fault.
             and not (one.subject.kind == "Pod" and is_system(one.subject) and _is_on_bad_node(one))
         ]
+
+
+def _identify_cause(problem: Problem) -> object:
+    root = problem.root
+    return root.values if root.setting else problem.root_cause.reason
 
 
 def _is_on_bad_node(problem: Problem) -> bool:

@@ -11,6 +11,7 @@ from kubelab.explain.faults import COMPONENT, name_component
 from kubelab.explain.inference import get_subject
 from kubelab.explain.outages import PERMANENT, Outages
 from kubelab.explain.problems import Problem
+from kubelab.explain.settings import is_manifest_removed
 from kubelab.explain.summary import describe_counts
 from kubelab.sim.kernel import EFFECT_KEY, Event
 from kubelab.sim.reasons import Subject
@@ -47,6 +48,9 @@ def split_faults(story: Comparison) -> tuple[list[Problem], list[Problem]]:
             new.append(now.narrow_fault(fault, added) if kept else fault)
         if kept:
             earlier.append(now.narrow_fault(fault, kept) if added else fault)
+    failed = [one.text for one in before.failed_settings]
+    for fault in now.failed_settings:
+        (earlier if fault.text in failed else new).append(fault)
     return new, earlier
 
 
@@ -65,11 +69,18 @@ def _list_lost_roles(story: Comparison) -> list[str]:
 
 def _build_fault(story: Comparison, fault: Problem) -> Effect:
     lost = _list_lost_roles(story)
+    setting = fault.root.setting
+    if fault.setting and fault.setting.node and fault.setting.component != "containerd":
+        outage = story.now.problems.find_outage(fault.subject.key)
+        fault = outage if outage and outage.root == fault else fault
     facts = [Fact(f"no {lost[0]}" if lost else "fault", {"fault": fault.text})]
     if not story.writes:
         facts += _list_spared(story) or [Fact("same pods")] * (not story.changed)
     # A cordon is told as the write that it is.
     rank = Rank.ASIDE if fault.reason == "cordoned" else Rank.FAULT
+    if setting and not story.is_fault and not is_manifest_removed(setting):
+        # Whatever else has happened follows from the edit.
+        rank, facts = Rank.BLOCKED, facts[:1] + [Fact("suspected")] * fault.root.is_inferred
     return Effect(EffectKind.BROKEN, fault.subject, rank, tuple(facts), fault)
 
 

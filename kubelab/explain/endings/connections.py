@@ -67,15 +67,19 @@ class Prober:
             return Clients()
         clients, ports = self._list_clients(), self._list_ports()
         if obstacle := forks.find_obstacle(story.cluster):
-            return Clients(untested=obstacle if ports else None)
+            return Clients(untested=obstacle if ports or (clients and _has_dns(story)) else None)
         routes = self._choose_routes(clients[:MAX_CLIENTS], ports)
         if not routes:
             return Clients()
         after = self._send(forks.fork_frozen(story.cluster), story.now, routes[:MAX_ROUTES])
         before = self._test_past(after)
         connections = [self._compare(one, before.get(one, []), after[one]) for one in after]
-        is_sample = len(clients) > MAX_CLIENTS or len(routes) > MAX_ROUTES
-        return Clients(tuple(connections), Fact("untested rest" if is_sample else "untested HTTP"))
+        untested = "untested HTTP"
+        if len(clients) > MAX_CLIENTS or len(after) < len(routes):
+            untested = "untested rest"
+        elif forks.has_own_code(story.cluster):
+            untested = "untested past"
+        return Clients(tuple(connections), Fact(untested))
 
     def _list_clients(self) -> list[Subject]:
         """Return the apps that can send a probe. Those that the action affects come first."""
@@ -89,7 +93,7 @@ class Prober:
         own = [one for one in story.now.apps if not is_system(one)]
         clients = [one for one in own if self._find_sender(story.now, one)]
         clients.sort(key=lambda one: (one not in self.affected, one in servers))
-        return [one for one in clients if not story.is_bystander(one)] or clients
+        return [one for one in clients if not story.is_unrelated(one)] or clients
 
     def _list_ports(self) -> list[tuple[Subject, int, str]]:
         """Return the ports that the Services had or have, those of affected Services first."""
@@ -180,7 +184,7 @@ class Prober:
         event = story.before.problems.event
         is_fine = all(_measure_reach(results) is Reach.ALL for results in after.values())
         has_result = any(
-            not is_system(app.subject) and not story.is_bystander(app.subject)
+            not is_system(app.subject) and not story.is_unrelated(app.subject)
             for app in story.changed
         )
         cost = forks.count_replayed_events(story.cluster, event)
@@ -203,6 +207,9 @@ class Prober:
             # Without a past to compare with, only a cause that the action has touched counts.
             is_news = root.subject in self.affected or problem.reason == "stale rules"
             is_news &= root.reason != "other name server"
+            if root.setting:
+                is_new = root.setting.event > story.before.problems.event
+                is_news = is_new or route.client not in story.before.apps
         else:
             is_news = earlier is None or root.subject in story.writes
         is_intended = root.reason in INTENDED and route.service != DNS_SERVICE
@@ -244,7 +251,7 @@ def _may_affect_clients(story: Comparison) -> bool:
         return True
     subjects = {one.subject for one in story.milestones}
     relevant = (one for one in subjects if one.kind in NETWORK_KINDS or is_system(one))
-    return any(not story.is_bystander(story.get_owner(one)) for one in relevant)
+    return any(not story.is_unrelated(story.get_owner(one)) for one in relevant)
 
 
 def _list_servers(state: State, subject: Subject) -> set[Subject]:

@@ -12,13 +12,17 @@ from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
 from kubelab.explain.holds import find_subject
 from kubelab.explain.inference import get_subject, is_active
 from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.settings import get_pod_component
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Subject
 
 
 def list_effects(story: Comparison) -> list[Effect]:
     """Return the effects on objects. Within a rank, the more important ones come first."""
-    arrivals = [_build_arrival(story, app) for app in story.changed if not app.problem]
+    # While the API server is stopped, its mirror pod stays Ready.
+    stopped = story.now.problems.outages.stopped
+    running = [app for app in story.changed if get_pod_component(app.obj) not in stopped]
+    arrivals = [_build_arrival(story, app) for app in running if not app.problem]
     effects = [*_iter_removals(story), *_iter_brief_jobs(story), *arrivals]
     # Workloads matter more than single pods, except for a pod that has just left one.
     effects.sort(key=lambda one: story.get_owner(one.subject).kind == "Pod")
@@ -27,7 +31,7 @@ def list_effects(story: Comparison) -> list[Effect]:
 
 
 def _rank_app(story: Comparison, subject: Subject, *, is_repaired: bool = False) -> Rank:
-    if story.is_bystander(subject) and not is_repaired:
+    if story.is_unrelated(subject) and not is_repaired:
         return Rank.ASIDE
     return Rank.SYSTEM_APP if is_system(subject) else Rank.APP
 
@@ -117,7 +121,7 @@ def _list_failures(story: Comparison, results: list[Effect]) -> list[Effect]:
         for one in story.now.failures.values()
         if one.subject.kind not in (*OWNERS, "Pod") or one.reason == "retry"
     ]
-    changed = {app.subject for app in story.changed if not story.is_bystander(app.subject)}
+    changed = {app.subject for app in story.changed if not story.is_unrelated(app.subject)}
     changed |= {one.subject for one in results if one.rank is not Rank.ASIDE}
     effects = []
     for problem in problems:
@@ -130,7 +134,7 @@ def _list_failures(story: Comparison, results: list[Effect]) -> list[Effect]:
 
 def _is_incidental(story: Comparison, subject: Subject, changed: set[Subject]) -> bool:
     """Check whether an object's new problem is beside the point of the story."""
-    if story.is_bystander(subject):
+    if story.is_unrelated(subject):
         return True
     if subject.kind == "Service":
         # A Service is expected to lose its endpoints along with its app.
@@ -146,7 +150,7 @@ def _iter_other_objects(story: Comparison, known: set[Subject]) -> Iterator[Effe
         old, new = story.before.find(subject), story.now.find(subject)
         if new and story.find_earlier_problem(subject) and subject not in story.now.failures:
             yield Effect(EffectKind.REPAIRED, subject, fields=story.list_fields(subject))
-        elif story.is_bystander(story.get_owner(subject)):
+        elif story.is_unrelated(story.get_owner(subject)):
             continue
         elif old and not new:
             yield Effect(EffectKind.GONE, subject)

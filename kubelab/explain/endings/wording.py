@@ -7,6 +7,7 @@ from enum import IntEnum, auto
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption
+from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.endings.components import find_etcd_state
 from kubelab.explain.endings.record import (
     Connection,
@@ -44,6 +45,7 @@ DONE, SETTLED, STUCK = "Done", "Settled", "Stuck"
 # The space for the headline and the rest together, in the smallest type.
 MAX_LENGTH = 300
 MAX_SENTENCES, MAX_ERROR_WORDS = 3, 25
+MAX_ERROR_PARTS, MAX_SYMPTOM_LENGTH = 2, 90
 # More apps or problems than this are summed up in one sentence.
 MAX_LISTED = 2
 # The links of a chain that add nothing between the symptom and the root cause.
@@ -81,7 +83,9 @@ def write_ending(ending: Ending) -> Caption:
     """Return the headline, and the sentences below it."""
     headline, details = _write_headline(ending)
     title, cause = split_title(headline)
-    room = min(MAX_LENGTH - len(title), MAX_REASON_LENGTH)
+    gap = _describe_gap(ending)
+    reserved = len(gap) + 1 if gap else 0
+    room = min(MAX_LENGTH - len(title), MAX_REASON_LENGTH) - reserved
     sentences = [(Need.CAUSE, cause), *details, *_iter_results(ending), *_iter_clients(ending)]
     problem = ending.headline.problem
     remedy = Need.REMEDY, problem.remedy if problem and ending.has_remedy else ""
@@ -91,9 +95,10 @@ def write_ending(ending: Ending) -> Caption:
     kept = _fit([*sentences, *in_full, remedy], room)
     if len(others) > MAX_LISTED or not all(one in kept for one in in_full):
         kept = _fit([*sentences, (Need.PROBLEM, _sum_up(ending, others)), remedy], room)
-    if len(kept) < MAX_LISTED:
+    if len(kept) < MAX_LISTED and not gap:
         kept = _fit([*kept, (Need.EXTRA, _describe_tests(ending))], room)
-    return Caption(to_upper(title), shorten_note(_join(kept), MAX_REASON_LENGTH))
+    text = shorten_note(_join(kept), MAX_REASON_LENGTH - reserved)
+    return Caption(to_upper(title), f"{text} {gap}".strip())
 
 
 def _join(sentences: list[Sentence]) -> str:
@@ -157,6 +162,8 @@ def _describe_problem(problem: Problem) -> str:
         return problem.root.text
     if problem.reason == "job failed" and problem.cause:
         return explain(problem, f"{app} has failed")
+    if problem.cause and problem.cause.setting and problem.subject.kind == "Pod":
+        return f"{app} fails, because {problem.root.brief}"
     symptom = SYMPTOMS.get(problem.reason, "")
     return explain(problem, fill_template(symptom, {**problem.values, "app": app}))
 
@@ -183,15 +190,33 @@ def _write_headline(ending: Ending) -> tuple[str, list[Sentence]]:
     ]
     if finding.problem:
         details[:0] = [(Need.LINK, text) for text in _list_links(finding.problem)]
+        details[:0] = _iter_root_cause(
+            finding.problem, is_told="fault" not in finding.facts[0].values
+        )
     if _is_side_effect(ending):
         title = f"{describe_fact(results[0].facts[0], results[0].subject)}, but {title}"
     return title, details
+
+
+def _iter_root_cause(problem: Problem, *, is_told: bool = True) -> Iterator[Sentence]:
+    """Yield a root cause that the headline leaves out, and the harm that a setting does."""
+    root = problem.root
+    if problem.cause and not is_told:
+        yield Need.CAUSE, root.text
+    if root.setting and root.detail:
+        # The innermost parts of a wrapped error say the most.
+        label, *parts = root.detail.split(": ")
+        yield Need.CAUSE, ": ".join([label, *parts[-MAX_ERROR_PARTS:]])
+    elif root.setting and problem.last_symptom.subject.kind == "Pod":
+        yield Need.CAUSE, shorten_note(problem.last_symptom.brief, MAX_SYMPTOM_LENGTH)
 
 
 def _list_links(problem: Problem) -> list[str]:
     """Return the steps between a symptom and its root cause."""
     if problem.reason == "job failed" and problem.cause:
         return [str(problem.values["message"])]
+    if problem.root.setting:
+        return []
     return [one.text for one in problem.chain[1:-1] if one.reason not in OBVIOUS]
 
 
@@ -242,10 +267,11 @@ def _write_connection_headline(ending: Ending, first: Connection) -> tuple[str, 
     if problem.subject == DNS_SERVICE == first.subject:
         is_total = clients.traffic and clients.traffic.failing_share >= 1
         title = TEXTS["no DNS under load" if is_total else "no DNS"]
-        return title, [(Need.CAUSE, explain(problem))]
+        return title, [(Need.CAUSE, explain(problem)), *_iter_root_cause(problem)]
     title = f"{_describe_connections(first, clients.lost)}, because {problem.root.brief}"
     link = problem.text if problem.cause and problem.reason not in OBVIOUS else ""
-    return title, [(Need.DETAIL, link), (Need.DETAIL, problem.detail.replace("default/", ""))]
+    detail = "" if problem.setting else problem.detail.replace("default/", "")
+    return title, [*_iter_root_cause(problem), (Need.DETAIL, link), (Need.DETAIL, detail)]
 
 
 def _describe_connections(first: Connection, others: list[Connection]) -> str:
@@ -323,14 +349,20 @@ def _describe_requests(traffic: Traffic, *, explains: bool = False) -> str:
     return "All requests to the app succeed."
 
 
+def _describe_gap(ending: Ending) -> str:
+    """Say that the probes were skipped or incomplete. This sentence is never dropped."""
+    untested = ending.clients.untested
+    if untested is None or untested.name == "untested HTTP":
+        return ""
+    return join_sentences([describe_fact(untested)])
+
+
 def _describe_tests(ending: Ending) -> str:
     """Say that the probes have found nothing, and what they left out."""
     clients = ending.clients
     has_news = clients.traffic or clients.lost or clients.restored or ending.is_failure
     if clients.untested is None or has_news:
         return ""
-    if not clients.connections:
-        return describe_fact(clients.untested)
     failing = {one.subject for one in clients.connections if one.problem} | {DNS_SERVICE}
     services = [one.subject for one in clients.connections if one.subject not in failing]
     values = {"services": _name_services(services), "untested": clients.untested}
@@ -351,20 +383,33 @@ def _list_other_problems(ending: Ending) -> list[Problem]:
     told = headline.problem.chain if headline.problem else []
     # An app's own effect is left out, because those of its pods say the same in more detail.
     caused = [one.problem for one in ending.effects if one.problem and one.rank > Rank.BROKEN]
-    others = []
+    others: list[Problem] = []
     for problem in (*caused, *ending.earlier):
         is_own = _get_owner(problem) == headline.subject and headline.problem is not None
-        if is_own and (problem.reason == "left over" or _is_told(problem, headline.problem)):
+        if (
+            is_own
+            and not problem.parts
+            and (problem.reason == "left over" or _is_told(problem, headline.problem))
+        ):
             continue
-        if not any(_is_same(problem, one) for one in told):
-            others.append(problem)
-            told += problem.chain
+        if problem.root.setting and is_system(problem.subject) and _is_among(problem.root, told):
+            continue
+        untold = [one for one in problem.parts or [problem] if not _is_among(one, told)]
+        if untold:
+            others += untold if len(untold) < len(problem.parts) else [problem]
+            # The text of a fault does not include its cause.
+            told += [problem] if problem.names else problem.chain
     return others
 
 
-def _is_same(problem: Problem, other: Problem) -> bool:
-    is_covered = set(problem.names) <= {other.subject.key, *other.names}
-    return is_covered and (problem.reason, problem.subject) == (other.reason, other.subject)
+def _is_among(problem: Problem, others: list[Problem]) -> bool:
+    if problem.setting:
+        return any(one.setting and one.values == problem.values for one in others)
+    return any(
+        (problem.reason, problem.subject.kind) == (one.reason, one.subject.kind)
+        and problem.subject.key in (one.subject.key, *one.names)
+        for one in others
+    )
 
 
 def _sum_up(ending: Ending, problems: list[Problem]) -> str:

@@ -100,6 +100,8 @@ class Resolver(MuslResolverMixin, Component):
         )
         if "chosen_by" in resolv_conf:
             self.note(chosen_by=resolv_conf["chosen_by"])
+        if "completed_by" in resolv_conf:
+            self.note(completed_by=resolv_conf["completed_by"])
         types: tuple[str, ...] = ("A", "AAAA") if type_ == BOTH else (type_,)
         local = _look_up_hosts_file(resolv_conf, name, types)
         if local or (type_ == BOTH and is_address(name)):

@@ -192,8 +192,6 @@ class PodClients(Component):
     ) -> None:
         """Look up a name, and send `finished(token, Resolution)` to `reply_to`."""
         self.note(program="resolve", pod=pod, name=name, type=type_)
-        if resolv_conf.get("is_busybox"):
-            self.note(is_busybox=True)
         if resolv_conf.get("has_answer"):
             self.note(has_answer=True)
         source, conf = self._get_pod_network(pod, source_ip, resolv_conf)

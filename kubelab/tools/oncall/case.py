@@ -108,13 +108,15 @@ class Case:
     def explain(self, about: str, state: str, problem: Problem) -> Answer:
         """Build the answer that follows a problem to its root cause."""
         root = problem.root
-        evidence = list_evidence(self.cluster, root)
+        evidence = list_evidence(self.cluster, problem)
         links = [b.text for a, b in pairwise(problem.chain) if b.text not in a.text]
         reasons = (*(f"because {text}" for text in links), *evidence)
         sure, notes = CERTAIN, []
         if root.reason in UNEXPLAINED and not evidence:
             sure = UNKNOWN
             notes = ["kubelab does not know why: no component has recorded a reason."]
+        elif root.is_inferred and root.setting:
+            sure, notes = LIKELY, ["That this setting is the cause is inferred."]
         elif root.is_inferred:
             sure, notes = LIKELY, ["This is inferred from the stored status and Events."]
         elif root.reason == "init container":

@@ -15,6 +15,7 @@ from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.control_plane.scheduler.whatif.decide import is_running
 from kubelab.explain.inference import is_deleted, is_ready
+from kubelab.sim.reasons import Subject
 from kubelab.tools.imported.agreement import get_unschedulable_message
 from kubelab.tools.oncall import (
     coverage,
@@ -97,8 +98,10 @@ def diagnose(cluster: ClusterLike, what: str, namespace: str = "") -> Answer:
     with cluster.lock:
         if reason := explain_why_not_read(cluster, what, namespace):
             return coverage.build_no_answer(what, reason)
-        kind, obj = find_object(cluster, what, namespace)
         case = Case(cluster, _diagnose_object)
+        if unregistered := _diagnose_unregistered_node(case, what, namespace):
+            return _add_faults(case, unregistered)
+        kind, obj = find_object(cluster, what, namespace)
         answer = _add_faults(case, case.follow(obj)[0])
     if cluster.imported is None or kind.kind != POD:
         return answer
@@ -108,23 +111,37 @@ def diagnose(cluster: ClusterLike, what: str, namespace: str = "") -> Answer:
     return answer._replace(notes=(*answer.notes, *more))
 
 
+def _diagnose_unregistered_node(case: Case, what: str, namespace: str) -> Answer | None:
+    """Explain why a machine whose kubelet runs has no Node."""
+    kind, _, name = _parse_name(case.cluster.moment(), what, namespace)
+    kubelet = case.cluster.world.components.get(f"kubelet/{name}")
+    if kind.kind != "Node" or kubelet is None or kubelet.stopped or case.find("Node", name):
+        return None
+    problem = case.problems.find_node_outage(name) or case.problems.find(Subject("Node", name))
+    return case.explain(f"node/{name}", "NotRegistered", problem) if problem else None
+
+
 def _add_faults(case: Case, answer: Answer) -> Answer:
     """Add the state of the control plane, and any other fault that the answer leaves out."""
     if answer.state == NO_ANSWER:
         return answer
-    for role in ("apiserver", "controller-manager", "scheduler"):
-        outage = case.problems.find_outage(role)
+    problems = case.problems
+    outages = [
+        problems.find_outage(one) for one in ("apiserver", "controller-manager", "scheduler")
+    ]
+    for outage in (*outages, *problems.static_pod_problems.values()):
         if outage and outage.text not in answer.text():
             part = case.explain("control-plane", "Degraded", outage)
             part = part._replace(says=f"The control plane has a problem: {part.says}")
             says = answer.says.removesuffix(" No problems found.")
-            if role == "apiserver":
+            if outage is outages[0]:
                 says += " That is the stored status, which cannot be updated."
             state = "Degraded" if answer.state == "Healthy" else answer.state
             answer = answer._replace(state=state, says=says, parts=(*answer.parts, part))
     text = answer.text()
     reasons = set(GENERAL_FAULTS) - ({"partitioned"} if "network partition" in text else set())
     faults = [one.text for one in case.problems.faults if one.reason in reasons]
+    faults += [one.text for one in problems.failed_settings]
     notes = [f"Also, {fault}." for fault in faults if fault not in text]
     return _lower_confidence(answer._replace(notes=(*answer.notes, *notes)))
 
@@ -177,6 +194,8 @@ def _diagnose_unscheduled_pod(case: Case, pod: Obj) -> Answer:
         return Answer(about, "NoScheduler", headline, tuple(reasons), sure=LIKELY)
     answer = waiting.diagnose_pending_pod(case.twin, scheduler, pod)
     if answer.state == "Schedulable" and (problem := case.problems.find_for(pod)) and problem.hold:
+        if problem.reason == "volume binding":
+            return case.explain(about, "VolumeBinding", problem)
         message = problem.hold.values.get("message") or problem.text
         return answer._replace(reasons=(f"the scheduler's last attempt failed: {message}",))
     if answer.state != "Unschedulable":

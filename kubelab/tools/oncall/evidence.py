@@ -18,6 +18,7 @@ from kubelab.explain.transitions import (
 from kubelab.node.programs.fileserver import FileServer
 from kubelab.node.runtime.resource_usage import own_program
 from kubelab.node.runtime.work import LiveProgram
+from kubelab.sim.differences import CONTENTS, DATA, EMPTY_DATA
 from kubelab.sim.plurals import join_names
 
 MAX_LOG_LINES = 3
@@ -26,11 +27,23 @@ KLOG_ERROR = re.compile(r": [EF]\d{4} ")
 MANIFESTS = "/etc/kubernetes/manifests"
 
 
-def list_evidence(cluster: ClusterLike, root: Problem) -> list[str]:
+def list_evidence(cluster: ClusterLike, problem: Problem) -> list[str]:
     """Return the facts that may show why a container or a component has a problem."""
+    facts, root = _read_symptom(cluster, problem.last_symptom), problem.root
+    if setting := root.setting:
+        if setting.setting not in (CONTENTS, DATA, EMPTY_DATA):
+            old, new = (_shorten(one or "not set") for one in (setting.generated, setting.actual))
+            facts.insert(0, f"in {setting.file}, it was {old} and is now {new}")
+        facts += filter(None, [_shorten(root.detail)])
+    return facts
+
+
+def _read_symptom(cluster: ClusterLike, root: Problem) -> list[str]:
+    if root.setting:
+        return []
     if root.subject.kind == "component":
         return read_component(cluster, root.subject.key)
-    if root.reason == "NotReady":
+    if root.reason == "NotReady" and not root.cause:
         return read_component(cluster, f"kubelet/{root.subject.key}")
     pod = find_subject(cluster.moment(), root.subject) if root.subject.kind == "Pod" else None
     if pod is None or not (container := find_container(pod, root)):
@@ -128,7 +141,6 @@ def read_component(cluster: ClusterLike, name: str) -> list[str]:
         return [f"its manifest {MANIFESTS}/{file} is missing on {node}"]
     program = file.removesuffix(".yaml")
     lines = _quote(read_log(cluster, node, "kube-system", f"{program}-{node}", program))
-    lines = lines or ["the kubelet has no container for it, so that file may not be a valid Pod"]
     return [f"it runs as a static pod from {MANIFESTS}/{file} on {node}", *lines]
 
 

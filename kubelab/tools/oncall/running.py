@@ -5,7 +5,8 @@ from __future__ import annotations
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.explain import inference, transitions
 from kubelab.explain.logs import read_errors
-from kubelab.explain.problems import IN_PROGRAM, Problem
+from kubelab.explain.problems import IN_PROGRAM, Problem, blame_setting
+from kubelab.explain.settings import get_pod_component
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.tools.oncall import clients, services
 from kubelab.tools.oncall.answer import LIKELY, Answer, format_age, format_count
@@ -79,6 +80,10 @@ def check_ready_pods(case: Case, answer: Answer, pods: list[Obj]) -> Answer:
         if outage := case.problems.find_node_outage(node):
             found = case.explain(answer.about, "Degraded", outage)
             return found._replace(says=f"{answer.says} That may be out of date: {found.says}")
+    for component in filter(None, map(get_pod_component, pods)):
+        if setting := case.problems.settings.find_failure(component):
+            found = case.explain(answer.about, "Degraded", blame_setting(setting))
+            return found._replace(says=f"{answer.says} However, {found.says}")
     doubts, checked = [*answer.reasons, *_list_recent_restarts(case, pods)], "the stored status"
     if pods and case.facts is None:
         pod, checked = pods[0], "the status, the nodes, the control plane, and one pod's traffic"

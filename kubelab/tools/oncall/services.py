@@ -22,6 +22,7 @@ from kubelab.explain.probes import (
     send_probes,
 )
 from kubelab.explain.problems import RootCause
+from kubelab.explain.settings import SETTING
 from kubelab.network.addresses import join_host_port
 from kubelab.network.payloads import Exchange, get_note
 from kubelab.network.podclient import OUTSIDE
@@ -171,13 +172,6 @@ def _test_service(case: Case, service: Obj, answer: Answer) -> Answer:
         reasons.append(problem.root.text if problem else "no load balancer has given it an address")
     failed = [result for group in groups.values() for result in group]
     answer = answer._replace(parts=answer.parts + follow_dns(case, failed))
-    lookups = [one.failed_lookup for one in failed if not one.uses_other_dns]
-    if endpoints and any(one and all(step.origin for step in one.steps) for one in lookups):
-        text = get(case.find("ConfigMap", "kube-system/coredns"), "data", "Corefile", default="")
-        lines = [line.strip(" \t{") for line in text.splitlines() if "kubernetes" in line]
-        doubts.append(
-            f"the Corefile of CoreDNS has {join_names(lines, empty='no kubernetes line')}"
-        )
     proxies = [twin.world.components.get(f"kube-proxy/{one.probe.client.node}") for one in failed]
     if down := [proxy.node for proxy in proxies if proxy and proxy.stopped and proxy.in_pod]:
         reasons.append(f"no pod runs kube-proxy on {join_names(dict.fromkeys(down))}")
@@ -190,6 +184,7 @@ def _test_service(case: Case, service: Obj, answer: Answer) -> Answer:
     passed -= {one.probe.client for one in failed}
     allowed = [str(client) for client in clients if client in passed]
     is_policy = bool(failed) and all(one.is_denied or one.uses_other_dns for one in failed)
+    is_policy &= not (answer.root_cause and answer.root_cause.reason == SETTING)
     notes = (f"Connections from {join_names(allowed)} succeed.",) if allowed and is_policy else ()
     return answer._replace(
         state="Degraded" if answer.state == "Healthy" else answer.state,

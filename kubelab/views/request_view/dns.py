@@ -290,7 +290,6 @@ def _read_start(data: dict[str, Any], cluster: ClusterLike, moment: Moment, root
     detail = root.detail
     data["name"], data["type"], data["client"] = detail["name"], detail["type"], detail["source"]
     data["node"] = root.target.partition("/")[2]
-    data["is_busybox"] = bool(root.cause) and "is_busybox" in cluster.trace[root.cause - 1].detail
     data["pod"] = (
         find_client(cluster.trace, root)
         or find_host(moment, detail["source"])["name"]
@@ -298,6 +297,7 @@ def _read_start(data: dict[str, Any], cluster: ClusterLike, moment: Moment, root
     )
     _read_conf(data, resolvconf.parse(detail.get("resolv_conf", "")))
     data["candidates"] = list(detail.get("candidates") or ())
+    data["completed_by"] = detail.get("completed_by", "")
     data["known"] = detail.get("known", "")
     data["result"] = "NOERROR" if data["known"] else ""
     data["facts"] = [cite(root, field) for field in ("resolv_conf", "dots", "ndots")]

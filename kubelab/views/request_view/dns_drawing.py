@@ -93,8 +93,10 @@ def explain_order(data: Frame) -> str:
     """Explain how the ndots rule orders the queries for a name."""
     if data["known"]:
         return f"No query is needed, because {data['known']}."
-    if data.get("is_busybox"):
+    if data.get("completed_by") == "busybox":
         return "BusyBox's nslookup uses the search list only for names without dots."
+    if data.get("completed_by") == "dig":
+        return "dig uses the search list only with +search."
     if data["absolute"]:
         return "The name ends with a dot, so the search list is not used."
     if not data["search"]:

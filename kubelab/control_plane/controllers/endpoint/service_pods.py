@@ -267,8 +267,8 @@ class PodFollower(Controller):
         if service is None:
             return
         self.matcher.on_service_changed(service, new is not None)
-        if old is None:
-            self.triggers[key_of(service)] = service["metadata"]["creationTimestamp"]
+        if old is None and (created := service["metadata"].get("creationTimestamp")):
+            self.triggers[key_of(service)] = created
         if service["spec"].get("selector"):
             self.enqueue(key_of(service))
 

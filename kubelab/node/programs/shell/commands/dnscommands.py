@@ -171,7 +171,7 @@ def _send_next_query(
     type_, _, name = queries[0].partition(" ")
     full = f"{name.rstrip('.')}."
     words = ("busybox", server, state, answer, *queries)
-    conf = _with_server(script, server) | {"is_busybox": True, "has_answer": bool(answer)}
+    conf = _with_server(script, server) | {"has_answer": bool(answer), "completed_by": "busybox"}
     return _start_lookup(script, words, full, type_, conf)
 
 
@@ -208,13 +208,14 @@ def dig(script: Script, args: list[str]) -> Any:
     if {"+tcp", "+vc"} & set(args):
         options.append("use-vc")
     servers = [word[1:] for word in args if word.startswith("@")]
-    if not {"+search", "+showsearch"} & set(args) and not name.endswith("."):
-        name += "."
-    query_conf = {
+    query_conf: dict[str, object] = {
         "nameservers": servers[:1] or list(conf.get("nameservers") or ()),
         "options": options,
         "searches": list(conf.get("searches") or ()),
     }
+    if not {"+search", "+showsearch"} & set(args) and not name.endswith("."):
+        name += "."
+        query_conf["completed_by"] = "dig"
     return _start_lookup(script, ("dig", *args), name, type_, query_conf)
 
 

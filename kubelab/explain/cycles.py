@@ -34,6 +34,7 @@ class CycleDetector:
         self.repeated: Milestone | None = None
         self._refusals: Counter[object] = Counter()
         self._runs: Counter[Subject] = Counter()
+        self._kills: Counter[Subject] = Counter()
         self._cron_jobs: dict[Subject, Subject] = {}
         self._failed_pods = 0
         # The workloads are checked again when this many pods have failed.
@@ -42,6 +43,8 @@ class CycleDetector:
     def add(self, milestone: Milestone) -> None:
         self._failed_pods += (milestone.age, milestone.kind) == (NEW, MilestoneKind.POD_FAILED)
         self._count_run(milestone)
+        if milestone.kind is MilestoneKind.KILLED:
+            self._kills[milestone.subject] += 1
         rule = milestone.hold and (milestone.hold.reason, milestone.hold.on)
         key = milestone.subject, milestone.case, milestone.note, rule
         if key not in self._known or milestone.is_user:
@@ -77,6 +80,9 @@ class CycleDetector:
             return False
         if hold.reason == "program" and hold.since_ns > quiet_ns + MAX_SILENCE_NS:
             return True
+        if hold.reason == "probe fails" and hold.until_ns > quiet_ns + MAX_SILENCE_NS:
+            # A probe that takes this long to kill a container never leads to a back-off.
+            return self._kills[hold.subject] >= MAX_RUNS
         is_start = hold.reason == "pulling"
         return (
             self._runs[self._cron_jobs.get(hold.subject, hold.subject)] >= MAX_RUNS and not is_start

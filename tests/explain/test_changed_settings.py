@@ -192,8 +192,8 @@ def test_a_pod_waits_for_a_provisioner_that_does_not_exist():
 
 def test_a_fault_is_told_once():
     c = boot().fork()
-    c.stop("kube-proxy/node-1")
-    c.stop("scheduler")
+    c.faults.stop("kube-proxy/node-1")
+    c.faults.stop("scheduler")
     c.run(5)
     c.kubectl("scale deployment web --replicas=2")
     text = finish(c)[1].replace("Start the scheduler", "")
@@ -219,6 +219,6 @@ def test_a_service_without_a_creation_time_gets_endpoints():
     c = boot().fork()
     service = json.loads(str(c.kubectl("get service web -o json")))
     service["metadata"] = {"name": "raw", "namespace": "default", "uid": "raw"}
-    c.etcdctl(f"put /registry/services/specs/default/raw '{json.dumps(service)}'")
+    c.terminal(f"etcdctl put /registry/services/specs/default/raw '{json.dumps(service)}'")
     c.run(2)
     assert "raw-" in str(c.kubectl("get endpointslices"))

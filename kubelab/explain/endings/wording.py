@@ -22,7 +22,7 @@ from kubelab.explain.endings.record import (
 )
 from kubelab.explain.endings.texts import CAUSES, TEXTS
 from kubelab.explain.endings.traffic import measure_traffic
-from kubelab.explain.faults import COMPONENT
+from kubelab.explain.faults import COMPONENT, describe_nodes
 from kubelab.explain.holds import format_duration, name_subject
 from kubelab.explain.milestones import Milestone
 from kubelab.explain.probes import DNS_SERVICE
@@ -399,7 +399,20 @@ def _list_other_problems(ending: Ending) -> list[Problem]:
             others += untold if len(untold) < len(problem.parts) else [problem]
             # The text of a fault does not include its cause.
             told += [problem] if problem.names else problem.chain
-    return others
+    return _merge_node_faults(others)
+
+
+def _merge_node_faults(problems: list[Problem]) -> list[Problem]:
+    """Tell of the nodes that are in the same state together, whenever each got into it."""
+    merged: dict[object, Problem] = {}
+    for index, problem in enumerate(problems):
+        key = problem.reason if problem.names and problem.subject.kind == "Node" else index
+        if key in merged:
+            fault = describe_nodes(sorted(merged[key].names + problem.names), problem.reason)
+            merged[key] = problem._replace(text=fault.text, values=fault.values)
+        else:
+            merged[key] = problem
+    return list(merged.values())
 
 
 def _is_among(problem: Problem, others: list[Problem]) -> bool:

@@ -24,6 +24,7 @@ from kubelab.api import manifests
 from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of, merge_fields, name_of, namespace_of
 from kubelab.api.rest import Response
 from kubelab.api.schema import openapi
+from kubelab.api.status_conditions import is_ready
 from kubelab.node.kubelet import config, static_pod_defaults
 from kubelab.node.kubelet.pod.pod_worker import PodWorker
 from kubelab.node.kubelet.static_pod_defaults import SOURCE, is_static
@@ -223,6 +224,8 @@ class StaticPods:
             before, worker.mirror = worker.mirror, self._get_mirror_uid(worker)
             if worker.mirror and worker.mirror != before:
                 worker.writer.send_full_status()
+            elif worker.mirror and old and new and is_ready(old) and not is_ready(new):
+                worker.writer.reconcile(new)
         self.sync_mirror_pod(key)
 
     def _get_mirror_uid(self, worker: PodWorker) -> str:

@@ -404,7 +404,17 @@ class Problems:
                     problem = _from_state(get_subject(pod), state)
                 elif hold and not problem:
                     problem = _from_hold(hold)
-                if problem and (problem := self._add_setting(pod, problem)).is_lasting:
+                if problem is None:
+                    continue
+                problem = self._add_setting(pod, problem)
+                # A readiness probe also fails while the API server or etcd is down.
+                is_echo = (
+                    problem.root.reason == "probe fails"
+                    and self.outages.stopped.intersection(
+                        self.outages.servers + self.outages.members
+                    )
+                )
+                if problem.is_lasting and not is_echo:
                     problems[component] = problem
         return problems
 

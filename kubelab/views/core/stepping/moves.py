@@ -189,7 +189,10 @@ def restore(view: View, cursor: Cursor) -> Arrival:
         story = get_story(view.cluster, cursor.event)
         for index, chapter in enumerate(projection.retell(view, story)):
             if chapter.position == by_story.get_order(cursor):
-                return by_story.arrive(view, story, index)
+                # The clock may have run on since the chapter began, as it does in a wait.
+                arrival = by_story.arrive(view, story, index)
+                shared = arrival.shared and arrival.shared._replace(ns=cursor.ns)
+                return Arrival(arrival.cursor._replace(ns=cursor.ns), shared)
     return Arrival(cursor)
 
 

@@ -30,13 +30,15 @@ def find_obstacle(cluster: ClusterLike) -> Fact | None:
 
 
 def has_own_code(cluster: ClusterLike) -> bool:
-    """Check whether running a copy could run one of the user's apps, controllers or plugins."""
+    """Check whether running a copy could run a user's app, controller, plugin or rate function."""
     world = cluster.world
+    loads = getattr(world.components.get("load"), "loads", {})
     return (
         any(image.runs_python for image in added_images(world).values())
         or not all(map(is_built_in, world.components["you"].programs.values()))
         or any(name.startswith("operator/") for name in world.components)
         or _has_own_plugin(cluster)
+        or any(callable(load.spec.rps) for load in loads.values())
     )
 
 

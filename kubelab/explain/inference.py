@@ -27,6 +27,7 @@ from kubelab.api.selectors import selector_from_set
 from kubelab.api.status_conditions import get_condition
 from kubelab.api.volumes import explain_mismatches
 from kubelab.explain import transitions
+from kubelab.explain.holds import find_subject
 from kubelab.explain.milestones import is_well_formed
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.sim.reasons import Subject
@@ -181,6 +182,24 @@ def _get_event_time(event: Obj) -> str:
     return str(last or event.get("eventTime") or "")
 
 
+def _is_unwanted(stored: Stored, pod: Obj) -> bool:
+    """Check for a pod that was deleted on purpose, and that nothing is going to replace."""
+    if not is_deleted(pod):
+        return False
+    if not controller_of(pod):
+        return not is_true(pod.get("status"), "DisruptionTarget")
+    top = pod
+    # A Deployment can want pods although this pod's ReplicaSet does not.
+    for _ in range(2):
+        if owner := controller_of(top):
+            subject = Subject(owner["kind"], f"{namespace_of(pod)}/{owner['name']}")
+            found = find_subject(stored.moment, subject)
+            if found is None or is_deleted(found):
+                return True
+            top = found
+    return bool(get(top, "spec", "replicas") == 0)
+
+
 def infer(stored: Stored, obj: Obj) -> Inference | None:
     """Say what the stored state shows to be wrong with an object other than a workload."""
     kind, phase = obj["kind"], get(obj, "status", "phase")
@@ -195,10 +214,11 @@ def infer(stored: Stored, obj: Obj) -> Inference | None:
     if kind == "Service" and (selector := get(obj, "spec", "selector")):
         if key_of(obj) in stored.served or get(obj, "spec", "type") == "ExternalName":
             return None
-        if pods := stored.list_pods(obj):
+        matching = stored.list_pods(obj)
+        if pods := [pod for pod in matching if not _is_unwanted(stored, pod)]:
             return Inference("no endpoints", on=get_subject(next(filter(is_active, pods), pods[0])))
         text = ",".join(f"{key}={value}" for key, value in selector.items())
-        return Inference("no matching pods", {"selector": text})
+        return Inference("pods deleted" if matching else "no matching pods", {"selector": text})
     for row in (get_condition(obj, "ScalingActive"), get_condition(obj, "AbleToScale")):
         if row.get("status") == "False":
             return Inference("no metrics", {"message": get_message(row)})

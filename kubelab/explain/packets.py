@@ -129,7 +129,7 @@ class Failure:
             slices = list_slices(self.moment, self.service)
             rows = [row for one in slices for row in one.get("endpoints") or ()]
             if any(self.target[0] in row["addresses"] for row in rows):
-                return None
+                return self._explain_stale_endpoint(rows, self.target[0])
             return self._explain_stale_rules(f"They still send it to {self.target[0]}.")
         protocol = self.events[0].detail.get("protocol")
         ports = [f"{row['port']}/{row.get('protocol', 'TCP')}" for row in spec.get("ports") or ()]
@@ -161,6 +161,16 @@ class Failure:
         ]
         slices = list_slices(self.moment, self.service)
         return any(row.get("name", "") in names for one in slices for row in one.get("ports") or ())
+
+    def _explain_stale_endpoint(self, rows: list[Obj], address: str) -> Problem | None:
+        """Recognize an endpoint that has outlived its pod."""
+        pod = next(row.get("targetRef") for row in rows if address in row["addresses"])
+        key = f"{get(pod, 'namespace')}/{get(pod, 'name')}"
+        if get(pod, "kind") != "Pod" or find_object(self.moment, "Pod", key):
+            return None
+        title = f"{self.name} still lists a pod that is gone as an endpoint"
+        cause = self.problems.find_outage("controller-manager")
+        return build_problem(self.subject, "stale endpoint", title, cause=cause)
 
     def _explain_stale_rules(self, symptom: str) -> Problem:
         title = f"the rules on {self.node} are out of date"

@@ -62,6 +62,7 @@ STATES = {
     "node lost": "{subject} is on a node that cannot run it or report on it",
     "not emptied": "{subject} is not removed: {message:…}",
     "no endpoints": "{subject} has no ready endpoints",
+    "pods deleted": "{subject} has no ready endpoints, because its pods have been deleted",
     "unavailable": "{subject} is unavailable: {message:…}",
     "lost": "{subject} has lost its volume {volume}",
     "NotReady": "{subject} is NotReady: {message:…}",
@@ -85,6 +86,7 @@ BRIEFS = {
     "refused": "the API server refuses: {message:…}",
     "forbidden": "the API server refuses its requests: {message:…}",
     "no matching pods": "no pod matches {selector}",
+    "pods deleted": "every pod that matches {selector} has been deleted",
     "failed": "{message:…}",
     "NotReady": "{subject} is NotReady",
 }
@@ -115,6 +117,7 @@ IN_PROGRAM = (
 FACTS = (
     "missing",
     "unregistered",
+    "pods deleted",
     "failed",
     "job failed",
     "cordoned",

@@ -17,6 +17,7 @@ from kubelab.sim.kernel import EFFECT_KEY, Event
 from kubelab.sim.reasons import Subject
 
 ROLES = ("apiserver", "controller-manager", "scheduler")
+PODS_SPARED = Fact("pods spared")
 
 
 def iter_effects(story: Comparison, new_faults: list[Problem]) -> Iterator[Effect]:
@@ -87,7 +88,7 @@ def _build_fault(story: Comparison, fault: Problem) -> Effect:
 def _list_spared(story: Comparison) -> list[Fact]:
     has_own_apps = not all(map(is_system, story.now.apps))
     is_spared = has_own_apps and _list_lost_roles(story)
-    return [Fact("pods spared")] if is_spared else []
+    return [PODS_SPARED] if is_spared else []
 
 
 def count_objects(story: Comparison) -> Fact:

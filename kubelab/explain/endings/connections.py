@@ -38,7 +38,7 @@ LOOKUPS = 3
 API_SERVICE = Subject("Service", "default/kubernetes")
 NETWORK_KINDS = ("Service", "Endpoints", "EndpointSlice", "NetworkPolicy", "Namespace", "Pod")
 # Deleting a Service, or all of its pods, is meant to cut its clients off.
-INTENDED = ("missing", "no matching pods")
+INTENDED = ("missing", "no matching pods", "pods deleted")
 # These failures depend on the node of the client.
 LOCAL = ("stale rules", "partitioned", "no local endpoint")
 

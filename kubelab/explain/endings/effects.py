@@ -67,7 +67,9 @@ def _list_arrival_facts(story: Comparison, old: App | None, app: App) -> tuple[F
     delay_ns = ready_ns or story.measure_delay(app.subject)
     result = _add_delay(story, apps.find_result(old, app), delay_ns)
     turnover = apps.find_turnover(old, app) if old else None
-    return (result, turnover) if turnover else (result,)
+    earlier = story.find_earlier_problem(app.subject)
+    was_stuck = earlier and earlier.reason == "rollout" and earlier.root.reason != "paused"
+    return result, *filter(None, [Fact("unstuck") if was_stuck else None, turnover])
 
 
 def _iter_removals(story: Comparison) -> Iterator[Effect]:
@@ -83,11 +85,13 @@ def _iter_removals(story: Comparison) -> Iterator[Effect]:
 
 
 def _build_removal(story: Comparison, subject: Subject, pods: list[Obj]) -> Effect:
-    remaining = filter(None, (story.now.find(get_subject(pod)) for pod in pods))
+    remaining = list(filter(None, (story.now.find(get_subject(pod)) for pod in pods)))
     if subject.kind == "Pod":
         fact = Fact("pod gone")
     elif orphans := sum(map(is_active, remaining)):
         fact = Fact("gone without pods", {"count": orphans})
+    elif remaining:
+        fact = Fact("gone before pods", {"count": len(remaining)})
     else:
         fact = Fact("gone with pods" if pods else "gone", {"count": len(pods)})
     fact = _add_delay(story, fact, story.measure_delay(subject))
@@ -157,4 +161,16 @@ def _iter_other_objects(story: Comparison, known: set[Subject]) -> Iterator[Effe
         elif new and (not old or uid_of(old) != uid_of(new)):
             yield Effect(EffectKind.NEW, subject)
         elif fields := story.list_fields(subject):
-            yield Effect(EffectKind.CHANGED, subject, fields=fields)
+            facts = _list_new_backends(story, subject)
+            yield Effect(EffectKind.CHANGED, subject, facts=facts, fields=fields)
+
+
+def _list_new_backends(story: Comparison, subject: Subject) -> tuple[Fact, ...]:
+    """Return the apps that a Service selects, if its selector has changed."""
+    old, new = story.before.find(subject), story.now.find(subject)
+    selector = get(new, "spec", "selector") if subject.kind == "Service" else None
+    if not (new and selector) or selector == get(old, "spec", "selector"):
+        return ()
+    pods = list(filter(is_active, story.now.problems.stored.list_pods(new)))
+    names = sorted({story.get_owner(get_subject(pod)).key.partition("/")[2] for pod in pods})
+    return (Fact("selects", {"count": len(pods), "names": names}),) if pods else ()

@@ -10,7 +10,7 @@ from kubelab.explain.problems import Problem, RootCause
 from kubelab.sim.reasons import Subject
 
 # Unlike a policy, these reasons for a failed connection cannot be intended.
-MISROUTED = ("closed port", "no named port", "no server", "stale rules")
+MISROUTED = ("closed port", "no named port", "no server", "stale rules", "stale endpoint")
 
 
 class Rank(IntEnum):

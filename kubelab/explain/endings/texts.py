@@ -26,7 +26,7 @@ TEXTS = {
     **CAUSES,
     # What became of the change.
     "problem": "{problem}",
-    "refused": "Nothing changed, because the API server refused your request: {reason}",
+    "refused": "Your request changed nothing, because the API server refused it: {reason}",
     "partly refused": "the API server refused your request: {reason}",
     "unanswered": "Your request is not stored, because {reason}",
     "cycle": "the same change keeps repeating: {step}",
@@ -40,6 +40,7 @@ TEXTS = {
     "no address": "Its name and address no longer lead to the pods",
     "no controller": "{subject} has no address, because no ingress controller serves it yet",
     "endpoints": "{subject} has {count:ready endpoint}",
+    "selects": "{subject} now selects {count:pod} of {names}",
     "nothing new": "Nothing changed, because your request asked for nothing new",
     "load running": "the load is running",
     "load stopped": "the load has stopped",
@@ -61,6 +62,7 @@ TEXTS = {
     "resized": "{app} now has {count:pod} instead of {earlier}{took}",
     "recovered": "{app} now has {count:Ready pod}{took}",
     "healed": "{app} is back to {count:pod}{after}",
+    "unstuck": "Its rollout is no longer stuck",
     "moved": "{app} now runs on {nodes}{took}",
     "new image": "{app} now runs {images} in {count:pod}{took}",
     "new template": "{app} now runs the new template in {count:pod}{took}",
@@ -85,6 +87,7 @@ TEXTS = {
     "gone": "{subject} is gone{after}",
     "pod gone": "{subject} is gone{after}, and no controller replaces it",
     "gone with pods": "{subject} is gone{after}, along with its {count:pod}",
+    "gone before pods": "{subject} is gone, but {count} of its pods {count:remains|remain}",
     "gone without pods": "{subject} is gone{after}, but has left {count:pod} running",
     # Nodes and components.
     "setting changed": "{change}",

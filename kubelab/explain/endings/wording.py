@@ -8,8 +8,9 @@ from enum import IntEnum, auto
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption
 from kubelab.explain.endings.comparison import is_system
-from kubelab.explain.endings.components import find_etcd_state
+from kubelab.explain.endings.components import PODS_SPARED, find_etcd_state
 from kubelab.explain.endings.record import (
+    MISROUTED,
     Connection,
     Effect,
     EffectKind,
@@ -252,6 +253,13 @@ def _iter_results(ending: Ending) -> Iterator[Sentence]:
         for one in _list_results(ending)[:MAX_LISTED]:
             if one is not headline:
                 yield Need.DETAIL, describe_fact(one.facts[0], one.subject)
+    for one in ending.effects:
+        if one is headline or one.rank <= Rank.APP:
+            continue
+        if one.facts and one.kind is EffectKind.CHANGED and one.subject in change.written:
+            yield Need.DETAIL, describe_fact(one.facts[0], one.subject)
+        elif PODS_SPARED in one.facts and not ending.clients.lost:
+            yield Need.DETAIL, describe_fact(PODS_SPARED)
 
 
 # Clients.
@@ -327,6 +335,8 @@ def _describe_loss(ending: Ending) -> str:
         and not _is_told(first.problem, headline.problem)
     ):
         return f"{text}, because {first.problem.root.brief}"
+    if first.problem and first.problem.cause and first.problem.reason in MISROUTED:
+        return f"{text}, because {first.problem.brief}"
     return text
 
 

@@ -22,6 +22,7 @@ from kubelab.api.client import verbs
 from kubelab.api.clusterlike import ClusterLike, TerminalLike
 from kubelab.explain.actions import has_actions, has_changes
 from kubelab.explain.index import get_readings
+from kubelab.explain.story import join_latest_stories
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import Event
 from kubelab.views.core.controls.control import Refused
@@ -217,11 +218,19 @@ class Journal:
             with self._record_action(text or "", None):
                 self._copy_named_files(session, line)
                 self.perform(kind, text)
+                if self._follows_typed_action():
+                    join_latest_stories(self.cluster)
         else:
             self._copy_named_files(session, line)
             self.perform(kind, text)
             self._forget_look()
             self.on_change()
+
+    def _follows_typed_action(self) -> bool:
+        """Check whether the latest input is an action, and the action before it was typed."""
+        if self.is_at_start or not has_actions(self.cluster, self.entries[-1].start.events):
+            return False
+        return self.entries[self.done[-1].first].kind in ("feed", FILES)
 
     def _copy_named_files(self, session: TerminalLike, line: str | None) -> None:
         if line is not None and (copies := session.read_notebook_files(line)):

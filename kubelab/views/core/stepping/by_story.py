@@ -45,7 +45,10 @@ def arrive_at_action(view: View, start: int) -> Arrival | None:
     """Go to the action that the user took after an event, if it has begun a story."""
     story = get_story(view.cluster, len(view.cluster.trace))
     chapters = projection.retell(view, story)
-    is_new = [one.start > start and (one.kind == ACTION or story.start > start) for one in chapters]
+    is_new = [
+        story.start > start or (one.kind == ACTION and max(one.events, default=one.start) > start)
+        for one in chapters
+    ]
     if not any(is_new):
         return None
     index = is_new.index(True)

@@ -1,0 +1,82 @@
+"""After two actions, the ending accounts for both, and blames neither for the other's effect."""
+
+import pytest
+
+from kubelab.explain.story import get_story
+from tests.explain.laws.laws import press
+from tests.explain.test_ending_record import boot, finish
+from tests.views.test_controls import Page
+
+
+@pytest.fixture
+def c():
+    return boot().fork()
+
+
+def enter(page, *lines):
+    for line in lines:
+        page.ask("type", kind="feed", text=line)
+    return page
+
+
+def read_ending(page):
+    press(page, "finish")
+    return page.head["sentence"]["text"]
+
+
+@pytest.mark.parametrize("action", ["delete deployment web", "scale deployment web --replicas=0"])
+def test_a_pod_that_cannot_terminate_is_not_why_a_removed_app_is_down(c, action):
+    c.faults.stop(f"kubelet/{c.list('Pod', 'default')[-1]['spec']['nodeName']}")
+    ending, text = finish(c, action)
+    assert "Terminating" in c.kubectl("get pods -l app=web")
+    assert [one.problem.root.reason for one in ending.clients.lost] == ["pods deleted"]
+    assert c.diagnose("service/web").root_cause.reason == "pods deleted"
+    assert "along with" not in text
+
+
+def test_stale_endpoints_lead_to_the_stopped_controller_manager(c):
+    c.faults.stop("controller-manager")
+    ending, text = finish(c, "delete pods -l app=web")
+    assert ending.clients.lost[0].problem.root_cause == ending.root_cause
+    assert "still lists a pod that is gone" in text
+
+
+def test_a_change_that_an_outage_blocks_leaves_the_pods_running(c):
+    page = enter(Page(c.show()), "kubectl scale deployment web --replicas=4", "stop etcd-1")
+    assert "keep running" in read_ending(page)
+    assert c.curl("client", "http://web/").status == 200
+
+
+@pytest.mark.parametrize(
+    ("line", "phrase"),
+    [
+        ("kubectl -n kube-system scale deployment coredns --replicas=1", "coredns now has 1 pod"),
+        ("kubectl set selector service web run=client", "web now selects 1 pod of client"),
+    ],
+)
+def test_writes_that_are_typed_without_a_step_share_an_ending(c, line, phrase):
+    page = enter(Page(c.show()), line, "kubectl scale deployment web --replicas=3")
+    assert "web" in page.head["sentence"]["what"] and page.head["sentence"]["who"] == "You"
+    text = read_ending(page)
+    assert phrase in text and "web now has 3 pods" in text
+    page.ask("undo")
+    assert "web now has 3 pods" not in read_ending(page)
+
+
+@pytest.mark.parametrize(
+    "line",
+    ["kubectl scale deployment web --replicas=2", "kubectl -n none create configmap a", "add_node"],
+)
+def test_other_typed_actions_keep_a_story_of_their_own(c, line):
+    page = enter(Page(c.show()), "kubectl scale deployment web --replicas=3")
+    size = len(c.trace)
+    enter(page, line)
+    assert get_story(c, len(c.trace)).start > size
+    assert "Nothing changed" not in read_ending(page)
+
+
+def test_a_rollout_that_one_of_the_actions_unblocks_is_mentioned(c):
+    patch = '{"spec":{"template":{"spec":{"nodeSelector":{"disk":"ssd"}}}}}'
+    finish(c, f"patch deployment web -p '{patch}'")
+    _, text = finish(c, "label node node-3 disk=ssd", "scale deployment web --replicas=3")
+    assert "no longer stuck" in text

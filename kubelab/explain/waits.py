@@ -25,6 +25,8 @@ MIN_WAIT_NS = 7 * SECOND
 BRIEF_NS = 2 * SECOND
 # A countdown stays this long after its end, while the resulting write is on its way.
 WRITE_NS = SECOND // 10
+# A program that never ends, such as `sleep infinity`, has a timer that is longer than this.
+ENDLESS_NS = 10 * 365 * 86400 * SECOND
 PROBE_TIMERS, SYSTEM = ("probe delay", "liveness delay", "next probe"), "kube-system/"
 
 
@@ -118,7 +120,7 @@ def list_pending_waits(world: World) -> list[Wait]:
     waits = [
         _build_wait(hold, hooks, world.now, hold.until_ns)._replace(cause=hold.event)
         for hold in holds
-        if hold.until_ns > world.now - WRITE_NS and not _is_routine(world, hold)
+        if -WRITE_NS < hold.until_ns - world.now < ENDLESS_NS and not _is_routine(world, hold)
     ]
     return sorted(waits, key=lambda wait: (wait.until_ns, wait.holder))
 

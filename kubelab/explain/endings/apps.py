@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from kubelab.api.objects import Obj, get, name_of, uid_of
 from kubelab.explain.endings.comparison import App, Comparison
 from kubelab.explain.endings.record import Fact
-from kubelab.explain.inference import count_restarts, count_wanted_pods
+from kubelab.explain.inference import count_restarts, count_wanted_pods, is_ready
 from kubelab.explain.logs import read_errors
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Milestone
@@ -58,6 +58,14 @@ def _compare_sizes(old: App, new: App) -> Fact:
     if new.obj["kind"] == "DaemonSet" and _list_nodes(old.active) != _list_nodes(new.active):
         return Fact("moved", {"nodes": _list_nodes(new.active)})
     return Fact("healed", {"count": count})
+
+
+def find_resize(old: App, new: App) -> tuple[Fact, ...]:
+    """Return the new size of an app that has reached it, whatever else it waits for."""
+    wanted = count_wanted_pods(new.obj)
+    has_arrived = len(new.active) == wanted and all(map(is_ready, new.active))
+    is_resized = has_arrived and wanted != count_wanted_pods(old.obj)
+    return (_compare_sizes(old, new),) if is_resized else ()
 
 
 def find_update_rule(old: App, new: App) -> Fact | None:

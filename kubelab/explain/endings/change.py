@@ -59,6 +59,8 @@ def _find_wait(story: Comparison) -> Change | None:
         problem = app.problem if app else story.now.failures.get(subject)
         if problem and _is_blocking(story, subject, problem):
             facts = apps.list_failure_facts(story, problem)
+            if app and (old := story.before.apps.get(subject)):
+                facts += apps.find_resize(old, app)
             return Change(Fate.WAITING, subject, Rank.BLOCKED, facts, problem)
     return None
 
@@ -184,7 +186,7 @@ def _iter_write_facts(story: Comparison, write: Milestone) -> Iterator[Fact]:
     obj, is_new = story.now.find(subject), write.kind is MilestoneKind.USER_CREATED
     if write.kind is MilestoneKind.USER_DELETED:
         yield Fact("gone" if kind == "Pod" else "deleted", {"kind": kind, "name": write.name})
-        if kind == "Service":
+        if kind == "Service" and not _may_have_stale_rules(story):
             yield Fact("no address")
     elif kind == "Ingress" and is_new and not get(obj, "status", "loadBalancer", "ingress"):
         yield Fact("no controller")
@@ -194,6 +196,11 @@ def _iter_write_facts(story: Comparison, write: Milestone) -> Iterator[Fact]:
         yield Fact("no pod changed because", {"rule": rule})
         if kind in SETTINGS:
             yield Fact("refresh")
+
+
+def _may_have_stale_rules(story: Comparison) -> bool:
+    outages = story.now.problems.outages
+    return bool(outages.groups) or any(name.startswith("kube-proxy/") for name in outages.stopped)
 
 
 def _has_new_endpoints(story: Comparison, service: Subject) -> bool:

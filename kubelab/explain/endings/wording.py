@@ -51,6 +51,7 @@ MAX_ERROR_PARTS, MAX_SYMPTOM_LENGTH = 2, 90
 MAX_LISTED = 2
 # The links of a chain that add nothing between the symptom and the root cause.
 OBVIOUS = ("node lost", "NotReady", "degraded", "rollout", "no endpoints", "no class", "undecided")
+HARMLESS = ("cordoned", "paused", "suspend", "left over")
 SYMPTOMS = {
     "rollout": "the rollout of {app} is stuck",
     "degraded": "{app} is stuck with {ready} of {wanted:pod} Ready",
@@ -436,9 +437,14 @@ def _is_among(problem: Problem, others: list[Problem]) -> bool:
 
 
 def _sum_up(ending: Ending, problems: list[Problem]) -> str:
-    subjects = []
+    """Name what has problems. A harmless state keeps its own words, because it is none."""
+    subjects, states = [], []
     for one in problems:
+        if one.reason in HARMLESS and len(states) < MAX_LISTED:
+            states.append(one.text)
+            continue
         subjects += [Subject(one.subject.kind, name) for name in one.names] or [_get_owner(one)]
     names = list(dict.fromkeys(map(name_app, subjects)))
     row = "other problems" if ending.headline.problem else "problems remain"
-    return describe_fact(Fact(row, {"names": names, "count": len(names)}))
+    rest = describe_fact(Fact(row, {"names": names, "count": len(names)})) if names else ""
+    return join_sentences([rest, *states])

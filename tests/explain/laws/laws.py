@@ -19,6 +19,7 @@ TABS = ("scheduler", "etcd", "dns", "node")
 LOOKS = ("kubectl get pods -o wide", "kubectl auth can-i get pods", "etcdctl member list")
 WEB = ("Service", "default/web")
 REQUESTS = 4
+DAY_SECONDS = 86400
 DIAGNOSED_KINDS = ("Pod", "Deployment", "Service", "StatefulSet", "DaemonSet", "Job")
 
 WRITTEN_KINDS = (*DIAGNOSED_KINDS, "CronJob", "Node", "ConfigMap", "Namespace", "NetworkPolicy")
@@ -132,7 +133,7 @@ class Run:
             if number == detour:
                 self.check_tabs()
                 self.check_look()
-            press(page, "step")
+            self.check_step()
         else:
             self.require("ending", False, f"there is none after {MAX_PRESSES} steps")
             return
@@ -144,6 +145,14 @@ class Run:
         self.check_clients(ending, before)
         self.check_effects(ending, before)
         self.check_steadiness(ending)
+
+    def check_step(self):
+        """Take a step. Something else can interrupt a countdown, but not days before its end."""
+        chapter = self.position.chapter
+        press(self.page, "step")
+        if chapter.kind == "wait":
+            left = (chapter.wait.until_ns - self.cluster.world.now) / 1e9
+            self.require("order", left < DAY_SECONDS, f"{left:.0f} s remain of: {chapter.title}")
 
     def check_silence(self, before):
         """An action without a story has changed nothing that waiting would not have."""

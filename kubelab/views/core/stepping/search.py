@@ -11,7 +11,7 @@ from contextlib import AbstractContextManager, nullcontext
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain import idle
-from kubelab.explain.chapter import CHAPTER, ENDING, REPEAT, WAIT, Position
+from kubelab.explain.chapter import CHAPTER, ENDING, REPEAT, WAIT, Chapter, Position
 from kubelab.explain.holds import list_holds
 from kubelab.explain.outline import MAX_CHAPTERS, WAVE_GAP_NS
 from kubelab.explain.story import Story, get_story
@@ -132,6 +132,13 @@ def follow_story(cluster: ClusterLike, passed: Position, is_found: Callable[[], 
         passed = max(passed, chapters[-1].position)
 
 
+def _is_next_long_wait(shown: Chapter, last: Chapter, now_ns: int) -> bool:
+    """Check whether the wait that was shown has only led to another, which needs its own step."""
+    if not (shown.wait and last.wait and last.kind == WAIT):
+        return False
+    return last.wait.timer != shown.wait.timer and last.wait.until_ns > now_ns + idle.QUIET_NS
+
+
 def find_next_chapter(cluster: ClusterLike, position: Position) -> Search:
     """Advance until a chapter after a position is complete, or the story is over."""
     if not can_run_ahead(cluster):
@@ -164,6 +171,9 @@ def find_next_chapter(cluster: ClusterLike, position: Position) -> Search:
             # The wait began earlier, but has only now become apparent.
             return
         is_crossing = due <= crossed_ns
+        if shown and chapters and not is_crossing:
+            if _is_next_long_wait(shown[0], chapters[-1], world.now):
+                return
         if is_crossing:
             until = min([crossed_ns, *(w.until_ns + SECOND for w in story.list_waits(cluster))])
         elif chapters and chapters[-1].kind == ENDING:

@@ -54,7 +54,7 @@ def describe_stopped(names: list[str], outages: Outages) -> Fault:
     roles = set(map(get_role, names))
     running = {get_role(one) for one in world.components if one not in outages.stopped}
     if outages.members[1:] and set(names) & set(outages.members) and lacks_majority(outages):
-        text += ", so etcd has no quorum"
+        text += f", {'so' if set(names) <= set(outages.members) else 'and'} etcd has no quorum"
         return Fault(subject, "no quorum", text, f"Start {labels}.", {"names": names})
     if roles <= REPLICATED_ROLES & running:
         text += f", but {'other replicas are' if names[1:] else 'another replica is'} running"

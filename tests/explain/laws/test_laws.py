@@ -27,6 +27,22 @@ def test_a_quick_sample(name):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    ("name", "words"),
+    [
+        ("clean:0:app/resources", "Insufficient cpu"),
+        ("clean:0:app/autoscale", "300 s before it scales"),
+        ("clean:0:node/fill-memory", "before it clears the pressure condition"),
+        ("clean:0:app/pause:app/image:app/replicas", "4 pods instead of 2"),
+        ("crash-loop:0:node/drain", "node-3 is cordoned"),
+    ],
+)
+def test_a_story_obeys_the_laws_and_tells_a_fact(name, words):
+    run = Run(cases.Case.parse(name)).play()
+    assert not run.faults and words in " ".join(run.log), run.report()
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("number", range(600 if EVERY else 24))
 def test_a_random_case(number):
     check(cases.draw_case(number))

@@ -433,7 +433,11 @@ class Problems:
         else:
             component = settings.get_pod_component(obj)
         if problem.reason in (*IN_PROGRAM, *NEEDS_NETWORK, "pull failed", "cannot start"):
-            if setting := self.settings.find_failure(component):
+            # An API server exits if it cannot reach etcd.
+            needed = (
+                [settings.get_component("etcd", node)] if component in self.outages.servers else []
+            )
+            for setting in filter(None, map(self.settings.find_failure, [component, *needed])):
                 return problem._replace(cause=blame_setting(setting))
         names = (*settings.SUSPECTS.get(problem.reason, ()), f"{problem.values.get('probe')}Probe")
         if setting := self.settings.find(component, names):
@@ -504,6 +508,10 @@ class Problems:
             if own := self.static_pod_problems.get(settings.get_pod_component(obj)):
                 return own
         problem = self._find_symptom(obj)
+        if problem and problem.reason == "restarts" and settings.is_static(obj) and is_ready(obj):
+            # A control plane component runs only after it has passed its checks at startup.
+            if settings.get_pod_component(obj) not in ("", *self.outages.stopped):
+                return None
         if problem and obj["kind"] in ("Pod", "Node") and problem.subject == get_subject(obj):
             return self._add_setting(obj, problem)
         return problem

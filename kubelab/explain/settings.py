@@ -151,7 +151,7 @@ def name_setting(one: Difference) -> str:
         owner = "kube-proxy's "
     if one.component == "coredns" and file == "Corefile":
         return f"the {one.setting} plugin in the Corefile"
-    noun = "flag" if one.setting.startswith("--") else "field"
+    noun = "flag" if one.setting.startswith("-") else "field"
     return f"the {one.setting} {noun} in {owner}{file}{place}"
 
 

@@ -93,6 +93,14 @@ EDITS = {
         RESTART,
         "kubelet.conf",
     ),
+    "etcd port": (
+        "control-plane",
+        f"{MANIFESTS}/etcd.yaml",
+        "/listen-client/s/2379/2389/g",
+        "",
+        "--listen-client-urls",
+    ),
+    "kubelet login": ("control-plane", API_SERVER, "/--kubelet-client/d", "", "Unauthorized"),
     "CNI": ("node-1", "/etc/cni/net.d/10-kubelab.conf", "s/{/junk/", "", "10-kubelab.conf"),
 }
 

@@ -141,7 +141,10 @@ def _add_faults(case: Case, answer: Answer) -> Answer:
     text = answer.text()
     reasons = set(GENERAL_FAULTS) - ({"partitioned"} if "network partition" in text else set())
     faults = [one.text for one in case.problems.faults if one.reason in reasons]
-    faults += [one.text for one in problems.failed_settings]
+    for setting in problems.failed_settings:
+        if setting.text not in text:
+            faults.append(f"{setting.text}. {setting.detail}".rstrip(". "))
+            answer = answer._replace(says=answer.says.removesuffix(" No problems found."))
     notes = [f"Also, {fault}." for fault in faults if fault not in text]
     return _lower_confidence(answer._replace(notes=(*answer.notes, *notes)))
 

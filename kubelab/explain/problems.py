@@ -372,6 +372,9 @@ class Problems:
                 text = "a network partition keeps the control plane from storing changes"
                 if node and outages.is_cut_off(node):
                     text = f"a network partition cuts {node} off from the API server"
+                elif any(map(outages.can_write, set(outages.servers) - outages.stopped)):
+                    who = faults.name_component(running[0], self.cluster.world)
+                    text = f"a network partition keeps {who} from storing changes"
                 return _from_fault(faults.describe_partition(outages, text))
         for fault in self.faults:
             if fault.reason == "expired" and fault.values["certificate"] == "apiserver":

@@ -253,7 +253,8 @@ def _iter_results(ending: Ending) -> Iterator[Sentence]:
     elif not _is_side_effect(ending):
         for one in _list_results(ending)[:MAX_LISTED]:
             if one is not headline:
-                yield Need.DETAIL, describe_fact(one.facts[0], one.subject)
+                need = Need.OUTAGE if one.kind is EffectKind.GONE else Need.DETAIL
+                yield need, describe_fact(one.facts[0], one.subject)
     for one in ending.effects:
         if one is headline or one.rank <= Rank.APP:
             continue
@@ -438,13 +439,19 @@ def _is_among(problem: Problem, others: list[Problem]) -> bool:
 
 def _sum_up(ending: Ending, problems: list[Problem]) -> str:
     """Name what has problems. A harmless state keeps its own words, because it is none."""
-    subjects, states = [], []
+    subjects: list[Subject] = []
+    states: list[str] = []
+    leaving: list[str] = []
     for one in problems:
         if one.reason in HARMLESS and len(states) < MAX_LISTED:
             states.append(one.text)
             continue
+        if one.reason == "unconfirmed" and _get_owner(one) != one.subject:
+            # Its app may be complete without it.
+            leaving.append(f"a Terminating pod of {name_app(_get_owner(one))}")
+            continue
         subjects += [Subject(one.subject.kind, name) for name in one.names] or [_get_owner(one)]
-    names = list(dict.fromkeys(map(name_app, subjects)))
+    names = list(dict.fromkeys([*map(name_app, subjects), *leaving]))
     row = "other problems" if ending.headline.problem else "problems remain"
     rest = describe_fact(Fact(row, {"names": names, "count": len(names)})) if names else ""
     return join_sentences([rest, *states])

@@ -77,6 +77,13 @@ TYPED = {
     "{name: out}, spec: {podSelector: {}, policyTypes: [Egress]}}' | kubectl apply -f -",
 }
 
+# Lines that only make sense together, so random cases leave them out.
+LINES = {
+    "create": "kubectl create deployment api --image=nginx --replicas=2",
+    "expose": "kubectl expose deployment api --port=80",
+    "scale": "kubectl scale deployment api --replicas=3",
+}
+
 
 class Case(NamedTuple):
     surrounding: str
@@ -130,9 +137,12 @@ def list_actions(surrounding):
 
 def perform(page, cluster, action):
     """Carry out an action as a user would. Return its commands, or nothing if it is not offered."""
+    if "+" in action:
+        # These follow each other without a Step in between.
+        return "\n".join(perform(page, cluster, one) for one in action.split("+"))
     menu, _, name = action.partition("/")
     if menu == "typed":
-        command = fill_in(cluster, TYPED[name])
+        command = fill_in(cluster, (TYPED | LINES)[name])
         page.ask("type", kind="feed", text=command)
     elif control := open_menu(page, cluster, menu).get(action):
         value = VALUES.get(action, "")

@@ -114,7 +114,7 @@ class Run:
 
     def play_story(self, action):
         page, start = self.page, len(self.cluster.trace)
-        before = self.cluster.fork()
+        before, opening = self.cluster.fork(), take_shot(page)
         self.log.append("$ " + cases.perform(page, self.cluster, action))
         if self.position.story.start <= start:
             self.check_silence(before)
@@ -138,6 +138,9 @@ class Run:
             self.require("ending", False, f"there is none after {MAX_PRESSES} steps")
             return
         self.check_order(shots, chapters)
+        if "+" in action:
+            early = sorted(shots[0].pods.keys() - opening.pods.keys())
+            self.require("order", not early, f"{early} are drawn before the first Step")
         self.check_tabs()
         self.check_retracing(shots)
         ending = chapters[-1].ending

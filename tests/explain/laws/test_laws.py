@@ -35,11 +35,25 @@ def test_a_quick_sample(name):
         ("clean:0:node/fill-memory", "before it clears the pressure condition"),
         ("clean:0:app/pause:app/image:app/replicas", "4 pods instead of 2"),
         ("crash-loop:0:node/drain", "node-3 is cordoned"),
+        ("crash-loop:1:node/drain", "Pod client is gone"),
+        ("clean:1:controller-manager/isolate:pod/force", "keeps the controller manager from"),
+        ("clean:1:typed/create+typed/expose", "creates 2 new pods of api"),
     ],
 )
 def test_a_story_obeys_the_laws_and_tells_a_fact(name, words):
     run = Run(cases.Case.parse(name)).play()
     assert not run.faults and words in " ".join(run.log), run.report()
+
+
+@pytest.mark.slow
+@pytest.mark.xfail(
+    strict=True,
+    raises=AssertionError,
+    reason="a click or a second write to one object begins a new story, past the first one's steps",
+)
+@pytest.mark.parametrize("actions", ["typed/create+typed/scale", "app/replicas+service/port"])
+def test_a_second_action_skips_no_step_of_the_first(actions):
+    check(cases.Case("clean", 1, (actions,)))
 
 
 @pytest.mark.slow

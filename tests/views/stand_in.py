@@ -14,6 +14,7 @@ from kubelab.api.podresources import get_pod_requests
 from kubelab.control_plane.scheduler.decision import Decision, PluginScores
 from kubelab.control_plane.scheduler.framework.interface import Status
 from kubelab.control_plane.scheduler.narration import build_event_detail
+from kubelab.sim.differences import DifferenceLog
 from kubelab.sim.hold_log import HoldLog
 from kubelab.sim.kernel import EPOCH_NS, SECOND, Event
 from kubelab.sim.links import Links
@@ -98,6 +99,7 @@ class Parts:
         self.seq = 0
         self.replacements = {}
         self.holds = HoldLog()
+        self.differences = DifferenceLog()
         self.links = Links()
         self.switches = {}
         self.is_reopened = False

@@ -19,6 +19,7 @@ def test_a_pod_waits_in_the_tray_until_it_is_bound() -> None:
     view = views.cluster(cluster, by="message")
     assert not view.frame["tray"]
     assert [row["short"] for row in view.frame["nodes"][0]["pods"]] == ["old-1", "web"]
+    assert not view.back().frame["tray"], "the binding comes before the summary"
     view.back()
     assert [row["short"] for row in view.frame["tray"]] == ["web"]
     assert [row["short"] for row in view.frame["nodes"][0]["pods"]] == ["old-1"]

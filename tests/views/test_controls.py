@@ -502,7 +502,12 @@ def select_coredns(page):
 @pytest.mark.parametrize(
     ("kind", "control", "value", "outcome"),
     [
-        ("ReplicaSet", "delete", "", "got 3 new pods. ReplicaSet web-567cd74cd7 was created again"),
+        (
+            "ReplicaSet",
+            "delete",
+            "",
+            "ReplicaSet web-567cd74cd7 was created again. web is back to 3 pods",
+        ),
         ("Pod", "kill", "", "The kubelet has restarted the container in pod web-"),
         ("Pod", "labels", {"labels": "app=debug"}, "web has released pod web-"),
         ("Deployment", "orphan", "", "is gone, but has left 3 pods running"),

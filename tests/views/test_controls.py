@@ -544,7 +544,7 @@ def test_a_restarted_dns_server_is_not_called_stopped(page):
     select_coredns(page)
     page.use("selected-stop")
     ending = finish(page)
-    assert "restarted in pod coredns" in ending and "is stopped" not in ending
+    assert "restarted the container in pod coredns" in ending and "is stopped" not in ending
 
 
 @pytest.mark.parametrize(("name", "count"), [("scheduler", 4), ("kube-proxy/node-1", 3)])

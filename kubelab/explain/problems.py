@@ -272,11 +272,18 @@ class Problems:
     """What is wrong with a cluster now, or was wrong just after an event.
 
     `store` replaces the objects at that event, for a chapter that is drawn at a cut.
+    `reveals` includes the settings that an incident has changed for the learner to find.
     """
 
     def __init__(
-        self, cluster: ClusterLike, event: int | None = None, store: SnapshotLike | None = None
+        self,
+        cluster: ClusterLike,
+        event: int | None = None,
+        store: SnapshotLike | None = None,
+        *,
+        reveals: bool = False,
     ) -> None:
+        self.hidden_until = -1 if reveals else cluster.history.hidden_until
         size = len(cluster.trace)
         self.cluster, self.event = cluster, size if event is None else event
         now_ns = cluster.trace[self.event - 1].ns if 0 < self.event < size else cluster.world.now
@@ -290,7 +297,7 @@ class Problems:
 
     @cached_property
     def settings(self) -> Settings:
-        return Settings(self.cluster.world, self.event)
+        return Settings(self.cluster.world, self.event, self.hidden_until)
 
     @cached_property
     def failed_settings(self) -> list[Problem]:
@@ -421,8 +428,22 @@ class Problems:
                     )
                 )
                 if problem.is_lasting and not is_echo:
+                    if problem.root.reason == "probe fails" and get_role(component) == "scheduler":
+                        problem = problem._replace(cause=self._find_sync_failure(component, pod))
                     problems[component] = problem
         return problems
+
+    def _find_sync_failure(self, scheduler: str, pod: Obj) -> Problem | None:
+        """Say why a scheduler cannot read from its node's API server, which it must to be Ready."""
+        node, outages = get(pod, "spec", "nodeName"), self.outages
+        if outages.links.is_partitioned(scheduler, settings.get_component("kube-apiserver", node)):
+            text = "a network partition cuts it off from the API server"
+            return _from_fault(faults.describe_partition(outages, text))
+        for fault in faults.iter_faults(outages, self.stored):
+            is_needed = fault.values.get("certificate") in ("apiserver", "scheduler")
+            if is_needed and fault.subject.key == node:
+                return _from_fault(fault)
+        return None
 
     def _add_setting(self, obj: Obj, problem: Problem) -> Problem:
         """Continue the problem of a pod or a node to the changed setting that lies behind it."""

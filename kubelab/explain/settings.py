@@ -73,8 +73,15 @@ def is_static(pod: Obj) -> bool:
 class Settings:
     """The changed settings that take effect, just after an event."""
 
-    def __init__(self, world: World, event: int) -> None:
-        self.changed = [one for one in world.differences.list_all(event) if one.is_simulated]
+    def __init__(self, world: World, event: int, hidden_until: int) -> None:
+        simulated = [one for one in world.differences.list_all(event) if one.is_simulated]
+        self.changed = [one for one in simulated if one.event > hidden_until]
+        # The components that fail because of a setting that an incident has changed.
+        self.hidden_failures = {
+            get_component(one.component, one.node)
+            for one in simulated
+            if one.is_failure and one.event <= hidden_until
+        }
         if is_manual(world):
             # These machines begin without a CNI file.
             self.changed = [one for one in self.changed if one.file != cni.DIRECTORY]

@@ -126,6 +126,9 @@ def _join_reasons(group: Group, reasons: list[str]) -> str:
     is_sequence = first.source and all(one.source == first.source for one in group)
     if is_sequence and len(reasons) == 2 and len("".join(reasons)) < MAX_REASON_LENGTH:
         return join_sentences([reasons[0], f"Then {to_lower(reasons[1])}"])
+    if first.kind is MilestoneKind.EXITED:
+        text = f"In pod {first.subject.key.rpartition('/')[2]}, {to_lower(reasons[0])}"
+        return join_sentences([shorten_note(text, MAX_REASON_LENGTH)])
     return join_sentences([f"For example, {to_lower(reasons[0])}"])
 
 

@@ -9,6 +9,8 @@ from kubelab import Cluster, views
 from kubelab.explain.endings import connections
 from kubelab.explain.problems import Problems
 from kubelab.explain.story import get_story
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.stage import Stage
 
 MANIFESTS = "/etc/kubernetes/manifests"
 SCHEDULER, API_SERVER = f"{MANIFESTS}/kube-scheduler.yaml", f"{MANIFESTS}/kube-apiserver.yaml"
@@ -230,3 +232,30 @@ def test_a_service_without_a_creation_time_gets_endpoints():
     c.terminal(f"etcdctl put /registry/services/specs/default/raw '{json.dumps(service)}'")
     c.run(2)
     assert "raw-" in str(c.kubectl("get endpointslices"))
+
+
+def test_an_ending_does_not_give_away_an_incident():
+    stage = Stage(packs.load_item(*packs.resolve_location("cka/all-pending")))
+    c = stage.cluster.fork()
+    c.rewind(stage.since - 1)
+    c.kubectl("run probe --image=nginx")
+    text = finish(c)[1]
+    assert "scheduler" in text and "--kubeconfig" not in text and "log says" not in text
+    assert "--kubeconfig" in diagnose(c, "pod/probe")
+    c.shell("control-plane", f"sed -i s/schedule.conf/typo.conf/ {SCHEDULER}")
+    assert "typo.conf" in finish(c)[1]
+
+
+def test_a_scheduler_is_not_ready_because_of_a_partition(c):
+    c.terminal("partition scheduler")
+    ending, text = finish(c)
+    assert ending.root_cause.reason == "partitioned" and "statuscode" not in text
+
+
+def test_one_of_three_api_servers_has_an_expired_certificate():
+    c = Cluster(nodes=1, control_plane="kubeadm", etcd=3)
+    c.run(20)
+    c.faults.expire("apiserver")
+    assert finish(c)[1].startswith("The apiserver certificate on control-plane has expired")
+    chapters = get_story(c, len(c.trace)).list_chapters(c)
+    assert any(one.why.startswith("In pod kube-") for one in chapters)

@@ -13,6 +13,7 @@ from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Milestone
 from kubelab.explain.problems import IN_PROGRAM, Problem
 from kubelab.explain.sentences import shorten_note
+from kubelab.explain.settings import get_pod_component
 from kubelab.explain.transitions import describe_memory_limit, get_container, list_images
 from kubelab.sim.plurals import get_natural_sort_key
 
@@ -143,7 +144,9 @@ def _iter_pod_evidence(story: Comparison, root: Problem, pod: Obj) -> Iterator[F
     for one in story.milestones:
         if one.kind is MilestoneKind.DROPPED and root.reason in IN_PROGRAM:
             yield Fact("connections dropped", {"reason": one})
-    if container and root.root_cause.reason == "crash back-off":
+    # The log would name the setting that the learner has to find.
+    is_hidden = get_pod_component(pod) in story.now.problems.settings.hidden_failures
+    if container and root.root_cause.reason == "crash back-off" and not is_hidden:
         for line in read_errors(story.cluster, pod, container):
             yield Fact("log", {"line": shorten_note(line)})
 

@@ -79,6 +79,10 @@ def _build_fault(story: Comparison, fault: Problem) -> Effect:
         facts += _list_spared(story) or [Fact("same pods")] * (not story.changed)
     # A cordon is told as the write that it is.
     rank = Rank.ASIDE if fault.reason == "cordoned" else Rank.FAULT
+    symptoms = story.now.problems.static_pod_problems.values()
+    if fault.reason == "expired" and any(one.root == fault for one in symptoms):
+        # The certificate matters more than the pod of the control plane that shows it.
+        rank = Rank.BLOCKED
     if setting and not story.is_fault and not is_manifest_removed(setting):
         # Whatever else has happened follows from the edit.
         rank, facts = Rank.BLOCKED, facts[:1] + [Fact("suspected")] * fault.root.is_inferred

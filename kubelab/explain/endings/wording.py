@@ -166,6 +166,8 @@ def _describe_problem(problem: Problem) -> str:
         return explain(problem, f"{app} has failed")
     if problem.cause and problem.cause.setting and problem.subject.kind == "Pod":
         return f"{app} fails, because {problem.root.brief}"
+    if problem.cause and problem.reason == "probe fails":
+        return explain(problem, f"{app} is not Ready")
     symptom = SYMPTOMS.get(problem.reason, "")
     return explain(problem, fill_template(symptom, {**problem.values, "app": app}))
 

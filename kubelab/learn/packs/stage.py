@@ -73,6 +73,8 @@ class Stage:
         # The learner's own work has no event limit.
         self.cluster.history.end = float("inf")
         self.since = len(self.cluster.trace)
+        if self.broke or item.kind == INCIDENT:
+            self.cluster.history.hidden_until = self.since
         self.last = self.cluster.trace[self.since - 1]
         self.before = InitialState(self.cluster.fork())
 

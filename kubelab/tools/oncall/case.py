@@ -60,7 +60,7 @@ class Case:
     """One call of `diagnose`. It reads the user's cluster, and experiments only on forks."""
 
     def __init__(self, cluster: ClusterLike, diagnose: Callable[[Case, Obj], Answer]) -> None:
-        self.cluster, self.problems = cluster, Problems(cluster)
+        self.cluster, self.problems = cluster, Problems(cluster, reveals=True)
         self.stored, self.facts = self.problems.stored, coverage.get_import_facts(cluster)
         self._diagnose = diagnose
         self._seen: set[Subject] = set()

@@ -184,7 +184,9 @@ def test_old_actions_in_small_rows_are_marked():
 def test_a_toleration_does_not_hold_up_the_replacement_of_ended_pods():
     c = break_cluster("shutdown_node node-2", 40)
     assert c.get("deployment/shop")["status"]["readyReplicas"] == 2
-    assert "reported as ended" in views.architecture(c).state()["head"]["sentence"]["text"]
+    text = views.architecture(c).state()["head"]["sentence"]["text"]
+    assert "A pod stays on the tainted node until its tolerationSeconds (300" in text
+    assert "replace" not in text
 
 
 def test_evicted_pods_are_counted_and_not_called_completed():

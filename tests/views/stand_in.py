@@ -7,6 +7,7 @@ and each step plays one, so the test controls exactly what the view sees.
 
 from __future__ import annotations
 
+from types import SimpleNamespace
 from typing import Any, NamedTuple
 
 from kubelab.api.objects import freeze, get
@@ -117,6 +118,7 @@ class StandIn:
 
     has_terminal = False
     journal = None
+    history = SimpleNamespace(hidden_until=-1)
 
     def __init__(self) -> None:
         self.trace = Trace()

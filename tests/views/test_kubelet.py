@@ -231,9 +231,11 @@ def test_termination_counts_down_the_grace_period(cluster):
 def test_without_a_choice_the_view_follows_the_pod_in_trouble(cluster):
     cluster.kubectl("run healthy --image=nginx")
     cluster.run(8)
-    view = views.kubelet(cluster, by="chapter").step(9)
+    view = views.kubelet(cluster, by="chapter")
     assert view.frame["pod"] == "default/web" and "web" in view.told
-    assert view.use("pod", "healthy").frame["pod"] == "default/healthy"
+    # An earlier problem does not take over the ending of another pod's story.
+    assert view.step(9).frame["pod"] == "default/healthy" and "healthy is Ready" in view.told
+    assert view.use("pod", "web").frame["pod"] == "default/web"
     with pytest.raises(ValueError, match="pod"):
         view.use("pod", "")
 

@@ -73,8 +73,8 @@ def kubelet(
 
     Args:
         cluster: The cluster.
-        pod: The pod, as `web`, `pod/web` or `shop/web`. By default, the view follows the most
-            interesting pod: one that is in trouble, or else the newest.
+        pod: The pod, as `web`, `pod/web` or `shop/web`. By default, the view opens on a pod
+            that is in trouble, or else on the newest. Each step shows the pod that it is about.
         namespace: The namespace of the pod, if its name does not include one.
         by: The size of a step: `message`, `decision`, `chapter` or `outcome`.
         play: Whether to ask you to predict each step before showing it.

@@ -253,9 +253,18 @@ def test_a_scheduler_is_not_ready_because_of_a_partition(c):
 
 
 def test_one_of_three_api_servers_has_an_expired_certificate():
-    c = Cluster(nodes=1, control_plane="kubeadm", etcd=3)
-    c.run(20)
+    c = boot(control_plane="kubeadm", etcd=3).fork()
     c.faults.expire("apiserver")
     assert finish(c)[1].startswith("The apiserver certificate on control-plane has expired")
     chapters = get_story(c, len(c.trace)).list_chapters(c)
     assert any(one.why.startswith("In pod kube-") for one in chapters)
+
+
+def test_api_servers_without_a_quorum_are_neither_the_cause_nor_ready():
+    c = boot(control_plane="kubeadm", etcd=3).fork()
+    c.terminal("stop etcd-2; stop etcd-3")
+    ending, text = finish(c)
+    assert ending.subject.kind == "component" and "quorum" in text
+    c.faults.stop("runtime/node-1")
+    c.run(400)
+    assert finish(c)[0].subject.key == "runtime/node-1"

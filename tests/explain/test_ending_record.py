@@ -6,6 +6,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.explain.endings import forks, remedies
+from kubelab.explain.endings.builder import EndingBuilder
 from kubelab.explain.endings.record import EffectKind, Fate
 from kubelab.explain.hold_reasons import HOLD_REASONS
 from kubelab.explain.problems import REMEDIES
@@ -207,3 +208,21 @@ def test_a_story_that_never_comes_to_rest_still_ends(c, command, phrase):
     c.kubectl(command)
     last = step_until(views.architecture(c, by="chapter")).chapters[-1]
     assert last.ending and phrase in last.title + last.why and c.world.now - start < 300 * SECOND
+
+
+def test_an_ending_outlasts_the_compaction_of_its_start(c):
+    first, _ = finish(c, "scale deployment web --replicas=3")
+    story = get_story(c, len(c.trace))
+    builder = EndingBuilder(story.start, story.bystanders)
+    builder.build(c, [], None)
+    c.terminal(f"etcdctl compact {c.revision}")
+    assert builder.build(c, [], None).subject == first.subject
+
+
+def test_an_app_that_has_replaced_its_evicted_pods_has_no_problem(c):
+    for name in ("api", "shop"):
+        c.apply(manifest(name, 3))
+    finish(c, "scale deployment web --replicas=3")
+    c.faults.take_pids("node-3")
+    text = finish(c)[1]
+    assert "a failed pod of web" in text.lower()

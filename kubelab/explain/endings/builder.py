@@ -36,6 +36,9 @@ class EndingBuilder:
         action = find_action(cluster, self.start)
         if action and self._before is None:
             self._before = State(cluster, self.start - 1)
+        elif action and self._before:
+            # etcd may have compacted that revision since it was last read.
+            self._before.problems.stored.moment = cluster.at(event=self.start - 1)
         before = self._before if action else None
         story = Comparison(cluster, action, before, milestones, self.bystanders)
         new_faults, old_faults = components.split_faults(story)

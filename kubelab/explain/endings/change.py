@@ -9,6 +9,7 @@ from kubelab.explain.endings import apps
 from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.components import count_objects
 from kubelab.explain.endings.record import Change, Fact, Fate, Rank
+from kubelab.explain.faults import lacks_majority
 from kubelab.explain.field_changes import list_changed_fields
 from kubelab.explain.holds import describe_hold, find_subject
 from kubelab.explain.inference import is_deleted
@@ -43,7 +44,7 @@ def find_change(story: Comparison, repeated: Milestone | None) -> Change:
     """Return the fate of the action. `repeated` is what keeps happening, if anything does."""
     change = (
         _find_wait(story)
-        or _find_cycle(repeated)
+        or _find_cycle(story, repeated)
         or _find_refusal(story)
         or _find_reversal(story)
         or _find_response(story)
@@ -73,8 +74,11 @@ def _is_blocking(story: Comparison, subject: Subject, problem: Problem) -> bool:
     return is_deleted(new) or uid_of(old) != uid_of(new) or old.get("spec") != new.get("spec")
 
 
-def _find_cycle(repeated: Milestone | None) -> Change | None:
+def _find_cycle(story: Comparison, repeated: Milestone | None) -> Change | None:
     if repeated is None:
+        return None
+    if repeated.kind is MilestoneKind.STATIC_POD and lacks_majority(story.now.problems.outages):
+        # An API server keeps restarting without etcd, which undoes nothing.
         return None
     fact = Fact("cycle", {"step": repeated})
     return Change(Fate.UNDONE, repeated.subject, Rank.REJECTED, (fact,), is_contested=True)

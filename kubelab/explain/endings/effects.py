@@ -9,10 +9,11 @@ from kubelab.api.podstatus import is_true
 from kubelab.explain.endings import apps
 from kubelab.explain.endings.comparison import OWNERS, App, Comparison, is_system
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
+from kubelab.explain.faults import lacks_majority
 from kubelab.explain.holds import find_subject
 from kubelab.explain.inference import get_subject, is_active
 from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.explain.settings import get_pod_component
+from kubelab.explain.settings import get_pod_component, is_static
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Subject
 
@@ -22,6 +23,9 @@ def list_effects(story: Comparison) -> list[Effect]:
     # While the API server is stopped, its mirror pod stays Ready.
     stopped = story.now.problems.outages.stopped
     running = [app for app in story.changed if get_pod_component(app.obj) not in stopped]
+    if story.now.problems.find_outage():
+        # No mirror pod can be updated, so its status says nothing about a restarted container.
+        running = [app for app in running if not is_static(app.obj)]
     arrivals = [_build_arrival(story, app) for app in running if not app.problem]
     effects = [*_iter_removals(story), *_iter_brief_jobs(story), *arrivals]
     # Workloads matter more than single pods, except for a pod that has just left one.
@@ -139,6 +143,10 @@ def _list_failures(story: Comparison, results: list[Effect]) -> list[Effect]:
 def _is_incidental(story: Comparison, subject: Subject, changed: set[Subject]) -> bool:
     """Check whether an object's new problem is beside the point of the story."""
     if story.is_unrelated(subject):
+        return True
+    outages, app = story.now.problems.outages, story.now.apps.get(subject)
+    if app and lacks_majority(outages) and get_pod_component(app.obj) in outages.servers:
+        # An API server is expected to fail without etcd.
         return True
     if subject.kind == "Service":
         # A Service is expected to lose its endpoints along with its app.

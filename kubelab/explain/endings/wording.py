@@ -448,9 +448,10 @@ def _sum_up(ending: Ending, problems: list[Problem]) -> str:
         if one.reason in HARMLESS and len(states) < MAX_LISTED:
             states.append(one.text)
             continue
-        if one.reason == "unconfirmed" and _get_owner(one) != one.subject:
+        if one.reason in ("unconfirmed", "left over") and _get_owner(one) != one.subject:
             # Its app may be complete without it.
-            leaving.append(f"a Terminating pod of {name_app(_get_owner(one))}")
+            state = "failed" if one.reason == "left over" else "Terminating"
+            leaving.append(f"a {state} pod of {name_app(_get_owner(one))}")
             continue
         subjects += [Subject(one.subject.kind, name) for name in one.names] or [_get_owner(one)]
     names = list(dict.fromkeys([*map(name_app, subjects), *leaving]))

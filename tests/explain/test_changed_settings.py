@@ -1,6 +1,7 @@
 """Endings and `diagnose` follow a failure to the setting that was changed."""
 
 import json
+import os
 from functools import cache
 
 import pytest
@@ -260,6 +261,7 @@ def test_one_of_three_api_servers_has_an_expired_certificate():
     assert any(one.why.startswith("In pod kube-") for one in chapters)
 
 
+@pytest.mark.skipif(not os.environ.get("KUBELAB_EVERY"), reason="runs in the sweep")
 def test_api_servers_without_a_quorum_are_neither_the_cause_nor_ready():
     c = boot(control_plane="kubeadm", etcd=3).fork()
     c.terminal("stop etcd-2; stop etcd-3")

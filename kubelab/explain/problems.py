@@ -652,6 +652,11 @@ class Problems:
             return None
         if any(one.reason == "network" for one in self.holds.get(get_subject(pod), ())):
             return None
+        if not is_deleted and node == self.find_outage():
+            # An outage of the API does not explain a failure that the kubelet has reported.
+            reported = inference.infer(self.stored, pod)
+            if reported and reported.reason in ("crash back-off", "pull failed", "probe kills"):
+                return None
         state = Inference("unconfirmed" if is_deleted else "node lost")
         return _from_state(get_subject(pod), state, node)
 

@@ -226,3 +226,10 @@ def test_an_app_that_has_replaced_its_evicted_pods_has_no_problem(c):
     c.faults.take_pids("node-3")
     text = finish(c)[1]
     assert "a failed pod of web" in text.lower()
+
+
+def test_an_outage_is_not_blamed_for_an_earlier_failure(c):
+    finish(c, "run flaky --image=busybox -- false", "run typo --image=nginx:missing")
+    c.faults.stop("etcd-1")
+    reasons = {one.root_cause.reason for one in finish(c)[0].earlier}
+    assert reasons == {"crash back-off", "pull failed"}

@@ -214,7 +214,7 @@ def test_a_write_to_an_isolated_leader_is_followed_until_it_is_lost() -> None:
     view = views.raft(running_cluster(), by="chapter")
     old = view.frame["leader"]
     view.use("isolate-leader").select("component", old)
-    assert "Your write times out" in view.use("selected-put").told
+    assert "Your write times out" in view.use("selected-put").step(4).told
     assert "timed out" in drawn_text(view, "label/")
     new = view.run(30).frame["leader"]
     # The write stays in sight, however far the other logs grow.
@@ -227,6 +227,8 @@ def test_a_write_to_an_isolated_leader_is_followed_until_it_is_lost() -> None:
         *("Partition", "Your write", "Timeout", "Election", "Steps down", "No result"),
         *("Heal", "Overwritten"),
     ]
+    # The member has missed more entries than one message holds.
+    assert f"{old} appends entries" in view.step().told
     assert "Your write is lost, because" in view.step().told
 
 
@@ -242,13 +244,13 @@ def test_the_death_of_the_leader_takes_three_steps(by: str) -> None:
 
 def test_a_read_shows_its_value_and_fails_without_a_quorum() -> None:
     view = views.raft(led(), by="chapter")
-    assert "Your write is committed" in view.use("put").told
-    assert "Your read returns “red”" in view.use("get").told
+    assert "Your write is committed" in view.use("put").step().told
+    assert "Your read returns “red”" in view.use("get").step().told
     stale = next(name for name in ("etcd-1", "etcd-2") if name != view.frame["leader"])
     view.select("component", stale).use("selected-isolate").use("put")
-    assert "Your read returns “green”" in view.use("get").told
-    assert "Your read returns “red”" in view.use("selected-get-stale").told
-    assert "Your read times out" in view.use("selected-get").told
+    assert "Your read returns “green”" in view.use("get").step().told
+    assert "Your read returns “red”" in view.use("selected-get-stale").step().told
+    assert "Your read times out" in view.use("selected-get").step(2).told
 
 
 @pytest.mark.parametrize(

@@ -45,8 +45,10 @@ def arrive_at_action(view: View, start: int) -> Arrival | None:
     """Go to the action that the user took after an event, if it has begun a story."""
     story = get_story(view.cluster, len(view.cluster.trace))
     chapters = projection.retell(view, story)
+    # A view's own chapters can reach back into earlier stories.
     is_new = [
-        story.start > start or (one.kind == ACTION and max(one.events, default=one.start) > start)
+        min(story.start, one.end) > start
+        or (one.kind == ACTION and max(one.events, default=one.start) > start)
         for one in chapters
     ]
     if not any(is_new):

@@ -277,7 +277,7 @@ class EndpointSliceController(PodFollower):
         for item, ports, rows in plan.updates:
             desired = self._build_slice(service, plan.family, ports, rows, trigger_timestamp, item)
             if desired != item:
-                decide_slice_update(self, service, item, desired, self.matcher.pods.get)
+                decide_slice_update(self, service, item, desired, self.pods.get)
                 self.update(desired)
         for ports, rows in plan.creates:
             decide_endpoints(self, "create")

@@ -258,7 +258,8 @@ class PodFollower(Controller):
     def follow(self) -> None:
         """Start watching Services and pods."""
         self.triggers: dict[str, str] = {}
-        self.matcher = PodMatcher(self.watch("v1/Pod"))
+        self.pods = self.watch("v1/Pod")
+        self.matcher = PodMatcher(self.pods)
         self.watch("v1/Pod", "on_pod")
         self.services = self.watch("v1/Service", "on_service")
 

@@ -172,7 +172,10 @@ def test_a_button_does_what_its_method_does(command, method):
     assert press(page, command)[1] == getattr(view, method)().state()["head"]["sentence"]["text"]
 
 
-def test_ctrl_c_ends_a_long_step_and_the_next_one_continues(page, monkeypatch):
+def test_ctrl_c_ends_a_long_step_and_the_next_one_continues(page, monkeypatch, request):
+    # Ctrl-C is ignored if the tests run in the background.
+    inherited = signal.signal(signal.SIGINT, signal.default_int_handler)
+    request.addfinalizer(lambda: signal.signal(signal.SIGINT, inherited))
     view, handler, read_until = (
         page.live.view.end(),
         signal.getsignal(signal.SIGINT),

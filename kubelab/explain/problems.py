@@ -661,7 +661,7 @@ class Problems:
             return None
         if any(one.reason == "network" for one in self.holds.get(get_subject(pod), ())):
             return None
-        if not is_deleted and node == self.find_outage():
+        if not is_deleted and node in (self.find_outage(), self.find_outage("etcd")):
             # An outage of the API does not explain a failure that the kubelet has reported.
             reported = inference.infer(self.stored, pod)
             if reported and reported.reason in ("crash back-off", "pull failed", "probe kills"):

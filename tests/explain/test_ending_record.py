@@ -230,6 +230,6 @@ def test_an_app_that_has_replaced_its_evicted_pods_has_no_problem(c):
 
 def test_an_outage_is_not_blamed_for_an_earlier_failure(c):
     finish(c, "run flaky --image=busybox -- false", "run typo --image=nginx:missing")
-    c.faults.stop("etcd-1")
+    c.terminal("stop etcd-1; stop apiserver-1")
     reasons = {one.root_cause.reason for one in finish(c)[0].earlier}
     assert reasons == {"crash back-off", "pull failed"}

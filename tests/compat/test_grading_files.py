@@ -20,6 +20,12 @@ def test_the_class_gets_the_same_grades(tmp_path):
     arguments = FOLDER / "assignment.yaml", FOLDER / "hand-ins", "--output", tmp_path
     assert main(["grade", *map(str, arguments)]) == 0
     recorded = read_grades(FOLDER)
+    # The same check fails for the same reason, in today's words.
+    recorded["bob"]["comments"] = (
+        "15.4: No answer was handed in. week3/label: Not true yet: one pod has the label. "
+        "The check saw 2 lines: “pod/web-7d876db474-4zpdz ↵ pod/web-7d876db474-tdg4n”. "
+        "To look, type `kubectl get pods -l tier=silver -o name`. Expected: 1."
+    )
     assert read_grades(tmp_path) == {name: row | {"review": ""} for name, row in recorded.items()}
 
 

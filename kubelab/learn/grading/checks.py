@@ -114,6 +114,8 @@ def describe_exception(error: BaseException) -> str:
 
 def _describe_failure(error: CheckFailedError) -> str:
     if error.finding.condition:
-        return describe_finding(error.finding, Labels(DEFAULT_LABELS))
+        finding = describe_finding(error.finding, Labels(DEFAULT_LABELS))
+        # Unlike Check, a mark may give the answer away, and the answer can depend on the seed.
+        return f"{finding} Expected: {error.wanted}." if error.wanted else finding
     parts = {"Checked": error.looked_at, "Found": error.saw, "Expected": error.wanted}
     return " ".join(f"{label}: {text}." for label, text in parts.items() if text)

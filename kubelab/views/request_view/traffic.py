@@ -500,7 +500,8 @@ def build_inputs(view: View, data: dict[str, Any]) -> list[Control]:
     controls = {
         "pod": Control("pod", "", "text", pod, title="From pod"),
         "url": Control("url", "requests", "text", data["url"]),
-        "send": Control("hundred", f"Send {BATCH_SIZE}", run=batch),
+        # The point of a batch is its totals, so the view stays at the last request.
+        "send": Control("hundred", f"Send {BATCH_SIZE}", run=batch, then=lambda view, _: view),
     }
     return [place_control(control, slot, view.width) for slot, control in controls.items()]
 

@@ -33,7 +33,8 @@ def test_the_news_of_a_failed_probe_reaches_the_rules():
 def test_a_wrong_port_fails_with_three_ready_endpoints():
     page = run_cell("kube-proxy/wrong-port")
     tell(page)
-    assert_in_order([press_end(page)], "3 ready endpoints", "100% of the requests fail")
+    assert_in_order([press_end(page)], "port 8080", "listen on 80", "100% of the requests fail")
+    assert "3 endpoints" in page.live.view.picture().svg()
     assert "8080" in follow_suggestion(page)
 
 

@@ -150,6 +150,7 @@ def test_the_scheduler_logs_settings_without_effect(c):
         "control-plane",
         "cd /etc/kubernetes; "
         "printf 'kind: KubeSchedulerConfiguration\\nparallelism: 2\\n' > s.yaml; "
+        "echo 'clientConnection: {kubeconfig: /etc/kubernetes/scheduler.conf}' >> s.yaml; "
         "sed -i -e 's|--leader-elect=true|--config=/etc/kubernetes/s.yaml|' "
         "-e 's|ath: /etc/kubernetes/scheduler.conf|ath: /etc/kubernetes|' "
         "-e s/FileOrCreate/Directory/ manifests/kube-scheduler.yaml",

@@ -470,8 +470,8 @@ class Problems:
             needed = (
                 [settings.get_component("etcd", node)] if component in self.outages.servers else []
             )
-            for setting in filter(None, map(self.settings.find_failure, [component, *needed])):
-                return problem._replace(cause=blame_setting(setting))
+            for failure in filter(None, map(self.settings.find_failure, [component, *needed])):
+                return problem._replace(cause=blame_setting(failure))
         names = (*settings.SUSPECTS.get(problem.reason, ()), f"{problem.values.get('probe')}Probe")
         if setting := self.settings.find(component, names):
             return problem._replace(cause=blame_setting(setting)._replace(is_inferred=True))

@@ -466,7 +466,6 @@ def test_a_server_exits_if_a_simulated_option_is_invalid(c, image, line, error):
         ("traefik/whoami", f"--port {SERVICE_URL}", f"--port {SERVICE_URL}"),
         (AGNHOST, "netexec --http-port=80 --prot=1", "--prot=1"),
         ("kubelab/http", "--port=9000", "--port=9000"),
-        ("coredns/coredns", "-conf /etc/coredns/Corefile -dns.port 54", "-dns.port 54"),
     ],
 )
 def test_a_server_logs_the_arguments_that_it_ignores(c, image, line, ignored):
@@ -474,3 +473,11 @@ def test_a_server_logs_the_arguments_that_it_ignores(c, image, line, ignored):
     notices = [row for row in c.kubectl("logs server").splitlines() if row.startswith("kubelab:")]
     assert get_exit(c, "server") is None
     assert [row.partition("ignored: ")[2] for row in notices] == [ignored] * bool(ignored)
+
+
+def test_coredns_names_an_ignored_flag_and_exits_without_its_corefile(c):
+    start(c, "server", "coredns/coredns", args=["-dns.port", "54"])
+    [notice] = [row for row in c.kubectl("logs server").splitlines() if row.startswith("kubelab:")]
+    assert "-dns.port" in notice and get_exit(c, "server") is None
+    start(c, "broken", "coredns/coredns", args=["-conf", "/etc/coredns/Corefile"])
+    assert get_exit(c, "broken") == 1

@@ -144,19 +144,28 @@ def test_the_magic_uses_the_notebooks_folder_and_removes_nothing(c):
 
 def test_the_widget_replays_its_editor_and_ignores_tab(monkeypatch):
     monkeypatch.delenv("KUBELAB_STILL", raising=False)
-    Path("private").write_text("host")
+    Path("private").write_text("top secret")
+    Path("notebook").mkdir()
+    monkeypatch.chdir("notebook")
+    Path("note").write_text("first")
     task = learn.practice("cka/refused")
     inputs = [
-        ("line", "cat private; docker ps; vi cm.yaml"),
+        ("line", "cat ../private; docker ps; vi cm.yaml"),
         ("save", "{apiVersion: v1, kind: ConfigMap, metadata: {name: mine}}"),
         ("complete", "kubectl get pod "),
         ("page", "localhost:1"),
         ("line", "ssh node-1"),
         ("end", ""),
+        ("line", "k create configmap note --from-file=note"),
         ("line", "k apply -f cm.yaml; hint"),
     ]
     for kind, text in inputs:
         task.on_command({"do": "terminal", "type": kind, "text": text})
     assert "No such file" in task.lines[1] and "not available" in task.lines[2]
     assert task.lines[-1] == "configmap/mine created" and task.said.startswith("Hint 1")
-    assert list(learn.practice("cka/refused").cluster.trace) == list(task.cluster.trace)
+    screen = "\n".join(task.lines)
+    assert "top secret" not in screen and "note from the notebook's folder" in screen
+    Path("note").write_text("second")
+    replayed = learn.practice("cka/refused").cluster
+    assert list(replayed.trace) == list(task.cluster.trace)
+    assert replayed.get("configmap/note")["data"] == {"note": "first"}

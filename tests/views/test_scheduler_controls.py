@@ -100,6 +100,15 @@ def test_a_request_counts_the_sidecar_and_raises_the_limit():
     assert (view.frame["cpu"], view.frame["bound"]) == (3000, "node-2")
 
 
+def test_a_preview_before_the_binding_compares_with_the_real_decision():
+    cluster = start().cluster
+    cluster.kubectl("delete pod report")
+    view = cluster.show().select("tab", "scheduler").innermost.use("new-pod")
+    assert not view.frame["bound"]
+    for cpu, words in (("600", "still go to node-1"), ("3000", "go to node-2 instead of node-1")):
+        assert words in view.use("cpu", cpu).state()["head"]["sentence"]["text"]
+
+
 def test_the_scoring_survives_saving(tmp_path):
     view = start().use("strategy", "MostAllocated").use("weight", "3").use("apply")
     view.cluster.save(tmp_path / "packed.kubelab")

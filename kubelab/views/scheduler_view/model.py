@@ -238,6 +238,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             data["preview"] = data["is_edited"] and " && ".join(data["apply"][1])
             data["obstacle"] = queue.find_obstacle(cluster, cursor.event, record.preview.pod)
             data["nomination"] = ""
+            data["original_winner"] = record.event.detail.get("node") or ""
         data |= _describe_decision(scene, record, part)
         if data["done"] and data["exists"]:
             data["changed_nodes"] = _list_changed_nodes(cluster, record.event, moment)

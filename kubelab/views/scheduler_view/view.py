@@ -162,9 +162,11 @@ def _describe_preview(data: dict[str, Any]) -> str:
             explain_lead(data["points"]) if data["points"] else "no other node passes the filters."
         )
         reason = reason if data["points"] or data["all"] == data["total"] else "it needs no score."
-        still = "still " * (winner == data["bound"])
+        # During the steps of a decision, the pod is not bound yet.
+        original = data["bound"] or data.get("original_winner")
+        still = "still " * (winner == original)
         is_tie = data["points"] and not data["points"]["lead"]["value"]
-        instead = f" instead of {data['bound']}" if data["bound"] and not (still or is_tie) else ""
+        instead = f" instead of {original}" if original and not (still or is_tie) else ""
         return f"{start}, {pod} would {still}go to {winner}{instead}: {reason}"
     if data["victims"]:
         victims = join_names([key.rpartition("/")[2] for key in data["victims"]])

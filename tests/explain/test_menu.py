@@ -20,6 +20,8 @@ from tests.explain.nonsense import (
 )
 from tests.views.test_controls import Page
 
+pytestmark = pytest.mark.slow
+
 FOLDER = Path(__file__).with_name("menu")
 QUESTIONS = [one for group in menu.GROUPS.values() for one in group.questions]
 MAX_PRESSES = 60

@@ -7,6 +7,8 @@ from kubelab.explain.problems import Problems
 from kubelab.sim.reasons import Subject
 from tests.views.stories import manifest
 
+pytestmark = pytest.mark.slow
+
 APP = Subject("Deployment", "default/app")
 BAD_PROBE = {"httpGet": {"port": 80, "path": "/healthz"}}
 SLEEPER = {"image": "busybox", "command": ["sleep", "infinity"]}

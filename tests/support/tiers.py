@@ -19,7 +19,6 @@ control_plane/apiserver/*
 control_plane/controllers/*
 control_plane/etcd/*
 control_plane/scheduler/*
-explain/test_menu.py
 learn/packs/test_checks.py
 learn/packs/test_lesson_choice.py
 learn/packs/test_reading.py
@@ -67,6 +66,7 @@ EXCLUDED_MARKERS = {"browser", "native", "pyodide", "skipif", "slow"}
 TESTS = {
     "explain/laws/test_laws.py": "test_a_quick_sample*",
     "compat/test_grading_files.py": "*",
+    "explain/test_menu.py": "*",
     "explain/test_told.py": "*[[]deployment*",
     "learn/diy/test_finale.py": "test_a_single_reference_solution*",
     "learn/test_challenges.py": "test_reopening_*",

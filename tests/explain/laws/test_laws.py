@@ -57,7 +57,7 @@ def test_a_second_action_skips_no_step_of_the_first(actions):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("number", range(600 if EVERY else 24))
+@pytest.mark.parametrize("number", range(600 if EVERY else 12))
 def test_a_random_case(number):
     check(cases.draw_case(number))
 

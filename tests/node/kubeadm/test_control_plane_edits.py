@@ -22,6 +22,8 @@ from tests.node.kubeadm.edits import (
     wait_until_healthy,
 )
 
+pytestmark = pytest.mark.slow
+
 MANIFESTS = f"{KUBERNETES_DIR}/manifests"
 MACHINE = manifests.ControlPlaneNode(FIRST, "192.168.0.2", ((FIRST, "192.168.0.2"),))
 API, MANAGER, SCHEDULER = "kube-apiserver", "kube-controller-manager", "kube-scheduler"

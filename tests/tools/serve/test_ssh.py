@@ -61,7 +61,8 @@ def test_files_open_in_a_local_editor_and_are_written_back(served, capsys, monke
     monkeypatch.setenv("EDITOR", "sed -i s/node/edge/")
     monkeypatch.setattr("sys.stdin", io.StringIO("cd /etc\nsudo vi hostname\ncat hostname\n"))
     assert main(["ssh", "node-1"]) == 0
-    assert capsys.readouterr().out == "edge-1\n"
+    notice = "kubelab: the change to /etc/hostname is not simulated and has no effect"
+    assert capsys.readouterr().out == f"{notice}\nedge-1\n"
 
 
 def test_a_command_receives_standard_input(served, capsys, monkeypatch):

@@ -166,7 +166,10 @@ def test_following_a_log_misses_no_line_when_it_is_rotated(c, monkeypatch):
 def test_hey_reports_all_of_its_requests_after_trims_and_a_suspend(c, monkeypatch):
     monkeypatch.setattr(statistics, "MIN_KEPT_SECONDS", 10)
     c.kubectl("run hey --image=williamyeh/hey --restart=Never -- -n 480 -c 2 -q 1 http://web")
-    run_trimmed(c, 2)
+    run_trimmed(c, 1)
+    # The history is only cut at a snapshot, so make sure that one falls within hey's run.
+    c.history.keep_within_reach()
+    run_trimmed(c, 1)
     c.history.suspend(NIGHT)
     run_trimmed(c, 3)
     report = c.kubectl("logs hey")

@@ -5,10 +5,9 @@ Programs that unpack the tuple, or write it as JSON or as a row of a table, keep
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple, cast
+from typing import NamedTuple, TypeVar, cast
 
-if TYPE_CHECKING:
-    from typing_extensions import Self
+_Self = TypeVar("_Self", bound="ExtendedTuple")
 
 
 class ExtendedTuple:
@@ -18,7 +17,7 @@ class ExtendedTuple:
     tuple, an instance is compared and hashed by its items alone.
     """
 
-    def _replace(self, **changes: object) -> Self:
+    def _replace(self: _Self, **changes: object) -> _Self:
         fields = cast(NamedTuple, self)._fields
         items = [changes.pop(name, getattr(self, name)) for name in fields]
         if unknown := [name for name in changes if not hasattr(self, name)]:

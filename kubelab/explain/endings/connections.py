@@ -249,7 +249,7 @@ def _may_affect_clients(story: Comparison) -> bool:
         return False
     if story.is_fault or story.action.verb in NODE_COMMAND_VERBS:
         return True
-    subjects = {one.subject for one in story.milestones}
+    subjects = dict.fromkeys(one.subject for one in story.milestones)
     relevant = (one for one in subjects if one.kind in NETWORK_KINDS or is_system(one))
     return any(not story.is_unrelated(story.get_owner(one)) for one in relevant)
 

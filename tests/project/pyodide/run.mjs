@@ -13,7 +13,10 @@ python.mountNodeFS("/project", path.resolve(project));
 python.globals.set("module", module);
 python.globals.set("arguments", args);
 process.exitCode = await python.runPythonAsync(`
-import os, runpy, sys
+import os, runpy, sys, time
+
+# The benchmarks read this clock, which overflows in Pyodide after 36 minutes.
+time.process_time = time.perf_counter
 
 # Compiled modules do not lie beside their sources: those belong to the machine.
 sys.dont_write_bytecode = False

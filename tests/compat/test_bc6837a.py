@@ -15,6 +15,7 @@ from kubelab import learn
 from kubelab.cli.main import main
 from kubelab.learn import student
 from kubelab.learn.packs import packs, selftest
+from kubelab.node.programs.pyapp import compiler
 from tests.learn.grading.hand_ins import read_grades
 from tests.project.site.test_lab import Browser
 
@@ -74,7 +75,9 @@ def test_a_pack_of_format_2_passes_its_test(folder, name):
     assert selftest.check_item(*packs.resolve_location(f"week4/{name}"), seeds=1).problems == []
 
 
-def test_a_link_of_version_4_opens_solved(folder):
+def test_a_link_of_version_4_opens_solved(folder, monkeypatch):
+    # The page replaces this function with one that refuses Python from a link.
+    monkeypatch.setattr(compiler, "compile_source", compiler.compile_source)
     fragment = (HAND_INS / "dan.txt").read_text().strip().partition("#")[2]
     link = json.loads(zlib.decompress(urlsafe_b64decode(fragment + "=="), -15))
     browser = Browser()

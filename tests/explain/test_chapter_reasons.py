@@ -172,7 +172,8 @@ LINKS = {
             manifest("front", 1, image="nginx:alpine", readinessProbe=CALLS_BACK),
         ],
         DENY,
-        "NetworkPolicy drops a connection|fails the readiness probe|Stuck|no rule in deny",
+        "NetworkPolicy drops a connection|No rule in deny|fails the readiness probe|Stuck"
+        "|can no longer reach Service back, because NetworkPolicy deny drops",
     ),
 }
 

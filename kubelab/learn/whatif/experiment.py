@@ -24,7 +24,7 @@ from kubelab.learn.packs.verdicts import fork_cluster
 from kubelab.learn.whatif import cell_script
 from kubelab.learn.whatif.cell_text import CellCommand
 from kubelab.learn.whatif.files import is_question, read_files, read_script_files
-from kubelab.learn.whatif.subject import Options, choose_subject
+from kubelab.learn.whatif.subject import Options, choose_subject, rehearse_pod
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core.arguments import Misuse, require_one_of
 from kubelab.views.core.controls.journal import get_journal
@@ -116,6 +116,8 @@ class QuestionExperiment:
         if not is_edited:
             script = Script("", tuple(split_steps(self.commands))) if cell else script
             self.commands = _format_commands(runner, script)
+        self.since = stage.since
+        self.announced_pod = None if is_edited else rehearse_pod(runner, self.item)
         self.choice = self.answer = self.problem = ""
         # The number of the cluster's inputs at the start, and after the commands.
         self.start = len(stage.cluster.history.inputs)

@@ -1,11 +1,15 @@
-"""Choose what a view shows of an edited cell, from the events that its commands caused."""
+"""Choose what a view shows of a question or an edited cell, from what its commands do."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj
 from kubelab.explain.actions import REQUEST_VERBS, get_action_log
+from kubelab.explain.past import find_object
+from kubelab.learn.packs.items import Item, Script
+from kubelab.learn.packs.runner import Runner
 from kubelab.sim.kernel import Event
 from kubelab.views.core.arguments import parse_pod_name
 from kubelab.views.dashboard_view.tabs import MAP
@@ -13,6 +17,21 @@ from kubelab.views.dashboard_view.tabs import MAP
 Options = Mapping[str, str | None]
 
 POD_KEYS = "/registry/pods/"
+
+
+def rehearse_pod(rehearsal: Runner, item: Item) -> Obj | None:
+    """Run a question's commands until they create its pod, and return it without its outcome."""
+    key = item.subject.get("pod")
+    if not key or item.view not in ("scheduler", "node", "kubelet"):
+        return None
+    if find_object(rehearsal.cluster.moment(), "Pod", key):
+        return None
+    for step in item.broken.steps:
+        rehearsal.run(Script("", (step,)), strict=False)
+        if pod := find_object(rehearsal.cluster.moment(), "Pod", key):
+            spec = {name: value for name, value in pod["spec"].items() if name != "nodeName"}
+            return Obj(pod, spec=Obj(spec), status=Obj())
+    return None
 
 
 def choose_subject(

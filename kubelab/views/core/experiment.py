@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Protocol
 
+from kubelab.api.objects import Obj
 from kubelab.views.core import header, headline
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.kind import BY_CHAPTER
@@ -20,6 +21,10 @@ class Experiment(Protocol):
     tab: str
     subject: Mapping[str, str | None]
     choice: str
+    # The last event of the set-up.
+    since: int
+    # The pod in `subject`, without a node or a status, if the commands have yet to create it.
+    announced_pod: Obj | None
 
     def is_open(self, view: View) -> bool:
         """Check whether the cluster still waits for the question's commands."""

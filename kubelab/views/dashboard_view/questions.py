@@ -5,15 +5,36 @@ from __future__ import annotations
 from kubelab.learn.whatif import menu
 from kubelab.views.core.arguments import require_one_of
 from kubelab.views.core.controls.additions import IMAGE
-from kubelab.views.core.controls.control import Control
+from kubelab.views.core.controls.control import Control, apply_manifest
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.view import View
 
+# `kubectl create deployment` cannot set requests, without which the scheduler has nothing to sum.
+WEB_APP = f"""\
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: web
+  labels: {{app: web}}
+spec:
+  replicas: 3
+  selector:
+    matchLabels: {{app: web}}
+  template:
+    metadata:
+      labels: {{app: web}}
+    spec:
+      containers:
+      - name: nginx
+        image: {IMAGE}
+        resources:
+          requests: {{cpu: 500m, memory: 512Mi}}
+"""
 DEPLOY_WEB = Control(
     "deploy-web",
     "Deploy a web app",
     run=[
-        f"kubectl create deployment web --image={IMAGE} --replicas=3",
+        apply_manifest(WEB_APP, "create"),
         "kubectl expose deployment web --port=80",
     ],
 )

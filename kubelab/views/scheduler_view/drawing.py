@@ -37,7 +37,7 @@ Note = tuple[str, str, str, list[Fact]]
 def draw(data: Frame, width: float) -> Picture:
     """Draw a frame of the scheduler view."""
     picture = Picture(HEIGHT, width=width)
-    is_stacked, has_pod = width < STACK_BELOW, data["exists"] or data["decided"]
+    is_stacked, has_pod = width < STACK_BELOW, bool(data["needs"])
     top = STACKED_CARD_HEIGHT if is_stacked else CARD_HEIGHT
     card = draw_panel(width, top, tone="scheduler" if has_pod else "", dashed=data["is_edited"])
     picture.put("card", 0, 0, width, top, card, layer=GROUND)
@@ -70,6 +70,8 @@ def locate_control(name: str, width: float) -> tuple[float, float, float]:
 
 
 def _describe_status(data: Frame) -> str:
+    if data.get("is_announced"):
+        return "not created yet"
     if not data["decided"]:
         if data["bound"] or data["winner"]:
             return f"bound to {data['bound']}" if data["bound"] else f"assigned to {data['winner']}"
@@ -98,14 +100,15 @@ def _add_pod(picture: Picture, data: Frame) -> None:
     body = draw_heptagon(32, 35, r=20, tone=data["tone"], style=style)
     body += draw_label(62, 24, words, 220, size=14, bold=True)
     body += draw_label(x, 24, status, room + 1, fill="deep-scheduler")
-    picture.put(
-        "pod", 0, 0, x + room, 32, body, kind="Pod", name=data["pod"], label=name, state=status
-    )
+    named: Frame = {} if data.get("is_announced") else {"kind": "Pod", "name": data["pod"]}
+    picture.put("pod", 0, 0, x + room, 32, body, label=name, state=status, **named)
     # Once there is a decision, the sliders show the requests and the priority.
-    rules = [need for need in data["needs"][1:] if need["field"] != "priority"]
-    if not data["decided"]:
+    rules = data["needs"][1:]
+    if data["decided"]:
+        rules = [need for need in rules if need["field"] != "priority"]
+    else:
         requests = data["needs"][0]
-        body = draw_label(0, 0, requests["text"], picture.width - 76, fill="muted")
+        body = draw_label(0, 0, requests["text"], picture.width - 76)
         picture.add("requests", 62, 86 if is_stacked else 53, body, facts=tuple(requests["facts"]))
     left, right = 62 if is_stacked else x + room + 12, picture.width - 10
     for index, need in enumerate(rules):
@@ -138,7 +141,7 @@ def _iter_notes(data: Frame) -> Iterator[Note]:
     """Yield the notes below the table, from the most important to the least."""
     if obstacle := data.get("obstacle"):
         yield "obstacle", obstacle, "deep-alarm", []
-    elif not data["decided"]:
+    elif not (data["decided"] or data.get("is_announced")):
         yield "undecided", queue.explain_missing_decision(data), "ink", []
     if changed := data["changed_nodes"]:
         yield "changed", describe_changed_nodes(data), "ink", [constant(len(changed) - 2)]

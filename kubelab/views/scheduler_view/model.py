@@ -31,7 +31,7 @@ from kubelab.views.core.arguments import find_similar_pods
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
-from kubelab.views.core.evidence import Fact, compute
+from kubelab.views.core.evidence import Fact, compute, constant
 from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.workload_colors import get_workload_tone
 from kubelab.views.scheduler_view import draft, needs, queue
@@ -168,6 +168,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     requested = scene.requirements.pod
     experiment = get_desk(cluster).experiment
     is_announced = experiment and experiment.subject.get("pod") == pod and not (obj or record)
+    if experiment and is_announced and experiment.announced_pod:
+        # Its requests get no blocks in the nodes' bars, which would show where it fits.
+        scene = scene.with_pod(experiment.announced_pod)
     data: dict[str, Any] = {
         "revision": moment.revision,
         "pod": pod,
@@ -221,7 +224,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
                 entry["state"] = "unattended"
     queue.mark_unattended(cluster, cursor.event, moment, data["waiting"], pod)
     if record is None and scene.pod is not None:
-        spec = scene.cite(scene.pod, "spec")
+        spec = constant(scene.pod["spec"]) if is_announced else scene.cite(scene.pod, "spec")
         requests = {
             "cpu": compute("CPU requests", spec),
             "memory": compute("memory requests", spec),

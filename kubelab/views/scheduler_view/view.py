@@ -186,6 +186,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
         alt = (
             f"{plural(len(waiting), 'pod')} without a node. {queue.explain_missing_decision(data)}"
         )
+        rules = tuple((need["text"],) for need in data["needs"])
+        tables.append(Table("The pod", ("requirement",), rules))
         return Words(
             alt=alt,
             sentence=data.get("sentence", ""),

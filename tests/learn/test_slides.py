@@ -10,7 +10,7 @@ import pytest
 
 from kubelab import views
 from kubelab.control_plane.etcd import EtcdCluster
-from kubelab.learn import catalog, predict, slides
+from kubelab.learn import catalog, predict, slides, what_if
 from kubelab.learn.__main__ import main
 from kubelab.learn.decks import execution, frames, markup, plan
 from kubelab.learn.decks.outline import Outline
@@ -259,3 +259,23 @@ def test_a_challenge_does_not_refer_to_controls_that_a_slide_lacks(tmp_path):
     lesson = write_lesson(tmp_path / "a.ipynb", ("markdown", f"{text}\n\n- Find a node."))
     slide = slides.build_slides(lesson)[-1]
     assert "Find a node" in slide.body and "controls" not in slide.body
+
+
+def test_a_folded_conclusion_gives_the_same_slides_and_the_plan_marks_an_optional_vote():
+    question = "scheduler/too-big"
+    answer = frames.record_experiment(what_if(question, tabs=False), question)
+
+    def build(conclusion, *tags):
+        outline, none = Outline(NOTEBOOKS, slides.DEFAULT_LABELS), frozenset()
+        outputs = ({"experiment": answer},)
+        outline.add_cell(Cell(True, f"%%experiment {question}\n", frozenset(tags), none, outputs))
+        outline.add_cell(Cell(False, conclusion, none, none))
+        outline.end_section()
+        return outline.slides
+
+    text = "**It waits.** No node has room."
+    deck = build(f"<details>\n<summary>Conclusion</summary>\n\n{text}\n\n</details>")
+    assert deck == build(text)
+    assert ["It waits" in slide.body for slide in deck] == [False, False, True]
+    assert "Can be skipped" not in plan.render_plan(deck, 30, [])
+    assert "Can be skipped" in plan.render_plan(build(text, "optional"), 30, [])

@@ -130,6 +130,7 @@ def _capture(view: View) -> Frame:
     state = view.state()
     head = state["head"]
     chapters, index = moves.locate(view) if view.by == BY_CHAPTER else ([], 0)
+    evidence = (head.get("experiment") or {}).get("evidence", ())
     return {
         "label": chapters[index].label if index < len(chapters) else "",
         "clock": head["clock"],
@@ -138,4 +139,5 @@ def _capture(view: View) -> Frame:
         "headline": head["headline"],
         "svg": state["picture"].svg(),
         "alt": head["alt"],
+        "evidence": "\n".join(f"$ {one['command']}\n{one['output']}".rstrip() for one in evidence),
     }

@@ -159,6 +159,7 @@ def render_frames(frames: list[Frame]) -> str:
         what, why = (_render_spans(spans) for spans in frame["headline"])
         html += (
             f"<figure><figcaption><b>{what}</b> {why}</figcaption>{image}"
+            f'<pre class="commands">{escape(frame["evidence"])}</pre>'
             f"<nav><time>{escape(frame['clock'])}</time><ol>{strip}</ol></nav></figure>"
         )
     return html

@@ -104,12 +104,15 @@ class Outline:
             return
         text = re.sub(r"(?s)<summary>.*?</summary>|</?details>|<!--.*?-->", "", cell.source)
         blocks = BLOCK.findall(text)
+        is_explanation = "explanation" in cell.tags
         if self.unconcluded and blocks and BOLD.match(blocks[0]):
             self._conclude(self.unconcluded, blocks.pop(0))
+        elif cell.source.startswith("<details"):
+            is_explanation = True
         self.unconcluded = None
         if EXPERIMENT_CELL.match(next_source) and not is_exercise(cell):
             self._take_setup(blocks)
-        if "explanation" in cell.tags or cell.source.startswith("<details"):
+        if is_explanation:
             # Like a section, an explanation opens with its first paragraph.
             self.is_heading_shown = False
         is_task = next_source.startswith("challenge(")
@@ -193,6 +196,7 @@ class Outline:
         answers = [output["experiment"] for output in cell.outputs if "experiment" in output]
         if experiment and answers:
             self._add_experiment(answers[0], experiment[2])
+            self.slides[-1] = self.slides[-1]._replace(is_optional="optional" in cell.tags)
         else:
             for block in self.setup:
                 self._add_block(block)

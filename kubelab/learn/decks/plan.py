@@ -49,7 +49,7 @@ def render_plan(slides: list[Slide], minutes: int, tasks: list[Item]) -> str:
             _format_range(round(start * scale), round(passed * scale)),
             _format_range(first, number),
             escape(section),
-            "".join(_render_vote(slide.answer) for slide in own if slide.answer),
+            "".join(_render_vote(one.answer, one.is_optional) for one in own if one.answer),
         )
         rows.append(f"<tr><td>{'</td><td>'.join(cells)}</td></tr>")
     takeaways = "".join(slide.body for slide in slides if "takeaways" in slide.tags)
@@ -74,10 +74,11 @@ def _format_range(first: int, last: int) -> str:
     return str(first) if first == last else f"{first}–{last}"
 
 
-def _render_vote(answer: Answer) -> str:
+def _render_vote(answer: Answer, is_optional: bool) -> str:
     """Render a question with its answer, and with its first wrong option as the likely mistake."""
     question, correct = answer["question"], answer["correct"]
-    lines = [markup.render_code_spans(question["text"])]
+    mark = "<b>[Can be skipped]</b> " if is_optional else ""
+    lines = [mark + markup.render_code_spans(question["text"])]
     if correct is not None:
         lines.append(f"<b>Answer: {markup.render_option(question, correct)}</b>")
     mistake = 1 if correct == 0 else 0

@@ -20,6 +20,8 @@ class Frame(TypedDict):
     headline: list[list[tuple[str, str]]]
     svg: str
     alt: str
+    # The commands that settle an experiment, with their output, on its last frame.
+    evidence: str
 
 
 class Question(TypedDict):
@@ -81,3 +83,5 @@ class Slide(NamedTuple):
     section: str = ""
     tags: frozenset[str] = frozenset()
     answer: Answer | None = None
+    # Whether the class can skip this vote.
+    is_optional: bool = False

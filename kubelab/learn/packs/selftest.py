@@ -67,8 +67,11 @@ def check_item(
             # A parse error is the same for every seed.
             report.problems.append(str(error))
             break
-        except (SetupError, CommandFailedError) as error:
+        except SetupError as error:
             report.problems.append(f"seed {seed}: {error}")
+        except CommandFailedError as error:
+            remedy = "\n  If it should fail, begin its line with `!`." if error.done.status else ""
+            report.problems.append(f"seed {seed}: {error}{remedy}")
     if item is not None and report.holds:
         idle = [c.that for number, c in enumerate(item.checks) if number not in report.failed]
         report.remarks += [

@@ -176,6 +176,14 @@ class BrokenLessonError(UnknownIdError):
     """Raised when the file that defines an ID has an error."""
 
 
+class NeedsViewError(UnknownIdError):
+    """Raised for a question about a command's result, which a learner's cluster does not keep."""
+
+    def __init__(self, id: str) -> None:
+        super().__init__(f"{id} is about a command's output, so it is asked in a view")
+        self.id = id
+
+
 def list_numbers() -> list[str]:
     """Return the numbers of all units."""
     return list(_load_numbers())

@@ -12,13 +12,13 @@ from collections import Counter
 from collections.abc import Iterator
 
 from kubelab.cluster.cluster import Cluster
-from kubelab.learn.catalog import ELSE, Option, PredictionQuestion
+from kubelab.learn.catalog import ELSE, NeedsViewError, Option, PredictionQuestion
 from kubelab.learn.packs import checks
 from kubelab.learn.packs.checks import InitialState
 from kubelab.learn.packs.items import Item, ScriptCommand
 from kubelab.learn.packs.labels import load_labels
 from kubelab.learn.packs.runner import Runner
-from kubelab.learn.packs.stage import SetupError, Stage
+from kubelab.learn.packs.stage import Stage
 from kubelab.learn.packs.verdicts import CheckFailedError, fork_cluster, truncate_value
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.links import is_user_client
@@ -36,7 +36,7 @@ _experiments: dict[str, _Experiment] = {}
 def build_question(item: Item) -> PredictionQuestion:
     """Convert a pack's question. Raises SetupError or CommandFailedError if its scripts fail."""
     if any(option.when.look.kind == "result" for option in item.options):
-        raise SetupError(f"{item.id} checks a `result`, which a cell has not; use `what_if`")
+        raise NeedsViewError(item.id)
     key = repr(item)
     experiment = _experiments[key] = _experiments.get(key) or _Experiment(item)
     if len(_experiments) > MAX_CACHED_QUESTIONS:

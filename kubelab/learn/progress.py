@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import csv
 import io
+import re
+from collections.abc import Mapping
 from contextlib import suppress
 from html import escape
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from kubelab.learn import catalog, student, work
 from kubelab.learn.misconceptions import claim_of, get_correction, is_misconception
-from kubelab.learn.packs import course
+from kubelab.learn.packs import attempts, course
 from kubelab.learn.packs.items import TASK
 from kubelab.learn.packs.packs import (
     PackError,
@@ -20,14 +22,22 @@ from kubelab.learn.packs.packs import (
     load_pack,
     read_pack,
 )
+from kubelab.learn.packs.predictions import is_missed
 from kubelab.learn.packs.progress import FILE as FILE
 from kubelab.learn.packs.progress import ProgressStore as ProgressStore
 from kubelab.learn.packs.progress import get_progress_store as get_progress_store
 from kubelab.learn.packs.rendering import escape_csv_cell
 from kubelab.learn.rendering import format_html_table, format_table
+from kubelab.learn.whatif import menu
+
+if TYPE_CHECKING:
+    from kubelab.views.core.view import View
 
 EMPTY_MESSAGE = "No progress yet. Your answers and solved tasks will appear here."
 WHOLE_PATH = "core"
+SINGLE_LESSONS = (*course.CORE_LESSONS, course.PROJECT)
+# A restored entry can have any name, and looking up a URL or an archive would fetch it.
+QUESTION_ID = re.compile(r"[\w -]+/[\w -]+")
 
 
 class ProgressReport(work.WithButtons):
@@ -37,6 +47,8 @@ class ProgressReport(work.WithButtons):
     report begins with the core lessons even if the learner has started none.
     """
 
+    opens_views = True
+
     def __init__(
         self, entries: dict[str, dict[str, Any]], remark: str = "", lesson: str = ""
     ) -> None:
@@ -45,13 +57,25 @@ class ProgressReport(work.WithButtons):
     def _list_tasks(self, lesson: str) -> list[tuple[str, bool]]:
         """Return the title of each task of a core lesson, and whether it is solved."""
         pack = read_pack(course.CORE_FOLDER / lesson)
-        items = [load_item(pack, name) for name in pack.files]
+        items = [load_item(pack, name) for name in pack.order or pack.files]
         tasks = [item for item in items if item.kind == TASK]
-        return [(one.title, bool(self.entries.get(one.id, {}).get("passed"))) for one in tasks]
+        return [(one.title, self._is_solved(one.id)) for one in tasks]
+
+    def _is_solved(self, id: str) -> bool:
+        entry = self.entries.get(id, {})
+        if not id.startswith(f"{course.PROJECT}/"):
+            return bool(entry.get("passed"))
+        # As in grading, a part counts only with the student's seed and without its solution.
+        with suppress(ValueError):
+            return any(
+                one.claims_solved and not one.solution_shown and one.seed == student.get_seed()
+                for one in attempts.read_progress({id: entry})
+            )
+        return False
 
     def _describe_core(self) -> list[str]:
         """Return the lines about one core lesson's task, or about all of them."""
-        if self.lesson in course.CORE_LESSONS:
+        if self.lesson in SINGLE_LESSONS:
             return [
                 f"✓ Task solved: {title}" if is_solved else f"○ Task not solved yet: {title}"
                 for title, is_solved in self._list_tasks(self.lesson)
@@ -103,6 +127,9 @@ class ProgressReport(work.WithButtons):
                     row = self._build_row(lesson.title, *list_ids(lesson))
                 elif name in course.CORE_LESSONS:
                     continue
+                elif name == course.PROJECT and load_pack(name).folder.parent == course.CORE_FOLDER:
+                    parts = [is_solved for _, is_solved in self._list_tasks(name)]
+                    row = [name, "", "", f"{sum(parts)} of {len(parts)}"]
             rows.append(row)
         return rows
 
@@ -132,6 +159,21 @@ class ProgressReport(work.WithButtons):
         }
         return sorted(name for name in matches if is_misconception(name))
 
+    def list_missed(self) -> dict[str, str]:
+        """Return the titles of the experiments whose latest prediction was wrong, by ID."""
+        prefix = f"{self.lesson}/" if self.lesson in SINGLE_LESSONS else ""
+        missed = {}
+        for name, entry in sorted(self.entries.items()):
+            if name.startswith(prefix) and is_missed(entry) and QUESTION_ID.fullmatch(name):
+                # The question's pack may not be in this folder.
+                with suppress(LookupError, ValueError):
+                    missed[name] = menu.load_question(name, 0).title
+        return missed
+
+    def _describe_missed(self) -> list[str]:
+        missed = self.list_missed()
+        return [f'Try again with what_if("{name}"): {title}' for name, title in missed.items()]
+
     def summarize_confidence(self) -> str:
         """Summarize how often the learner was correct at each confidence level."""
         parts = []
@@ -145,7 +187,7 @@ class ProgressReport(work.WithButtons):
     def _build_parts(self) -> tuple[list[str], list[list[str]], list[str]]:
         """Return the lines above the table, its rows, and the lines below it."""
         above, below = self._describe_core(), [self.remark] if self.remark else []
-        rows = [] if self.lesson in course.CORE_LESSONS else self.build_rows()
+        rows = [] if self.lesson in SINGLE_LESSONS else self.build_rows()
         if len(rows) <= 1:
             return above or [EMPTY_MESSAGE], [], below
         below = [line for line in (self.summarize_confidence(), *below) if line]
@@ -158,11 +200,16 @@ class ProgressReport(work.WithButtons):
     def plain(self) -> str:
         """Return the report as text."""
         above, rows, below = self._build_parts()
+        below += self._describe_missed()
         return "\n".join([*above, *([format_table(rows)] if rows else []), *below])
 
     def html(self) -> str:
         """Return the report as HTML."""
+        return self._format_html(self._describe_missed())
+
+    def _format_html(self, last_lines: list[str]) -> str:
         above, rows, below = self._build_parts()
+        below += last_lines
         head = escape("\n".join(above))
         table = format_html_table(rows, "Your progress") if rows else ""
         tail = "".join(f"<p>{escape(line, quote=False)}</p>" for line in below)
@@ -171,7 +218,25 @@ class ProgressReport(work.WithButtons):
     def get_state(self) -> dict[str, object]:
         """Return what the widget shows, including what other notebooks have recorded since."""
         self.remark = get_progress_store().remark
-        return {"html": self.html(), "canRestore": self.lesson not in course.CORE_LESSONS}
+        state: dict[str, object] = {
+            "html": self._format_html([]),
+            "canRestore": self.lesson not in course.CORE_LESSONS,
+            "missed": list(self.list_missed().items()),
+        }
+        if self.lesson == course.PROJECT:
+            state["seed"] = str(student.get_seed() or "")
+        return state
+
+    def on_request(self, request: Mapping[str, object]) -> str | View:
+        """Ask a missed question again, or keep the seed that the student has entered."""
+        if request.get("do") == "seed":
+            return _enter_seed(str(request.get("text", "")).strip())
+        if request.get("do") != "retry":
+            return ""
+        try:
+            return menu.what_if(str(request.get("question")), tabs=False)
+        except (LookupError, ValueError) as error:
+            return f"The question cannot be opened: {error}."
 
     def csv(self) -> str:
         """Export all results as CSV, with one row for each question."""
@@ -195,12 +260,23 @@ class ProgressReport(work.WithButtons):
         return text.getvalue()
 
 
+def _enter_seed(text: str) -> str:
+    if not re.fullmatch(r"\d{1,30}", text):
+        return "A seed is a whole number, such as 17. Enter 0 if you have none."
+    try:
+        student.keep_seed(int(text))
+    except ValueError as error:
+        return f"Your seed was not changed, because {error}."
+    return f"Your seed is {int(text)}. If a task is already open, run its cell again."
+
+
 def report(lesson: str = "") -> ProgressReport:
-    """Show your progress, with buttons that save your work and hand it in.
+    """Show your progress and the questions that you missed, with buttons that save and hand in.
 
     Args:
         lesson: The ID of a core lesson, such as `scheduler`, to show only its task, or `core` to
-            show all of them. By default, the report has everything that you have started.
+            show all of them. `project` shows the project's parts, and a field for your seed. By
+            default, the report has everything that you have started.
 
     Returns:
         The report, for display. Its `csv` method exports all of your results for a teacher.
@@ -211,7 +287,7 @@ def report(lesson: str = "") -> ProgressReport:
     Example:
         >>> text = learn.report().csv()
     """
-    choices = (WHOLE_PATH, *course.CORE_LESSONS)
+    choices = (WHOLE_PATH, *SINGLE_LESSONS)
     if lesson and lesson not in choices:
         raise ValueError(f"lesson must be one of {', '.join(choices)}, got {lesson!r}")
     progress = get_progress_store()

@@ -44,7 +44,7 @@ from kubelab.learn.misconceptions import get_correction
 from kubelab.learn.packs.feedback import describe_finding
 from kubelab.learn.packs.hooks import grading_hook
 from kubelab.learn.packs.labels import get_labels, load_labels
-from kubelab.learn.packs.progress_entries import PREDICTION_FIELDS
+from kubelab.learn.packs.predictions import record_choice, record_result
 from kubelab.learn.progress import get_progress_store
 from kubelab.learn.rendering import Note, Renderable, Verdict
 from kubelab.learn.view_work import save_view_work
@@ -65,6 +65,8 @@ def _find_for_student(id: object) -> PredictionQuestion | Exercise:
 def _report_unknown(error: UnknownIdError) -> Note:
     if isinstance(error, catalog.BrokenLessonError):
         return Note(f"the lesson has an error: {error}")
+    if isinstance(error, catalog.NeedsViewError):
+        return Note(str(error), f'open it with what_if("{error.id}")')
     return Note(truncate_value(str(error)), "use the ID exactly as the notebook shows it")
 
 
@@ -87,7 +89,7 @@ class Prediction(Renderable):
         labels = get_labels(self.moment.id)
         if self.guess:
             option = self.moment.get_option_label(self.guess["key"])
-            return labels.fill("submitted", option=option, sure=self.guess["sure"])
+            return labels.fill("submitted", option=option, sure=self.guess.get("sure", 2))
         call = rendering.format_answer_call(self.moment, ", sure=2")
         return labels.fill("how_to_answer", call=call)
 
@@ -163,11 +165,7 @@ def predict(
         return Prediction(
             moment, f"sure must be 1, 2 or 3 (certain), got {truncate_value(repr(sure), 20)}."
         )
-    entry = get_progress_store().get_entry(moment.id)
-    if "right" in entry:
-        for field in PREDICTION_FIELDS:
-            entry.pop(field, None)
-    entry.update(key=option.key, sure=sure or 2)
+    record_choice(moment.id, option.key, sure or 2)
     get_progress_store().save()
     return Prediction(moment)
 
@@ -288,7 +286,7 @@ def check_prediction(moment: PredictionQuestion, cluster: Any = ...) -> Verdict:
         right = entry["key"] == outcome.key
         doubt = "" if right else moment.get_option(entry["key"]).misconception
         state = "passed" if right else "failed"
-        entry.update(right=right, misconception=doubt)
+        record_result(moment.id, right, doubt)
         if right:
             # A question and its review variant share their misconception.
             first = moment.id.removesuffix(REVIEW_SUFFIX)
@@ -309,7 +307,7 @@ def _describe_prediction(
     labels, lines = get_labels(moment.id), []
     if guess is not None:
         chosen = moment.format_option(guess["key"])
-        lines = [labels.fill("predicted", option=chosen, sure=guess["sure"])]
+        lines = [labels.fill("predicted", option=chosen, sure=guess.get("sure", 2))]
     if actual not in [option.key for option in moment.options]:
         return [*lines, labels["no_option"]]
     if guess is not None and guess["key"] == actual:

@@ -7,7 +7,7 @@ import os
 from kubelab.learn.packs.progress import get_progress_store
 
 SEED_VARIABLE = "KUBELAB_STUDENT_SEED"
-# The progress entry that holds the seed that was set last, and the one that was restored.
+# The progress entry that holds the seed that was set last, and the default of all notebooks.
 SEED_ENTRY = "seed"
 
 
@@ -35,6 +35,15 @@ def set_seed(seed: int) -> None:
         store = get_progress_store()
         store.get_entry(SEED_ENTRY).update(last=seed, restored=0)
         store.save()
+
+
+def keep_seed(seed: int) -> None:
+    """Make a seed the default of all notebooks. Raises ValueError if another one overrides it."""
+    if os.environ.get(SEED_VARIABLE, "").strip() and get_seed() != seed:
+        raise ValueError(f"`set_seed` or {SEED_VARIABLE} has already set it to {get_seed()}")
+    store = get_progress_store()
+    store.get_entry(SEED_ENTRY).update(last=seed, restored=seed)
+    store.save()
 
 
 def get_seed() -> int:

@@ -19,6 +19,7 @@ import {
 // Jupyter's server limits a WebSocket message to 10 MB.
 const CHUNK_BYTES = 1_000_000;
 const SLOW_REPLY_MS = 5000;
+const MAX_UNFOLDED_QUESTIONS = 7;
 
 // Save the open notebooks that have these buttons, and return a warning if anything is still unsaved.
 async function saveNotebooks() {
@@ -56,8 +57,26 @@ function render({ model, el }) {
   const problem = element("p", { class: "klq-alert", role: "alert" });
   const controls = element("fieldset");
   const offers = element("div");
+  const review = element("div");
+  const seedField = element("input", { type: "text", inputmode: "numeric", size: 8 });
+  let drawn = {};
 
-  const drawHeading = ({ text, html }) => {
+  const ask = async (content) => (await request(model, content)).text;
+  const drawReview = (missed) => {
+    const buttons = missed.map(([question, title]) =>
+      button(title, () => ask({ do: "retry", question })),
+    );
+    const summary = element("summary", {}, `Questions to try again (${missed.length})`);
+    const open = review.firstChild?.open || missed.length <= MAX_UNFOLDED_QUESTIONS;
+    const details = element("details", {}, summary, ...buttons);
+    details.open = open;
+    review.replaceChildren(missed.length ? details : "");
+  };
+  const drawHeading = ({ text, html, seed, missed = [] }) => {
+    // A refresh must not replace what the student is typing, or the button that has the focus.
+    if (seed !== drawn.seed) seedField.value = seed;
+    if (String(missed) !== String(drawn.missed)) drawReview(missed);
+    drawn = { seed, missed };
     // The kernel has escaped everything that it puts into a progress report.
     if (html) heading.innerHTML = html;
     else {
@@ -124,6 +143,16 @@ function render({ model, el }) {
     handIn.hidden = true;
     perform(() => save(`${name}.zip`, " Now send that file to your teacher."));
   });
+  const seedForm = element(
+    "form",
+    {},
+    element("label", {}, "Your seed, if your teacher gave you one", seedField),
+    element("button", {}, "Use this seed"),
+  );
+  seedForm.addEventListener("submit", (event) => {
+    event.preventDefault();
+    perform(() => ask({ do: "seed", text: seedField.value }));
+  });
   const askForName = () => {
     handIn.hidden = false;
     student.focus();
@@ -158,6 +187,8 @@ function render({ model, el }) {
     picker.value = "";
   });
   controls.append(
+    review,
+    "seed" in model.get("whole") ? seedForm : "",
     button("Save my work", save, "klq-main"),
     element("button", { onclick: askForName }, "Hand in…"),
     canRestore ? element("button", { onclick: () => picker.click() }, "Restore my work…") : "",

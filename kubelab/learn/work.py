@@ -8,6 +8,7 @@ import platform
 import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from kubelab.learn import page, student, work_file
 from kubelab.learn.packs import course
@@ -16,6 +17,9 @@ from kubelab.learn.packs.rendering import Renderable, escape_controls, is_static
 from kubelab.learn.work_file import Work
 from kubelab.sim import storage
 from kubelab.views.core.saved_output import Still
+
+if TYPE_CHECKING:
+    from kubelab.views.core.view import View
 
 DEFAULT_NAME = "my-work.zip"
 MAX_LISTED_FILES = 10
@@ -27,18 +31,24 @@ class WithButtons(Renderable):
     """A message or a progress report that is displayed above the buttons."""
 
     is_notice = False
+    opens_views = False
 
     def get_state(self) -> dict[str, object]:
         """Return what the widget shows above the buttons. Every reply carries it again."""
         return {"text": self.plain(), "canRestore": True}
 
+    def on_request(self, request: Mapping[str, object]) -> str | View:
+        """Handle a request that is not about files. Return a message, or a view to show below."""
+        return ""
+
     def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
         render = super()._repr_mimebundle_
         if is_static() or (widget_class := page.load_widget_class("work.js")) is None:
             return render()
-        widget = WorkConnection(widget_class, self).widget
+        connection = WorkConnection(widget_class, self)
+        widget = connection.widget
         page.register_widget(widget, f"work {self.plain()}", is_permanent=self.is_notice)
-        return Still(widget, render).show()
+        return Still(widget, render).show(connection.box)
 
 
 class WorkReport(WithButtons):
@@ -191,8 +201,11 @@ class WorkConnection:
     """The kernel's side of `work.js` or `autosave.js`, which replies to each of its requests."""
 
     def __init__(self, widget_class: type, shown: WithButtons) -> None:
+        from ipywidgets import VBox
+
         self.shown, self.upload = shown, bytearray()
         self.widget = widget_class()
+        self.box = VBox([self.widget]) if shown.opens_views else None
         # Every launch on Binder has its own URL prefix and host name.
         launch = f"{os.environ.get('JUPYTERHUB_SERVICE_PREFIX', '')} {platform.node()}"
         self.widget.whole = {
@@ -209,7 +222,7 @@ class WorkConnection:
     ) -> None:
         """Handle a request to save the work, to receive a part of a file, or to restore it.
 
-        Any other request only asks for the current state.
+        Any other request goes to what is shown above the buttons.
         """
         reply, files, report = {"id": request.get("id")}, [], WorkReport()
         action = request.get("do")
@@ -230,8 +243,17 @@ class WorkConnection:
             elif action == "restore":
                 data, self.upload = bytes(self.upload), bytearray()
                 report = _restore(data, str(request.get("name")))
+            else:
+                report = self._show(self.shown.on_request(request))
             reply["state"] = self.shown.get_state()
         except Exception as error:
             # A traceback in a message handler would not appear in the notebook.
             report = _report_error("saved" if action == "save" else "restored", error)
         self.widget.send({**reply, "text": report.plain(), "succeeded": bool(report)}, files)
+
+    def _show(self, result: str | View) -> WorkReport:
+        if isinstance(result, str):
+            return WorkReport(result)
+        assert self.box is not None
+        self.box.children = [self.widget, result.widget]
+        return WorkReport()

@@ -6,11 +6,13 @@ import re
 import pytest
 
 from kubelab import learn
-from kubelab.learn import page, work_file
+from kubelab.learn import page, student, work_file
 from kubelab.learn.packs import course, packs
-from kubelab.learn.packs.progress import get_progress_store
+from kubelab.learn.packs.predictions import get_first
+from kubelab.learn.packs.progress import ProgressStore, get_progress_store
 
 TASK = "scheduler/gpu"
+QUESTION = "scheduler/too-big"
 
 
 @pytest.fixture(autouse=True)
@@ -60,3 +62,49 @@ def test_the_buttons_hand_in_and_show_a_task_that_was_solved_later():
     ((reply, [data]),) = replies
     assert "Task solved" in reply["state"]["html"] and "as Ada.zip" in reply["text"]
     assert work_file.read_work(data, "Ada.zip").entries[TASK]["passed"]
+
+
+def test_a_missed_question_is_offered_until_it_is_answered_correctly():
+    learn.what_if(QUESTION, tabs=False).step()
+    assert not get_progress_store().entries.get(QUESTION)
+    learn.what_if(QUESTION, tabs=False).guess("a")
+    for lesson in ("", "core", "scheduler"):
+        assert f'what_if("{QUESTION}")' in learn.report(lesson).plain()
+    assert not learn.report("dns").list_missed()
+    assert learn.predict(QUESTION).guess["key"] == "a" and learn.predict(QUESTION).plain()
+    learn.report().on_request({"do": "retry", "question": QUESTION}).guess("c")
+    assert not learn.report().list_missed()
+    assert learn.report().plain().startswith("Tasks solved: 0 of 9")
+    assert get_first(ProgressStore().entries[QUESTION]) == ("a", False)
+
+
+def test_the_prediction_of_an_earlier_release_counts_as_the_first():
+    get_progress_store().get_entry(QUESTION).update(key="b", sure=3, right=False)
+    learn.predict(QUESTION, "c")
+    assert QUESTION in learn.report().list_missed()
+    assert learn.check(QUESTION)
+    assert get_first(ProgressStore().entries[QUESTION]) == ("b", False)
+
+
+def test_a_question_that_no_longer_exists_is_not_offered():
+    for name in ("scheduler/gone", "week3/gone", TASK):
+        get_progress_store().get_entry(name).update(key="a", right=False)
+    assert not learn.report().list_missed()
+
+
+def test_predict_names_the_function_that_can_ask_about_a_result():
+    note = learn.predict("api-server/forbidden").plain()
+    assert 'what_if("api-server/forbidden")' in note and "error" not in note
+
+
+def test_an_entered_seed_outlasts_the_kernel_and_never_hides_the_hubs(monkeypatch):
+    def enter(text):
+        return learn.report("project").on_request({"do": "seed", "text": text})
+
+    monkeypatch.setenv(student.SEED_VARIABLE, "")
+    assert "is 17" in enter(" 17 ")
+    assert all("whole number" in enter(text) for text in ("", "-1", "1.5", "x", "9" * 5000))
+    monkeypatch.setattr("kubelab.learn.packs.progress._OPEN", {})
+    assert student.get_seed() == 17
+    monkeypatch.setenv(student.SEED_VARIABLE, "42")
+    assert "not changed" in enter("5") and student.get_seed() == 42

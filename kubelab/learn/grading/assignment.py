@@ -20,8 +20,9 @@ from kubelab.learn.packs.lesson_file import read_lesson_file
 from kubelab.learn.packs.source import PackError
 
 LAB_PREFIX = "build"
+WHOLE_CORE = "core"
 TROUBLESHOOTING_LESSON = "21"
-EXAMPLES = "such as scheduler, 07, 07.2, 'incident 3', cka/refused or build/scheduler"
+EXAMPLES = "such as scheduler, project, 07, 07.2, 'incident 3', cka/refused or build/scheduler"
 
 
 class GradingError(Exception):
@@ -38,6 +39,16 @@ class GradedItem(NamedTuple):
     takes_manifest: bool = False
     # The lab that the teacher may have meant instead, because it has the name of this lesson.
     namesake: str = ""
+
+    @property
+    def is_core(self) -> bool:
+        """Whether this is a task of a core lesson or of the project, which need no Python."""
+        return Path(self.location).is_relative_to(course.CORE_FOLDER)
+
+    @property
+    def is_personal(self) -> bool:
+        """Whether only an attempt with the roster's seed earns a mark."""
+        return Path(self.location).parent == course.CORE_FOLDER / course.PROJECT
 
 
 class Assignment(NamedTuple):
@@ -229,9 +240,16 @@ def _resolve_lesson(path: Path) -> list[GradedItem] | None:
 def _resolve_core_lesson(name: str, folder: Path) -> list[GradedItem] | None:
     """Return the task of a core lesson, unless a teacher's pack in `folder` has the same name."""
     lesson = name.partition("/")[0]
-    if lesson not in course.CORE_LESSONS or any(map(packs.is_item, (folder / lesson).glob("*"))):
+    if lesson not in (WHOLE_CORE, course.PROJECT, *course.CORE_LESSONS):
         return None
-    return _resolve_lesson(course.CORE_FOLDER / name)
+    if lesson in packs.list_pack_names() or any(map(packs.is_item, (folder / lesson).glob("*"))):
+        return None
+    names = course.CORE_LESSONS if name == WHOLE_CORE else [name]
+    items = [item for one in names for item in _resolve_lesson(course.CORE_FOLDER / one) or ()]
+    if name == course.PROJECT:
+        order = packs.read_pack(course.CORE_FOLDER / name).order
+        items.sort(key=lambda item: order.index(Path(item.location).stem))
+    return items
 
 
 def _notify(notice: str) -> None:

@@ -50,7 +50,7 @@ def build_parser() -> argparse.ArgumentParser:
     """Build the argument parser for `kubelab grade`."""
     parser = argparse.ArgumentParser(
         prog="kubelab grade",
-        description=f"Grade a class's hand-ins by running the checks again. {WARNING}",
+        description="Grade a class's hand-ins by running the checks again.",
     )
     parser.add_argument(
         "assignment",
@@ -87,6 +87,12 @@ def build_parser() -> argparse.ArgumentParser:
         "--dry-run",
         action="store_true",
         help="only show how the files match the students and their seeds",
+    )
+    parser.add_argument(
+        "--run-code",
+        action=argparse.BooleanOptionalAction,
+        help="run the students' Python with your permissions, or only replay their commands "
+        "(default: run it, unless the assignment has only core lessons and the project)",
     )
     parser.add_argument(
         "--time-limit",
@@ -296,10 +302,15 @@ def _grade_class(
     # This module needs POSIX, so it is imported only after that has been checked.
     from kubelab.learn.grading.process import Grader
 
-    names = [name for student in students for one in student.submissions for name in one.files]
-    if any(handins.FORMATS.get(Path(name).suffix.lower()) != "manifest" for name in names):
+    runs_code = arguments.run_code
+    if runs_code is None:
+        runs_code = not all(item.is_core for item in assignment.items)
+    files = [
+        file for student in students for one in student.submissions for file in one.files.items()
+    ]
+    if runs_code and any(handins.may_run_code(*file) for file in files):
         _warn(WARNING)
-    grader = Grader(assignment.items, arguments.time_limit, arguments.memory_limit << 20)
+    grader = Grader(assignment.items, arguments.time_limit, arguments.memory_limit << 20, runs_code)
     possible = reports.format_points(sum(item.points for item in assignment.items))
     width, results = max(_count_columns(student.name) for student in students), []
     with ThreadPoolExecutor(arguments.jobs) as pool:

@@ -17,7 +17,7 @@ from kubelab.learn.grading.assignment import GradedItem, is_mentioned
 from kubelab.learn.grading.results import Mark, Outcome, flag_item
 from kubelab.learn.grading.roster import fold_name
 from kubelab.learn.grading.submissions import Files
-from kubelab.learn.packs import attempts, course, packs, progress
+from kubelab.learn.packs import attempts, packs, progress
 from kubelab.learn.packs.attempts import Attempt
 from kubelab.sim.storage import NewerVersionError
 
@@ -54,6 +54,10 @@ class HandIn(NamedTuple):
     attempts: tuple[Attempt, ...] = ()
     # The share of an item that makes this hand-in unnecessary for it.
     enough: float = 1
+
+    @property
+    def is_code(self) -> bool:
+        return self.format in ("notebook", "script")
 
 
 def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandIn], Outcome]:
@@ -125,7 +129,7 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
 
 def _add_view_work(hand_in: HandIn, runs: list[tuple[Attempt, ...]]) -> list[HandIn]:
     """Run code with the work in views. If that fails, try it in other ways, and last without."""
-    if not runs or hand_in.format not in ("notebook", "script"):
+    if not runs or not hand_in.is_code:
         return [hand_in]
     recorded = tuple(item for item in hand_in.items if item.id in {one.item for one in runs[0]})
     # An incident has this share once it is repaired.
@@ -163,6 +167,13 @@ def detect_format(name: str, text: str) -> Format | None:
         if re.search(r"""\bapiVersion["']? *:""", text) and ".html#" not in text:
             return "manifest"
     return FORMATS.get(suffix)
+
+
+def may_run_code(name: str, path: Path) -> bool:
+    """Check whether grading a file could run Python, as a link does that builds an app."""
+    text = manifests.decode_text(path.read_bytes())
+    format_ = detect_format(name, text)
+    return format_ in ("notebook", "script") or (format_ == "links" and "://" in text)
 
 
 def _is_note(name: str, text: str) -> bool:
@@ -224,7 +235,7 @@ def _is_other_lesson(name: str, text: str, items: Sequence[GradedItem]) -> bool:
 
 
 def _is_in_course(item: GradedItem) -> bool:
-    return item.id[0].isdecimal() or Path(item.location).is_relative_to(course.CORE_FOLDER)
+    return item.id[0].isdecimal() or item.is_core
 
 
 def _choose_manifests(

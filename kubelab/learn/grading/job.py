@@ -38,6 +38,8 @@ class Job:
     passed: list[str] = field(default_factory=list)
     # The work in views to repeat between the cells, as stored attempts.
     attempts: list[dict[str, object]] = field(default_factory=list)
+    is_seed_assigned: bool = False
+    runs_code: bool = True
 
     def to_json(self) -> str:
         """Serialize the job for its process."""
@@ -50,10 +52,14 @@ class Job:
         job.items = [GradedItem(*fields) for fields in job.items]
         return job
 
-    def grade(self, item: GradedItem, check: Callable[[], Mark]) -> None:
-        """Run a check and record its mark, unless the item has already passed."""
+    def grade(self, item: GradedItem, check: Callable[[], Mark], seed: int | None = None) -> None:
+        """Run a check and record its mark, unless the item has already passed.
+
+        `seed` is the one with which the student started the task.
+        """
         if item.id not in self.passed:
-            self.record(self.run_check(item, check))
+            mark = self.run_check(item, check)
+            self.record(mark if seed is None else self._check_seed(item, seed, mark))
 
     def run_check(self, item: GradedItem, check: Callable[[], Mark]) -> Mark:
         """Run a check within the time limit. If it does not finish, flag the item."""
@@ -92,8 +98,19 @@ class Job:
     def record_task_seed(self, item: GradedItem, seed: int) -> None:
         """Record the seed with which the student started a task, and note if it is not theirs."""
         self.record_seed(seed)
-        if self.seed not in (None, seed):
+        # The lessons' tasks do not vary, and the project's are flagged instead.
+        if self.seed not in (None, seed) and not item.is_core:
             self._append("note", f"{item.id} was started with seed {seed} instead of {self.seed}.")
+
+    def _check_seed(self, item: GradedItem, seed: int, mark: Mark) -> Mark:
+        """Flag an attempt that may be another student's. A failed one yields to any other mark."""
+        if not (item.is_personal and self.is_seed_assigned) or seed == self.seed:
+            return mark
+        outcome = "passes" if mark.share == 1 else "earns nothing"
+        reason = (
+            f"The attempt has seed {seed} instead of {self.seed}. With that seed, it {outcome}."
+        )
+        return flag_item(item, reason, is_fallback=mark.share < 1)
 
     def record_end(self) -> None:
         """Record that the whole hand-in was graded."""

@@ -54,7 +54,7 @@ def grade_links(job: Job, text: str) -> None:
         # The task comes from the assignment, never from a path or a pack that the link names.
         start["item"] = item.location
         link.pop("pack", None)
-        job.grade(item, partial(_grade_link, item, link))
+        job.grade(item, partial(_grade_link, item, link, job.runs_code), seed=0)
 
 
 def _decode(fragment: str) -> tuple[dict[str, object], dict[str, object]]:
@@ -71,16 +71,18 @@ def _decode(fragment: str) -> tuple[dict[str, object], dict[str, object]]:
     return link, start
 
 
-def _grade_link(item: GradedItem, link: dict[str, object]) -> Mark:
+def _grade_link(item: GradedItem, link: dict[str, object], runs_code: bool) -> Mark:
     playground = Playground(Cluster(1))
     try:
-        replay = playground.on_restore(link, trusted=True)
+        replay = playground.on_restore(link, trusted=runs_code)
     except ValueError as error:
         return flag_item(item, f"The link could not be replayed: {error}.")
     assert playground.session is not None
     if playground.session.entry.shown:
         return Mark(item.id, 0, checks.USED_SOLUTION, checks.USED_SOLUTION)
     mark = checks.grade_task(item, playground.session.stage)
+    if playground.blocked_python:
+        return checks.doubt_failure(item, mark, f"The link builds a Python app. {checks.NOT_RUN}")
     if replay["differs"]:
         doubt = "The link replays differently, so it may be from another release or pack."
         return checks.doubt_failure(item, mark, doubt)

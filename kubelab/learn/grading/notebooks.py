@@ -15,19 +15,21 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import NamedTuple
 
+from kubelab.api.manifests import decode_text
 from kubelab.learn import diy, practice_widget, student
 from kubelab.learn.decks.records import EXPERIMENT_CELL
 from kubelab.learn.diy.catalog import find_lab
 from kubelab.learn.diy.tester import submit_class
 from kubelab.learn.grading import checks
 from kubelab.learn.grading.assignment import GradedItem, is_mentioned
-from kubelab.learn.grading.handins import POSSIBLE_ANSWER, is_named_after
+from kubelab.learn.grading.handins import POSSIBLE_ANSWER, HandIn, is_named_after
 from kubelab.learn.grading.job import Job
 from kubelab.learn.grading.limits import TimeLimitExceeded, limit_time
 from kubelab.learn.grading.results import Mark, flag_item
+from kubelab.learn.grading.submissions import Files
 from kubelab.learn.grading.tasks import AssignedTasks
 from kubelab.learn.grading.view_work import ViewWork
-from kubelab.learn.packs import attempts
+from kubelab.learn.packs import attempts, progress
 from kubelab.learn.packs.hooks import grading_hook
 from kubelab.learn.packs.items import Pack
 from kubelab.learn.packs.rendering import Note, Renderable
@@ -35,6 +37,7 @@ from kubelab.learn.packs.stage import Stage
 
 WIDGET_MIME_TYPE = "application/vnd.jupyter.widget-view+json"
 OPENS_TASK = re.compile(r"""(?:practice|challenge)\(\s*["']?([^"',)]*)""")
+SHOWS_TASK = re.compile(r"^(?:learn\.)?(?:practice|challenge)\([^()]*\)(?!\.)", re.M)
 REPLACES_CLUSTER = re.compile(r"^c = |\bexperiment\(|--experiment\b", re.M)
 # Code that says which exercise, task or lab it is for.
 STATES_PURPOSE = re.compile(r"\b(?:check|practice|challenge)\(|\bdiy\b")
@@ -112,9 +115,9 @@ class CodeGrader:
             # The student may have run a cell twice, or removed one, before this work.
             if work.pending and self._repeat(work, to_end=True) and work.item.id in self.answers:
                 answer = self.answers[work.item.id]
-                self.job.grade(work.item, partial(self._grade_answer, work.item, answer))
+                self._submit(work.item, answer)
         for stage, item in self.stages.items():
-            self.job.grade(item, partial(self._grade_final_state, item, stage))
+            self.job.grade(item, partial(self._grade_final_state, item, stage), stage.seed)
         for item in self.job.items:
             if item.kind == "lab" and (program := self._find_component(item.location)):
                 self.job.grade(
@@ -208,19 +211,12 @@ class CodeGrader:
         if item := self.stages.get(stage):
             if work := self.view_work.get(item.id):
                 self._repeat(work)
-            self.job.grade(item, partial(checks.grade_task, item, stage))
+            self.job.grade(item, partial(checks.grade_task, item, stage), stage.seed)
 
     def _grade_final_state(self, item: GradedItem, stage: Stage) -> Mark:
         if len(stage.cluster.trace) != stage.since or stage.runner.answer:
             return checks.grade_task(item, stage)
-        reason = "The task was opened, but the notebook has no record of commands in its widget."
-        if any(_lacks_record(cell, item) for cell in self.cells):
-            return flag_item(item, reason)
-        has_outputs = any(cell.output_types or cell.text for cell in self.cells)
-        if self.job.format == "notebook" and not has_outputs:
-            # Clearing the outputs also removes the record.
-            return flag_item(item, reason, is_fallback=True)
-        return Mark(item.id, 0, checks.NOT_ATTEMPTED, checks.NOT_ATTEMPTED, is_fallback=True)
+        return _grade_untouched(item, self.cells, needs_outputs=self.job.format == "notebook")
 
     def on_check(self, id: str, thing: object) -> Renderable:
         """Grade a call to `check` immediately, because later cells may change the answer."""
@@ -230,8 +226,13 @@ class CodeGrader:
             if (work := self.view_work.get(item.id)) and not isinstance(thing, int):
                 self.answers[item.id] = thing
                 self._repeat(work, thing[0] if isinstance(thing, tuple) and thing else thing)
-            self.job.grade(item, partial(self._grade_answer, item, thing))
+            self._submit(item, thing)
         return _Submitted("submitted for grading")
+
+    def _submit(self, item: GradedItem, answer: object) -> None:
+        task = practice_widget.find_session(item.id)
+        seed = None if task is None else task.sitting.seed
+        self.job.grade(item, partial(self._grade_answer, item, answer), seed)
 
     def _grade_answer(self, item: GradedItem, answer: object) -> Mark:
         if item.kind == "incident":
@@ -284,6 +285,41 @@ def _uses_current_cluster(item: GradedItem, cells: list[Cell]) -> bool:
         if call.search(cell.source):
             return True
     return False
+
+
+def read_without_running(hand_in: HandIn, files: Files) -> list[Mark]:
+    """Return what code says about the items that no replay has settled. It earns no points."""
+    name, is_notebook = hand_in.files[0], hand_in.format == "notebook"
+    text = decode_text(files[name].read_bytes())
+    try:
+        cells = parse_cells(text) if is_notebook else [Cell(text)]
+    except ValueError as error:
+        return [flag_item(item, f"{name}: {error}.") for item in hand_in.items]
+    code = "\n".join(cell.source for cell in cells)
+    # A task that is only displayed cannot be reached from Python.
+    tasks = AssignedTasks(hand_in.items)
+    opened = [tasks.find_item(one) for one in OPENS_TASK.findall(code)]
+    kept = [tasks.find_item(one) for one in OPENS_TASK.findall(SHOWS_TASK.sub("", code))]
+    has_progress = any(file.endswith(progress.FILE) for file in files)
+    marks = []
+    for item in hand_in.items:
+        if item in kept or (item.kind != "task" and is_mentioned(item, code)):
+            marks.append(flag_item(item, f"{name} may have an answer in Python. {checks.NOT_RUN}"))
+        elif item in opened:
+            needs_outputs = is_notebook and not has_progress
+            marks.append(_grade_untouched(item, cells, needs_outputs=needs_outputs))
+    return marks
+
+
+def _grade_untouched(item: GradedItem, cells: list[Cell], *, needs_outputs: bool) -> Mark:
+    """Grade a task that the cells only open. It is flagged if its record may have been lost."""
+    reason = "The task was opened, but the notebook has no record of commands in its widget."
+    if any(_lacks_record(cell, item) for cell in cells):
+        return flag_item(item, reason)
+    if needs_outputs and not any(cell.output_types or cell.text for cell in cells):
+        # Clearing the outputs also removes the record.
+        return flag_item(item, reason, is_fallback=True)
+    return Mark(item.id, 0, checks.NOT_ATTEMPTED, checks.NOT_ATTEMPTED, is_fallback=True)
 
 
 def _lacks_record(cell: Cell, item: GradedItem) -> bool:

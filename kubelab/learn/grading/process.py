@@ -18,6 +18,8 @@ from kubelab.learn.grading.claims import flag_lower_marks
 from kubelab.learn.grading.handins import COURSE, HandIn, is_as_shipped, plan_hand_ins
 from kubelab.learn.grading.job import Job
 from kubelab.learn.grading.lessons import copy_files
+from kubelab.learn.grading.notebooks import read_without_running
+from kubelab.learn.grading.predictions import read_predictions
 from kubelab.learn.grading.results import Outcome, StudentResult, choose_best_marks, flag_item
 from kubelab.learn.grading.students import Student
 from kubelab.learn.grading.submissions import Files, add_without_replacing, encode_file_name
@@ -40,7 +42,10 @@ WORKER = (
 class Grader:
     """Grades students, possibly from several threads at once."""
 
-    def __init__(self, items: Sequence[GradedItem], seconds: float, memory_bytes: int) -> None:
+    def __init__(
+        self, items: Sequence[GradedItem], seconds: float, memory_bytes: int, runs_code: bool = True
+    ) -> None:
+        self.runs_code = runs_code
         self.items, self.seconds, self.memory_bytes = items, seconds, memory_bytes
         self.running: list[subprocess.Popen[bytes]] = []
         self.is_cancelled = False
@@ -71,7 +76,10 @@ class Grader:
         seed = student.seed
         for hand_in in hand_ins:
             passed = [mark.item for mark in marks if mark.share >= hand_in.enough]
-            if any(item.id not in passed for item in hand_in.items):
+            if hand_in.is_code and not self.runs_code:
+                # Its advice comes before a replay's flag for the same work.
+                marks[:0] = read_without_running(hand_in, files)
+            elif any(item.id not in passed for item in hand_in.items):
                 outcome = self._grade_hand_in(student, files, hand_in, passed)
                 marks += outcome.marks
                 notes += outcome.notes
@@ -85,6 +93,7 @@ class Grader:
             flag_lower_marks(choose_best_marks(marks, self.items), marks, self.items, files),
             tuple(notes),
             tuple(student.warnings),
+            read_predictions(own),
         )
 
     def cancel(self) -> None:
@@ -101,7 +110,7 @@ class Grader:
             prefix="kubelab-grade-", ignore_cleanup_errors=True
         ) as tmp:
             home, work = Path(tmp), Path(tmp, "work")
-            is_code = hand_in.format in ("notebook", "script")
+            is_code = hand_in.is_code
             if is_code:
                 # Code runs next to the student's other files, as it did in Jupyter.
                 directory, files = (work / names[0]).parent, [Path(names[0]).name]
@@ -118,6 +127,8 @@ class Grader:
                 student.lacks_seed,
                 passed,
                 [attempt.to_json() for attempt in hand_in.attempts],
+                student.is_seed_assigned,
+                self.runs_code,
             )
             try:
                 if is_code:

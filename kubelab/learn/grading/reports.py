@@ -10,10 +10,12 @@ from html import escape
 from xml.etree import ElementTree
 
 from kubelab.learn.grading.assignment import Assignment, GradedItem
+from kubelab.learn.grading.predictions import MissedQuestion, list_missed
 from kubelab.learn.grading.results import NEEDS_REVIEW, Mark, StudentResult, group_by_reason
 from kubelab.learn.packs.rendering import escape_controls, escape_csv_cell
 from kubelab.sim.plurals import format_count
 
+MAX_QUESTIONS = 10
 STYLE = """
 :root { color-scheme: light dark; }
 body { font: 16px/1.5 system-ui, sans-serif; max-width: 60rem; margin: 2rem auto; padding: 0 1rem; }
@@ -136,6 +138,7 @@ def format_overview(assignment: Assignment, results: Sequence[StudentResult]) ->
         f"<h2>Needs your review</h2>{_format_list(flags)}" if flags else "",
         "<h2>What the class got wrong</h2>",
         *(_format_item(items[i], [(one.name, one.marks[i]) for one in results]) for i in order),
+        _format_predictions(list_missed(items, results)),
         f"<h2>Problems with hand-ins</h2>{_format_list(problems)}" if problems else "",
         f"<h2>Points</h2>{_format_table(items, results)}</html>\n",
     ]
@@ -157,6 +160,18 @@ def _format_item(item: GradedItem, marks: Sequence[tuple[str, Mark]]) -> str:
     )
     meter = f'<meter aria-hidden="true" value="{passed}" max="{len(marks)}"></meter>'
     return f"<h3>{_escape(item.id)}</h3><div>{meter} {passed} of {len(marks)} passed</div>{groups}"
+
+
+def _format_predictions(missed: Sequence[MissedQuestion]) -> str:
+    parts = []
+    for question in missed[:MAX_QUESTIONS]:
+        count = f"{question.mistakes.total()} of {question.answers} wrong"
+        parts.append(f"<h3>{_escape(question.id)}: {count}</h3><div>{_escape(question.text)}</div>")
+        ranked = question.mistakes.most_common()
+        lines = [f"<b>{format_count(n, 'student')}:</b> {_escape(text)}" for text, n in ranked]
+        parts.append(_format_list(lines))
+    heading = "<h2>The most common wrong predictions</h2><p>These first guesses are not graded.</p>"
+    return heading + "".join(parts) if parts else ""
 
 
 def _format_table(items: Sequence[GradedItem], results: Sequence[StudentResult]) -> str:

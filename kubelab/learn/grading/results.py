@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from kubelab.learn.grading.assignment import GradedItem
+from kubelab.learn.packs.predictions import FirstPrediction
 
 NOT_HANDED_IN = "No answer was handed in."
 NEEDS_REVIEW = "Needs review."
@@ -54,6 +55,7 @@ class StudentResult(NamedTuple):
     notes: tuple[str, ...]
     # Lateness, and problems with the roster, which can name others. Only the teacher sees them.
     warnings: tuple[str, ...] = ()
+    predictions: Mapping[str, FirstPrediction] = {}
 
     @property
     def needs_review(self) -> bool:

@@ -22,6 +22,8 @@ class Student:
     member: Member | None = None
     submissions: list[Submission] = field(default_factory=list)
     seed: int | None = None
+    # Whether the seed comes from the roster, rather than from the student's own work file.
+    is_seed_assigned: bool = False
     # Whether the class has seeds, but this student's could not be found.
     lacks_seed: bool = False
     # Whether a submission that matched no name could be this student's.
@@ -64,6 +66,7 @@ def match_students(
             student.seed = member.seed if seeds is roster else _find_seed(member, roster, seeds)
             if student.seed is None and student.submissions:
                 student.warnings.append(f"{seeds.sheet.path.name} has no seed for this name.")
+        student.is_seed_assigned = student.seed is not None
         if student.seed is None:
             student.seed = next((one.seed for one in student.submissions if one.seed), None)
         student.lacks_seed = seeds is not None and student.seed is None

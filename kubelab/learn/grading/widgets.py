@@ -27,7 +27,7 @@ def grade_attempts(job: Job, name: str, text: str) -> None:
     for attempt in attempts.read_file(name, text):
         if item := tasks.find_item(attempt.item):
             job.record_task_seed(item, attempt.seed)
-            job.grade(item, partial(_grade_attempt, item, attempt))
+            job.grade(item, partial(_grade_attempt, item, attempt), attempt.seed)
         elif (item := incidents.get(attempt.item)) and not attempt.is_partial:
             job.grade(item, partial(_grade_repair, item, attempt))
 

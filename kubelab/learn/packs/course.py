@@ -22,6 +22,7 @@ CORE_LESSONS = (
     *("kubelet", "kube-proxy", "dns", "assemble"),
 )
 CORE_FOLDER = PACKAGE / "learn" / "core_lessons"
+PROJECT = "project"
 NUMBERED_LESSONS = {
     "0": "primer",
     "00": "python-tour",

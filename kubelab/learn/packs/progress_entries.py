@@ -20,7 +20,7 @@ FIELD_TYPES: dict[str, type | tuple[type, ...]] = {
     **dict.fromkeys(("key", "misconception", "answers"), str),
     **dict.fromkeys(("passed", "tries", "hints"), int),
     "score": (int, float),
-    "attempts": dict,
+    **dict.fromkeys(("attempts", "first"), dict),
 }
 
 

@@ -17,6 +17,8 @@ from kubelab.explain.actions import has_actions
 from kubelab.explain.chapter import ENDING, STATE
 from kubelab.explain.story import get_story
 from kubelab.learn.packs.items import Item, Script
+from kubelab.learn.packs.predictions import record_choice, record_result
+from kubelab.learn.packs.progress import get_progress_store
 from kubelab.learn.packs.runner import CommandFailedError, Runner
 from kubelab.learn.packs.scripts import split_steps
 from kubelab.learn.packs.stage import SetupError, Stage, find_true_options
@@ -132,6 +134,10 @@ class QuestionExperiment:
     def run(self, view: View, choice: str = "") -> None:
         self.choice = choice and require_one_of(choice, list(self.item.lettered), "the answer")
         self.begin(view)
+        if self.choice and len(self.answer) == 1:
+            record_choice(self.item.id, self.choice)
+            record_result(self.item.id, self.choice == self.answer)
+            get_progress_store().save()
 
     def begin(self, view: View) -> View:
         """Run the commands, and return the view that tells their story."""

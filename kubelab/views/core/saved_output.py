@@ -13,11 +13,14 @@ from __future__ import annotations
 import uuid
 from collections import deque
 from collections.abc import Callable, Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 from zlib import crc32
 
 from kubelab.sim import optional
 from kubelab.views.core import page
+
+if TYPE_CHECKING:
+    from ipywidgets import Box
 
 Bundle = dict[str, Any]
 
@@ -81,9 +84,10 @@ class Still:
         self._published: Bundle = {}
         widget.observe(lambda _: self.update(), "pauses")
 
-    def show(self) -> Bundle:
+    def show(self, container: Box | None = None) -> Bundle:
         """Display the still, and return the widget's bundle for `_repr_mimebundle_` to return.
 
+        `container` is a box around the widget, to display in its place.
         Outside a Jupyter kernel, nothing is displayed and the bundle contains both forms.
         """
         from IPython import get_ipython
@@ -91,6 +95,8 @@ class Still:
 
         bundle = self.widget._repr_mimebundle_()
         data, metadata = bundle if isinstance(bundle, tuple) else (bundle or {}, {})
+        if container is not None and WIDGET_MIME_TYPE in data:
+            data[WIDGET_MIME_TYPE]["model_id"] = container.model_id
         live = {WIDGET_MIME_TYPE: data[WIDGET_MIME_TYPE]} if WIDGET_MIME_TYPE in data else {}
         if not live or getattr(get_ipython(), "kernel", None) is None:
             return {**self.render(), **live}

@@ -15,6 +15,7 @@ from kubelab.cluster.cluster import Cluster
 from kubelab.learn.catalog import ELSE, NeedsViewError, Option, PredictionQuestion
 from kubelab.learn.packs import checks
 from kubelab.learn.packs.checks import InitialState
+from kubelab.learn.packs.evidence import collect_evidence
 from kubelab.learn.packs.items import Item, ScriptCommand
 from kubelab.learn.packs.labels import load_labels
 from kubelab.learn.packs.runner import Runner
@@ -122,7 +123,9 @@ class _Experiment:
         failures = self._check_options(cluster, self._find_start(cluster))
         true = [self.item.lettered[letter] for letter in failures if failures[letter] is None]
         observed = {one.looked_at: one.saw for one in failures.values() if one is not None}
-        if len(true) == 1 and (look := true[0].when.look).kind in ("kubectl", "ssh", "etcdctl"):
+        if shown := collect_evidence(Runner(cluster, self.item)):
+            observed = {one.command: one.output or '""' for one in shown}
+        elif len(true) == 1 and (look := true[0].when.look).kind in ("kubectl", "ssh", "etcdctl"):
             runner = Runner(cluster.fork(), self.item)
             runner.run(true[0].when.after)
             result = runner.step(ScriptCommand(0, look.kind, look.what))
@@ -153,6 +156,7 @@ class _Experiment:
         self, cluster: Cluster, before: InitialState
     ) -> dict[str, CheckFailedError | None]:
         runner = Runner(cluster, self.item)
+        runner.evidence = collect_evidence(runner)
         return {
             letter: checks.run_check(cluster, option.when, runner, before)
             for letter, option in self.item.lettered.items()

@@ -104,7 +104,7 @@ def run_check(
 ) -> CheckFailedError | None:
     """Run one check on a fork of the cluster, and return its failure or None."""
     runner = Runner(cluster.fork(), said.item, said.answer, said.cause)
-    runner.done = list(said.done)
+    runner.done, runner.evidence = list(said.done), said.evidence
     error = _find_failure(runner, check, before)
     if error is not None:
         prepared = runner.done[len(said.done) :][: len(check.after.steps)]
@@ -220,6 +220,11 @@ def _check_program(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
 def _check_result(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
     done = runner.done[spec.what - 1]
     _check_command_output(done.step.shown, spec.wants, done.status, done.out, done.err or done.out)
+
+
+def _check_shows(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
+    output = "\n".join(one.output for one in runner.evidence if one.output and not one.is_result)
+    _compare_output("the evidence", spec.wants, 0, output, "")
 
 
 def _check_access(runner: Runner, spec: CheckSpec, before: InitialState) -> None:
@@ -497,6 +502,7 @@ CHECKERS = {
     "ssh": _check_program,
     "etcdctl": _check_program,
     "result": _check_result,
+    "shows": _check_shows,
     "access": _check_access,
     "curl": _check_curl,
     "same": _check_same,

@@ -81,6 +81,23 @@ class Option:
 
 
 @dataclass(frozen=True)
+class EvidenceCommand:
+    """A command that settles a question, and the filter through which its output is piped."""
+
+    step: ScriptCommand
+    filter: str = ""
+
+
+@dataclass(frozen=True)
+class Evidence:
+    """A command and its output. `is_result` says that the command is one of `then`."""
+
+    command: str
+    output: str
+    is_result: bool = False
+
+
+@dataclass(frozen=True)
 class InitialCluster:
     """An item's initial cluster. `options` are additional arguments for `Cluster`."""
 
@@ -126,6 +143,9 @@ class Item:
     view: str = "map"
     subject: dict[str, str] = field(default_factory=dict)
     suggestion: str = ""
+    # What appears with a question's verdict. A number stands for that command of `then`.
+    evidence: tuple[EvidenceCommand | int, ...] = ()
+    conclusion: str = ""
 
     @property
     def lettered(self) -> dict[str, Option]:
@@ -137,7 +157,9 @@ class Item:
         """Whether the item's setup, checks or solutions run Helm."""
         scripts = (self.start.script, self.broken, self.since, self.solution, *self.alternatives)
         scripts += (*self.cheats, *(check.after for check in self.checks))
-        return any(step.word == "helm" for script in scripts for step in script.steps)
+        steps = [step for script in scripts for step in script.steps]
+        steps += [one.step for one in self.evidence if isinstance(one, EvidenceCommand)]
+        return any(step.word == "helm" for step in steps)
 
     @property
     def exam(self) -> str:

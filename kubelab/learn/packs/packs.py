@@ -36,8 +36,8 @@ from kubelab.learn.packs.source import LocatedMapping, PackError, Scalar
 BUILT_IN_PACKS = Path(__file__).parent / "packs"
 HEAD = "pack.yaml"
 GROUP = "kubelab.packs"
-# Version 2 only added fields, commands and checks, so version 1 needs no conversion.
-FORMAT = 2
+# Versions 2 and 3 only added fields, commands and checks, so earlier ones need no conversion.
+FORMAT = 3
 MAX_ITEMS = 500
 FIELDS = ("format", "title", "author", "licence", "domains", "order")
 # Recognizes supporting files, such as manifests, values and kustomizations.

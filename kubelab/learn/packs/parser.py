@@ -15,6 +15,7 @@ from typing import Any
 
 from kubelab.addons.ingress import gateway, nginx
 from kubelab.learn.packs import paths, probes, scripts, source
+from kubelab.learn.packs.evidence import parse_evidence
 from kubelab.learn.packs.fields import Fields
 from kubelab.learn.packs.items import (
     INCIDENT,
@@ -38,7 +39,7 @@ SOLVED = ("text", "checks", "hints", "solution", "alternatives", "cheats")
 FIELDS = {
     TASK: (*ALL, *SOLVED, "allow"),
     INCIDENT: (*ALL, *SOLVED, "break", "since"),
-    QUESTION: (*ALL, "ask", "then", "options", "view", "subject", "try"),
+    QUESTION: (*ALL, "ask", "then", "options", "view", "subject", "try", "evidence", "conclusion"),
 }
 # The views that can tell a question's story, and the fields of `subject` that each one needs.
 VIEWS = {
@@ -206,6 +207,8 @@ class _ItemParser:
             view=view,
             subject=subject,
             suggestion=str(fields.get_string("try", "")).strip(),
+            evidence=parse_evidence(fields),
+            conclusion=" ".join(fields.get_string("conclusion", "").split()),
         )
         if self.kind == INCIDENT and not item.broken.steps:
             raise fields.build_error(
@@ -345,6 +348,8 @@ class _ItemParser:
         spec = probes.parse_check(fields)
         if spec.kind == "result" and spec.what > len(self.fields.get_script("then").steps):
             raise fields.build_error("result", f"`then` has no command number {spec.what}")
+        if spec.kind == "shows" and all(map(str.isdecimal, self.fields.get_strings("evidence"))):
+            raise fields.build_error("shows", "`shows` needs a command in a Question's `evidence`")
         return Check(
             that,
             spec,

@@ -25,6 +25,7 @@ CHECK_TYPES: dict[str, tuple[str, ...]] = {
     "ssh": OUTPUT_FIELDS,
     "etcdctl": OUTPUT_FIELDS,
     "result": OUTPUT_FIELDS,
+    "shows": ("lacks", "count"),
     "access": ("can", "cannot", "limit"),
     "curl": ("from", "gives", "times"),
     "same": (),
@@ -93,6 +94,15 @@ def _parse_program(fields: Fields, word: str) -> CheckSpec:
 
 def _parse_result(fields: Fields) -> CheckSpec:
     return CheckSpec("result", fields.get_int("result", 1, most=500), _get_expected_output(fields))
+
+
+def _parse_shows(fields: Fields) -> CheckSpec:
+    for name in ("after", "for"):
+        if name in fields.table:
+            raise fields.build_error(name, f"`shows` takes no `{name}`; add to `evidence` instead")
+    validate_pattern(fields, "shows")
+    wants = {"matches": str(fields.get_string("shows")), **_get_expected_output(fields)}
+    return CheckSpec("shows", "", wants)
 
 
 def _parse_access(fields: Fields) -> CheckSpec:
@@ -245,6 +255,7 @@ READERS: dict[str, Callable[[Fields], CheckSpec]] = {
     "ssh": partial(_parse_program, word="ssh"),
     "etcdctl": partial(_parse_program, word="etcdctl"),
     "result": _parse_result,
+    "shows": _parse_shows,
     "access": _parse_access,
     "curl": _parse_curl,
     "same": _parse_same,

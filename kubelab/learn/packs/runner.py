@@ -16,9 +16,9 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.api.client.verbs import run_verb
 from kubelab.learn.packs import helm, scripts
-from kubelab.learn.packs.items import Item, Script, ScriptCommand
+from kubelab.learn.packs.items import Evidence, Item, Script, ScriptCommand
 from kubelab.learn.packs.parser import substitute_variables
-from kubelab.learn.packs.verdicts import truncate_value
+from kubelab.learn.packs.verdicts import fork_cluster, truncate_value
 from kubelab.network import podclient
 from kubelab.sim.history import EventLimitReached
 from kubelab.tools.kubectl import commands, filesystem
@@ -81,6 +81,11 @@ class Runner:
         self.cluster, self.item = cluster, item
         self.answer, self.cause = answer, cause
         self.done: list[CommandResult] = []
+        self.evidence: list[Evidence] = []
+
+    def fork(self) -> Runner:
+        """Return a runner on a copy of the cluster."""
+        return Runner(fork_cluster(self.cluster), self.item, self.answer, self.cause)
 
     def run(self, script: Script, *, strict: bool = True) -> None:
         """Run a script. If `strict` is true, raise CommandFailedError at an unexpected result."""

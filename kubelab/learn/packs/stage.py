@@ -22,11 +22,11 @@ from kubelab.api.errors import ApiError
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn.packs import causes, checks, helm, paths, source
 from kubelab.learn.packs.checks import CheckResult, InitialState
+from kubelab.learn.packs.evidence import collect_evidence
 from kubelab.learn.packs.items import INCIDENT, QUESTION, Item
 from kubelab.learn.packs.parser import INSTALLS, substitute_variables
 from kubelab.learn.packs.runner import CommandFailedError, Runner
 from kubelab.learn.packs.scripts import parse_duration
-from kubelab.learn.packs.verdicts import fork_cluster
 from kubelab.sim.history import EventLimitReached
 
 # The default age of an incident when the learner receives it.
@@ -177,7 +177,7 @@ class Stage:
 
     def fork(self) -> Runner:
         """Return a runner on a copy of the cluster."""
-        return Runner(fork_cluster(self.cluster), self.item, self.runner.answer, self.runner.cause)
+        return self.runner.fork()
 
     def run_checks(self, runner: Runner | None = None) -> list[CheckResult]:
         """Run the checks on the learner's cluster, or on another runner's."""
@@ -205,6 +205,12 @@ class Stage:
 def find_true_options(runner: Runner, before: InitialState) -> str:
     """Run a question's commands, and return the letters of the options that are then true."""
     runner.run(runner.item.broken)
+    return check_options(runner, before)
+
+
+def check_options(runner: Runner, before: InitialState) -> str:
+    """Collect the evidence in `runner.evidence`, and return the letters of the true options."""
+    runner.evidence = collect_evidence(runner)
     return "".join(
         letter
         for letter, option in runner.item.lettered.items()

@@ -1,7 +1,8 @@
 """A question in a view: its prediction, its commands and its verdict.
 
 The commands run in the packs' sandbox. The checks decide the answer on a fork, so that the learner
-can step through the story before seeing it.
+can step through the story before seeing it. At the ending, the evidence is collected again from the
+cluster in the picture, so that its names and ages are those that the learner sees.
 """
 
 from __future__ import annotations
@@ -16,12 +17,12 @@ from kubelab import views
 from kubelab.explain.actions import has_actions
 from kubelab.explain.chapter import ENDING, STATE
 from kubelab.explain.story import get_story
-from kubelab.learn.packs.items import Item, Script
+from kubelab.learn.packs.items import Evidence, Item, Script
 from kubelab.learn.packs.predictions import record_choice, record_result
 from kubelab.learn.packs.progress import get_progress_store
-from kubelab.learn.packs.runner import CommandFailedError, Runner
+from kubelab.learn.packs.runner import CommandFailedError, CommandResult, Runner
 from kubelab.learn.packs.scripts import split_steps
-from kubelab.learn.packs.stage import SetupError, Stage, find_true_options
+from kubelab.learn.packs.stage import SetupError, Stage, check_options, find_true_options
 from kubelab.learn.packs.verdicts import fork_cluster
 from kubelab.learn.whatif import cell_script
 from kubelab.learn.whatif.cell_text import CellCommand
@@ -126,6 +127,10 @@ class QuestionExperiment:
         self.end: int | None = None
         self.decided_ns = 0
         self.has_given_verdict = False
+        self.results: list[CommandResult] = []
+        # The evidence after all of the question's waits, and the evidence at the story's ending.
+        self.rehearsed: list[Evidence] = []
+        self.evidence: list[Evidence] | None = None
 
     def is_open(self, view: View) -> bool:
         has_run = self.end is not None and len(view.cluster.history.inputs) >= self.end
@@ -171,6 +176,7 @@ class QuestionExperiment:
             journal.last_output, journal.last_error, self.problem = result
             return
         runner.run(Script("", self.item.broken.steps[:count]), strict=False)
+        self.results[:count] = runner.done
         output = "".join(done.out + done.err for done in runner.done)
         error = "".join(done.err for done in runner.done[-1:] if done.status)
         journal.show_command(self.commands, output, error.strip())
@@ -181,6 +187,17 @@ class QuestionExperiment:
         except CommandFailedError as error:
             raise Misuse(f"{self.item.id} cannot be run: {error}") from None
         self.decided_ns = rehearsal.cluster.world.now
+        self.results, self.rehearsed, self.evidence = rehearsal.done, rehearsal.evidence, None
+
+    def _collect_evidence(self, view: View) -> list[Evidence]:
+        """Return the evidence of the cluster in the picture, if that settles the question."""
+        runner = Runner(view.cluster, self.item)
+        runner.done = self.results
+        with suppress(CommandFailedError):
+            if self.item.evidence and check_options(runner, self.before) == self.answer:
+                return runner.evidence
+        # The story ended before the question's waits, or the learner has skipped far beyond them.
+        return self.rehearsed
 
     def describe(self, view: View) -> dict[str, object]:
         if self.is_open(view):
@@ -204,8 +221,12 @@ class QuestionExperiment:
         if len(self.answer) != 1:
             return {"no_verdict": UNDECIDED_NOTE}
         self.has_given_verdict = True
+        if self.evidence is None:
+            self.evidence = self._collect_evidence(view)
         options = self.item.lettered
         return {
+            "evidence": [{"command": one.command, "output": one.output} for one in self.evidence],
+            "conclusion": self.item.conclusion,
             "answer": options[self.answer].says,
             "choice": self.choice and options[self.choice].says,
             "because": options[self.choice or self.answer].because,

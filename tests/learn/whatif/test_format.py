@@ -1,4 +1,4 @@
-"""The fields, commands and checks that format 2 added to packs."""
+"""The fields, commands and checks that formats 2 and 3 added to packs."""
 
 import pytest
 import yaml
@@ -75,11 +75,11 @@ def test_a_role_names_the_same_member_throughout_a_script(write):
     assert stage.cluster.get("configmap", "a")["data"] == {"a": "$leader"}
 
 
-def test_formats_1_and_2_open_and_a_newer_one_asks_for_an_upgrade(tmp_path):
-    for number in (1, 2):
+def test_formats_1_to_3_open_and_a_newer_one_asks_for_an_upgrade(tmp_path):
+    for number in (1, 2, 3):
         (tmp_path / "pack.yaml").write_text(f"format: {number}\ntitle: Mine")
         assert packs.read_pack(tmp_path).title == "Mine"
-    (tmp_path / "pack.yaml").write_text("format: 3")
+    (tmp_path / "pack.yaml").write_text("format: 4")
     with pytest.raises(PackError, match="try upgrading"):
         packs.read_pack(tmp_path)
 

@@ -12,21 +12,16 @@ then: |
   stop apiserver-1
   kill_container web web
   skip 20s
+evidence:
+- kubectl get pods
+- ssh node-1 crictl ps -a --name web
+- ssh node-2 crictl ps -a --name web
 options:
-- say: The kubelet restarts the container anyway.
-  when:
-    after: |
-      start apiserver-1
-      skip 1m
-    kubectl: "get pod web -o jsonpath={..running.startedAt}"
-    matches: "T00:00:[01]"
+- say: Yes, while the API server is still down.
+  when: {shows: 'refused.*Running +web +1'}
   because: The kubelet remembers its pods and restarts their containers by itself. Only its report has to wait.
-- say: The container waits for the API server.
-  when:
-    after: |
-      start apiserver-1
-      skip 1m
-    kubectl: "get pod web -o jsonpath={..running.startedAt}"
-    lacks: "T00:00:[01]"
+- say: Only after the API server is back.
+  when: {shows: Exited, lacks: Running}
   because: Creating a pod needs the API server, but restarting a container needs only the kubelet and the runtime.
+conclusion: A kubelet restarts containers without any help from the control plane.
 try: Type `start apiserver-1`. Does the control plane learn of the restart?

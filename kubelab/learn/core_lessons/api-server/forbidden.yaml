@@ -1,15 +1,18 @@
 kind: Question
 title: What if a user lacks permission?
-ask: The user ann may only view, and she tries to delete web. What happens?
+ask: The user ann has the role view, and she tries to delete web. What happens?
 start:
   do: |
     kubectl create deployment web --image=nginx:1.27 --replicas=3
     kubectl create rolebinding ann-views --clusterrole=view --user=ann
     settle
 then: "! kubectl delete deployment web --as=ann"
+evidence:
+- 1
+- kubectl get deployment web
 options:
-- say: The Deployment is deleted.
-  when: {kubectl: get deployment web, fails: not found}
+- say: The API server deletes the Deployment.
+  when: {shows: NotFound}
   because: RBAC denies whatever no role allows, and the role view has only get, list and watch.
 - say: The API server refuses the request.
   when: {result: 1, fails: Forbidden}
@@ -17,4 +20,5 @@ options:
 - say: A controller restores the Deployment.
   when: {result: 1, matches: deleted}
   because: Controllers see only what is stored, and do not know who asked. Permissions are checked before that.
+conclusion: The request ends at authorization, with 403 Forbidden.
 try: Type `kubectl auth can-i --list --as=ann` to see what she may do.

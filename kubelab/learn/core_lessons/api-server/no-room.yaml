@@ -29,7 +29,7 @@ checks:
 hints:
 - Your request was accepted. Whose request comes next? Type `kubectl describe replicaset -l app=web`, and read its events.
 - Admission counts all pods in the namespace. Type `kubectl get pods` to see what else is using the quota.
-- Type `kubectl delete deployment demo`, and press End.
+- A pod that you delete comes back for as long as some object asks for it. `kubectl get deployments` shows which ones do.
 solution: kubectl delete deployment demo
 alternatives:
 - kubectl scale deployment demo --replicas=0

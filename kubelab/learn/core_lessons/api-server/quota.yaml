@@ -9,14 +9,19 @@ start:
 then: |
   kubectl scale deployment web --replicas=6
   skip 20s
+evidence:
+- 1
+- kubectl get deployment web
+- kubectl describe replicaset -l app=web | tail -1
 options:
-- say: The scale command is refused.
+- say: Scaling is refused, and 3 pods exist.
   when: {result: 1, fails: exceeded quota}
   because: Your command changes only a Deployment. The quota counts pods, which a controller creates later.
-- say: 6 pods exist, and 2 stay Pending.
-  when: {kubectl: get pods -o name, count: 6}
+- say: Scaling is accepted, and 6 pods exist.
+  when: {shows: 'web +\d/6 +6'}
   because: A quota is checked on admission, so a pod that exceeds it is never stored.
-- say: Scaling is accepted, but only 4 pods exist.
-  when: {kubectl: get pods -o name, count: 4}
+- say: Scaling is accepted, and 4 pods exist.
+  when: {shows: 'web +\d/6 +4'}
   because: The API server refuses the ReplicaSet controller's requests, not yours, so the error is in the ReplicaSet's events.
+conclusion: Controllers pass through the same stages as you do.
 try: Type `kubectl describe replicaset` to find the error.

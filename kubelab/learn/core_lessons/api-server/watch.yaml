@@ -9,14 +9,17 @@ start:
 then: |
   kubectl scale deployment web --replicas=3
   skip 1s
+evidence:
+- kubectl get pods -o wide
 options:
-- say: In less than a second.
-  when: {kubectl: "get pods -o jsonpath={..nodeName}", matches: "node-. node-. node-."}
+- say: Within about a second.
+  when: {shows: '(node-\d.*){3}'}
   because: Each component has a watch open, so the API server sends it the change at once.
-- say: After some seconds, at the next poll.
-  when: {kubectl: "get pods -o jsonpath={..nodeName}", lacks: "node-. node-. node-."}
+- say: After a poll, in 10 seconds or so.
+  when: {shows: Pending}
   because: The components don't poll. Each one has a watch open, and hears of a change at once.
-- say: Only after you notify the scheduler.
-  when: {after: skip 1m, kubectl: "get pods -o jsonpath={..nodeName}", lacks: "node-. node-. node-."}
-  because: The scheduler takes no orders. It watches for pods that have no node.
+- say: After you notify the controllers.
+  when: {shows: web, count: 3}
+  because: The controllers and the scheduler take no orders. They watch the objects for changes.
+conclusion: Changes arrive at once, because every component keeps a watch open.
 try: Press ‹ to go back through the steps, and compare their times on the clock.

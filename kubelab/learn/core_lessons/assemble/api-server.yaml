@@ -15,14 +15,18 @@ then: |
   skip 30s
   kubectl create deployment web --image=nginx:1.27 --replicas=2
   skip 10s
+evidence:
+- kubectl get deployments
+- kubectl get pods
 options:
-- say: The Deployment is refused.
-  when: {kubectl: get deployment web, fails: not found}
+- say: It is refused, and gets no pods.
+  when: {shows: No resources, lacks: web}
   because: The API server checks the object, not whether any component is there to act on it.
-- say: Its pods are created, but stay Pending.
-  when: {kubectl: get pods, matches: Pending}
+- say: It is stored, and gets Pending pods.
+  when: {shows: Pending}
   because: The API server only stores objects. It takes controllers to create the pods.
-- say: It is stored, but it gets no pods.
-  when: {kubectl: "get deployments,pods -o name", says: deployment.apps/web}
+- say: It is stored, and gets no pods.
+  when: {shows: 'web +0/2.*No resources'}
   because: The API server and etcd are a database. Nothing acts on the objects yet.
-try: Type `kubectl get deployments,replicasets,pods`.
+conclusion: etcd and the API server store objects, but nothing acts on them.
+try: Type `kubectl describe deployment web`. Does it have any events?

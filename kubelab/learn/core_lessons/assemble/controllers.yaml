@@ -15,14 +15,18 @@ start:
 then: |
   ssh control-plane kubeadm init phase control-plane controller-manager --pod-network-cidr=10.244.0.0/16
   skip 20s
+evidence:
+- kubectl get pods
+- kubectl get events --field-selector=reason=SuccessfulCreate
 options:
-- say: Its pods are created, but stay Pending.
-  when: {kubectl: get pods, matches: Pending}
+- say: It gets pods, which stay Pending.
+  when: {shows: Pending}
   because: A controller starts by listing what exists. The pods then wait for a scheduler.
-- say: Nothing, until you create it again.
-  when: {kubectl: get pods -o name, count: 0}
+- say: It gets no pods until you recreate it.
+  when: {shows: '^No resources'}
   because: A controller starts by listing what exists, so it doesn't matter that it missed the creation.
-- say: Its pods are created and start to run.
-  when: {kubectl: get pods, matches: Running}
+- say: It gets pods, which start to run.
+  when: {shows: Running}
   because: A kubelet runs only the pods that are assigned to its node, and nothing assigns them yet.
+conclusion: A component that starts late catches up, because it reads the current state.
 try: Type `kubectl get events`. Has the scheduler recorded any?

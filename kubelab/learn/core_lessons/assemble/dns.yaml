@@ -28,14 +28,19 @@ start:
 then: |
   ssh control-plane kubeadm init phase addon coredns
   skip 30s
+evidence:
+- kubectl exec client -- nslookup -type=A web.default.svc.cluster.local
+- kubectl exec client -- curl -sSI http://web/ | head -1
+- kubectl logs -l app=web --prefix | grep HEAD
 options:
-- say: Yes, as soon as CoreDNS is Ready.
-  when: {curl: "http://web/", from: client}
+- say: Yes, once CoreDNS is Ready.
+  when: {shows: '200 OK'}
   because: The kubelet gave client the address 10.96.0.10 in advance, and CoreDNS's Service now has it.
-- say: Only after you replace the pod.
-  when: {curl: "http://web/", from: client, gives: unknown}
+- say: Yes, once you replace the pod.
+  when: {shows: Could not resolve, lacks: NXDOMAIN}
   because: The kubelet gives every pod the DNS address in advance, whether or not anything answers there.
-- say: Only after you recreate the Service.
-  when: {kubectl: exec client -- nslookup web.default.svc.cluster.local, fails: NXDOMAIN}
+- say: Yes, once you recreate the Service.
+  when: {shows: NXDOMAIN}
   because: Like every component, CoreDNS starts by listing the objects that already exist.
+conclusion: Names work at once, even for older pods, and the cluster is complete.
 try: Type `kubectl exec client -- curl -s web`.

@@ -11,14 +11,18 @@ start:
 then: |
   ssh control-plane kubeadm init phase etcd local
   skip 20s
+evidence:
+- ssh control-plane crictl ps
+- kubectl get nodes
 options:
-- say: The pod waits for a scheduler.
-  when: {ssh: control-plane "crictl ps", lacks: etcd}
+- say: etcd waits, and kubectl fails.
+  when: {shows: refused, lacks: 'Running +etcd'}
   because: A static pod needs no scheduler, because its file is already on the machine where it will run.
-- say: etcd runs, but kubectl does not work.
-  when: {kubectl: get nodes, fails: refused}
+- say: etcd runs, and kubectl fails.
+  when: {shows: 'Running +etcd.*refused'}
   because: The kubelet runs the pod by itself. kubectl talks only to an API server, and there is none.
 - say: etcd runs, and kubectl works.
-  when: {kubectl: get nodes}
+  when: {shows: 'Running +etcd', lacks: refused}
   because: kubectl never talks to etcd. It needs an API server.
-try: Type `ssh control-plane crictl ps` to ask the runtime for its containers.
+conclusion: A kubelet starts static pods by itself, without any control plane.
+try: Type `ssh control-plane cat /etc/kubernetes/manifests/etcd.yaml` to read the whole manifest.

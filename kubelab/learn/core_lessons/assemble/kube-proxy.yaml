@@ -1,5 +1,5 @@
 kind: Question
-title: What if there is no DNS yet?
+title: What if I add kube-proxy?
 ask: The Service web has the ClusterIP 10.96.0.80. You add kube-proxy. How can the pod client reach it?
 start:
   nodes: 1
@@ -27,14 +27,18 @@ start:
 then: |
   ssh control-plane kubeadm init phase addon kube-proxy --pod-network-cidr=10.244.0.0/16
   skip 20s
+evidence:
+- kubectl exec client -- curl -sSI http://10.96.0.80/ | head -1
+- kubectl exec client -- curl -sSI http://web/ | head -1
 options:
 - say: By neither its ClusterIP nor its name.
-  when: {curl: "http://10.96.0.80/", from: client, gives: timeout}
+  when: {shows: 'curl:', lacks: '200 OK'}
   because: kube-proxy reads the Services that already exist, and writes the rules for their ClusterIPs.
 - say: By its ClusterIP, but not by its name.
-  when: {after: kubectl exec client -- curl -s 10.96.0.80, kubectl: exec client -- curl -sS web, fails: resolve}
+  when: {shows: '200 OK.*Could not resolve'}
   because: kube-proxy's rules translate addresses. Turning a name into an address takes a DNS server.
 - say: By both its ClusterIP and its name.
-  when: {curl: "http://web/", from: client}
+  when: {shows: '200 OK.*200 OK'}
   because: kube-proxy's rules translate addresses. Turning a name into an address takes a DNS server.
-try: Type `kubectl exec client -- curl -s 10.96.0.80`. Then try the name, web, instead.
+conclusion: kube-proxy makes the ClusterIP work, but not the name.
+try: Type `ssh node-1 iptables-save`, and find the rules for 10.96.0.80.

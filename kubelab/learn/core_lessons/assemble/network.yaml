@@ -24,14 +24,18 @@ start:
 then: |
   ssh control-plane kubectl apply -f pod-network.yaml
   skip 30s
+evidence:
+- kubectl get nodes
+- kubectl get pods -o wide
 options:
-- say: Its pods start, and then web's pods do.
-  when: {kubectl: "get deployment web -o jsonpath={.status.readyReplicas}", says: "2"}
+- say: Its pods start, and so do web's.
+  when: {shows: '(Running.*){2}'}
   because: The plugin's pods use their node's own network, and they tolerate its taints.
-- say: Its pods wait for a Ready node forever.
-  when: {kubectl: get nodes, matches: NotReady}
+- say: Its pods wait, and so do web's.
+  when: {shows: NotReady}
   because: The plugin's pods use their node's own network, and they tolerate its taints.
-- say: Its pods start, but web's stay Pending.
-  when: {kubectl: "get nodes,pods", matches: Pending, lacks: NotReady}
+- say: Its pods start, but web's wait.
+  when: {shows: Pending, lacks: NotReady}
   because: Once node-1 is Ready, it loses its taint, and the scheduler tries the waiting pods again.
-try: Type `kubectl get pods -o wide` to see the pods' IP addresses.
+conclusion: The network plugin sets off a chain that ends with your app running.
+try: Type `kubectl get pods -n kube-system -o wide`. Which addresses do those pods have?

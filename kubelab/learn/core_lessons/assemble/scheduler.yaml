@@ -1,5 +1,5 @@
 kind: Question
-title: What if there is no worker yet?
+title: What if I add the scheduler?
 ask: web's 2 pods are Pending, and you add the scheduler. Where do they go?
 start:
   nodes: 1
@@ -18,14 +18,18 @@ start:
 then: |
   ssh control-plane kubeadm init phase control-plane scheduler
   skip 20s
+evidence:
+- kubectl get pods -o wide
+- kubectl get events --field-selector=reason=FailedScheduling | tail -1
 options:
-- say: They go to the node control-plane.
-  when: {kubectl: "get pods -o jsonpath={..nodeName}", matches: control-plane}
+- say: They go to control-plane.
+  when: {shows: 'web-[^\n]* control-plane\s'}
   because: That node has a taint that keeps ordinary pods away from the control plane.
 - say: They go to node-1.
-  when: {kubectl: "get pods -o jsonpath={..nodeName}", matches: node-1}
+  when: {shows: 'web-[^\n]* node-1\s'}
   because: That machine has not joined, so the scheduler does not know that it exists.
-- say: Nowhere. They stay Pending.
-  when: {kubectl: "get pods -o jsonpath={..nodeName}", lacks: "[a-z]"}
+- say: They go to neither machine.
+  when: {shows: 'Pending.*FailedScheduling'}
   because: The only node has taints that the pods don't tolerate.
+conclusion: The control plane is complete, but it has no node for your app.
 try: Type `kubectl get events`. Which ones are new?

@@ -30,7 +30,7 @@ checks:
 hints:
 - Type `kubectl get pods` and `kubectl get nodes`. In which experiment did the app get exactly this far?
 - Once the pods run, send a request from client to 10.96.0.80, and another to web. Which one fails?
-- Type `ssh control-plane kubectl apply -f pod-network.yaml`, and then `ssh control-plane kubeadm init phase addon coredns`.
+- Type `kubectl get pods -n kube-system`, and compare the list with the eight steps of the plan.
 solution: |
   ssh control-plane kubectl apply -f pod-network.yaml
   ssh control-plane kubeadm init phase addon coredns

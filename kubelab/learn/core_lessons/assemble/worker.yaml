@@ -1,5 +1,5 @@
 kind: Question
-title: What if a worker has no pod network?
+title: What if the first worker joins?
 ask: The control plane is complete, and node-1 joins the cluster. Do web's pods run now?
 start:
   nodes: 1
@@ -21,14 +21,18 @@ start:
 then: |
   ssh node-1 "$(ssh control-plane kubeadm token create --print-join-command)"
   skip 20s
+evidence:
+- kubectl get nodes
+- kubectl get pods
 options:
-- say: Yes, both run on node-1.
-  when: {kubectl: get pods, matches: Running}
+- say: Yes, because node-1 is Ready.
+  when: {shows: Running}
   because: A pod needs an IP address, and node-1 has no network plugin to give it one.
 - say: No, because node-1 is NotReady.
-  when: {kubectl: get node node-1, matches: NotReady}
+  when: {shows: 'node-1 +NotReady.*Pending'}
   because: A kubelet reports its node as NotReady until a network plugin is installed.
-- say: No, the scheduler has given up.
-  when: {kubectl: get node node-1, lacks: NotReady}
+- say: No, because the scheduler gave up.
+  when: {shows: 'node-1 +Ready.*Pending'}
   because: The scheduler never gives up. It tries again whenever a node is added or changes.
+conclusion: A node stays NotReady until it has a network plugin.
 try: Type `kubectl describe node node-1`, and read the Ready condition.

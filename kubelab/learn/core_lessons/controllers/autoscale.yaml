@@ -14,14 +14,19 @@ start:
 then: |
   set_rate 6
   skip 90s
+evidence:
+- kubectl get nodes
+- kubectl describe hpa web | tail -1
+- kubectl describe deployment web | grep cpu
 options:
-- say: The autoscaler gives the pod more CPU.
-  when: {kubectl: "get deployment web -o jsonpath={..requests.cpu}", least: 600m}
+- say: The size of the pod.
+  when: {shows: 'cpu:', lacks: 'cpu: +500m'}
   because: A HorizontalPodAutoscaler changes only the number of replicas. Each pod keeps its size.
-- say: The autoscaler adds pods.
-  when: {kubectl: "get deployment web -o jsonpath={.spec.replicas}", least: 2}
+- say: The number of pods.
+  when: {shows: 'New size: [2-8]'}
   because: It compares the pods' CPU usage with its target, and scales the Deployment by that ratio.
-- say: The autoscaler adds a node.
-  when: {kubectl: get nodes -o name, count: 4}
+- say: The number of nodes.
+  when: {shows: node-4}
   because: That is the job of the cluster autoscaler, which acts only when pods fit on no node.
+conclusion: A HorizontalPodAutoscaler responds to more load with more replicas.
 try: Type `set_rate 2`. How long does it wait before it removes pods?

@@ -8,14 +8,17 @@ start:
 then: |
   kubectl delete pod my-pod --wait=false
   skip 40s
+evidence:
+- kubectl get pods
 options:
-- say: The kubelet starts the pod again.
-  when: {kubectl: get pods -o name, matches: "pod/my-pod$"}
+- say: The same pod starts again.
+  when: {shows: 'my-pod\s'}
   because: A kubelet restarts the containers of pods that exist. It never creates a pod that you deleted.
-- say: A controller creates a replacement.
-  when: {kubectl: get pods -o name, matches: my-pod-}
+- say: A new pod replaces it.
+  when: {shows: 'my-pod-'}
   because: A controller replaces only the pods that it owns, and this pod has no owner.
-- say: The pod is gone for good.
-  when: {kubectl: get pods -o name, count: 0}
+- say: No pod takes its place.
+  when: {shows: No resources}
   because: The pod has no owner, so no controller misses it. That is why apps run as Deployments.
+conclusion: Only a pod that a controller owns is replaced.
 try: Type `kubectl create deployment web --image=nginx`, and delete its pod.

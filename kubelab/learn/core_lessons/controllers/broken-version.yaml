@@ -9,14 +9,17 @@ start:
 then: |
   kubectl set image deployment web nginx=nginx:no-such-tag
   skip 30s
+evidence:
+- kubectl get pods
 options:
-- say: The old pods are replaced, and web is down.
-  when: {kubectl: get pods --field-selector=status.phase=Running -o name, count: 0}
+- say: They are replaced, and the app is down.
+  when: {shows: web, lacks: Running}
   because: A rolling update of 3 pods removes an old one only after a new one is Ready, and none ever is.
-- say: The old pods stay, and the rollout is stuck.
-  when: {kubectl: "get deployment web -o jsonpath={.status.readyReplicas}/{.status.replicas}", says: 3/4}
+- say: They stay, and the rollout is stuck.
+  when: {shows: '(Running.*){3}', count: 5}
   because: The first new pod never becomes Ready, so the Deployment controller removes no old pod.
-- say: The Deployment rolls back by itself.
-  when: {kubectl: "get deployment web -o jsonpath={..image}", says: "nginx:1.27"}
+- say: They stay, and the rollout is undone.
+  when: {shows: '(Running.*){3}', count: 4}
   because: A Deployment never rolls back by itself. After 10 minutes, it only reports that it makes no progress.
+conclusion: A rollout waits for its new pods, so a version that never starts does not take the app down.
 try: Type `kubectl rollout undo deployment web`. Are the old pods touched?

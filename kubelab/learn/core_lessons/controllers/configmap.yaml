@@ -11,14 +11,19 @@ start:
 then: |
   kubectl patch configmap settings -p '{"data": {"COLOR": "blue"}}'
   skip 2m
+evidence:
+- skip 2m
+- kubectl get pods
+- kubectl exec deploy/web -- printenv COLOR
 options:
-- say: The running pods see blue within a minute.
-  when: {kubectl: exec deploy/web -- printenv COLOR, says: blue}
+- say: The same pods soon see blue.
+  when: {shows: '(Running +0 +\d+m.*){3}blue$'}
   because: That is true of a ConfigMap that is mounted as files. Environment variables are set when a container starts.
-- say: The Deployment replaces its pods.
-  when: {kubectl: get events --field-selector=reason=Killing -o name, matches: web}
+- say: New pods start, and see blue.
+  when: {shows: 'Running +0 +\d+s.*blue$'}
   because: Only a change to the pod template starts a rollout, and the template has just the ConfigMap's name.
-- say: The pods see red until they are restarted.
-  when: {kubectl: exec deploy/web -- printenv COLOR, says: red}
+- say: The same pods still see red.
+  when: {shows: 'red$'}
   because: Environment variables are set when a container starts, and no controller restarts pods for a ConfigMap.
+conclusion: A container keeps the environment variables with which it started.
 try: Type `kubectl rollout restart deployment web` to give the pods the new value.

@@ -9,14 +9,17 @@ start:
 then: |
   kubectl delete deployment web
   skip 40s
+evidence:
+- kubectl get pods --show-labels
 options:
 - say: All 3 pods are left.
-  when: {kubectl: get pods -o name, count: 3}
+  when: {shows: my-pod, count: 4}
   because: You deleted only one object, but the garbage collector deletes every object whose owner is gone.
 - say: Only my-pod is left.
-  when: {kubectl: get pods -o name, says: pod/my-pod}
+  when: {shows: my-pod, count: 2}
   because: The garbage collector follows owners, from the Deployment to its ReplicaSet to its pods. my-pod has no owner.
 - say: No pod is left.
-  when: {kubectl: get pods -o name, count: 0}
+  when: {shows: No resources}
   because: The garbage collector goes by owners, not by labels, and my-pod has no owner.
+conclusion: Deleting an object also deletes everything that it owns.
 try: Type `kubectl delete pod my-pod`. Does any controller miss it?

@@ -8,14 +8,17 @@ start:
 then: |
   kubectl set image deployment web nginx=nginx:1.28
   skip 1m
+evidence:
+- kubectl describe deployment web | tail -6
 options:
-- say: For a moment, no pod is Ready.
-  when: {kubectl: "get deployment web -o jsonpath={.spec.strategy.type}", says: Recreate}
+- say: 0, because all old pods go first.
+  when: {shows: from 3 to 0}
   because: That is the Recreate strategy. The default, RollingUpdate, replaces a few pods at a time.
-- say: For a moment, only 2 pods are Ready.
-  when: {kubectl: "get events --field-selector=reason=ScalingReplicaSet -o jsonpath={.items[1].message}", matches: Scaled down}
+- say: 2, because one old pod goes first.
+  when: {shows: 'from 3 to 2.*from 0 to 1'}
   because: maxUnavailable is 25%, which rounds down to 0 of 3 pods, so a new pod has to come first.
-- say: 3 pods are Ready the whole time.
-  when: {always_ready: app=web, pods: 3}
+- say: 3, because a new pod comes first.
+  when: {shows: 'from 0 to 1.*from 3 to 2'}
   because: maxSurge allows one extra pod. Each time that a new pod is Ready, the controller removes an old one.
-try: Type `kubectl rollout undo deployment web`. Does it create a third ReplicaSet?
+conclusion: A rollout grows a new ReplicaSet while it shrinks the old one, so the app stays up.
+try: Type `kubectl get replicasets`. What is left of the old version?

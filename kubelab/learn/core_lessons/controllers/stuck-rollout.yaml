@@ -35,7 +35,7 @@ checks:
   pods: 3
 hints:
 - A controller recreates the pod because a desired state asks for it. Which object is that, and what is wrong with it?
-- Click a pod, and press Select its Deployment. Under Roll out, choose Undo the rollout.
+- Type `kubectl get replicasets -o wide`, and compare the two. Each is a copy of a template. Where does that come from?
 solution: kubectl rollout undo deployment web
 alternatives:
 - kubectl set image deployment web nginx=nginx:1.28

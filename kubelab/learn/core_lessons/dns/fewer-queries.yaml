@@ -27,7 +27,7 @@ checks:
   kubectl: exec deployment/client -- sh -c 'host www.example.com && host api.shop'
 hints:
 - Enter each name after "looks up", and drag ndots. A name is tried as written first if it has at least ndots dots.
-- That helps www.example.com, but it wastes a query on api.shop. Drag ndots to 2, and press Apply.
+- Only one of the two names exists as it is written. Count the dots in each. Which of them should skip the search domains?
 solution: |
   kubectl patch deployment client -p '{"spec": {"template": {"spec": {"dnsConfig": {"options": [{"name": "ndots", "value": "2"}]}}}}}'
 cheats:

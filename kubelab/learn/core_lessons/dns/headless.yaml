@@ -7,14 +7,17 @@ start:
   nodes: 2
   apply: [client.yaml, web.yaml, peers.yaml]
 then: kubectl exec client -- nslookup peers
+evidence:
+- kubectl exec client -- nslookup peers | grep -A1 Name
 options:
-- say: Nothing, since it has no address.
-  when: {kubectl: exec client -- dig +search +short peers, count: 0}
+- say: No address, as the Service has none.
+  when: {shows: '^', lacks: Address}
   because: The name stands for its ready pods.
 - say: The address of one of the pods.
-  when: {kubectl: exec client -- dig +search +short peers, count: 1}
+  when: {shows: Address, count: 2}
   because: CoreDNS leaves the choice to the client.
 - say: The addresses of all three pods.
-  when: {kubectl: exec client -- dig +search +short peers, count: 3}
+  when: {shows: '(Address: 10\.244\..*){3}'}
   because: There is one record for each ready pod.
+conclusion: The name of a headless Service resolves to the addresses of its Ready pods.
 try: Type `kubectl delete pod web-3`, and then `kubectl exec client -- nslookup peers`.

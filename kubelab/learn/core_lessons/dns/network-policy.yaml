@@ -15,11 +15,17 @@ then: |
   kubectl apply -f deny-egress.yaml
   settle
   ! kubectl exec client -- nslookup api
+evidence:
+- kubectl exec client -- nslookup api
 options:
-- say: The client still reaches api by name.
-  when: {curl: "http://api/", from: client}
+- say: Yes, the lookup finds its address.
+  when: {shows: 'Name:'}
   because: The lookup is a connection too. It goes to CoreDNS, which the policy does not allow.
-- say: The client's DNS lookup times out.
-  when: {kubectl: exec client -- nslookup api, matches: timed out}
+- say: No, the lookup times out.
+  when: {shows: timed out}
   because: CoreDNS is an ordinary pod, so the policy drops the queries to it. An egress policy must allow port 53.
+- say: No, the lookup finds no such name.
+  when: {shows: NXDOMAIN}
+  because: That would be an answer from CoreDNS, but the policy drops the query before it gets there.
+conclusion: A policy that limits outgoing traffic blocks DNS too, unless it allows port 53.
 try: Type `kubectl apply -f allow-dns.yaml`, and look the name up again.

@@ -1,6 +1,6 @@
 kind: Question
 title: What if I delete the CoreDNS pods?
-ask: You delete both pods of CoreDNS. Do names resolve a minute later?
+ask: You try to delete both pods of CoreDNS. Do names resolve afterward?
 start:
   nodes: 2
   apply: [client.yaml]
@@ -11,14 +11,19 @@ start:
 then: |
   kubectl delete pods -n kube-system -l k8s-app=kube-dns --wait=false
   skip 30s
+evidence:
+- 1
+- kubectl get pods -n kube-system -l k8s-app=kube-dns
+- kubectl exec client -- host web
 options:
-- say: No, the names were lost with the pods.
-  when: {curl: "http://web/", from: client, gives: unknown}
+- say: No, the names are lost with the pods.
+  when: {shows: '^', lacks: has address}
   because: CoreDNS stores nothing. A new pod learns every Service from the API server.
-- say: Yes, they cannot be deleted.
+- say: Yes, the old pods keep answering.
   when: {result: 1, fails: true}
   because: Nothing protects these pods. They belong to an ordinary Deployment, which replaces them.
-- say: Yes, new pods take over.
-  when: {curl: "http://web/", from: client}
+- say: Yes, new pods do the answering.
+  when: {shows: '(Running.*){2}has address'}
   because: The ReplicaSet controller replaces them like any other pods, and the Service kube-dns leads to the new ones.
+conclusion: CoreDNS runs in ordinary pods, which are replaced like any others.
 try: Type `kubectl exec client -- nslookup web`. Which server does the client ask?

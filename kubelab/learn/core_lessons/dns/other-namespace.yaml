@@ -13,14 +13,17 @@ start:
     kubectl apply -n shop -f client.yaml
     settle
 then: "! kubectl exec -n shop client -- nslookup api"
+evidence:
+- kubectl exec -n shop client -- nslookup api
 options:
-- say: The short name finds the Service.
-  when: {result: 1, matches: api.default.svc}
+- say: The address of the Service.
+  when: {shows: 'Name:'}
   because: A short name is completed with the pod's own namespace, so the client asks for api.shop.svc.cluster.local.
-- say: The short name is not found.
-  when: {kubectl: exec -n shop client -- nslookup api, matches: NXDOMAIN}
+- say: A reply that there is no such name.
+  when: {shows: NXDOMAIN}
   because: None of the pod's search domains contains default, so every name that it tries is unknown.
-- say: The namespace blocks the query.
-  when: {kubectl: exec -n shop client -- nslookup api, matches: timed out}
+- say: A timeout, as the query is blocked.
+  when: {shows: timed out}
   because: Namespaces separate names, not networks. CoreDNS answers every pod about every Service.
+conclusion: A Service's name alone works only in the pod's own namespace.
 try: Press Try api.default, which names the namespace too, and step.

@@ -7,11 +7,17 @@ start:
   nodes: 2
   apply: [client.yaml]
 then: kubectl exec client -- nslookup www.example.com
+evidence:
+- kubectl exec client -- dig +showsearch +noall +question www.example.com
 options:
-- say: The name as it is written.
-  when: {kubectl: exec client -- cat /etc/resolv.conf, lacks: "ndots:[3-9]"}
+- say: The name exactly as it is written.
+  when: {shows: '^;www\.example\.com\.\s'}
   because: A pod has ndots:5, so a name with fewer than five dots is tried with each search domain first.
-- say: The name with a search domain added.
-  when: {kubectl: exec client -- cat /etc/resolv.conf, matches: "search default.svc.cluster.local .*ndots:[3-9]"}
+- say: The name with a suffix added.
+  when: {shows: '^;www\.example\.com\.default'}
   because: The name has fewer dots than ndots:5, so the search domains come first, and each of them costs a query.
-try: Drag ndots down to 2. How many queries does the lookup take now?
+- say: The last part of the name, com.
+  when: {shows: '^;com\.'}
+  because: A pod leaves the walk from com to example.com to the servers. Its resolver tries the search domains first.
+conclusion: Even an outside name is tried with every search domain first, so this lookup takes four queries.
+try: Type `kubectl exec client -- nslookup www.example.com.` with a final dot. How many queries does it take?

@@ -11,14 +11,18 @@ start:
     kubectl expose deployment web --port=80 --cluster-ip=10.110.22.14
     settle
 then: kubectl exec client -- nslookup web
+evidence:
+- kubectl exec client -- nslookup web
+- kubectl get service web
 options:
-- say: The ClusterIP of the Service.
-  when: {kubectl: exec client -- dig +search +short web, says: 10.110.22.14}
+- say: The address of the Service itself.
+  when: {shows: 'Address: 10\.110\.22\.14'}
   because: The name stands for the ClusterIP. The node's rules choose a pod later, when the client connects.
 - say: The address of one of the pods.
-  when: {kubectl: exec client -- dig +search +short web, matches: '^10\.244\.\S+\s*$'}
+  when: {shows: 'Address: 10\.244\.', lacks: '(10\.244\..*){2}'}
   because: CoreDNS does not choose a pod. Clients remember answers, and a pod's address would soon be out of date.
 - say: The addresses of all three pods.
-  when: {kubectl: exec client -- dig +search +short web, count: 3}
+  when: {shows: '(Address: 10\.244\..*){3}'}
   because: The Service hides its pods behind one address, which stays the same when they are replaced.
+conclusion: The name of a Service resolves to its ClusterIP.
 try: Press Send a request and Step, to see the rules choose a pod.

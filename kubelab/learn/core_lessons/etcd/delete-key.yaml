@@ -11,14 +11,17 @@ start:
     settle
 then: |
   etcdctl del /registry/pods/default/my-pod
+evidence:
+- kubectl get pod my-pod
 options:
-- say: The API server restores the key.
-  when: {etcdctl: get /registry/pods/default/my-pod --keys-only, matches: my-pod}
+- say: The API server restores it.
+  when: {shows: Running}
   because: The API server has only a cache, which follows etcd. It never writes that cache back.
-- say: The kubelet registers the pod again.
-  when: {kubectl: get pods -o name, count: 1}
+- say: The kubelet registers it again.
+  when: {shows: 'Pending|ContainerCreating'}
   because: A kubelet runs the pods that are stored for its node. When one disappears, it stops the containers.
-- say: The pod no longer exists.
-  when: {kubectl: get pods -o name, count: 0}
+- say: The cluster no longer has it.
+  when: {shows: NotFound}
   because: The key was the pod. The API server reports the deletion, and the kubelet stops the container.
+conclusion: An object is its key in etcd, so deleting the key deletes the pod.
 try: Type `kubectl run my-pod --image=nginx`, and step. How often is its key written?

@@ -1,6 +1,6 @@
 kind: Question
 title: What if I delete a key?
-ask: /demo/color was red and then green, and now you delete it. Can you still read it at an earlier revision?
+ask: /demo/color was red and then green, and now you delete it. Which values can you still read at earlier revisions?
 view: etcd
 subject: {prefix: /demo/}
 start:
@@ -11,14 +11,18 @@ start:
     etcdctl put /demo/size small
     etcdctl put /demo/color green
 then: etcdctl del /demo/color
+evidence:
+- etcdctl get /demo/color --rev=42
+- etcdctl get /demo/color --rev=44
 options:
-- say: No, its history is erased too.
-  when: {etcdctl: watch /demo/color --rev=1, lacks: green}
+- say: Neither red nor green.
+  when: {shows: '^', lacks: 'red|green'}
   because: A deletion is one more write, with a revision of its own. It does not change the past.
-- say: Yes, both red and green.
-  when: {etcdctl: watch /demo/color --rev=1, matches: red.*green}
+- say: Both red and green.
+  when: {shows: 'red.*green'}
   because: A deletion is one more write. The older versions stay until the history is compacted.
-- say: Only its last value, green.
-  when: {etcdctl: watch /demo/color --rev=1, matches: green, lacks: red}
+- say: Green, but not red.
+  when: {shows: green, lacks: red}
   because: etcd keeps every version since the last compaction, not only the last one.
+conclusion: A write adds a new version of a key, and the old versions stay readable.
 try: Drag the Read at slider to the left, until the color is red.

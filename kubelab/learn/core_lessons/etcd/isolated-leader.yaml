@@ -13,14 +13,19 @@ then: |
   ! etcdctl --endpoints=$leader:2379 put /demo/color blue
   heal
   skip 5s
+evidence:
+- etcdctl --endpoints=etcd-1:2379 get /demo/color --consistency=s --print-value-only
+- etcdctl --endpoints=etcd-2:2379 get /demo/color --consistency=s --print-value-only
+- etcdctl --endpoints=etcd-3:2379 get /demo/color --consistency=s --print-value-only
 options:
-- say: The write is only delayed, so blue wins.
-  when: {etcdctl: get /demo/color --print-value-only, says: blue}
+- say: It is blue on every member.
+  when: {shows: '(blue.*){3}'}
   because: The other two elected a new leader, whose log replaces the entry that the old one never committed.
-- say: The write is discarded, so red stays.
-  when: {etcdctl: get /demo/color --print-value-only, says: red}
+- say: It is red on every member.
+  when: {shows: '(red.*){3}'}
   because: The write never reached a majority, so it was never confirmed, and the new leader's log replaces it.
-- say: The members disagree about the color.
-  when: {etcdctl: "--endpoints=$follower1:2379,$follower2:2379 get /demo/color --consistency=s", matches: blue}
+- say: It differs between the members.
+  when: {shows: 'red.*blue|blue.*red'}
   because: A member applies only committed entries, and those are the same on every member.
+conclusion: A write counts only once a quorum has stored it.
 try: Isolate a follower under ⋯ › Members, and press Write and End. Does it succeed?

@@ -9,11 +9,17 @@ start:
 then: |
   etcdctl put /demo/lock alice --lease=$(etcdctl lease grant 8 | cut -d' ' -f2)
   skip 10s
+evidence:
+- etcdctl get /demo/ --prefix
 options:
-- say: The key stays until a client deletes it.
-  when: {etcdctl: get /demo/lock --print-value-only, says: alice}
+- say: The key stays as it is.
+  when: {shows: '/demo/lock\nalice'}
   because: That is true of a key without a lease. A lease exists so that a crashed client cannot hold a lock forever.
-- say: etcd deletes the key.
-  when: {etcdctl: get /demo/lock, says: ""}
+- say: The key is deleted.
+  when: {shows: '/demo/color', lacks: '/demo/lock'}
   because: When a lease expires, etcd deletes its keys and tells their watchers. Kubernetes expires Events in this way.
+- say: The key stays, but is emptied.
+  when: {shows: '/demo/lock', lacks: alice}
+  because: etcd never changes a value by itself. It deletes the keys of an expired lease.
+conclusion: A key with a lease lasts only as long as its client renews that lease.
 try: Type `etcdctl lease list`. Is the lease itself still there?

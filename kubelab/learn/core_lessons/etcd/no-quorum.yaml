@@ -12,11 +12,14 @@ then: |
   stop $follower1
   stop $follower2
   ! etcdctl --endpoints=$leader:2379 put /demo/color blue
+evidence:
+- 3
 options:
-- say: The last member commits the write alone.
+- say: The leader commits it alone.
   when: {result: 3, says: OK}
   because: A write needs a majority of all members, including the stopped ones. One of three is not enough.
-- say: The write times out, uncommitted.
+- say: The leader fails to commit it.
   when: {result: 3, fails: true}
   because: One of three members is no majority, so it commits nothing, and soon stops being the leader.
+conclusion: Without a quorum, etcd commits nothing.
 try: Start a member again under ⋯ › Members. Is blue committed after all?

@@ -19,14 +19,17 @@ then: |
   put /demo/lock bob
 
   EOF
+evidence:
+- etcdctl get /demo/lock
 options:
-- say: Alice, who is first, gets the lock.
-  when: {etcdctl: get /demo/lock --print-value-only, says: alice}
+- say: Alice, because she is first.
+  when: {shows: alice}
   because: etcd compares and writes in one step, so Bob's condition is false. The API server uses this to detect conflicts.
-- say: Bob, who is last, gets the lock.
-  when: {etcdctl: get /demo/lock --print-value-only, says: bob}
+- say: Bob, because he is last.
+  when: {shows: bob}
   because: The last plain put wins, but a transaction checks its condition first, and the lock is no longer free.
-- say: Both writes fail, because they conflict.
-  when: {etcdctl: get /demo/lock --print-value-only, says: free}
+- say: Neither, because they conflict.
+  when: {shows: free}
   because: etcd puts all writes in one order, and the first one meets no conflict.
+conclusion: A transaction compares and writes in one step, so only one client can win.
 try: Type `etcdctl put /demo/lock bob`, which has no condition.

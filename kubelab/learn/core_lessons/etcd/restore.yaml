@@ -14,14 +14,17 @@ then: |
   ssh control-plane "etcdutl snapshot restore /opt/backup.db --data-dir /var/lib/restored --bump-revision 1000000 --mark-compacted"
   ssh control-plane "sed -i 's#/var/lib/etcd#/var/lib/restored#' /etc/kubernetes/manifests/etcd.yaml"
   skip 2m
+evidence:
+- kubectl get pods
 options:
-- say: web keeps its 4 running pods.
-  when: {kubectl: get pods -o name, count: 4}
+- say: web keeps its 4 pods.
+  when: {shows: web, count: 5}
   because: The cluster follows what etcd stores. The kubelets stop the pods that the backup does not contain.
-- say: web goes back to the 2 pods of the backup.
-  when: {kubectl: get pods -o name, count: 2}
+- say: web goes back to 2 pods.
+  when: {shows: web, count: 3}
   because: Every change since the backup is lost, so the kubelets stop the two pods that etcd no longer knows.
-- say: All pods are gone until I deploy again.
-  when: {kubectl: get pods -o name, count: 0}
+- say: web loses all of its pods.
+  when: {shows: No resources}
   because: The backup has the Deployment and its first 2 pods, so those keep running.
+conclusion: Restoring a backup takes the whole cluster back to that moment.
 try: Type `kubectl get pods`. Were the two older pods restarted?

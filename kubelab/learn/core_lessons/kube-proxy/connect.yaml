@@ -32,9 +32,9 @@ checks:
   curl: http://localhost:8080/
   from: app=api
 hints:
-- The Service's name decides the variable's name, and its targetPort must be the pods' port. When does a container get its variables?
-- Type `kubectl expose deployment api --port=80 --target-port=8080`.
-- Only a new container gets the variable. Click the pod of shop, and choose Delete.
+- A Service's name decides the names of its variables. Which name would give API_SERVICE_HOST?
+- A Service has one port for its clients and another for its pods. `kubectl expose --help` lists the options for both.
+- Type `kubectl exec deployment/shop -- env`. When does a container get its variables?
 solution: |
   kubectl expose deployment api --port=80 --target-port=8080
   kubectl delete pods -l app=shop

@@ -11,14 +11,18 @@ start:
 then: |
   kubectl set selector service web app=wbe
   skip 10s
+evidence:
+- kubectl describe service web | grep -E 'Selector|Endpoints'
+- kubectl exec deploy/web -- curl -sSI web | head -1
 options:
-- say: Clients still reach the old pods.
-  when: {curl: "http://web/", from: app=web}
+- say: A response from the old pods.
+  when: {shows: '200 OK'}
   because: The endpoints follow the selector. The pods keep running, but the Service no longer leads to them.
-- say: The name web no longer resolves.
-  when: {curl: "http://web/", from: app=web, gives: unknown}
+- say: A failed DNS lookup.
+  when: {shows: 'curl: \(6\)'}
   because: The name belongs to the Service, so it resolves to the ClusterIP even without endpoints.
-- say: Connections to the Service are refused.
-  when: {curl: "http://web/", from: app=web, gives: refused}
+- say: A refused connection.
+  when: {shows: 'curl: \(7\)'}
   because: The name still resolves, but the Service has no endpoints, so kube-proxy's rules reject each connection.
+conclusion: A Service whose selector matches no pod keeps its name and its address, but leads nowhere.
 try: Type `kubectl set selector service web app=web` to repair it.

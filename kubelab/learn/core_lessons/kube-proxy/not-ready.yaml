@@ -11,14 +11,18 @@ start:
 then: |
   kubectl exec web-1 -- touch /tmp/unready
   skip 15s
+evidence:
+- kubectl get pod web-1 -o wide
+- kubectl describe service web | grep Endpoints
 options:
-- say: The container is restarted.
-  when: {kubectl: "get pod web-1 -o jsonpath={.status.containerStatuses[0].restartCount}", least: 1}
+- say: It restarts the pod's container.
+  when: {shows: 'Running +[1-9]'}
   because: That is what a failed liveness probe does. Readiness decides only whether a pod gets traffic.
-- say: The pod is replaced.
-  when: {kubectl: exec web-1 -- ls /tmp/unready, fails: true}
+- say: It deletes the pod.
+  when: {shows: 'NotFound|Terminating'}
   because: Nothing replaces a pod for being unready. Even in a Deployment, it still counts as a replica.
-- say: The pod runs on, but gets no requests.
-  when: {kubectl: "get endpointslices -l kubernetes.io/service-name=web -o jsonpath={..ready}", matches: "false"}
+- say: It stops sending the pod requests.
+  when: {shows: '0/1 +Running +0 .*Endpoints: +([\d.]+:8080,?){2}$'}
   because: Its endpoint is marked as not ready, and kube-proxy removes it from every node's rules. The pod keeps running.
+conclusion: A pod that is not Ready keeps running, but gets no new connections.
 try: Type `kubectl exec web-1 -- rm /tmp/unready`. Does the traffic return?

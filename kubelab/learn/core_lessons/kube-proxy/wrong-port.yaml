@@ -1,6 +1,6 @@
 kind: Question
 title: What if the targetPort is wrong?
-ask: You set the targetPort of web to 8080. Its pods listen on port 80. What do clients get?
+ask: You set the targetPort of web to 8080. Its pods listen on port 80, and clients keep calling. What happens?
 start:
   do: |
     kubectl create deployment web --image=nginx:1.27 --replicas=3
@@ -11,14 +11,19 @@ start:
 then: |
   kubectl patch service web -p '{"spec":{"ports":[{"port":80,"targetPort":8080}]}}'
   skip 10s
+evidence:
+- 1
+- kubectl describe service web | grep -E 'Port|Endpoints'
+- kubectl exec deploy/web -- curl -sSI web | head -1
 options:
-- say: The pods refuse every connection.
-  when: {curl: "http://web/", from: app=web, gives: refused}
+- say: Their connections are refused.
+  when: {shows: 'curl: \(7\)'}
   because: The rules send each connection to port 8080, where nothing listens. Nothing checks a targetPort against the pods.
-- say: Clients still reach the pods on port 80.
-  when: {curl: "http://web/", from: app=web}
+- say: Their connections fall back to port 80.
+  when: {shows: '200 OK'}
   because: Clients connect to the Service's port, but the rules rewrite it to the targetPort.
-- say: The API server refuses the change.
+- say: Your change is refused as invalid.
   when: {result: 1, fails: is invalid}
   because: The API server validates only the Service itself. It cannot know on which port a program listens.
-try: Type `kubectl get endpointslices`, and find the port.
+conclusion: The rules send each connection to the targetPort, whether or not anything listens there.
+try: Type `kubectl get pods`. Does anything there show the mistake?

@@ -11,14 +11,19 @@ start:
 then: |
   kill_container web web
   skip 2s
+evidence:
+- kubectl get pod web
+- kubectl describe pod web | grep -A2 'Last State'
+- kubectl logs web --tail=1
 options:
 - say: The pod fails, and stays that way.
-  when: {kubectl: "get pod web -o jsonpath={.status.phase}", says: Failed}
+  when: {shows: 'web +0/1 +Error +0'}
   because: A pod's restartPolicy is Always by default, and the kubelet applies it without any controller.
-- say: The kubelet restarts the container.
-  when: {kubectl: "get pod web -o jsonpath={.status.containerStatuses[0].restartCount}", says: "1"}
+- say: The same pod gets a new container.
+  when: {shows: 'Running +1\s'}
   because: The pod keeps its node, its sandbox and its IP address. Only the container is new.
-- say: The scheduler places the pod again.
-  when: {kubectl: get events --field-selector=reason=Scheduled -o name, count: 2}
+- say: A new pod is scheduled in its place.
+  when: {shows: 'Running +0\s'}
   because: A pod is scheduled once. From then on, its node's kubelet keeps its containers running.
+conclusion: The kubelet restarts the container in the same pod.
 try: Type `kill_container web web` to crash it again. Is the restart as quick?

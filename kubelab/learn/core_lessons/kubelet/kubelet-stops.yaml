@@ -8,25 +8,19 @@ start:
     settle
 then: |
   stop kubelet/node-1
-  skip 1m
+  skip 370s
+evidence:
+- kubectl get pods -o wide
+- ssh node-1 crictl ps --name nginx
 options:
-- say: The pod stops with its kubelet.
-  when:
-    after: |
-      start kubelet/node-1
-      skip 15s
-    kubectl: get pods --field-selector=spec.nodeName=node-1 -o jsonpath={..restartCount}
-    least: 1
+- say: It stops, and is replaced.
+  when: {shows: CONTAINER, lacks: 'Running +nginx'}
   because: The runtime runs the containers. The kubelet only tells it what to start and stop.
-- say: The pod runs on, and stays Ready.
-  when: {kubectl: "get deployment web -o jsonpath={.status.readyReplicas}", says: "3"}
+- say: It runs on, and is not replaced.
+  when: {shows: 'Running +nginx', lacks: Terminating}
   because: Without heartbeats, the control plane cannot tell this from a dead node, and marks its pods as not ready.
-- say: The pod runs on, but is given up as lost.
-  when:
-    after: |
-      start kubelet/node-1
-      skip 15s
-    kubectl: get pods --field-selector=spec.nodeName=node-1 -o jsonpath={..restartCount}
-    says: "0"
+- say: It runs on, and is replaced.
+  when: {shows: 'Terminating.*Running +nginx'}
   because: The container never notices. But without heartbeats, the pod is marked not ready, and replaced 5 minutes later.
+conclusion: Containers outlive their kubelet, but the control plane treats the silent node as dead.
 try: Type `start kubelet/node-1`. What does the kubelet do with the old pod?

@@ -9,14 +9,19 @@ start:
 then: |
   kubectl exec web -- touch /tmp/stuck
   skip 20s
+evidence:
+- kubectl get pod web
+- kubectl events --for pod/web | grep -i liveness
+- kubectl logs web --previous --tail=1
 options:
-- say: The pod only stops getting traffic.
-  when: {kubectl: "get pod web -o jsonpath={.status.containerStatuses[0].restartCount}", says: "0"}
+- say: It marks the pod as not Ready.
+  when: {shows: '0/1 +Running +0\s'}
   because: That is what a failed readiness probe does. A liveness probe decides whether to restart.
-- say: The kubelet restarts the container.
-  when: {kubectl: "get pod web -o jsonpath={.status.containerStatuses[0].restartCount}", says: "1"}
+- say: It restarts the container.
+  when: {shows: 'Running +1\s'}
   because: After three failures in a row, the kubelet stops the container and starts a fresh one in the same pod.
-- say: The kubelet deletes the pod.
-  when: {kubectl: get pod web, fails: not found}
+- say: It deletes the pod.
+  when: {shows: NotFound}
   because: Probes act on containers. The pod stays, with its node and its IP address.
+conclusion: After three failed liveness probes in a row, the kubelet restarts the container.
 try: Type `kubectl exec web -- ls /tmp`. Is the file still there?

@@ -8,14 +8,18 @@ start: {nodes: 1}
 then: |
   kubectl apply -f app.yaml
   skip 10s
+evidence:
+- kubectl get pod app
+- kubectl describe pod app | tail -4
 options:
-- say: The API server refuses the pod.
-  when: {kubectl: get pod app, fails: not found}
+- say: It is refused by the API server.
+  when: {shows: NotFound}
   because: It does not check that the Secret exists.
-- say: It starts with an empty directory.
-  when: {kubectl: get pod app, matches: Running}
+- say: It starts, but with an empty directory.
+  when: {shows: Running}
   because: That happens only if the manifest marks the Secret as optional.
-- say: It waits, and no container starts.
-  when: {kubectl: get pod app, matches: 0/2 +ContainerCreating}
+- say: It waits without any container.
+  when: {shows: '0/2 +ContainerCreating'}
   because: The volumes come first, so the kubelet goes no further. It keeps trying to mount the Secret.
+conclusion: The pod waits at the first step that fails, and the kubelet keeps trying.
 try: Type `kubectl create secret generic db --from-literal=password=x`, and press End.

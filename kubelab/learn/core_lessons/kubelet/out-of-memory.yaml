@@ -9,14 +9,18 @@ start:
 then: |
   kubectl exec cache -- touch /tmp/grow
   skip 5s
+evidence:
+- kubectl get pod cache
+- kubectl describe pod cache | grep -A2 'Last State'
 options:
 - say: It borrows the node's spare memory.
-  when: {kubectl: get pod cache, matches: "Running +0 "}
+  when: {shows: 'Running +0\s'}
   because: A container may exceed its request, but the kernel enforces its limit, however much is free.
-- say: The container is killed and restarted.
-  when: {kubectl: "get pod cache -o jsonpath={..reason}", matches: OOMKilled}
+- say: It is killed and restarted in place.
+  when: {shows: OOMKilled}
   because: The kernel kills the container at its limit, and the kubelet starts a new one in the same pod.
-- say: The pod moves to a larger node.
-  when: {kubectl: get events --field-selector=reason=Scheduled -o name, count: 2}
-  because: A pod never changes its node, and its limit would be the same on any other.
-try: Type `kubectl describe pod cache`, and find the reason in its last state.
+- say: It is evicted from its node.
+  when: {shows: 'Evicted|NotFound'}
+  because: A kubelet evicts pods when the whole node is short of memory. A limit concerns only its container.
+conclusion: A container that exceeds its memory limit is killed, however much memory the node has left.
+try: Type `kubectl exec cache -- touch /tmp/grow` again, and press End. Is the restart as quick?

@@ -9,14 +9,18 @@ start:
 then: |
   stop runtime/node-1
   skip 1m
+evidence:
+- kubectl get nodes
+- kubectl describe node node-1 | grep '^  Ready'
 options:
-- say: The node stays Ready, since its heartbeats go on.
-  when: {wait: node/node-1 condition=Ready=True, within: 1}
+- say: The kubelet reports the node as Ready.
+  when: {shows: 'Ready +True'}
   because: The kubelet checks its runtime, and reports a node that cannot start containers as NotReady.
 - say: The kubelet reports the node as NotReady.
-  when: {wait: node/node-1 condition=Ready=False, within: 1}
+  when: {shows: 'Ready +False'}
   because: The kubelet can start and stop nothing without the runtime, so it says that the node should get no pods.
-- say: The node stops sending heartbeats.
-  when: {wait: node/node-1 condition=Ready=Unknown, within: 1}
+- say: The kubelet stops reporting altogether.
+  when: {shows: 'Ready +Unknown'}
   because: The heartbeats come from the kubelet, which is not a container and keeps reporting.
+conclusion: A node is Ready only while its kubelet can reach the container runtime.
 try: Type `start runtime/node-1`. Does the node recover by itself?

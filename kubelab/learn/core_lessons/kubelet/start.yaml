@@ -9,14 +9,19 @@ then: |
   kubectl create secret generic db --from-literal=password=tulip
   kubectl apply -f app.yaml
   settle
+evidence:
+- kubectl get pod app -o wide
+- kubectl exec app -c web -- hostname -i
+- kubectl exec app -c cache -- hostname -i
 options:
-- say: One, which its containers share.
-  when: {kubectl: "get pod app -o jsonpath={.status.podIPs[*].ip}", matches: '^10\.244\.\d+\.\d+$'}
+- say: One, for both containers.
+  when: {shows: '2/2 .* 10\.244\.\d+\.\d+ +node-1'}
   because: The address belongs to the pod's sandbox, which exists before either container does.
 - say: Two, one for each container.
-  when: {kubectl: "get pod app -o jsonpath={.status.podIPs[*].ip}", matches: '\d \d'}
+  when: {shows: '10\.244\.\d+\.\d+,10\.'}
   because: Docker does that by default. In a pod, the containers join one sandbox, and share its address.
-- say: None, because it uses the node's.
-  when: {kubectl: "get pod app -o jsonpath={.status.podIP}", lacks: '^10\.244\.'}
+- say: None, as it uses the node's.
+  when: {shows: Running, lacks: '10\.244\.'}
   because: A pod has an address of its own, so that two pods on a node can listen on the same port.
+conclusion: A pod has one IP address, which all of its containers share.
 try: Press Show its calls. How many sandboxes does the kubelet ask for?

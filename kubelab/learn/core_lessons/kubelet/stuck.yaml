@@ -27,8 +27,8 @@ checks:
   same: pod/shop {.metadata.uid}
 hints:
 - The kubelet works through the rows in order, so one problem can hide another. After each fix, press End and read the red row.
-- Type `kubectl create secret generic login --from-literal=password=tulip`. Then look closely at the image's tag.
-- Type `kubectl set image pod/shop app=nginx:1.27`. The image is one of the few fields of a pod that you can change.
+- Type `kubectl describe pod shop`, and read its volumes and events. Each key of a Secret becomes a file with that name.
+- Most fields of a pod cannot be changed, but a few can. Compare `kubectl get pod shop -o yaml` with the task, and see what `kubectl set --help` offers.
 solution: |
   kubectl create secret generic login --from-literal=password=tulip
   kubectl set image pod/shop app=nginx:1.27

@@ -11,14 +11,18 @@ start:
 then: |
   kubectl apply -f fast.yaml
   settle
+evidence:
+- kubectl get nodes -L disk
+- kubectl describe pod fast-pod | grep scheduler
 options:
 - say: The pod squeezes onto node-1.
-  when: {kubectl: "get pod fast-pod -o jsonpath={.spec.nodeName}", says: node-1}
+  when: {shows: to node-1}
   because: A preference only earns points, and a node that fails a filter is never scored.
 - say: The pod waits for room on node-1.
-  when: {kubectl: "get pod fast-pod -o jsonpath={.status.phase}", says: Pending}
+  when: {shows: ssd, lacks: assigned}
   because: It would wait if the affinity were required. A preference never rules a node out.
-- say: The pod runs without an SSD.
-  when: {kubectl: "get pod fast-pod -o jsonpath={.spec.nodeName}", matches: "node-[23]"}
+- say: The pod goes to another node.
+  when: {shows: 'to node-[23]'}
   because: Filters come first, so node-1 is out before the preference counts. The best of the other nodes wins.
+conclusion: A preference earns points, but no score makes up for a failed filter.
 try: Drag the CPU slider down to 1. Which node would win?

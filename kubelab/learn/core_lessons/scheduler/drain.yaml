@@ -9,14 +9,18 @@ start:
 then: |
   kubectl drain node-1 --ignore-daemonsets
   skip 30s
+evidence:
+- kubectl get events --field-selector=reason=Killing
+- kubectl get pods -o wide
 options:
-- say: The same pod moves to another node.
-  when: {always_ready: app=web, pods: 3}
+- say: It moves to another node, still running.
+  when: {shows: Running, lacks: 'Killing|node-1'}
   because: A pod never changes its node. It is deleted, and its ReplicaSet creates a different one.
-- say: The pod is evicted, and a new one starts.
-  when: {kubectl: "get pods --field-selector=spec.nodeName!=node-1,status.phase=Running -o name", count: 3}
+- say: It is replaced by a pod on another node.
+  when: {shows: 'Killing.*(Running.*){3}', lacks: node-1}
   because: A drain cordons the node and evicts its pods. The replacement cannot go to a cordoned node.
-- say: The pod stays. Only new pods keep away.
-  when: {kubectl: get pods --field-selector=spec.nodeName=node-1 -o name, count: 1}
+- say: It stays, but new pods keep away.
+  when: {shows: 'Running[^\n]*node-1'}
   because: That is what a cordon does. A drain also evicts the pods that are there.
+conclusion: A drain evicts a node's pods, and their controllers replace them elsewhere.
 try: Type `kubectl uncordon node-1`. Does a pod move back?

@@ -13,14 +13,17 @@ start:
 then: |
   kubectl run app-1 --image=nginx:1.27
   settle
+evidence:
+- kubectl describe pod app-1 | grep -E '^Node:|^QoS|assigned'
 options:
-- say: The pod is refused without requests.
-  when: {kubectl: get pod app-1, fails: not found}
+- say: It is refused by the API server.
+  when: {shows: NotFound}
   because: Requests are optional, unless a ResourceQuota in the namespace demands them.
-- say: The pod waits, because the nodes are full.
-  when: {kubectl: "get pod app-1 -o jsonpath={.status.phase}", says: Pending}
+- say: It waits until a node has room.
+  when: {shows: 'Node: +<none>'}
   because: The scheduler compares requests, not usage, and a request of zero fits even on a full node.
-- say: The pod runs, with nothing reserved for it.
-  when: {kubectl: "get pod app-1 -o jsonpath={.status.phase}/{.status.qosClass}", says: Running/BestEffort}
+- say: It is placed on one of the full nodes.
+  when: {shows: 'Node: +node-\d.*BestEffort'}
   because: A request of zero always fits. The pod may use whatever is idle, but is evicted first when memory runs short.
+conclusion: The scheduler counts only requests, so a pod without any fits on a full node.
 try: Type `kubectl describe pod app-1`, and find its QoS class.

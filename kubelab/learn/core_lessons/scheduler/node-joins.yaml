@@ -9,11 +9,18 @@ start:
 then: |
   add_node
   skip 1m
+evidence:
+- kubectl get node node-3
+- kubectl get pods -o wide
 options:
-- say: The scheduler moves pods to the new node.
-  when: {kubectl: get pods --field-selector=spec.nodeName=node-3 -o name, matches: web}
+- say: Some pods move to the new node.
+  when: {shows: 'web-[^\n]*node-3', count: 7}
   because: The scheduler looks only at pods that have no node. It never reconsiders a decision.
-- say: The pods stay. Only new pods go there.
-  when: {kubectl: get pods --field-selector=spec.nodeName=node-3 -o name, count: 0}
+- say: All pods stay on the old nodes.
+  when: {shows: '(Running.*){4}', lacks: 'web-[^\n]*node-3'}
   because: A pod is scheduled once, and Kubernetes does not rebalance. The new node gets only new or Pending pods.
+- say: An extra pod starts on the new node.
+  when: {shows: '(Running.*){5}'}
+  because: A Deployment has as many pods as you ask for, however many nodes there are.
+conclusion: The scheduler places a pod once, and never moves it.
 try: Type `kubectl scale deployment web --replicas=6`. Where do the new pods go?

@@ -1,6 +1,6 @@
 kind: Question
 title: What if a high-priority pod arrives?
-ask: Every node is full, and a pod with top priority arrives. Of the running pods, low-pod has the lowest priority. What happens?
+ask: Every node is full, and urgent-pod arrives with the highest priority. What happens?
 view: scheduler
 subject: {pod: urgent-pod}
 files: [urgent.yaml]
@@ -16,14 +16,18 @@ start:
 then: |
   kubectl apply -f urgent.yaml
   settle
+evidence:
+- kubectl get pods -o wide
+- kubectl get events --field-selector=reason=Preempted
 options:
 - say: It waits at the front of the queue.
-  when: {kubectl: "get pod urgent-pod -o jsonpath={.status.phase}", says: Pending}
+  when: {shows: 'urgent-pod +0/1 +Pending'}
   because: Priority does order the queue, but it also lets the scheduler remove less important pods.
-- say: A less important pod is deleted for it.
-  when: {kubectl: get pods -o name, matches: urgent, lacks: low-pod}
+- say: It takes the place of another pod.
+  when: {shows: 'urgent-pod[^\n]*node-\d.*Preempted', lacks: Pending}
   because: The scheduler preempts where it does the least harm. low-pod has no controller, so it does not come back.
 - say: It squeezes onto a full node.
-  when: {kubectl: get pods --field-selector=status.phase=Running -o name, count: 4}
+  when: {shows: '(Running.*){4}'}
   because: Priority does not change the arithmetic. The requests on a node must still fit its capacity.
-try: Type `kubectl events --for pod/low-pod` to see why that pod vanished.
+conclusion: If a pod fits nowhere, the scheduler can delete pods of lower priority to make room.
+try: Type `kubectl describe pod urgent-pod`. How often did the scheduler try?

@@ -10,14 +10,17 @@ start:
 then: |
   kubectl apply -f web-3.yaml
   settle
+evidence:
+- kubectl get pods -o wide
 options:
 - say: It goes to the fullest node.
-  when: {kubectl: "get pod web-3 -o jsonpath={.spec.nodeName}", says: node-3}
+  when: {shows: 'web-3 [^\n]*node-3'}
   because: node-3 loses points for having less room, but gains more for having no web pod.
 - say: It goes to a node with more room.
-  when: {kubectl: "get pod web-3 -o jsonpath={.spec.nodeName}", matches: "node-[12]"}
+  when: {shows: 'web-3 [^\n]*node-[12]'}
   because: Free room is only one of the scores. Spreading an app's pods is another, and it counts double.
 - say: It waits for an empty node.
-  when: {kubectl: "get pod web-3 -o jsonpath={.status.phase}", says: Pending}
+  when: {shows: 'web-3 [^\n]*Pending'}
   because: If any node passes the filters, the scheduler takes the best one, however low its score is.
+conclusion: The scheduler prefers to keep an app's pods apart, even on a fuller node.
 try: Drag the CPU slider up to 3. May two web pods share a node?

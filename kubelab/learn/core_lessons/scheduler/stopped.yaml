@@ -9,14 +9,17 @@ then: |
   stop scheduler
   kubectl scale deployment web --replicas=5
   skip 30s
+evidence:
+- kubectl get pods -o wide
 options:
-- say: The new pods are never created.
-  when: {kubectl: get pods -o name, count: 3}
+- say: They are never created.
+  when: {shows: Running, count: 4}
   because: The ReplicaSet controller creates pods. The scheduler only chooses their nodes.
-- say: The new pods exist, but stay Pending.
-  when: {kubectl: get pods --field-selector=spec.nodeName= -o name, count: 2}
+- say: They are created, and stay Pending.
+  when: {shows: '(Pending.*){2}'}
   because: The ReplicaSet controller creates them, but no kubelet starts a pod until it is bound to its node.
-- say: Idle kubelets pick the new pods up.
-  when: {kubectl: get pods --field-selector=status.phase=Running -o name, count: 5}
+- say: They are created, and kubelets take them.
+  when: {shows: '(Running.*){5}'}
   because: A kubelet watches only the pods that are already bound to its own node.
+conclusion: Without the scheduler, running pods carry on, and new pods stay Pending.
 try: Type `start scheduler`. Do you have to scale again?

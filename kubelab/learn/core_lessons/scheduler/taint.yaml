@@ -9,14 +9,18 @@ then: |
   kubectl taint node node-2 dedicated=gpu:NoSchedule
   kubectl apply -f app-1.yaml
   settle
+evidence:
+- kubectl describe node node-2 | grep Taints
+- kubectl events --for pod/app-1 | grep Scheduled
 options:
-- say: It goes to the tainted node anyway.
-  when: {kubectl: "get pod app-1 -o jsonpath={.spec.nodeName}", says: node-2}
+- say: It goes to node-2 anyway.
+  when: {shows: to node-2}
   because: A NoSchedule taint is a filter. It removes the node before any score is computed.
-- say: It goes to the best untainted node.
-  when: {kubectl: "get pod app-1 -o jsonpath={.spec.nodeName}", says: node-3}
+- say: It goes to another node.
+  when: {shows: 'to node-[13]'}
   because: The taint filters node-2 out, and node-3 has the best score of the rest. Pods already on node-2 stay.
-- say: It waits for the tainted node.
-  when: {kubectl: "get pod app-1 -o jsonpath={.spec.nodeName}", says: ""}
+- say: It waits for node-2.
+  when: {shows: Taints, lacks: assigned}
   because: The scheduler has no favorite to wait for. It picks the best of the nodes that pass its filters.
+conclusion: A `NoSchedule` taint filters a node out for every new pod that does not tolerate it.
 try: Press + Add a rule, and add a toleration. Which node would win then?

@@ -8,17 +8,21 @@ start: {apply: [half-full.yaml]}
 then: |
   kubectl apply -f big.yaml
   settle
+evidence:
+- kubectl get pod big-pod
+- kubectl describe pod big-pod | tail -3
 options:
-- say: The pod runs, split over two nodes.
-  when: {kubectl: "get pod big-pod -o jsonpath={.spec.nodeName}", matches: node.*node}
+- say: It runs, split over two nodes.
+  when: {shows: 'assigned.*assigned'}
   because: A pod's containers share one machine, so the scheduler checks each node by itself.
-- say: The pod runs on one node, more slowly.
-  when: {kubectl: get pods --field-selector=status.phase=Running -o name, count: 4}
+- say: It runs on one node, but more slowly.
+  when: {shows: Running, lacks: FailedScheduling}
   because: A request is a reservation. The scheduler never promises more CPU than a node has left.
-- say: The pod stays Pending.
-  when: {kubectl: "get pod big-pod -o jsonpath={.status.phase}", says: Pending}
+- say: It waits, and the other pods stay.
+  when: {shows: 'Pending.*Insufficient cpu'}
   because: Almost 6 CPUs are free in total, but a pod runs on one node, and no node has 3.
-- say: Another pod is evicted to make room.
-  when: {kubectl: get pods -o name, count: 3}
+- say: It runs, and another pod is evicted.
+  when: {shows: 'Running.*FailedScheduling'}
   because: Only a pod with a higher priority can displace another, and these pods are all equal.
+conclusion: A pod's requests must fit on a single node, or the pod stays Pending.
 try: Drag the CPU slider down. What is the largest request that fits?

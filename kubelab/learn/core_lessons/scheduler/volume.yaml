@@ -10,14 +10,18 @@ start:
 then: |
   kubectl apply -f db.yaml
   settle
+evidence:
+- kubectl get pod db-pod
+- kubectl events --for pod/db-pod
 options:
-- say: The pod stays Pending.
-  when: {kubectl: "get pod db-pod -o jsonpath={.status.phase}", says: Pending}
+- say: The pod waits for room on node-1.
+  when: {shows: 'Pending.*FailedScheduling'}
   because: node-1 has the disk but no room, and the other nodes have room but cannot reach the disk.
-- say: Its data is copied to another node.
-  when: {kubectl: "get pod db-pod -o jsonpath={.spec.nodeName}", matches: "node-[23]"}
+- say: The pod takes its data elsewhere.
+  when: {shows: 'to node-[23]'}
   because: Kubernetes does not move data between nodes. A node that cannot reach the volume fails a filter.
 - say: The pod squeezes onto node-1.
-  when: {kubectl: "get pod db-pod -o jsonpath={.spec.nodeName}", says: node-1}
+  when: {shows: to node-1}
   because: A node must pass every filter. Having the disk does not make up for lacking CPU.
+conclusion: A pod can run only where its volume can be reached.
 try: Drag the CPU slider down to 1. Does the pod get the emptiest node?

@@ -8,14 +8,18 @@ start:
 then: |
   kubectl delete pods -l app=web
   skip 40s
+evidence:
+- 1
+- kubectl get pods
 options:
-- say: The app stays down until you redeploy it.
-  when: {kubectl: get pods -o name, count: 0}
+- say: The app stays down.
+  when: {shows: No resources}
   because: You deleted the pods, but the Deployment still asks for 3.
 - say: The same 3 pods are restarted.
-  when: {kubectl: "get pods -o jsonpath={..restartCount}", matches: "1"}
+  when: {shows: '(Running +1 .*){3}'}
   because: A container can be restarted, but a deleted pod is gone for good.
 - say: 3 new pods take their place.
-  when: {kubectl: get events --field-selector=reason=SuccessfulCreate -o name, count: 6}
+  when: {shows: '(Running +0 .*){3}'}
   because: The ReplicaSet controller wants 3 pods, and replaces any that are missing. It doesn't care why.
+conclusion: Pods are disposable, and the Deployment gets new ones.
 try: Type `kubectl delete deployment web`, and press End.

@@ -5,14 +5,17 @@ start: {nodes: 3}
 then: |
   kubectl create deployment web --image=nginx:1.27 --replicas=3
   settle
+evidence:
+- kubectl get pods -o wide
 options:
 - say: All 3 pods run on the same node.
-  when: {kubectl: "get pods -o jsonpath={..nodeName}", matches: "(node-1 ?){3}|(node-2 ?){3}|(node-3 ?){3}"}
+  when: {shows: '(node-1.*){3}|(node-2.*){3}|(node-3.*){3}'}
   because: They would fit, but the scheduler prefers to spread them out.
-- say: Each node runs 1 pod.
-  when: {kubectl: "get pods --sort-by=.spec.nodeName -o jsonpath={..nodeName}", says: node-1 node-2 node-3}
+- say: Each pod runs on a different node.
+  when: {shows: '(Running.*){3}', lacks: '(node-1.*){2}|(node-2.*){2}|(node-3.*){2}'}
   because: The scheduler prefers to spread an app's pods, so that one failure doesn't stop them all.
-- say: They wait until you choose their nodes.
-  when: {kubectl: get pods, matches: Pending}
+- say: The pods wait until you choose nodes.
+  when: {shows: Pending}
   because: You say only what should run. The scheduler chooses a node for each pod.
+conclusion: You say what should run, and Kubernetes works out where and how.
 try: Click a pod, and choose “Details and YAML” to find its IP address.

@@ -10,14 +10,17 @@ start:
 then: |
   start_node node-1
   skip 1m
+evidence:
+- kubectl get pods -o wide
 options:
-- say: One pod moves back to node-1.
-  when: {kubectl: "get pods --sort-by=.spec.nodeName -o jsonpath={..nodeName}", says: node-1 node-2 node-3}
+- say: 3 pods run, with one on node-1.
+  when: {shows: node-1, count: 4}
   because: A pod never moves to another node.
-- say: The old pod restarts, so there are 4.
-  when: {kubectl: get pods -o name, count: 4}
+- say: 4 pods run, with one on node-1.
+  when: {shows: node-1, count: 5}
   because: That pod was deleted, so its kubelet only cleans it up.
-- say: They stay put, and node-1 gets none.
-  when: {kubectl: "get pods -o jsonpath={..nodeName}", lacks: node-1}
+- say: 3 pods run, with none on node-1.
+  when: {shows: '(Running.*){3}', lacks: node-1}
   because: You asked for 3 pods and have 3, so no controller has a reason to act.
+conclusion: A pod never moves, so the repaired node stays empty.
 try: Type `kubectl scale deployment web --replicas=4`, and press End.

@@ -10,15 +10,18 @@ start:
     skip 3s
 then: |
   stop_node node-1
-  skip 1m
+  skip 370s
+evidence:
+- kubectl get pods -o wide
 options:
-- say: The pod is replaced within a minute.
-  when: {kubectl: "get deployment web -o jsonpath={.status.readyReplicas}", says: "3"}
+- say: Within a minute.
+  when: {shows: '(Running +0 +[56]m.*){3}', count: 5}
   because: It takes nearly a minute just to mark the node NotReady. Its pods then get 300 seconds in case it returns.
-- say: The pod is replaced after 6 minutes.
-  when: {after: skip 4m, wait: "deployment/web jsonpath={.status.readyReplicas}=3", within: 90}
+- say: After about 6 minutes.
+  when: {shows: 'Running +0 +\d+s'}
   because: The node is marked NotReady after about 50 seconds, and its pods tolerate that for 300 more.
-- say: The pod waits until node-1 comes back.
-  when: {after: skip 6m, kubectl: "get deployment web -o jsonpath={.status.readyReplicas}", says: "2"}
+- say: When node-1 comes back.
+  when: {shows: Running, count: 4}
   because: After 300 seconds on an unreachable node, the pod is evicted, and its ReplicaSet creates another.
-try: Switch node-1 on again. What happens to its old pod?
+conclusion: Kubernetes redirects the traffic within a minute, but replaces the pod only after about six.
+try: Type `kubectl describe node node-1`, and find its taints.

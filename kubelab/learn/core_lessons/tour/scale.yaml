@@ -11,14 +11,18 @@ start:
 then: |
   kubectl scale deployment web --replicas=3
   skip 10s
+evidence:
+- kubectl describe service web | grep Endpoints
+- kubectl logs -l app=web --prefix --tail=1
 options:
-- say: All 3 pods share the requests.
-  when: {kubectl: "get endpointslices -l kubernetes.io/service-name=web -o jsonpath={..ready}", says: true true true}
+- say: All 3 pods get some of them.
+  when: {shows: 'Endpoints: +(\S+:80,?){3}.*GET'}
   because: The new pods have the label app=web, so they join the Service as soon as they are Ready.
-- say: The first pod still gets all of them.
-  when: {kubectl: "get endpointslices -l kubernetes.io/service-name=web -o jsonpath={..ready}", says: "true"}
+- say: The first pod gets all of them.
+  when: {shows: 'Endpoints: +[\d.]+:80\n'}
   because: The clients use the Service's address, not the pod's, so they don't need to hear about new pods.
-- say: None, until you update the Service.
-  when: {curl: "http://web/", from: app=web, gives: refused}
+- say: No pod gets any of them.
+  when: {shows: Endpoints, lacks: ':80'}
   because: A Service names a label, not particular pods, so it needs no update.
+conclusion: A Service spreads its traffic across all Ready pods that have its label.
 try: Click a pod of web, delete it, and press End. Do the clients notice?

@@ -24,9 +24,9 @@ checks:
   kubectl: get deployment web -o go-template='{{or .status.readyReplicas 0}} of {{.spec.replicas}} replicas Ready'
   says: 3 of 3 replicas Ready
 hints:
-- Press the switch of the node that is off, and then press End.
+- Type `kubectl get nodes` and `kubectl get pods -o wide`. Could the empty node run a pod now?
 - A pod never moves. When does the scheduler get to choose a node again?
-- Once all nodes are Ready, click a pod on the node that has two, choose Delete, and press End.
+- The order matters, because the scheduler considers only Ready nodes. Which experiment gave web new pods without changing its replicas?
 solution: |
   start_node node-2
   skip 30s

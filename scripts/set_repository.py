@@ -1,4 +1,4 @@
-"""Record the project's GitHub URL in the README, the metadata and the Colab notebook.
+"""Record the project's GitHub URL in the README, the manual, the metadata and the Colab notebook.
 
     python scripts/set_repository.py https://github.com/OWNER/NAME
 
@@ -16,55 +16,73 @@ GITHUB_URL = re.compile(r"https://github\.com/([A-Za-z0-9-]+/[\w.-]+?)(?:\.git)?
 COLAB_NOTEBOOK = "colab/start.ipynb"
 FILES = ("README.md", "pyproject.toml", "CITATION.cff", COLAB_NOTEBOOK)
 BADGES = re.compile(r"<!-- badges -->.*?<!-- /badges -->", re.DOTALL)
+# The pages write `URL` for the address, and explain it with this sentence.
+PLACEHOLDER = re.compile(r"(?:(?<=git\+)|(?<=git clone )|(?<=repo=))URL\b|(?<=`)URL(?=`)")
+EXPLANATION = re.compile(r" `URL` is the address of the repository\.".replace(" ", r"\s+"))
 
 
-def format_badges(slug: str) -> str:
-    """Return the README's links to the site, to Binder, to Colab and to the build."""
+def format_site_url(slug: str) -> str:
     owner, name = slug.split("/")
     host = f"{owner.lower()}.github.io"
     # GitHub Pages serves a repository that is named after its host at the root.
-    site = f"https://{host}" if name.lower() == host else f"https://{host}/{name}"
+    return f"https://{host}" if name.lower() == host else f"https://{host}/{name}"
+
+
+def format_links(slug: str) -> str:
+    """Return the README's first links. Badges would make the site load from other hosts."""
+    site = format_site_url(slug)
     binder = f"https://mybinder.org/v2/gh/{slug}/HEAD?urlpath=lab/tree/notebooks/0-start.ipynb"
-    colab = "https://colab.research.google.com"
-    notebook = f"{colab}/github/{slug}/blob/main/{COLAB_NOTEBOOK}"
-    workflow = f"https://github.com/{slug}/actions/workflows/site.yml"
+    colab = f"https://colab.research.google.com/github/{slug}/blob/main/{COLAB_NOTEBOOK}"
     return f"""\
 <!-- badges -->
-[![Open in Binder](https://mybinder.org/badge_logo.svg)]({binder})
-[![Open in Colab]({colab}/assets/colab-badge.svg)]({notebook})
-[![Build status]({workflow}/badge.svg)]({workflow})
-
 **[Try it in your browser]({site}/):** step through the [gallery]({site}/gallery/), or
-[start the course]({site}/course/lab/index.html?path=0-start.ipynb).
+[start the course]({site}/lessons/). It also opens in [Binder]({binder}) and [Colab]({colab}).
 <!-- /badges -->"""
 
 
+def fill_in(text: str, url: str, previous: str) -> str:
+    """Replace the placeholders in a page, and the URL that an earlier run has written."""
+    if previous:
+        text = re.sub(rf"{re.escape(previous)}(?!\.?[\w-])", url, text)
+    return PLACEHOLDER.sub(url, EXPLANATION.sub("", text))
+
+
+def set_urls(pyproject: str, slug: str) -> str:
+    url, site = f"https://github.com/{slug}", format_site_url(slug)
+    urls = {
+        "Homepage": f"{site}/",
+        "Documentation": f"{site}/manual/",
+        "Repository": url,
+        "Issues": f"{url}/issues",
+    }
+    if "[project.urls]\n" not in pyproject:
+        pyproject = pyproject.replace("[project.scripts]", "[project.urls]\n\n[project.scripts]")
+    pyproject = re.sub(rf"(?m)^({'|'.join(urls)}) = .*\n", "", pyproject)
+    rows = "".join(f'{name} = "{address}"\n' for name, address in urls.items())
+    return pyproject.replace("[project.urls]\n", f"[project.urls]\n{rows}")
+
+
 def set_repository(url: str, root: Path = ROOT) -> None:
-    """Write the URL into all of `FILES`, or raise ValueError and change none of them."""
+    """Write the URL into `FILES` and the manual, or raise ValueError and change nothing."""
     match = GITHUB_URL.fullmatch(url)
     if match is None:
         raise ValueError(f"expected a URL like https://github.com/OWNER/NAME, got {url!r}")
     slug = match[1]
     url = f"https://github.com/{slug}"
-    paths = [root / name for name in FILES]
-    readme, pyproject, citation, notebook = (path.read_text("utf-8") for path in paths)
+    readme, pyproject, citation, notebook = (root / name for name in FILES)
+    settings = pyproject.read_text("utf-8")
+    previous = "".join(re.findall(r'(?m)^Repository = "(.+)"$', settings))
+    pages = [readme, notebook, *root.glob("docs/**/*.md")]
+    texts = {path: fill_in(path.read_text("utf-8"), url, previous) for path in pages}
 
-    readme, count = BADGES.subn(format_badges(slug), readme)
+    texts[readme], count = BADGES.subn(format_links(slug), texts[readme])
     if not count:
         raise ValueError("README.md needs the markers <!-- badges --> and <!-- /badges -->")
+    texts[pyproject] = set_urls(settings, slug)
+    texts[citation] = re.sub(r"(?m)^repository-code: .*\n", "", citation.read_text("utf-8"))
+    texts[citation] += f"repository-code: {url}\n"
 
-    if "[project.urls]\n" not in pyproject:
-        pyproject = pyproject.replace("[project.scripts]", "[project.urls]\n\n[project.scripts]")
-    pyproject = re.sub(r"^(Repository|Issues) = .*\n", "", pyproject, flags=re.MULTILINE)
-    urls = f'[project.urls]\nRepository = "{url}"\nIssues = "{url}/issues"\n'
-    pyproject = pyproject.replace("[project.urls]\n", urls)
-
-    citation = re.sub(r"^repository-code: .*\n", "", citation, flags=re.MULTILINE)
-    citation += f"repository-code: {url}\n"
-
-    notebook = re.sub(r"git\+[\w:/.-]+", f"git+{url}", notebook)
-
-    for path, text in zip(paths, (readme, pyproject, citation, notebook), strict=True):
+    for path, text in texts.items():
         path.write_text(text, "utf-8", newline="\n")
 
 

@@ -1,7 +1,9 @@
-# Pull requests get the static checks and the default tier. The site workflow (on pushes to main) and
-# the release workflow call this one, which then runs the full suite as well.
+# Pull requests get the static checks and the default tier. Pushes to main, and the release workflow,
+# run the full suite as well.
 name: CI
 on:
+  push:
+    branches: [main]
   pull_request:
   workflow_call:
   workflow_dispatch:
@@ -32,6 +34,8 @@ jobs:
         os: [ubuntu-latest, windows-latest, macos-latest]
         python: ["3.10", "3.14"]
     runs-on: ${{ matrix.os }}
+    # macOS and Windows have not been tried, so they report without blocking a release.
+    continue-on-error: ${{ matrix.os != 'ubuntu-latest' }}
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v5
@@ -56,11 +60,11 @@ jobs:
         with:
           python-version: "3.14"
           cache: pip
-      - uses: azure/setup-helm@v4
+      - uses: azure/setup-helm@v5
       - run: pip install -e '.[dev]'
       - run: .ci/test -m 'not slow and not browser' -p pytest_cov --cov --cov-report=html
       - run: coverage report --format=markdown >> "$GITHUB_STEP_SUMMARY"
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         with:
           name: coverage
           path: htmlcov
@@ -68,12 +72,13 @@ jobs:
   full:
     runs-on: ubuntu-latest
     container: debian:12
-    timeout-minutes: 120
+    timeout-minutes: 240
     if: github.event_name != 'pull_request'
     steps:
       # Without git, the checkout action downloads an archive instead of cloning.
       - run: apt-get update -qq && apt-get install -y -qq git ca-certificates
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: azure/setup-helm@v4
+      - uses: azure/setup-helm@v5
       - run: .ci/run
+      - run: . .venv/bin/activate && .ci/test --tier=sweep

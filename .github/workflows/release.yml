@@ -27,7 +27,7 @@ jobs:
             test "$(tried/bin/kubelab --version)" = "kubelab ${GITHUB_REF_NAME#v}"
             tried/bin/kubelab demo > /dev/null
           done
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         with:
           name: dist
           path: dist
@@ -38,7 +38,7 @@ jobs:
     permissions:
       id-token: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: dist
           path: dist

@@ -1,6 +1,6 @@
-# Run the full test suite on main, then publish the site to GitHub Pages. In the repository's
-# settings, set the source of Pages to "GitHub Actions".
-name: main
+# Run the default tier and the site's tests on Linux, then publish the site to GitHub Pages. In the
+# repository's settings, set the source of Pages to "GitHub Actions".
+name: site
 on:
   push:
     branches: [main]
@@ -11,10 +11,20 @@ concurrency:
   group: pages
   cancel-in-progress: true
 jobs:
-  ci:
-    uses: ./.github/workflows/ci.yml
+  test:
+    runs-on: ubuntu-latest
+    container: debian:12
+    timeout-minutes: 60
+    steps:
+      - run: apt-get update -qq && apt-get install -y -qq git ca-certificates
+      - uses: actions/checkout@v5
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/install-system
+      - run: /usr/bin/python3 scripts/start.py test
+      - run: .venv/bin/python -m pip install -e '.[dev]'
+      - run: . .venv/bin/activate && .ci/test tests/project/site
   site:
-    needs: ci
+    needs: test
     permissions:
       contents: read
       pages: write
@@ -33,12 +43,12 @@ jobs:
           node-version: 22
       - run: pip install -e '.[site]'
       - id: pages
-        uses: actions/configure-pages@v5
+        uses: actions/configure-pages@v6
       - run: python -m website _site
         env:
           KUBELAB_SITE_URL: ${{ steps.pages.outputs.base_url }}
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: _site
       - id: deploy
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5

@@ -24,10 +24,10 @@ jobs:
       - run: apt-get update -qq && apt-get install -y -qq git ca-certificates
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - uses: astral-sh/setup-uv@v6
+      - uses: astral-sh/setup-uv@v7
       - run: .ci/install-system --firefox
       - run: uv python install 3.10 3.14 && uv python dir --bin >> "$GITHUB_PATH"
       - run: uv venv --seed --python /usr/bin/python3 && uv pip install -e '.[dev]'

@@ -13,10 +13,19 @@ from tests.support.tidy import ROOT
 
 @pytest.fixture
 def clone(tmp_path):
-    for name in FILES:
-        (tmp_path / name).parent.mkdir(exist_ok=True)
+    pages = [path.relative_to(ROOT) for path in ROOT.glob("docs/**/*.md")]
+    for name in (*FILES, *pages, "generators/package_readme.py", "kubelab/__init__.py"):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(ROOT / name, tmp_path / name)
     return tmp_path
+
+
+def read_pages(folder):
+    return "".join(p.read_text("utf-8") for p in (*folder.rglob("*.md"), *folder.rglob("*.ipynb")))
+
+
+def read_jobs(name):
+    return yaml.safe_load((ROOT / ".github/workflows" / name).read_text("utf-8"))["jobs"]
 
 
 def test_a_second_url_replaces_the_first(clone):
@@ -28,7 +37,7 @@ def test_a_second_url_replaces_the_first(clone):
     assert readme.count("mybinder.org/v2/gh/new-owner/lab/") == 1
     assert tomllib.loads(pyproject)["project"]["urls"]["Repository"] == url
     assert yaml.safe_load(citation)["repository-code"] == url
-    assert "old-owner" not in readme + pyproject + citation + notebook
+    assert "old-owner" not in read_pages(clone) + pyproject + citation
     install = json.loads(notebook)["cells"][1]["source"][0]
     assert install.startswith("%pip install") and install.endswith(f" git+{url}\n")
 
@@ -41,8 +50,9 @@ def test_the_links_lead_to_the_site_and_to_notebooks_that_exist(clone, name, sit
     set_repository(f"https://github.com/Owner/{name}", clone)
     readme = (clone / "README.md").read_text("utf-8")
     assert f"({site})" in readme and f"({site}gallery/)" in readme
-    for before, folder in (("lab/tree/", ""), ("blob/main/", ""), ("html.path=", "notebooks")):
-        assert (ROOT / folder / re.search(rf"{before}(\S+\.ipynb)\)", readme)[1]).is_file()
+    assert f"({site}lessons/)" in readme
+    for before in ("lab/tree/", "blob/main/"):
+        assert (ROOT / re.search(rf"{before}(\S+\.ipynb)\)", readme)[1]).is_file()
 
 
 @pytest.mark.parametrize("url", ["", "owner/lab", 'https://github.com/a/b"', "https://a.test/b/c"])
@@ -50,3 +60,35 @@ def test_an_invalid_url_changes_nothing(clone, url):
     with pytest.raises(ValueError, match="expected a URL"):
         set_repository(url, clone)
     assert all((clone / name).read_bytes() == (ROOT / name).read_bytes() for name in FILES)
+
+
+def test_no_placeholder_remains_and_no_picture_is_on_another_host(clone):
+    set_repository("https://github.com/owner/lab", clone)
+    text = read_pages(clone)
+    assert not re.findall(r"[+=`]URL\b|\bADDRESS\b|address\s+of\s+\S+\s+repository", text)
+    commands = re.findall(r"(?:git\+|git clone )([^\s'@\\]+)", text)
+    assert set(commands) == {"https://github.com/owner/lab"}
+    assert not re.findall(r'(?:!\[[^]]*\]\(|src=")http', text)
+    set_repository("https://github.com/owner/lab", clone)
+    assert read_pages(clone) == text
+
+
+def test_every_link_of_the_package_description_is_absolute_and_has_a_target(clone):
+    wheel = pytest.importorskip("hatchling.builders.wheel")
+    set_repository("https://github.com/owner/lab", clone)
+    metadata = wheel.WheelBuilder(str(clone)).metadata.core
+    assert "pip install" in metadata.readme
+    assert metadata.urls["Homepage"] == "https://owner.github.io/lab/"
+    links = re.findall(r'(?:\]\(|src="|href=")([^)"#]+)', metadata.readme)
+    assert all(link.startswith("https://") for link in links)
+    assert all(link.startswith("https://raw.") for link in links if link.endswith(".svg"))
+    files = [link.partition("/main/")[2] for link in links if "/owner/lab/" in link]
+    assert "LICENSE" in files and all((ROOT / name).exists() for name in files)
+
+
+def test_an_untried_system_blocks_neither_the_site_nor_a_release():
+    site = read_jobs("site.yml")
+    assert all(job.get("runs-on") == "ubuntu-latest" for job in site.values())
+    assert "tests/project/site" in str(site[site["site"]["needs"]])
+    for job in read_jobs("ci.yml").values():
+        assert job["runs-on"] == "ubuntu-latest" or "!= 'ubuntu-latest'" in job["continue-on-error"]

@@ -114,7 +114,7 @@ THIRD_PARTY = {
     "pandas": "kubelab/",
     "dns": "kubelab/network/dns/",
     "fontTools": "generators/regexp.py",
-    "hatchling": "generators/descriptions.py",
+    "hatchling": "generators/",
     "jupytext": "generators/notebook_text.py",
     # The generators are not part of the installed package.
     "generators": "generators/",
@@ -123,7 +123,7 @@ THIRD_PARTY = {
         "kubelab/control_plane/controllers/certificates/signer.py",
     ),
     "anywidget": ("kubelab/views/", "kubelab/learn/page.py"),
-    "ipywidgets": "kubelab/views/",
+    "ipywidgets": ("kubelab/views/", "kubelab/learn/work.py"),
     "traitlets": ("kubelab/views/", "kubelab/learn/page.py"),
     "sidecar": "kubelab/views/",
     "mistune": "kubelab/learn/decks/markup.py",

@@ -1,5 +1,6 @@
 // Renders the task and the buttons of a challenge. Its workbench is the next output of the cell.
 
+import { download } from "../views/core/web/download.js";
 import { isNotebookKey, keepKeys } from "../views/core/web/notebook_keys.js";
 import { element, renderInlineCode } from "./element.js";
 
@@ -10,7 +11,9 @@ function renderParagraph(text) {
 function render({ model, el, signal }) {
   const { id, title, text, labels, answer } = model.get("whole");
   const field = element("input", { type: "text", size: 12 });
+  let lastClick = "";
   const send = (what) => {
+    lastClick = what;
     showCard(what !== "test");
     model.send({ do: what, answer: field.value });
   };
@@ -25,7 +28,8 @@ function render({ model, el, signal }) {
   // As in Markdown, a single line break continues the paragraph unless a list item follows.
   const task = renderParagraph(text.replace(/(\S)\n(?![\s*-]|\d+\. )/g, "$1 "));
   const close = element("button", { class: "klq-close", "aria-label": "Hide the task" }, "×");
-  const card = element("div", { class: "klq-card" }, close, task, messages);
+  const offers = element("div", { class: "klq-sure klq-offers" });
+  const card = element("div", { class: "klq-card" }, close, task, messages, offers);
   const toggle = element("button", { class: "klq-title", dir: "auto" }, title);
   const root = element(
     "div",
@@ -74,9 +78,22 @@ function render({ model, el, signal }) {
     if (state.alert) showCard(true);
     const parts = [state.hints.join("\n"), state.results.join("\n"), state.alert];
     messages.replaceChildren(...parts.filter(Boolean).map(renderParagraph));
+    const buttons = (state.offers ?? []).map((offer) =>
+      element("button", { "data-do": offer.do, onclick: () => send(offer.do) }, offer.label),
+    );
+    // Replacing a button would take the keyboard's focus away from it.
+    if (offers.textContent !== buttons.map((one) => one.textContent).join(""))
+      offers.replaceChildren(...buttons);
   };
   model.on("change:whole", draw);
   signal?.addEventListener("abort", () => model.off("change:whole", draw));
+  // Every view of this widget gets the file, and only the one that asked for it saves it.
+  const save = (file) => {
+    if (lastClick === "download") download(file);
+    lastClick = "";
+  };
+  model.on("msg:custom", save);
+  signal?.addEventListener("abort", () => model.off("msg:custom", save));
   draw();
 }
 

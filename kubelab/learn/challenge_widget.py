@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
+import base64
 import os
 import re
+import shlex
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, partial
 from html import escape
 
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import page, practice_widget, student
-from kubelab.learn.packs import actions, attempts, packs
+from kubelab.learn.packs import actions, attempts, folders, packs
 from kubelab.learn.packs.attempts import Attempt
-from kubelab.learn.packs.checks import CheckResult
+from kubelab.learn.packs.checks import SETTLE_SECONDS, CheckResult
 from kubelab.learn.packs.feedback import format_results
-from kubelab.learn.packs.items import TASK
+from kubelab.learn.packs.items import TASK, Check, Item, Script
 from kubelab.learn.packs.labels import load_labels
 from kubelab.learn.packs.progress import get_progress_store
 from kubelab.learn.packs.rendering import BOX, Note, Renderable, is_static
@@ -23,7 +26,7 @@ from kubelab.learn.packs.session import PracticeSession, TextOutput
 from kubelab.learn.packs.source import PackError
 from kubelab.learn.packs.stage import SetupError
 from kubelab.learn.packs.workbench import TaskJournal
-from kubelab.views.core.controls.dispatch import open_journal, remember_place
+from kubelab.views.core.controls.dispatch import open_journal, remember_place, show_action
 from kubelab.views.core.controls.journal import Action
 from kubelab.views.core.saved_output import Still
 from kubelab.views.core.view import View
@@ -55,7 +58,8 @@ def challenge(id: str | os.PathLike[str], *, tab: str = "", resume: bool = True)
         pack, name = packs.resolve_location(id)
         if not name or packs.load_item(pack, name).kind != TASK:
             return Note(f"{id} is not a single task", f'open it with practice("{id}")')
-        return Challenge(PracticeSession([(pack, name)], student.get_seed()), tab, resume)
+        sitting = PracticeSession([(pack, name)], student.get_seed(), in_workbench=True)
+        return Challenge(sitting, tab, resume)
     except packs.NotFoundError as error:
         return Note(str(error), todo)
     except (PackError, SetupError) as error:
@@ -84,6 +88,8 @@ class Challenge(Renderable):
         self.alert, self._tab = "", tab
         self._attempt = Attempt(self.id, sitting.seed, in_workbench=True)
         self._redraw: Callable[[], None] = lambda: None
+        self._send: Callable[[dict[str, str]], object] = lambda _: None
+        self._offers_copy = False
         if resume and not is_static():
             self._resume()
         self.journal.on_change = self._on_action
@@ -103,6 +109,8 @@ class Challenge(Renderable):
         results = self.sitting.run_checks()
         self._show_results(results)
         is_solved = all(result.holds for result in results)
+        if self.item.previous and self.journal.needs_manifests and not is_solved:
+            self.results.insert(0, self.labels.fill("bring_first", title=self.item.previous.title))
         self.record(is_solved)
         return attempts.attach_record(TextOutput(*self.results, good=is_solved), self.id)
 
@@ -132,11 +140,28 @@ class Challenge(Renderable):
         view.show_inside(None)
         return view.owner
 
-    def _open_fork(self) -> None:
+    def _open_fork(self, fork: Cluster) -> View:
         view = self._leave_fork()
-        twin = view.open_twin(self.cluster.fork())
+        twin = view.open_twin(fork)
         twin.has_acted, twin.alert = True, self.labels["testing"]
         view.show_inside(twin)
+        return twin
+
+    def _open_story(self, check: Check) -> None:
+        """Prepare a fork as a check does, and show the story of the check's last command."""
+        steps = check.after.steps
+        last = max(number for number, step in enumerate(steps) if not step.is_wait)
+        runner = self.sitting.stage.runner.copy_for(self.cluster.fork())
+        runner.cluster.run(SETTLE_SECONDS)
+        runner.run(Script("", steps[:last]))
+        runner.cluster.history.end = float("inf")
+        (step,) = runner.fill_roles(Script("", (steps[last],)))
+        command = runner.substitute_commands(step.shown)
+        if step.stdin:
+            command += f" <<< {shlex.quote(step.stdin)}"
+        twin, start = self._open_fork(runner.cluster), len(runner.cluster.trace)
+        open_journal(twin).run([command], keeps_failure=True, restore_view=remember_place(twin))
+        show_action(twin, start)
 
     def _get_last_action(self) -> Action | None:
         return self.journal.done[-1] if self.journal.done else None
@@ -153,6 +178,74 @@ class Challenge(Renderable):
         self._checked = self._get_last_action(), self.journal.mark()
         if all(result.holds for result in results):
             self.results.append(self.labels["solved"])
+
+    # Tasks that continue each other.
+
+    def _bring_own_files(self, previous: Item) -> None:
+        solved = attempts.load_solved(previous.id, self.sitting.seed)
+        attempt = solved or attempts.load(previous.id, self.sitting.seed, in_workbench=True)
+        session = attempts.replay(attempt, self.sitting.entry.pack, previous.id.rpartition("/")[2])
+        files = session.stage.runner.read_manifests()
+        if files.items() <= session.stage.read_handouts().items() and not solved:
+            self.alert = self.labels.fill("nothing_to_bring", title=previous.title)
+            return
+        self._bring(files)
+        if not solved:
+            self.alert = self.labels.fill("brought_unsolved", title=previous.title)
+
+    def _list_unsolved_parts(self) -> list[Item]:
+        """Return the earlier tasks whose points a working copy would cost."""
+        parts, part = [], self.item.previous
+        while part is not None:
+            if attempts.load_solved(part.id, self.sitting.seed) is None:
+                parts.append(part)
+            part = part.previous
+        return parts[::-1]
+
+    def _offer_working_copy(self, previous: Item) -> None:
+        if titles := ", ".join(f"“{part.title}”" for part in self._list_unsolved_parts()):
+            self.alert, self._offers_copy = self.labels.fill("copy_costs", titles=titles), True
+        else:
+            self._take_working_copy(previous)
+
+    def _take_working_copy(self, previous: Item) -> None:
+        for part in self._list_unsolved_parts():
+            attempt = attempts.load(part.id, self.sitting.seed, in_workbench=True)
+            attempts.save(replace(attempt, solution_shown=True), attempt)
+            if isinstance(opened := practice_widget.find_session(part.id), Challenge):
+                # Its output is the record that a saved notebook holds.
+                opened._redraw()
+        self._bring(previous.solution_files)
+
+    def _bring(self, files: Mapping[str, str]) -> None:
+        view = self._leave_fork()
+        open_journal(view)
+        self.alert = self.journal.bring_manifests(files, remember_place(view))
+        view.has_acted = True
+        view.now()
+
+    def _download(self) -> None:
+        data = base64.b64encode(folders.build_archive(self.journal.read_manifests()))
+        self._send({"name": f"{self.item.manifests}.zip", "data": data.decode()})
+
+    def _list_offers(self) -> dict[str, tuple[str, Callable[[], None]]]:
+        """Return the label and the action of each further button that the task has now."""
+        offers: dict[str, tuple[str, Callable[[], None]]] = {}
+        labels, previous = self.labels, self.item.previous
+        if previous and self.journal.needs_manifests:
+            label = labels.fill("bring", title=previous.title)
+            offers["bring"] = label, partial(self._bring_own_files, previous)
+            if self._offers_copy:
+                offers["take"] = labels["take_copy"], partial(self._take_working_copy, previous)
+            else:
+                offers["copy"] = labels["working_copy"], partial(self._offer_working_copy, previous)
+        else:
+            for number, check in enumerate(self.item.checks, 1):
+                if check.story:
+                    offers[f"story-{number}"] = check.story, partial(self._open_story, check)
+        if self.item.manifests and self.results:
+            offers["download"] = labels["download"], self._download
+        return offers
 
     # Saving and resuming.
 
@@ -176,12 +269,18 @@ class Challenge(Renderable):
         action, mark = self._checked
         if action is not self._get_last_action() or self.journal.differ(mark, self.journal.mark()):
             self.results = []
-        self.alert = ""
+        self.alert, self._offers_copy = "", False
         self.record(False)
 
     def record(self, is_solved: bool) -> None:
         """Save the work so far, and whether it has passed a check."""
         commands, previous = self.journal.list_actions(), self._attempt
+        with suppress(ValueError):
+            # A later task may have shown this one's solution in the meantime.
+            if attempts.load(self.id, self.sitting.seed, in_workbench=True).solution_shown:
+                previous = replace(previous, solution_shown=True)
+        if is_solved and previous.solution_shown:
+            self.alert = self.labels["solution_shown"]
         is_partial = actions.has_cell_changes(self.journal, self.sitting.stage.since)
         attempt = previous.with_commands(commands, is_partial=is_partial)
         self._attempt = replace(attempt, claims_solved=is_solved)
@@ -227,11 +326,15 @@ class Challenge(Renderable):
             "results": self.results,
             "solved": self.labels["solved"] if self.labels["solved"] in self.results else "",
             "alert": self.alert,
+            "offers": [
+                {"do": do, "label": label} for do, (label, _) in self._list_offers().items()
+            ],
         }
 
     def on_command(self, command: Mapping[str, object]) -> None:
-        """Handle a click on Check, Test on a fork, Hint or Start over."""
-        self.alert, action = "", command.get("do")
+        """Handle a click on one of the task's buttons."""
+        self.alert, action = "", str(command.get("do"))
+        offers, self._offers_copy = self._list_offers(), False
         try:
             with self.cluster.lock:
                 if action == "check":
@@ -240,11 +343,13 @@ class Challenge(Renderable):
                         self.alert = self.labels["in_fork"]
                     self.check()
                 elif action == "test":
-                    self._open_fork()
+                    self._open_fork(self.cluster.fork())
                 elif action == "hint":
                     self.hint()
                 elif action == "again":
                     self.again()
+                elif action in offers:
+                    offers[action][1]()
         except Exception as error:
             # A traceback in a message handler would not appear in the notebook.
             self.alert = f"That did not work: {error}"
@@ -263,7 +368,7 @@ class Challenge(Renderable):
             widget.whole = self.get_state()
             still.update()
 
-        self._redraw = redraw
+        self._redraw, self._send = redraw, widget.send
         redraw()
         widget.on_msg(lambda _, content, __: self.on_command(content))
         page.register_widget(widget, f"Challenge {self.id}", is_permanent=True)

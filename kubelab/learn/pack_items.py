@@ -24,7 +24,7 @@ from kubelab.learn.pack_questions import build_question
 from kubelab.learn.packs import checks, packs
 from kubelab.learn.packs.items import QUESTION, Item
 from kubelab.learn.packs.lesson_file import OPENED
-from kubelab.learn.packs.runner import CommandFailedError, Runner
+from kubelab.learn.packs.runner import CommandFailedError
 from kubelab.learn.packs.source import PackError
 from kubelab.learn.packs.stage import SetupError
 from kubelab.learn.packs.verdicts import CannotGradeError
@@ -71,7 +71,7 @@ def _to_exercise(item: Item) -> Exercise:
     cluster.
     """
     lesson = item.id.rpartition("/")[0]
-    opener = "challenge" if lesson.isdecimal() or lesson in OPENED else "practice"
+    opener = "challenge" if lesson.isdecimal() or lesson in OPENED or item.manifests else "practice"
     start = f'c = {opener}("{item.id}").cluster'
 
     def judge(answer: Any, _: int) -> str:
@@ -86,7 +86,7 @@ def _to_exercise(item: Item) -> Exercise:
                 "task"
             )
             raise CannotGradeError(message, f"use the cluster from {start}")
-        runner = Runner(c, item, stage.runner.answer, stage.runner.cause)
+        runner = stage.runner.copy_for(c)
         for result in checks.iter_checks(runner, stage.before):
             if result.failed is not None:
                 raise result.failed

@@ -66,7 +66,7 @@ def _copy_lesson(example: str, name: str) -> dict[str, str]:
     }
     book = json.loads(files.pop(notebook.name))
     own = _read(lesson.folder) | _copy_code(lesson.folder) if lesson.folder else {}
-    if lesson.folder and lesson.id in course.CORE_LESSONS:
+    if lesson.folder and lesson.id in course.NAMED_LESSONS:
         own = _select_used_files(own, lesson.folder, json.dumps(book))
         # A question and its cell share one copy of each manifest.
         files = {file.removeprefix(f"manifests/{lesson.id}/"): text for file, text in files.items()}

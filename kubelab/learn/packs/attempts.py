@@ -82,7 +82,7 @@ class Attempt:
 
 def replay(attempt: Attempt, pack: Pack, name: str) -> PracticeSession:
     """Run an attempt on a new cluster of the given task. Raises PackError or SetupError."""
-    session = PracticeSession([(pack, name)], attempt.seed)
+    session = PracticeSession([(pack, name)], attempt.seed, in_workbench=attempt.in_workbench)
     session.saves_progress = False
     if attempt.in_workbench:
         repeat_actions(TaskJournal(session.stage), attempt.commands)
@@ -116,6 +116,16 @@ def load(item: str, seed: int, *, in_workbench: bool = False) -> Attempt:
     empty = Attempt(item, seed, in_workbench=in_workbench)
     saved = get_progress_store().get_entry(item).get("attempts", {}).get(empty.key)
     return empty if saved is None else Attempt.from_json(saved)
+
+
+def load_solved(item: str, seed: int) -> Attempt | None:
+    """Return the attempt with which a challenge was solved. Raises ValueError if it is damaged."""
+    latest = load(item, seed, in_workbench=True)
+    if latest.claims_solved:
+        return latest
+    saved = get_progress_store().get_entry(item).get("attempts", {})
+    solved = saved.get(f"{latest.key}, solved") or saved.get(f"{latest.key}, solved with help")
+    return Attempt.from_json(solved) if solved else None
 
 
 def build_output(items: Iterable[str]) -> dict[str, object]:

@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api import jsonpath, references
@@ -19,7 +19,7 @@ from kubelab.api.objects import get, name_of, uid_of
 from kubelab.api.regexp.machine import compile_regexp
 from kubelab.api.status_conditions import is_ready
 from kubelab.cluster.cluster import Cluster
-from kubelab.learn.packs import access, changes, probes
+from kubelab.learn.packs import access, changes, folders, probes
 from kubelab.learn.packs.items import Check, CheckSpec, Script, ScriptCommand
 from kubelab.learn.packs.runner import CommandFailedError, Runner
 from kubelab.learn.packs.verdicts import (
@@ -95,15 +95,24 @@ def iter_checks(runner: Runner, before: InitialState) -> Iterator[CheckResult]:
     """Run the checks one at a time, so that the caller can stop at the first failure."""
     later = fork_cluster(runner.cluster)
     later.run(SETTLE_SECONDS)
+    has_failed = False
     for check in runner.item.checks:
-        yield CheckResult(check, run_check(later, check, runner, before))
+        if has_failed and check.look.kind == "rebuild":
+            # It would only repeat the failure.
+            saw = "an unmet check above, so it has not tried this yet"
+            finding = Finding(saw, condition=check.that)
+            yield CheckResult(check, build_failure(check.that, saw, "no unmet check", finding))
+            continue
+        result = CheckResult(check, run_check(later, check, runner, before))
+        has_failed |= not result.holds
+        yield result
 
 
 def run_check(
     cluster: Cluster, check: Check, said: Runner, before: InitialState
 ) -> CheckFailedError | None:
     """Run one check on a fork of the cluster, and return its failure or None."""
-    runner = Runner(cluster.fork(), said.item, said.answer, said.cause)
+    runner = said.copy_for(cluster.fork())
     runner.done, runner.evidence = list(said.done), said.evidence
     error = _find_failure(runner, check, before)
     if error is not None:
@@ -482,6 +491,35 @@ def _check_not_forced(runner: Runner, spec: CheckSpec, before: InitialState) -> 
                 raise build_failure(spec.what, "it was force-deleted", expected, finding)
 
 
+def _check_failed_requests(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
+    stats = runner.cluster.load.stats(last=spec.wants["last"] or None)
+    require(stats.requests, "the load", "no requests", "a running load")
+    if 100 * stats.errors > spec.what * stats.requests:
+        commonest = max(stats.failures, key=lambda failure: failure.requests)
+        saw = f"{stats.errors} of {stats.requests} requests fail"
+        finding = Finding(f"{saw} ({commonest.error}: {commonest.reason.rstrip('.')})")
+        raise build_failure("the load", saw, f"at most {spec.what}% to fail", finding)
+
+
+def _check_rebuild(runner: Runner, spec: CheckSpec, before: InitialState) -> None:
+    """Apply the learner's manifests to the initial cluster, and run the other checks there."""
+    others = tuple(check for check in runner.item.checks if check.look.kind != spec.kind)
+    rebuilt = runner.copy_for(fork_cluster(before.cluster))
+    rebuilt.item = replace(runner.item, checks=others)
+    what, wanted = f"the files in {spec.what}/", "them to pass the other checks"
+    try:
+        folders.apply_manifests(rebuilt, runner.read_manifests())
+    except CommandFailedError as error:
+        # The first error can be the cause of the others.
+        first = error.done.err.partition("\n")[0]
+        saw = f"`{error.done.step.shown}` fail there with {_quote_output(first)}"
+        raise build_failure(what, first, wanted, Finding(saw)) from None
+    for result in iter_checks(rebuilt, before):
+        if not result.holds:
+            saw = f"that the files alone do not achieve “{result.check.that}”"
+            raise build_failure(what, saw, wanted, Finding(saw, f"cat {spec.what}/*"))
+
+
 def _iter_pod_writes(cluster: Cluster, before: InitialState, namespace: str) -> Iterator[Event]:
     """Yield etcd's writes to the pods of a namespace since the start of the task."""
     prefix = f"/registry/pods/{namespace}/"
@@ -510,4 +548,6 @@ CHECKERS = {
     "answer": _check_answer,
     "always_ready": _check_always_ready,
     "not_forced": _check_not_forced,
+    "failed_requests": _check_failed_requests,
+    "rebuild": _check_rebuild,
 }

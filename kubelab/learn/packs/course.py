@@ -23,6 +23,8 @@ CORE_LESSONS = (
 )
 CORE_FOLDER = PACKAGE / "learn" / "core_lessons"
 PROJECT = "project"
+# The lessons whose folders are in CORE_FOLDER.
+NAMED_LESSONS = (*CORE_LESSONS, PROJECT)
 NUMBERED_LESSONS = {
     "0": "primer",
     "00": "python-tour",
@@ -61,6 +63,7 @@ NUMBERED_LESSONS = {
 # Each lesson's notebook by ID, relative to a copy of the course.
 NOTEBOOK_FILES = {
     **{name: f"{position}-{name}.ipynb" for position, name in enumerate(CORE_LESSONS, 1)},
+    PROJECT: "project.ipynb",
     **{number: f"more/{topic}.ipynb" for number, topic in NUMBERED_LESSONS.items()},
 }
 # The copies that have been found, because looking for files is slow in JupyterLite.

@@ -69,6 +69,8 @@ class Check:
     # How many seconds the condition must remain true.
     lasts: int = 0
     points: int = 1
+    # The label of the button that plays `after` on a fork, as a story.
+    story: str = ""
 
 
 @dataclass(frozen=True)
@@ -146,6 +148,11 @@ class Item:
     # What appears with a question's verdict. A number stands for that command of `then`.
     evidence: tuple[EvidenceCommand | int, ...] = ()
     conclusion: str = ""
+    # The folder in which the learner writes manifests, and its files in the solution, by path.
+    manifests: str = ""
+    solution_files: dict[str, str] = field(default_factory=dict)
+    # The task whose variables and manifests this one begins with.
+    previous: Item | None = None
 
     @property
     def lettered(self) -> dict[str, Option]:

@@ -75,6 +75,18 @@ DEFAULT_LABELS = {
     "restored_partly": "Your commands from last time were restored, but no changes from Python.",
     "in_fork": "You are looking at a preview or a fork, which is not checked. Apply or leave it.",
     "rewound": "The cluster was rewound to a moment before the challenge. Press Start over.",
+    "bring": "Bring my files from “{title}”",
+    "bring_first": "This part continues “{title}”, so bring your files first.",
+    "nothing_to_bring": "You have no files from “{title}” yet. Do that part first.",
+    "brought_unsolved": "These files have not passed the checks of “{title}” yet.",
+    "working_copy": "Use a working copy…",
+    "copy_costs": (
+        "The working copy contains the solutions of the earlier parts. If you take it, those that "
+        "you have not solved earn no points: {titles}."
+    ),
+    "take_copy": "Take the working copy",
+    "solution_shown": "You have taken a working copy of this part, so it earns no points.",
+    "download": "Download my files",
     "too_long": "There are too many actions to save. Press Start over.",
 }
 # Lessons that were written for earlier releases still list these, but nothing shows them.

@@ -38,7 +38,7 @@ def choose_lesson(text: str) -> Choice:
     files = course.NOTEBOOK_FILES
     by_file = {file.removesuffix(".ipynb"): key for key, file in files.items()}
     name = by_file.get(text.removesuffix(".ipynb"), text)
-    if name in course.CORE_LESSONS:
+    if name in course.NAMED_LESSONS:
         return Choice(name, course.CORE_FOLDER / name)
     notice = ""
     if re.fullmatch("[1-9]", text):

@@ -169,9 +169,9 @@ def load_pack(what: str | os.PathLike[str]) -> Pack:
     if text and Path(text).is_dir():
         pack = read_pack(Path(text))
         # A folder of notes or manifests may happen to be named like a core lesson.
-        if pack.files or text not in course.CORE_LESSONS:
+        if pack.files or text not in course.NAMED_LESSONS:
             return pack
-    if text in course.CORE_LESSONS:
+    if text in course.NAMED_LESSONS:
         return read_pack(course.CORE_FOLDER / text)
     if text in course.list_lesson_folders():
         return read_pack(course.list_lesson_folders()[text], text)

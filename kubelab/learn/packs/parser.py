@@ -37,7 +37,7 @@ from kubelab.sim.rng import Rng
 ALL = ("kind", "title", "domain", "minutes", "vary", "start", "notebooks", "files")
 SOLVED = ("text", "checks", "hints", "solution", "alternatives", "cheats")
 FIELDS = {
-    TASK: (*ALL, *SOLVED, "allow"),
+    TASK: (*ALL, *SOLVED, "allow", "manifests", "solution_files", "continues"),
     INCIDENT: (*ALL, *SOLVED, "break", "since"),
     QUESTION: (*ALL, "ask", "then", "options", "view", "subject", "try", "evidence", "conclusion"),
 }
@@ -65,6 +65,8 @@ OPTIONS = (
 )
 MAX_NODES = 100
 MAX_IMAGES = 20
+# The longest series of tasks that continue each other, and the most files in a solution.
+MAX_PARTS = MAX_SOLUTION_FILES = 20
 # How many characters the values of `vary` may add to one file.
 MAX_GROWTH = 200_000
 # Built-in manifests that `start.apply` accepts by name.
@@ -125,6 +127,10 @@ def _load_yaml(path: Path, changed: float) -> Any:
 
 def parse_item(path: Path, id: str, seed: int = 0, names: dict[str, str] | None = None) -> Item:
     """Parse an item file, choosing its variables by seed. Raises PackError if it is invalid."""
+    return _ItemParser(path, _load_tree(path), id, seed, names or {}).parse_item()
+
+
+def _load_tree(path: Path) -> LocatedMapping:
     try:
         tree = _load_yaml(path, path.stat().st_mtime)
     except OSError as error:
@@ -133,14 +139,20 @@ def parse_item(path: Path, id: str, seed: int = 0, names: dict[str, str] | None 
         raise PackError(
             path.name, 1, "an item must be a YAML mapping with fields such as `kind: Task`"
         )
-    return _ItemParser(path, tree, id, seed, names or {}).parse_item()
+    return tree
 
 
 class _ItemParser:
     """The parser for one item."""
 
     def __init__(
-        self, path: Path, tree: LocatedMapping, id: str, seed: int, names: dict[str, str]
+        self,
+        path: Path,
+        tree: LocatedMapping,
+        id: str,
+        seed: int,
+        names: dict[str, str],
+        depth: int = 1,
     ) -> None:
         self.path, self.id = path, id
         kind = tree.get("kind")
@@ -149,12 +161,52 @@ class _ItemParser:
             near = scripts.suggest(str(kind or ""), list(KINDS))
             raise PackError(path.name, getattr(kind, "line", 1), f"`kind` {given}{near}")
         self.kind = str(kind)
-        self.names = self._choose_variables(tree, seed) | names
+        self.previous = self._parse_previous(tree, seed, depth)
+        inherited = self.previous.names if self.previous else {}
+        self.names = inherited | self._choose_variables(tree, seed) | names
         rest = LocatedMapping({key: value for key, value in tree.items() if key != "vary"})
         rest.line = tree.line
         _check_growth(_iter_strings(rest), self.names, path.name)
         what = f"{'an' if kind == INCIDENT else 'a'} {kind}"
         self.fields = Fields(path.name, fill_nested(rest, self.names), FIELDS[self.kind], what)
+
+    def _parse_previous(self, tree: LocatedMapping, seed: int, depth: int) -> Item | None:
+        """Parse the task that this one continues."""
+        if self.kind != TASK or "continues" not in tree:
+            return None
+        fields = Fields(self.path.name, tree, FIELDS[TASK], "a Task")
+        name = fields.get_string("continues")
+        if depth >= MAX_PARTS:
+            problem = f"`continues` forms a circle, or a series of more than {MAX_PARTS} tasks"
+            raise fields.build_error("continues", problem)
+        path = self.resolve_file(name.with_text(name + self.path.suffix))
+        id = f"{self.id.rpartition('/')[0]}/{name}"
+        previous = _ItemParser(path, _load_tree(path), id, seed, {}, depth + 1).parse_item()
+        if "/" in name or previous.manifests != fields.get_string("manifests"):
+            problem = "`continues` must name a task of this pack that has the same `manifests`"
+            raise fields.build_error("continues", problem)
+        return previous
+
+    def _parse_solution_files(self) -> dict[str, str]:
+        """Return the solution's manifests, by their path in the learner's terminal."""
+        fields = self.fields
+        table = fields.table.get("solution_files")
+        if table is None and "manifests" not in fields.table:
+            return {}
+        folder = fields.get_string("manifests")
+        if not isinstance(table, LocatedMapping) or not 0 < len(table) <= MAX_SOLUTION_FILES:
+            problem = f"`solution_files` must map 1 to {MAX_SOLUTION_FILES} names to pack files"
+            raise fields.build_error("solution_files", problem)
+        for name in (folder, *table):
+            if not re.fullmatch(r"\w[\w.-]{0,99}", name):
+                problem = f"`{name}` must be a name of letters, digits, dots and hyphens"
+                raise PackError(self.path.name, name.line, problem)
+        sources = Fields(self.path.name, table, tuple(table), "`solution_files`")
+        files = {}
+        for name in sorted(table):
+            text = source.read_pack_file(self.resolve_file(sources.get_string(name)))
+            files[f"{folder}/{name}"] = substitute_variables(text, self.names)
+        return files
 
     def _choose_variables(self, tree: LocatedMapping, seed: int) -> dict[str, str]:
         """Choose a value for each variable in `vary`."""
@@ -203,6 +255,9 @@ class _ItemParser:
             ),
             files=self._parse_files(),
             allowed=self._parse_allowed(),
+            manifests=str(fields.get_string("manifests", "")),
+            solution_files=self._parse_solution_files(),
+            previous=self.previous,
             notebooks=tuple(map(str, fields.get_strings("notebooks"))),
             view=view,
             subject=subject,
@@ -341,7 +396,7 @@ class _ItemParser:
         return descriptions
 
     def _parse_check(self, table: Any) -> Check:
-        fields = Fields(self.path.name, table, ("that", *probes.FIELDS), "a check")
+        fields = Fields(self.path.name, table, ("that", "story", *probes.FIELDS), "a check")
         return self._build_check(fields, str(fields.get_string("that")).strip())
 
     def _build_check(self, fields: Fields, that: str) -> Check:
@@ -350,12 +405,17 @@ class _ItemParser:
             raise fields.build_error("result", f"`then` has no command number {spec.what}")
         if spec.kind == "shows" and all(map(str.isdecimal, self.fields.get_strings("evidence"))):
             raise fields.build_error("shows", "`shows` needs a command in a Question's `evidence`")
+        if spec.kind == "rebuild" and spec.what != self.fields.get_string("manifests", ""):
+            raise fields.build_error("rebuild", "`rebuild` must name the folder in `manifests`")
+        if "story" in fields.table and all(s.is_wait for s in fields.get_script("after").steps):
+            raise fields.build_error("story", "`story` needs an `after` script that does something")
         return Check(
             that,
             spec,
             fields.get_script("after"),
             fields.get_seconds("for", 0),
             fields.get_int("points", 1, most=1000),
+            str(fields.get_string("story", "")),
         )
 
     def _parse_options(self) -> tuple[Option, ...]:

@@ -6,6 +6,7 @@ options. This module validates them, and `checks.py` runs them.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from functools import partial
 from typing import Any
@@ -33,6 +34,8 @@ CHECK_TYPES: dict[str, tuple[str, ...]] = {
     "answer": (),
     "always_ready": ("pods",),
     "not_forced": (),
+    "failed_requests": ("last",),
+    "rebuild": (),
 }
 # The options that every type of check accepts.
 SHARED = ("after", "for", "points")
@@ -249,6 +252,18 @@ def _parse_not_forced(fields: Fields) -> CheckSpec:
     return CheckSpec("not_forced", pod)
 
 
+def _parse_failed_requests(fields: Fields) -> CheckSpec:
+    percent = fields.get_string("failed_requests")
+    if not re.fullmatch(r"[0-9]{1,2}%", percent):
+        message = "`failed_requests` must be the largest share that may fail, such as `1%`"
+        raise fields.build_error("failed_requests", message)
+    return CheckSpec("failed_requests", int(percent[:-1]), {"last": fields.get_seconds("last", 0)})
+
+
+def _parse_rebuild(fields: Fields) -> CheckSpec:
+    return CheckSpec("rebuild", str(fields.get_string("rebuild")))
+
+
 READERS: dict[str, Callable[[Fields], CheckSpec]] = {
     "wait": _parse_wait,
     "kubectl": _parse_kubectl,
@@ -263,4 +278,6 @@ READERS: dict[str, Callable[[Fields], CheckSpec]] = {
     "answer": _parse_answer,
     "always_ready": _parse_always_ready,
     "not_forced": _parse_not_forced,
+    "failed_requests": _parse_failed_requests,
+    "rebuild": _parse_rebuild,
 }

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
@@ -82,10 +82,18 @@ class Runner:
         self.answer, self.cause = answer, cause
         self.done: list[CommandResult] = []
         self.evidence: list[Evidence] = []
+        # Returns the learner's files, if the task has a folder of `manifests`.
+        self.read_manifests: Callable[[], Mapping[str, str]] = dict
 
     def fork(self) -> Runner:
         """Return a runner on a copy of the cluster."""
-        return Runner(fork_cluster(self.cluster), self.item, self.answer, self.cause)
+        return self.copy_for(fork_cluster(self.cluster))
+
+    def copy_for(self, cluster: Cluster) -> Runner:
+        """Return a runner on another cluster, with the same answers and files."""
+        runner = Runner(cluster, self.item, self.answer, self.cause)
+        runner.read_manifests = self.read_manifests
+        return runner
 
     def run(self, script: Script, *, strict: bool = True) -> None:
         """Run a script. If `strict` is true, raise CommandFailedError at an unexpected result."""
@@ -188,5 +196,5 @@ class Runner:
         if step.word in ("answer", "cause"):
             setattr(self, step.word, step.rest.strip("'\""))
         else:
-            words = [] if step.word == "settle" else step.rest.split()
+            words = [] if step.word == "settle" else self.substitute_commands(step.rest).split()
             run_verb(self.cluster, step.word, words, step.stdin)

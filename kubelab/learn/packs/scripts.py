@@ -172,7 +172,8 @@ def validate_step(step: ScriptCommand) -> str:
             return f"`{letter}` is shell syntax: {_SHELL[letter]}"
     if step.word in VERBS:
         least, most = VERBS[step.word]
-        count = len(step.rest.split())
+        # A substitution counts as one word.
+        count = len(step.rest.split()) - sum(len(step.rest[a:b].split()) - 1 for a, b, _ in spans)
         if not least <= count <= most:
             return f"`{step.word}` takes {_format_argument_count(least)}, got {count}"
     elif step.word == "skip":

@@ -12,7 +12,7 @@ import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from kubelab.learn.packs import checks, helm, packs
+from kubelab.learn.packs import checks, folders, helm, packs
 from kubelab.learn.packs.items import QUESTION, Check, Item, Pack
 from kubelab.learn.packs.rendering import escape_controls
 from kubelab.learn.packs.runner import CommandFailedError, Runner
@@ -102,7 +102,7 @@ def _run_seed(report: SelfTestResult, item: Item, seed: int, is_verbose: bool) -
     _try_solution(report, stage)
     _try_alternatives(report, stage)
     for cheat in item.cheats:
-        runner = stage.fork()
+        runner = _fork_for_script(stage)
         runner.run(cheat, strict=False)
         caught = _find_failing_check(report, stage, runner)
         if caught is None:
@@ -112,10 +112,18 @@ def _run_seed(report: SelfTestResult, item: Item, seed: int, is_verbose: bool) -
             report.remarks.append(f"seed {seed}: a cheat is caught by: {caught.that}")
 
 
+def _fork_for_script(stage: Stage) -> Runner:
+    """Return a runner on a fork, to which the solution's manifests have been applied."""
+    runner = stage.fork()
+    if stage.item.solution_files:
+        folders.apply_manifests(runner, stage.item.solution_files)
+    return runner
+
+
 def _try_alternatives(report: SelfTestResult, stage: Stage) -> None:
     """Record a problem for each alternative solution that fails to run or to pass the checks."""
     for number, script in enumerate(stage.item.alternatives, 1):
-        runner, name = stage.fork(), f"seed {stage.seed}: alternative {number}"
+        runner, name = _fork_for_script(stage), f"seed {stage.seed}: alternative {number}"
         try:
             runner.run(script)
         except CommandFailedError as error:
@@ -168,10 +176,10 @@ def check_in_shell(pack: Pack, name: str, seed: int = 0) -> SelfTestResult:
 
 def _try_solution(report: SelfTestResult, stage: Stage) -> None:
     seed, item = stage.seed, stage.item
-    if not item.solution.steps:
+    if not (item.solution.steps or item.solution_files):
         report.problems.append("the item has no `solution`, so it cannot be tested")
         return
-    runner = stage.fork()
+    runner = _fork_for_script(stage)
     try:
         runner.run(item.solution)
     except CommandFailedError as error:

@@ -89,10 +89,17 @@ class PracticeSession:
         minutes: int = 0,
         clock: Callable[[], datetime] | None = None,
         changed: Callable[[Stage], None] = lambda _: None,
+        in_workbench: bool = False,
     ) -> None:
         self.entries = [
             SessionEntry(pack, name, packs.load_item(pack, name, seed)) for pack, name in chosen
         ]
+        for entry in self.entries:
+            if entry.item.manifests and not in_workbench:
+                raise SetupError(
+                    f"{entry.item.id} keeps a folder of manifests, which needs the workbench; "
+                    f'open it in a notebook with challenge("{entry.item.id}")'
+                )
         self.seed, self.exam, self.minutes, self.clock = seed, exam, minutes, clock
         # Called whenever the current cluster changes.
         self.changed = changed

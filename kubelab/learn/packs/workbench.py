@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+import shlex
+from collections.abc import Mapping, Sequence
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.learn.packs import actions
+from kubelab.learn.packs import actions, folders
 from kubelab.learn.packs.stage import Stage
 from kubelab.learn.packs.task_terminal import list_forbidden_verbs, restrict_to_learner
 from kubelab.tools.terminal.commands import STAND_INS
@@ -29,7 +30,31 @@ class TaskJournal(Journal):
         self.stage, self.is_task = stage, True
         self.session = self._open_terminal()
         self._task_start = self.mark()
+        stage.runner.read_manifests = self.read_manifests
         self.install()
+
+    def read_manifests(self) -> dict[str, str]:
+        """Return the learner's files in the task's folder of manifests."""
+        return folders.read_manifests(self.session, self.stage.item.manifests)
+
+    def bring_manifests(self, files: Mapping[str, str], restore_view: RestoreView = None) -> str:
+        """Write and apply the previous task's files as one action, and return any error."""
+        writes = [folders.format_write(path, text) for path, text in files.items()]
+        # This task's own files still have their gaps, so the folder is not applied as a whole.
+        apply = "kubectl apply " + " ".join(f"-f ~/{shlex.quote(path)}" for path in files)
+        commands = [self._format_mkdir(), *writes, apply, "settle"]
+        error = self.run(commands, keeps_failure=True, restore_view=restore_view)
+        self.last_command = apply
+        return error
+
+    def _format_mkdir(self) -> str:
+        return f"mkdir -p ~/{self.stage.item.manifests}"
+
+    @property
+    def needs_manifests(self) -> bool:
+        """Whether the task continues another one, whose files have not been brought yet."""
+        commands = (entry.text for entry in self.entries if entry.kind == "run")
+        return self.stage.item.previous is not None and self._format_mkdir() not in commands
 
     def _open_terminal(self) -> TerminalSession:
         session = TerminalSession(self.cluster)

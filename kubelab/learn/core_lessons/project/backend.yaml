@@ -1,0 +1,63 @@
+kind: Task
+title: A backend
+minutes: 30
+manifests: shop
+continues: service
+vary:
+  backend: [stock, inventory, shelves, supply, catalog]
+  namespace: [warehouse, depot, logistics, storeroom, cellar]
+  backend_port: [2001, 3030, 5050, 6060, 7000, 9000]
+text: |
+  In `shop/backend.yaml`, write a namespace `$namespace` with a Deployment and a Service, both named `$backend`. One pod, with the label `app: $backend`,
+  runs `traefik/whoami:v1.10`. Set its variable `WHOAMI_PORT_NUMBER` to make it listen on port $backend_port, and give the Service port 80.
+  Then change `shop/config.yaml`, so that `http://$app:$service_port/stock` is answered by the backend, which the shop finds by name.
+start:
+  apply: [client.yaml]
+checks:
+- that: the Service $backend has port 80
+  kubectl: get service $backend -n $namespace -o go-template='{{range $i, $one := .spec.ports}}{{if $i}} and {{end}}port {{.port}}{{else}}no port{{end}}'
+  matches: port 80\b
+- that: it selects the backend, and forwards to port $backend_port
+  kubectl: >-
+    get endpointslices -n $namespace -l kubernetes.io/service-name=$backend -o go-template='{{range .items}}{{if .endpoints}}{{len .endpoints}} selected,
+    with{{range .ports}} the targetPort {{.port}}{{else}} a targetPort whose name no container declares{{end}}
+    {{- else}}a selector that matches no running pod (compare it with `kubectl get pods -n $namespace --show-labels`){{end}}{{else}}no such Service with a selector{{end}}'
+  matches: ^[0-9]+ selected, .*targetPort $backend_port\b
+- that: the backend has the label app=$backend, and listens on port $backend_port
+  after: kubectl wait pods -n $namespace -l app=$backend --for=condition=Ready
+  curl: http://$backend.$namespace/
+  from: app=client
+  gives: 'Hostname: $backend-'
+- that: the running shop passes /stock on to the backend (nginx reads its configuration only when it starts)
+  after: settle
+  curl: http://$app:$service_port/stock
+  from: app=client
+  gives: 'Hostname: $backend-'
+  times: 8
+- that: new pods of the shop find the backend by its name, even at another ClusterIP
+  after: |
+    kubectl delete service $backend -n $namespace
+    kubectl expose deployment $backend -n $namespace --port=80 --target-port=$backend_port
+    kubectl delete pods -l app=$app
+    settle
+  kubectl: >-
+    exec deployment/$app -- curl -sS -m 5 http://localhost:$port/stock
+  matches: 'Hostname: $backend-.*RemoteAddr: [0-9.]+:.*GET /'
+- that: nginx starts without an error
+  after: |
+    kubectl delete pods -l app=$app
+    skip 20s
+  kubectl: logs deployment/$app
+  lacks: emerg
+- that: the files in shop/ build all this on a new cluster
+  rebuild: shop
+hints:
+- The Namespace comes first in the file, and both other objects name it in their `metadata`. A variable's value is a string, so a number needs quotes.
+- A short name is looked up in the namespace of the pod that asks. Try names with `kubectl exec deploy/client -- curl -sS http://NAME/`.
+- A changed ConfigMap does not restart any pod. See `kubectl rollout --help`.
+solution_files:
+  backend.yaml: solutions/backend.yaml
+  config.yaml: solutions/config.yaml
+  deployment.yaml: solutions/deployment-probes.yaml
+  secret.yaml: solutions/secret.yaml
+  service.yaml: solutions/service.yaml

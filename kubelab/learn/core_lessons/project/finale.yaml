@@ -1,0 +1,58 @@
+kind: Task
+title: A bad day
+minutes: 30
+manifests: shop
+continues: backend
+text: |
+  Customers request `http://$app:$service_port/stock` 20 times a second. On three forks, Check drains a node of `$backend`, releases a version of
+  `$backend` that never answers, and cuts the power of one of its nodes. Watch what each failure does, and then change your files until the shop survives all three.
+start:
+  apply: [client.yaml]
+checks:
+- that: the shop passes /stock on to the backend, whose pods have the label app=$backend
+  after: |
+    settle
+    kubectl wait pods -n $namespace -l app=$backend --for=condition=Ready
+  curl: http://$app:$service_port/stock
+  from: app=client
+  gives: 'Hostname: $backend-.*RemoteAddr: [0-9.]+:.*GET /'
+- that: a node can be drained, and at most 2% of the requests fail meanwhile
+  story: Watch the drain
+  after: |
+    settle
+    load http://$app:$service_port/stock 20
+    skip 2s
+    kubectl drain $(kubectl get pods -n $namespace -l app=$backend -o jsonpath={.items[0].spec.nodeName}) --ignore-daemonsets --delete-emptydir-data --force --timeout=2m
+    skip 20s
+  failed_requests: 2%
+- that: at most 2% of the requests fail during a broken release of $backend
+  story: Watch the release
+  after: |
+    settle
+    load http://$app:$service_port/stock 20
+    skip 2s
+    kubectl set image deployment/$backend -n $namespace '*=httpd:2.4'
+    skip 1m
+  failed_requests: 2%
+- that: 90 seconds after a power cut, no more requests fail
+  story: Watch the power cut
+  after: |
+    settle
+    load http://$app:$service_port/stock 20
+    skip 2s
+    stop_node $(kubectl get pods -n $namespace -l app=$backend -o jsonpath={.items[0].spec.nodeName})
+    skip 110s
+  failed_requests: 0%
+  last: 20s
+- that: the files in shop/ build all this on a new cluster
+  rebuild: shop
+hints:
+- In each story, find the step at which the Service $backend loses its last working endpoint.
+- How does a Deployment know that a new pod works, before it removes an old one?
+- The shop's own pods would survive all three failures. What did you give them in parts 3 and 4?
+solution_files:
+  backend.yaml: solutions/backend-finale.yaml
+  config.yaml: solutions/config.yaml
+  deployment.yaml: solutions/deployment-probes.yaml
+  secret.yaml: solutions/secret.yaml
+  service.yaml: solutions/service.yaml

@@ -1,0 +1,5 @@
+kind: Lesson
+format: 1
+id: project
+title: Build a shop
+minutes: 150

@@ -1,0 +1,1 @@
+order: [pod, deployment, spread, probes, service, backend, finale]

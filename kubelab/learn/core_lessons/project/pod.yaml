@@ -1,0 +1,39 @@
+kind: Task
+title: A Pod
+minutes: 10
+manifests: shop
+vary:
+  app: [books, bikes, coffee, games, hats, lamps, maps, plants, shoes, socks, tea, toys]
+  port: [3000, 4000, 5000, 7070, 8000, 8080, 8088, 9090]
+text: |
+  Your shop is called `$app`. Type `nano shop/pod.yaml`, and fill in the four gaps: a pod named `$app`, with the label `app: $app`,
+  that runs the image `nginx:1.27` and declares port $port. Then type `kubectl apply -f shop/`.
+files: [shop/config.yaml, shop/pod.yaml]
+start:
+  apply: [client.yaml]
+checks:
+- that: the pod $app has the label app=$app, runs nginx:1.27 and declares port $port
+  kubectl: >-
+    get pod $app -o go-template='the label app={{with .metadata.labels}}{{or .app ""}}{{end}}{{range .spec.containers}}, the image {{.image}}
+    and{{range .ports}} port {{.containerPort}}{{else}} no port{{end}}{{end}}'
+  matches: app=$app,.* (docker.io/)?(library/)?nginx:1\.27 and.* port $port\b
+- that: the pod is Ready
+  kubectl: >-
+    get pod $app -o go-template='{{range .status.containerStatuses}}{{if .ready}}Ready{{else}}a container that is not ready
+    {{- with .state.waiting}} ({{.reason}}){{end}}{{end}}{{else}}a Pending pod{{end}}'
+  matches: ^(Ready)+$
+- that: the ConfigMap from shop/config.yaml has been applied too
+  kubectl: get configmap $app
+- that: the shop greets its customers on port $port
+  curl: http://localhost:$port/
+  from: $app
+  gives: Welcome to the $app shop
+- that: the files in shop/ build all this on a new cluster
+  rebuild: shop
+hints:
+- Replace each `___`, and keep the space after the colon.
+- If the pod does not start, read the events at the end of `kubectl describe pod $app`.
+- Most fields of a pod cannot be changed. To correct one, type `kubectl delete pod $app`, and apply the folder again.
+solution_files:
+  config.yaml: shop/config.yaml
+  pod.yaml: solutions/pod.yaml

@@ -1,0 +1,41 @@
+kind: Task
+title: A Service
+minutes: 15
+manifests: shop
+continues: probes
+vary:
+  service_port: [81, 88, 800, 880, 8001, 8888]
+text: |
+  In a new file in `shop/`, write a Service through which other pods reach all $replicas pods of the shop at `http://$app:$service_port/`.
+  Try it with `kubectl exec deploy/client -- curl -sS http://$app:$service_port/`.
+start:
+  apply: [client.yaml]
+checks:
+- that: the Service $app has port $service_port
+  kubectl: get service $app -o go-template='{{range $i, $one := .spec.ports}}{{if $i}} and {{end}}port {{.port}}{{else}}no port{{end}}'
+  matches: port $service_port\b
+- that: it selects the $replicas pods of the shop, and forwards to port $port
+  kubectl: >-
+    get endpointslices -l kubernetes.io/service-name=$app -o go-template='{{range .items}}{{if .endpoints}}{{len .endpoints}} selected,
+    with{{range .ports}} the targetPort {{.port}}{{else}} a targetPort whose name no container declares{{end}}
+    {{- else}}a selector that matches no running pod (compare it with `kubectl get pods --show-labels`){{end}}{{else}}no such Service with a selector{{end}}'
+  matches: ^$replicas selected, .*targetPort $port\b
+- that: the client reaches the shop, even after its pods are replaced
+  after: |
+    kubectl delete pods -l app=$app
+    settle
+  curl: http://$app:$service_port/
+  from: app=client
+  gives: Welcome to the $app shop
+  times: 8
+- that: the files in shop/ build all this on a new cluster
+  rebuild: shop
+hints:
+- The URL gives you the Service's name and its `port`. On which port does nginx listen?
+- Unlike a Deployment's selector, a Service's selector has no `matchLabels`.
+- Compare the endpoints in `kubectl describe service $app` with `kubectl get pods -o wide --show-labels`.
+solution_files:
+  config.yaml: shop/config.yaml
+  deployment.yaml: solutions/deployment-probes.yaml
+  secret.yaml: solutions/secret.yaml
+  service.yaml: solutions/service.yaml

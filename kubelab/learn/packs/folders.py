@@ -1,0 +1,55 @@
+"""The folder of manifests that a learner writes in a task, and takes along to the next one.
+
+Files are kept by their path from the terminal's home directory, such as `shop/pod.yaml`.
+"""
+
+from __future__ import annotations
+
+import io
+import posixpath
+import shlex
+import zipfile
+from collections.abc import Mapping
+
+from kubelab.learn.packs.items import ScriptCommand
+from kubelab.learn.packs.runner import CommandFailedError, CommandResult, Runner
+from kubelab.tools.terminal.computer import HOME
+from kubelab.tools.terminal.notebook_folder import MANIFEST_SUFFIXES
+from kubelab.tools.terminal.session import TerminalSession
+
+
+def read_manifests(session: TerminalSession, folder: str) -> dict[str, str]:
+    """Return the files that `kubectl apply -f FOLDER` would read, in the same order."""
+    return {
+        path: session.read_file(f"{HOME}/{path}")
+        for path in sorted(session.list_files())
+        if posixpath.dirname(path) == folder and path.endswith(MANIFEST_SUFFIXES)
+    }
+
+
+def apply_manifests(runner: Runner, files: Mapping[str, str]) -> None:
+    """Make these the runner's files, and apply their folder. Raises CommandFailedError."""
+    runner.read_manifests = lambda: files
+    session = TerminalSession(runner.cluster)
+    session.copy_files(files)
+    step = ScriptCommand(0, "kubectl", f"apply -f {runner.item.manifests}/")
+    runner.limit_events()
+    if status := session.run(step.shown).status:
+        raise CommandFailedError(CommandResult(step, status, "", session.last_error))
+
+
+def format_write(path: str, text: str) -> str:
+    """Return the command that writes a file, so that an attempt's record includes the file."""
+    delimiter = "EOF"
+    while delimiter in text:
+        delimiter += "_"
+    return f"cat > ~/{shlex.quote(path)} <<'{delimiter}'\n{text.rstrip()}\n{delimiter}"
+
+
+def build_archive(files: Mapping[str, str]) -> bytes:
+    """Return the files as a zip file."""
+    buffer = io.BytesIO()
+    with zipfile.ZipFile(buffer, "w") as archive:
+        for path, text in files.items():
+            archive.writestr(zipfile.ZipInfo(path), text.encode("utf-8", "replace"))
+    return buffer.getvalue()

@@ -180,8 +180,8 @@ class _ItemParser:
             problem = f"`continues` forms a circle, or a series of more than {MAX_PARTS} tasks"
             raise fields.build_error("continues", problem)
         path = self.resolve_file(name.with_text(name + self.path.suffix))
-        id = f"{self.id.rpartition('/')[0]}/{name}"
-        previous = _ItemParser(path, _load_tree(path), id, seed, {}, depth + 1).parse_item()
+        other = f"{self.id.rpartition('/')[0]}/{name}"
+        previous = _ItemParser(path, _load_tree(path), other, seed, {}, depth + 1).parse_item()
         if "/" in name or previous.manifests != fields.get_string("manifests"):
             problem = "`continues` must name a task of this pack that has the same `manifests`"
             raise fields.build_error("continues", problem)

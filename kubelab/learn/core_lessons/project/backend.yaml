@@ -42,13 +42,20 @@ checks:
     settle
   kubectl: >-
     exec deployment/$app -- curl -sS -m 5 http://localhost:$port/stock
-  matches: 'Hostname: $backend-.*RemoteAddr: [0-9.]+:.*GET /'
+  matches: 'Hostname: $backend-'
 - that: nginx starts without an error
   after: |
     kubectl delete pods -l app=$app
     skip 20s
   kubectl: logs deployment/$app
   lacks: emerg
+- that: only the backend answers /stock
+  after: |
+    settle
+    kubectl delete deployment $backend -n $namespace
+    skip 1m
+  kubectl: exec deployment/$app -- curl -sS -m 5 http://localhost:$port/stock
+  lacks: Hostname
 - that: the files in shop/ build all this on a new cluster
   rebuild: shop
 hints:

@@ -15,7 +15,7 @@ checks:
     kubectl wait pods -n $namespace -l app=$backend --for=condition=Ready
   curl: http://$app:$service_port/stock
   from: app=client
-  gives: 'Hostname: $backend-.*RemoteAddr: [0-9.]+:.*GET /'
+  gives: 'Hostname: $backend-'
 - that: a node can be drained, and at most 2% of the requests fail meanwhile
   story: Watch the drain
   after: |
@@ -44,6 +44,13 @@ checks:
     skip 110s
   failed_requests: 0%
   last: 20s
+- that: only the backend answers /stock
+  after: |
+    settle
+    kubectl delete deployment $backend -n $namespace
+    skip 1m
+  kubectl: exec deployment/$app -- curl -sS -m 5 http://localhost:$port/stock
+  lacks: Hostname
 - that: the files in shop/ build all this on a new cluster
   rebuild: shop
 hints:

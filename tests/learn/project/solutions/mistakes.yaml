@@ -128,4 +128,4 @@ project/finale:
       new: 'return 200 "Hostname: $backend-1 RemoteAddr"'
     - kubectl apply -f shop/
     - kubectl rollout restart deployment $app
-    - expect: "Not true yet: the shop passes /stock on to the backend"
+    - expect: "Not true yet: only the backend answers /stock"

@@ -66,7 +66,7 @@ def render(template: str, obj: Any, *, missing: bool = True) -> str:
     """
     out: list[str] = []
     try:
-        _run(_parse(template), _Scope(obj, {"$": obj}, missing, _ExecutionBudget()), out)
+        _run(_parse(template), _Scope(obj, {"$": [obj]}, missing, _ExecutionBudget()), out)
     except TemplateError as error:
         before = template[: error.at]
         line, column = 1 + before.count("\n"), error.at - before.rfind("\n") - 1
@@ -288,7 +288,8 @@ class _Scope(NamedTuple):
     """The current dot and variables, and whether missing keys are allowed."""
 
     here: Any
-    variables: dict[str, Any]
+    # Each value is in a list of one, which inner scopes share so that they can assign to it.
+    variables: dict[str, list[object]]
     missing: bool
     budget: _ExecutionBudget
 
@@ -307,8 +308,10 @@ def _run(nodes: tuple[Node, ...], scope: _Scope, out: list[str]) -> None:
             if node.word == "print":
                 out.append(format_value(value))
                 scope.budget.spend(0, out[-1])
+            elif node.word == "assign" and node.names[0] in scope.variables:
+                scope.variables[node.names[0]][0] = value
             else:
-                scope.variables[node.names[0]] = value
+                scope.variables[node.names[0]] = [value]
 
 
 def _run_branch(node: Node, scope: _Scope, out: list[str]) -> None:
@@ -318,26 +321,20 @@ def _run_branch(node: Node, scope: _Scope, out: list[str]) -> None:
         return
     if node.word != "range":
         own = scope._replace(variables=dict(scope.variables))
-        own.variables.update(dict.fromkeys(node.names, value))
+        own.variables.update({name: [value] for name in node.names})
         _run(node.inner, own._replace(here=value) if node.word == "with" else own, out)
         return
     for pair in go_functions.iter_range(value):
         scope.budget.spend(2 + len(scope.variables))
         # A single variable receives the item. With two, the first receives the key.
         given = pair[-len(node.names) :] if node.names else ()
-        outer = {name: scope.variables[name] for name in scope.variables if name not in node.names}
-        own = _Scope(
-            pair[1],
-            {**outer, **dict(zip(node.names, given, strict=True))},
-            scope.missing,
-            scope.budget,
-        )
+        declared = {name: [one] for name, one in zip(node.names, given, strict=True)}
+        own = scope._replace(here=pair[1], variables=scope.variables | declared)
         try:
             _run(node.inner, own, out)
         except LoopControl as broken:
             if str(broken) == "break":
                 break
-        scope.variables.update({name: own.variables[name] for name in outer})
 
 
 def _eval_pipeline(commands: tuple[Any, ...], scope: _Scope) -> Any:
@@ -375,7 +372,7 @@ def _eval_operand(operand: Operand, scope: _Scope) -> Any:
     elif operand.form == "function":
         value = _call_function(operand, [])
     elif operand.form == "variable":
-        value = scope.variables[value]
+        value = scope.variables[value][0]
     for name in operand.fields:
         if isinstance(value, dict) and (name in value or scope.missing):
             value = value.get(name)

@@ -28,6 +28,12 @@ checks:
   curl: http://$backend.$namespace/
   from: app=client
   gives: 'Hostname: $backend-'
+- that: nginx can start with the present configuration
+  after: |
+    kubectl delete pods -l app=$app
+    skip 20s
+  kubectl: logs deployment/$app
+  lacks: emerg
 - that: the running shop passes /stock on to the backend (nginx reads its configuration only when it starts)
   after: settle
   curl: http://$app:$service_port/stock
@@ -43,12 +49,6 @@ checks:
   kubectl: >-
     exec deployment/$app -- curl -sS -m 5 http://localhost:$port/stock
   matches: 'Hostname: $backend-'
-- that: nginx starts without an error
-  after: |
-    kubectl delete pods -l app=$app
-    skip 20s
-  kubectl: logs deployment/$app
-  lacks: emerg
 - that: only the backend answers /stock
   after: |
     settle

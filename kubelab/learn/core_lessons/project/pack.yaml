@@ -1,1 +1,2 @@
+format: 3
 order: [pod, deployment, spread, probes, service, backend, finale]

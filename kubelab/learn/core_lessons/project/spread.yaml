@@ -30,10 +30,9 @@ checks:
     {{or .status.updatedReplicas 0}} up to date and {{or .status.readyReplicas 0}} Ready'
   says: $replicas replicas wanted, $replicas created, $replicas up to date and $replicas Ready
 - that: each pod requests $cpu of CPU and $memory of memory
-  after: settle
   kubectl: >-
-    get pods -l app=$app -o go-template='{{range $i, $pod := .items}}{{if not $i}}{{with (index .spec.containers 0).resources.requests -}}
-    requests for {{or .cpu "no"}} CPU and {{or .memory "no"}} memory{{else}}no requests{{end}}{{end}}{{else}}no such pod{{end}}'
+    get deployment $app -o go-template='{{with (index .spec.template.spec.containers 0).resources}}{{with or .requests .limits -}}
+    requests for {{or .cpu "no"}} CPU and {{or .memory "no"}} memory{{end}}{{else}}no requests{{end}}'
   says: requests for $cpu CPU and $memory memory
 - that: pods that are replaced while two nodes are cordoned wait for them, because a rule spreads all pods with the label app=$app
   after: |

@@ -48,7 +48,7 @@ project/spread:
     - {edit: shop/deployment.yaml, old: "            app: $app", new: "            app: cache"}
     - kubectl apply -f shop/
     - expect: pods on node-1 node-1 node-1
-    the constraint is about zones:
+    the constraint names a label that no node has:
     - model: true
     - {edit: shop/deployment.yaml, old: kubernetes.io/hostname, new: hostname}
     - kubectl apply -f shop/

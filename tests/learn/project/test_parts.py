@@ -1,0 +1,119 @@
+"""The project's parts hand on their files, keep their records, and open failures as stories."""
+
+import base64
+import io
+import json
+import shutil
+import zipfile
+from pathlib import Path
+
+import pytest
+
+from kubelab import learn
+from kubelab.learn.packs import attempts, course, packs, selftest
+from kubelab.learn.packs.progress import get_progress_store
+from tests.learn.project.student import list_buttons, open_with_working_copy, press, solve, write
+
+COMMENT = "# EOF `date` $(date) $HOME \\\n\n#\tthé 'shop'\n"
+
+
+def list_attempts(id):
+    return attempts.read_progress({id: get_progress_store().get_entry(id)})
+
+
+def test_own_files_survive_restarts_and_each_part_replays_alone(restart_kernel):
+    first = learn.challenge("project/pod")
+    files = {path: COMMENT + text for path, text in first.item.solution_files.items()}
+    solve(first, files)
+    assert first.check()
+    first.again()
+    restart_kernel()
+    second = learn.challenge("project/deployment")
+    second.journal.type("feed", "cd /tmp")
+    press(second, "bring")
+    assert files.items() <= second.journal.read_manifests().items()
+    assert not second.alert and list_buttons(second) == []
+    second.journal.type("feed", "cd")
+    solve(second)
+    assert second.check()
+    restart_kernel()
+    second = learn.challenge("project/deployment")
+    assert second.get_state()["solved"] and list_buttons(second) == ["download"]
+    (attempt,) = list_attempts(second.id)
+    get_progress_store().entries.clear()
+    stage = attempts.replay(attempt, *packs.resolve_location(second.id)).stage
+    assert all(result.holds for result in stage.run_checks())
+    assert list_buttons(second.again()) == ["bring", "copy"]
+
+
+def test_a_working_copy_costs_only_the_unsolved_parts_and_asks_first():
+    first, second, third = (
+        learn.challenge(f"project/{n}") for n in ("pod", "deployment", "spread")
+    )
+    solve(first)
+    assert first.check()
+    press(third, "bring")
+    assert "You have no files" in third.alert
+    press(third, "copy")
+    assert third.alert.endswith("no points: “A Deployment”.")
+    assert not third.journal.read_manifests() and not list_attempts(second.id)
+    press(third, "take")
+    third.again()
+    for task in (second, learn.challenge(second.id, resume=False)):
+        press(task, "bring")
+        solve(task)
+        assert task.check() and "earns no points" in task.alert
+    assert all(one.solution_shown for one in list_attempts(second.id))
+    assert not any(one.solution_shown for one in list_attempts(first.id) + list_attempts(third.id))
+
+
+def test_the_download_has_the_students_manifests(monkeypatch):
+    task, messages = learn.challenge("project/pod"), []
+    monkeypatch.setattr(task, "_send", messages.append)
+    write(task, "shop/pod.yaml", COMMENT)
+    task.check()
+    press(task, "download")
+    with zipfile.ZipFile(io.BytesIO(base64.b64decode(messages[0]["data"]))) as archive:
+        assert archive.namelist() == ["shop/config.yaml", "shop/pod.yaml"]
+        assert archive.read("shop/pod.yaml").decode() == COMMENT
+
+
+def test_each_failure_opens_as_a_story_on_a_fork():
+    task = open_with_working_copy("project/finale")
+    actions = task.journal.list_actions()
+    commands = "kubectl drain node-", "kubectl set image", "stop_node node-"
+    for button, command in zip(list_buttons(task), commands, strict=True):
+        press(task, button)
+        view = task.view.innermost
+        assert view.cluster.journal.last_command.startswith(command)
+        assert view.cluster.load.stats().requests and view.position.chapter is not None
+    assert task.journal.list_actions() == actions
+
+
+def test_the_notebook_opens_every_part_and_practice_points_there():
+    cells = json.loads((course.NOTEBOOKS / "project.ipynb").read_bytes())["cells"]
+    code = ["".join(cell["source"]) for cell in cells if cell["cell_type"] == "code"]
+    pack = packs.load_pack("project")
+    assert code[1:-1] == [f'challenge("project/{name}")' for name in pack.order]
+    assert 'challenge("project/pod")' in learn.practice("project/pod").plain()
+    assert selftest.check_item(pack, "pod", 1).holds
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "error"),
+    [
+        ("continues: backend", "continues: finale", "forms a circle"),
+        ("continues: backend", "continues: ../backend", "finale.yaml:5"),
+        ("continues: backend", "continues: backnd", "did you mean `backend.yaml`"),
+        ("manifests: shop", "manifests: other", "the same `manifests`"),
+        ("  secret.yaml:", "  ../secret.yaml:", "must be a name"),
+        ("rebuild: shop", "rebuild: other", "must name the folder"),
+        ("requests: 0%", "requests: none", "such as `1%`"),
+        ("rebuild: shop", "rebuild: shop\n  story: Watch", "needs an `after`"),
+    ],
+)
+def test_a_mistake_in_a_teachers_series_is_named(old, new, error):
+    shutil.copytree(course.CORE_FOLDER / "project", "mine", ignore=lambda *_: ["lesson.yaml"])
+    path = Path("mine/finale.yaml")
+    path.write_text(path.read_text("utf-8").replace(old, new), "utf-8")
+    assert error in learn.challenge("mine/finale").plain()

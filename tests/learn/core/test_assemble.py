@@ -23,13 +23,13 @@ def finish(name, *phrases):
 def test_the_kubelet_starts_etcd_by_itself():
     page = finish("etcd", "starts etcd from its manifest", "have not started yet")
     assert "API server: not started" in page.live.view.picture().svg()
-    assert "etcd" in follow_suggestion(page)
+    assert "hostNetwork: true" in follow_suggestion(page)
 
 
 def test_the_api_server_only_stores_the_deployment():
     phrases = "ClusterRoles", "adds control-plane to the cluster", "control-plane is NotReady"
     output = follow_suggestion(finish("api-server", *phrases))
-    assert "0/2" in output and "replicaset" not in output
+    assert re.search("NewReplicaSet: +<none>.*Events: +<none>", output, re.S)
 
 
 def test_late_controllers_create_pods_that_have_no_events():
@@ -51,13 +51,14 @@ def test_a_new_worker_waits_for_a_network_plugin():
 
 def test_the_network_plugin_lets_the_app_start():
     phrases = "ServiceAccount", "DaemonSet", "node-1 Ready", "assigns 2 pods of web to node-1"
-    assert follow_suggestion(finish("network", *phrases)).count("10.244.") == 2
+    output = follow_suggestion(finish("network", *phrases))
+    assert "192.168.0." in output and "10.244." not in output
 
 
 def test_kube_proxy_makes_only_the_cluster_ip_work():
     assert "nginx" not in type_command(run_cell("assemble/kube-proxy"), f"{CURL} 10.96.0.80")
     page = finish("kube-proxy", "kube-proxy updates its rules")
-    assert "Welcome to nginx" in follow_suggestion(page)
+    assert "-d 10.96.0.80/32" in follow_suggestion(page)
     assert "nginx" not in type_command(page, f"{CURL} web")
 
 

@@ -2,7 +2,7 @@
 
 from kubelab import learn
 from tests.learn.core.lesson import run_cell, tell
-from tests.learn.core.playing import follow_suggestion
+from tests.learn.core.playing import follow_suggestion, type_command
 from tests.views.test_controls import Page
 
 
@@ -65,7 +65,9 @@ def test_a_rollout_waits_for_each_new_pod_and_keeps_the_old_replica_set():
         return [one["spec"]["replicas"] for one in replica_sets]
 
     sizes = list_sizes()
-    try_suggestion(page)
+    assert follow_suggestion(page).count("web-") == 2
+    type_command(page, "kubectl rollout undo deployment web")
+    page.live.view.cluster.run(40)
     assert sorted(sizes) == [0, 3] and list_sizes() == sizes[::-1]
 
 

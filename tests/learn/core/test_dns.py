@@ -66,8 +66,9 @@ def test_coredns_is_replaced_like_any_other_pod():
 def test_without_coredns_only_addresses_work():
     page = run_cell("dns/coredns-down")
     tell(page)
-    assert press_end(page).startswith("Every request fails, because no name can be resolved")
-    assert "200 OK" in follow_suggestion(page)
+    assert press_end(page).startswith("No name can be resolved")
+    follow_suggestion(page)
+    assert "succeed again" in press_end(page)
 
 
 def test_the_task_is_solved_by_the_slider_at_the_value_with_the_fewest_queries():

@@ -35,7 +35,7 @@ def test_a_wrong_port_fails_with_three_ready_endpoints():
     tell(page)
     assert_in_order([press_end(page)], "port 8080", "listen on 80", "100% of the requests fail")
     assert "3 endpoints" in page.live.view.picture().svg()
-    assert "8080" in follow_suggestion(page)
+    assert follow_suggestion(page).count("1/1") == 3
 
 
 def test_a_udp_port_forwards_udp_but_not_tcp():
@@ -69,7 +69,7 @@ def test_the_rules_outlive_kube_proxy_until_the_pods_change():
 def test_the_task_needs_a_service_and_then_a_new_pod():
     task = learn.challenge("kube-proxy/connect", resume=False)
     page = Page(task.view)
-    type_command(page, task.item.hints[1].split("`")[1])
+    type_command(page, task.item.solution.steps[0].shown)
     task.check()
     assert [line[0] for line in task.results] == list("✓✗✓✓")
     [pod] = task.cluster.list("Pod", "default", "app=shop")

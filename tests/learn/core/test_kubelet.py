@@ -82,8 +82,8 @@ def test_the_task_shows_its_second_problem_only_after_the_first():
     task = learn.challenge("kubelet/stuck", tab="node", resume=False)
     page = Page(task.view)
     assert "1.277" not in task.view.picture().svg()
-    type_command(page, task.item.hints[1].split("`")[1])
+    type_command(page, task.item.solution.steps[0].shown)
     assert "nginx:1.277 cannot be pulled" in press_end(page)
-    type_command(page, task.item.hints[2].split("`")[1])
+    type_command(page, task.item.solution.steps[1].shown)
     task.check()
     assert task.results[-1] == "Solved."

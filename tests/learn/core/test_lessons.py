@@ -15,6 +15,7 @@ from tests.learn.whatif.test_questions import QUESTIONS, load
 from tests.views.test_controls import Page
 
 MAX_WORDS = 1600
+FOLD = "<details>\n<summary>Conclusion (open it after the experiment)</summary>\n\n"
 MAX_HEADLINES = 16
 pytestmark = pytest.mark.parametrize("lesson", CORE_LESSONS)
 
@@ -32,11 +33,37 @@ def test_a_lesson_is_short_and_needs_no_python(lesson):
     assert re.fullmatch(rf'challenge\("{lesson}/[\w-]+"(, tab="\w+")?\)', task)
 
 
-def test_the_text_after_an_experiment_begins_with_its_conclusion(lesson):
+def test_the_text_after_an_experiment_is_folded_and_begins_with_its_conclusion(lesson):
     cells = read_cells(lesson)
     for cell, following in itertools.pairwise(cells):
         if cell["source"].startswith("%%experiment"):
-            assert following["source"].startswith("**"), cell["source"]
+            conclusion = load(cell["source"].split()[1]).conclusion
+            assert following["source"].startswith(f"{FOLD}**{conclusion}**")
+            assert following["source"].endswith("\n\n</details>")
+
+
+def test_a_lesson_shows_yaml_and_links_to_the_documentation_and_the_project(lesson):
+    text = "\n".join(cell["source"] for cell in read_cells(lesson))
+    blocks = re.findall(r"```yaml\n(.*?)```", text, re.S)
+    assert blocks and "](https://kubernetes.io/docs/" in text
+    (anchor,) = re.findall(r"\(project\.ipynb#(.*?)\)", text)
+    assert f"# {anchor.replace('-', ' ')}" in (NOTEBOOKS / "project.ipynb").read_text("utf-8")
+    for cell in read_cells(lesson):
+        # An excerpt that follows a link to a manifest says what that file says.
+        if quoted := re.search(r"\((manifests/.*?)\).*```yaml\n(.*?)```", cell["source"], re.S):
+            manifest = (NOTEBOOKS / quoted[1]).read_text("utf-8")
+            assert all(line.strip() in manifest for line in quoted[2].splitlines())
+
+
+def test_no_hint_or_suggestion_quotes_a_command_of_the_solution(lesson):
+    items = [load(f"{lesson}/{name}") for name in packs.load_pack(lesson).files]
+    (task,) = (item for item in items if item.kind == TASK)
+    prose = [cell["source"] for cell in read_cells(lesson) if cell["cell_type"] == "markdown"]
+    suggestions = [load(one).suggestion for one in find_experiments(lesson)]
+    first = task.solution.steps[0].shown
+    assert first not in " ".join([*prose, *suggestions])
+    for script in (task.solution, *task.alternatives):
+        assert not any(step.shown in " ".join(task.hints) for step in script.steps)
 
 
 def test_cells_run_in_any_order_and_twice_and_each_experiment_reaches_its_verdict(lesson, tmp_path):

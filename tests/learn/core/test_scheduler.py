@@ -2,7 +2,7 @@
 
 from kubelab import learn
 from tests.learn.core.lesson import run_cell, tell
-from tests.learn.core.playing import type_command
+from tests.learn.core.playing import follow_suggestion, type_command
 from tests.views.test_controls import Page
 
 
@@ -60,7 +60,7 @@ def test_the_lowest_priority_is_preempted():
     story = " ".join(tell(page))
     assert "preempts low-pod on node-2" in story and "nominated for it" in story
     assert page.live.view.frame["priority"] == 1000
-    assert "Preempted" in type_command(page, "kubectl events --for pod/low-pod")
+    assert "FailedScheduling" in follow_suggestion(page)
 
 
 def test_the_scheduler_binds_the_waiting_pods_when_it_returns():

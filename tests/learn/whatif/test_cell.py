@@ -152,7 +152,7 @@ def test_a_reader_without_a_kernel_sees_the_question_and_its_picture_but_no_answ
     state = open_cell("scheduler/too-big", APPLY).state()
     html = still.render_html(state)
     assert "What will happen" in html and "<img" in html and html.count("<li>") == 4
-    assert "- The pod stays Pending" in still.render_text(state)
+    assert "- It waits, and the other pods stay" in still.render_text(state)
 
 
 def test_a_cell_that_only_looks_does_not_show_the_last_write_of_the_setup():

@@ -9,6 +9,7 @@ from kubelab.learn.packs.runner import CommandFailedError
 from kubelab.learn.packs.source import PackError
 from kubelab.learn.packs.stage import Stage
 from kubelab.learn.whatif import menu
+from tests.learn.core.playing import press_end
 from tests.views.test_controls import Page
 
 QUESTION = {
@@ -44,6 +45,16 @@ def write(tmp_path):
         ({"then": "! python3 -V"}, "unknown command `python3`"),
         ({"then": "etcdctl get a | sort"}, "pipes are not supported"),
         ({"then": "etcdctl put a $(kubectl version)"}, "etcdctl accepts only `--lease="),
+        ({"evidence": [2]}, "`then` has no output number 2"),
+        ({"then": "settle", "evidence": [1]}, "`then` has no output number 1"),
+        ({"evidence": [1] * 9}, "limited to 8 entries"),
+        ({"evidence": "settle\nsettle"}, "must be one command"),
+        ({"evidence": "kubctl get pods"}, "did you mean `kubectl`"),
+        ({"evidence": "kubectl get pods | sort"}, "can end only in one"),
+        ({"evidence": "kubectl get pods | grep web notes.txt"}, "can end only in one"),
+        ({"evidence": "kubectl get pods | grep web | head -1"}, "can end only in one"),
+        ({"options": [{"say": "A", "when": {"shows": "a"}}] * 2}, "`shows` needs a command"),
+        ({"options": [{"say": "A", "when": {"shows": "a", "for": 5}}] * 2}, "takes no `for`"),
         ({"try": ["a", "b"]}, "`try` of a Question must be a string"),
     ],
 )
@@ -95,3 +106,28 @@ def test_a_teachers_pack_comes_first_in_the_menu(write, tmp_path, monkeypatch):
     page.select("question", name)
     page.ask("finish")
     assert page.head["experiment"]["answer"] == "Not found."
+
+
+def finish(item):
+    page = Page(learn.what_if(item.folder / "mine.yaml", tabs=False))
+    press_end(page)
+    return page
+
+
+def test_the_evidence_decides_and_leaves_the_cluster_alone(write):
+    create = """kubectl create cm a --from-literal='k=$HOME `id` \\n %s "' -o yaml | grep k:"""
+    options = [{"say": word, "when": {"shows": word}} for word in ("NotFound", "HOME")]
+    page = finish(write(evidence=[1, create], options=options, conclusion="So it is."))
+    verdict = page.head["experiment"]
+    assert (verdict["answer"], verdict["conclusion"]) == ("HOME", "So it is.")
+    result, filtered = verdict["evidence"]
+    assert result["command"] == "kubectl get pod web" and "NotFound" in result["output"]
+    assert filtered == {"command": create, "output": '  k: $HOME `id` \\n %s "'}
+    assert "configmap/a" not in page.live.view.cluster.kubectl("get configmaps -o name")
+
+
+def test_a_story_that_ends_before_the_waits_shows_the_evidence_after_them(write):
+    options = [{"say": age, "when": {"shows": f"{age}$"}} for age in ("s", "20m")]
+    item = write(then="kubectl create cm a\nskip 20m", evidence="kubectl get cm a", options=options)
+    verdict = finish(item).head["experiment"]
+    assert verdict["answer"] == "20m" and verdict["evidence"][0]["output"].endswith("20m")

@@ -14,6 +14,7 @@ from kubelab.learn.whatif import menu
 from kubelab.views.core.controls.journal import get_journal
 from tests.views.test_controls import Page
 
+MAX_EVIDENCE_LINES = 9
 # What Kubernetes does, as the letter of the option that says so.
 QUESTIONS = dict(
     f"{path.stem}/{line}".split()
@@ -49,7 +50,15 @@ def test_the_story_ends_in_the_verdict_and_the_suggestion_runs(id):
     page.ask("finish")
     while page.head["searching"]:
         page.ask("finish")
+    experiment = page.live.view.desk.experiment
+    assert experiment.evidence is not experiment.rehearsed, "the last picture does not settle it"
+    evidence = page.head["experiment"]["evidence"]
+    assert len(evidence) == len(item.evidence)
+    assert sum(1 + len(one["output"].splitlines()) for one in evidence) <= MAX_EVIDENCE_LINES
+    assert not any("kubelab:" in one["output"] for one in evidence)
     assert page.head["experiment"] == {
+        "evidence": evidence,
+        "conclusion": item.conclusion,
         "answer": item.lettered[QUESTIONS[id]].says,
         "choice": item.options[0].says,
         "because": item.options[0].because,
@@ -58,7 +67,41 @@ def test_the_story_ends_in_the_verdict_and_the_suggestion_runs(id):
     journal = get_journal(page.live.view.cluster)
     for command in re.findall("`(.*?)`", item.suggestion):
         output, status = journal.perform("run", command)
-        assert bool(status) == (id in ("api-server/off", "etcd/down")), output
+        assert bool(status) == (id == "api-server/off"), output
+
+
+def test_every_option_is_decided_from_what_the_learner_sees():
+    for item in map(load, QUESTIONS):
+        assert item.conclusion, item.id
+        for check in (option.when.look for option in item.options):
+            is_shown_result = check.kind == "result" and check.what in item.evidence
+            assert check.kind == "shows" or is_shown_result, item.id
+
+
+# Ways to choose without knowing Kubernetes. Each prefers the options with the highest value.
+STRATEGIES = {
+    "longest": lambda letter, text: len(text),
+    "shortest": lambda letter, text: -len(text),
+    "first": lambda letter, text: letter == "a",
+    "second": lambda letter, text: letter == "b",
+    "last": lambda letter, text: letter,
+    "but": lambda letter, text: " but " in text,
+    "comma": lambda letter, text: "," in text,
+    "negation": lambda letter, text: bool(re.search(r"(?i)\b(no|not|none|neither)\b", text)),
+}
+
+
+@pytest.mark.parametrize("name", STRATEGIES)
+def test_the_shape_of_an_option_does_not_give_the_answer_away(name):
+    hits = chance = 0
+    for question, answer in QUESTIONS.items():
+        options = load(question).lettered
+        values = {key: STRATEGIES[name](key, one.says) for key, one in options.items()}
+        best = [key for key in values if values[key] == max(values.values())]
+        if len(best) < len(values):
+            hits += (answer in best) / len(best)
+            chance += 1 / len(values)
+    assert 0.5 < hits / chance < 1.3
 
 
 def open_question(id):

@@ -105,7 +105,7 @@ def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any) -> None:
     page.click("#kubelab-home", trial=True)
     # The experiment needs no cell above it.
     run_first_cells(page, 2, start=1)
-    Bench(page.locator(VIEW)).wait().press("Each node runs 1 pod.")
+    Bench(page.locator(VIEW)).wait().press("Each pod runs on a different node.")
     before = page.get_attribute(VIEW, "data-focus")
     page.click(f'{VIEW} [aria-label="Step"]')
     page.wait_for_function(f"document.querySelector('{VIEW}').dataset.focus !== {before!r}")

@@ -77,7 +77,9 @@ def test_add_an_app_scale_it_and_expose_it(bench, server):
 
 
 def test_a_question_runs_beside_the_served_cluster(bench, server):
-    bench.press("What if a pod fits on no node?").press("The pod stays Pending.").finish()
+    bench.press("What if a pod fits on no node?").press(
+        "It waits, and the other pods stay."
+    ).finish()
     assert "You were right" in bench.root.get_by_role("group", name="Verdict").inner_text()
     assert "kind: Pod" in bench.type("cat big.yaml").root.inner_text()
     bench.page.keyboard.press("Escape")

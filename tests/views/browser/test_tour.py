@@ -76,7 +76,7 @@ def test_stored_outputs_read_without_a_kernel(unrun_tour: Any) -> None:
 def test_an_experiment_goes_from_a_prediction_to_a_verdict(lab: Lab, tour: Any) -> None:
     """Step shows a later event, and Back restores exactly the same drawing and event."""
     view = tour.locator(".kl").first
-    Bench(view).press("Each node runs 1 pod.")
+    Bench(view).press("Each pod runs on a different node.")
     lab.press(tour, view, "Step")
     drawn = "svg => svg.innerHTML.replace(/ tabindex=\"-?\\d\"/g, '')"
     picture = view.locator(".kl-drawing > svg")

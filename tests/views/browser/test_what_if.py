@@ -22,11 +22,15 @@ def test_one_click_leads_to_a_prediction_a_story_and_a_verdict(stage, keyboard):
     press("What if a pod fits on no node?")
     assert "big-pod asks for 3" in bench.sentence
     assert bench.command == "kubectl apply -f big.yaml"
-    press("The pod runs, split over two nodes.")
+    press("It runs, split over two nodes.")
     verdict = stage.root.get_by_role("group", name="Verdict")
     assert not verdict.count()
     press("Skip to the end of the story")
-    for text in ("The answer: The pod stays Pending.", "share one machine", "Now try: Drag"):
+    for text in (
+        "The answer: It waits, and the other pods stay.",
+        "share one machine",
+        "Now try: Drag",
+    ):
         assert text in verdict.inner_text()
     press("What if…")
     press("What if I drain a node?")

@@ -25,11 +25,13 @@ start:
     kubectl run client --image=curlimages/curl -- sleep infinity
     ssh control-plane kubeadm init phase addon kube-proxy --pod-network-cidr=10.244.0.0/16
     skip 30s
+    load http://web/ 20
+    skip 3s
 then: |
   ssh control-plane kubeadm init phase addon coredns
   skip 30s
 evidence:
-- kubectl exec client -- nslookup -type=A web.default.svc.cluster.local
+- kubectl exec client -- nslookup web.default.svc.cluster.local | grep -A1 web
 - kubectl exec client -- curl -sSI http://web/ | head -1
 - kubectl logs -l app=web --prefix | grep HEAD
 options:

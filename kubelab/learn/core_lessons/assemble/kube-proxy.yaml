@@ -24,6 +24,9 @@ start:
     kubectl expose deployment web --port=80 --cluster-ip=10.96.0.80
     kubectl run client --image=curlimages/curl -- sleep infinity
     skip 30s
+    load http://web/ 10 by-name
+    load http://10.96.0.80/ 10 by-address
+    skip 3s
 then: |
   ssh control-plane kubeadm init phase addon kube-proxy --pod-network-cidr=10.244.0.0/16
   skip 20s

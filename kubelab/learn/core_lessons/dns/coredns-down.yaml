@@ -6,7 +6,8 @@ start:
     kubectl create deployment web --image=nginx:1.27 --replicas=3
     kubectl expose deployment web --port=80 --cluster-ip=10.96.0.80
     settle
-    load http://web/ 20
+    load http://web/ 10 by-name
+    load http://10.96.0.80/ 10 by-address
     skip 3s
 then: |
   kubectl scale deployment coredns -n kube-system --replicas=0

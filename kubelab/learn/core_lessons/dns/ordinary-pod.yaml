@@ -8,6 +8,8 @@ start:
     kubectl create deployment web --image=nginx:1.27
     kubectl expose deployment web --port=80
     settle
+    load http://web/ 20
+    skip 3s
 then: |
   kubectl delete pods -n kube-system -l k8s-app=kube-dns --wait=false
   skip 30s

@@ -18,7 +18,7 @@ options:
 - say: The app works, and you can scale it.
   when: {shows: 'scaled.*200 OK'}
   because: The API server stores everything in etcd, so it can accept no change without it.
-- say: The app works, and you cannot scale it.
+- say: The app works, but you cannot scale it.
   when: {shows: '200 OK', lacks: scaled}
   because: Running pods and their traffic never touch etcd. Every change must be stored there, so the cluster is frozen.
 - say: The app is down, and you cannot scale it.

@@ -18,7 +18,7 @@ options:
 - say: The key is deleted.
   when: {shows: '/demo/color', lacks: '/demo/lock'}
   because: When a lease expires, etcd deletes its keys and tells their watchers. Kubernetes expires Events in this way.
-- say: The key stays, but is emptied.
+- say: The key is emptied.
   when: {shows: '/demo/lock', lacks: alice}
   because: etcd never changes a value by itself. It deletes the keys of an expired lease.
 conclusion: A key with a lease lasts only as long as its client renews that lease.

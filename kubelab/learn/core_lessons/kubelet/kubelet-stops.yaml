@@ -8,7 +8,8 @@ start:
     settle
 then: |
   stop kubelet/node-1
-  skip 370s
+  skip 1m
+  skip 310s
 evidence:
 - kubectl get pods -o wide
 - ssh node-1 crictl ps --name nginx
@@ -19,7 +20,7 @@ options:
 - say: It runs on, and is not replaced.
   when: {shows: 'Running +nginx', lacks: Terminating}
   because: Without heartbeats, the control plane cannot tell this from a dead node, and marks its pods as not ready.
-- say: It runs on, and is replaced.
+- say: It runs on, but is replaced.
   when: {shows: 'Terminating.*Running +nginx'}
   because: The container never notices. But without heartbeats, the pod is marked not ready, and replaced 5 minutes later.
 conclusion: Containers outlive their kubelet, but the control plane treats the silent node as dead.

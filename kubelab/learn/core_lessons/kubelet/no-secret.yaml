@@ -15,7 +15,7 @@ options:
 - say: It is refused by the API server.
   when: {shows: NotFound}
   because: It does not check that the Secret exists.
-- say: It starts, but with an empty directory.
+- say: It starts with an empty directory.
   when: {shows: Running}
   because: That happens only if the manifest marks the Secret as optional.
 - say: It waits without any container.

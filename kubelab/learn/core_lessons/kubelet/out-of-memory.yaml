@@ -23,4 +23,4 @@ options:
   when: {shows: 'Evicted|NotFound'}
   because: A kubelet evicts pods when the whole node is short of memory. A limit concerns only its container.
 conclusion: A container that exceeds its memory limit is killed, however much memory the node has left.
-try: Type `kubectl exec cache -- touch /tmp/grow` again, and press End. Is the restart as quick?
+try: Type `kubectl describe pod cache`, and find its limit. What did its request default to?

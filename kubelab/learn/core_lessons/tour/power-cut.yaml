@@ -10,7 +10,8 @@ start:
     skip 3s
 then: |
   stop_node node-1
-  skip 370s
+  skip 1m
+  skip 310s
 evidence:
 - kubectl get pods -o wide
 options:

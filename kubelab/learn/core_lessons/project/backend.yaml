@@ -18,6 +18,7 @@ checks:
   kubectl: get service $backend -n $namespace -o go-template='{{range $i, $one := .spec.ports}}{{if $i}} and {{end}}port {{.port}}{{else}}no port{{end}}'
   matches: port 80\b
 - that: it selects the backend, and forwards to port $backend_port
+  after: settle
   kubectl: >-
     get endpointslices -n $namespace -l kubernetes.io/service-name=$backend -o go-template='{{range .items}}{{if .endpoints}}{{len .endpoints}} selected,
     with{{range .ports}} the targetPort {{.port}}{{else}} a targetPort whose name no container declares{{end}}

@@ -5,7 +5,8 @@ manifests: shop
 continues: backend
 text: |
   Customers request `http://$app:$service_port/stock` 20 times a second. On three forks, Check drains a node of `$backend`, releases a version of
-  `$backend` that never answers, and cuts the power of one of its nodes. Watch what each failure does, and then change your files until the shop survives all three.
+  `$backend` that never answers, and cuts the power of one of its nodes. Change your files until no request fails,
+  except in the first 90 seconds after the power cut.
 start:
   apply: [client.yaml]
 checks:
@@ -16,7 +17,7 @@ checks:
   curl: http://$app:$service_port/stock
   from: app=client
   gives: 'Hostname: $backend-'
-- that: a node can be drained, and at most 2% of the requests fail meanwhile
+- that: a node can be drained without a failed request, not even one to a pod that has just stopped
   story: Watch the drain
   after: |
     settle
@@ -24,8 +25,8 @@ checks:
     skip 2s
     kubectl drain $(kubectl get pods -n $namespace -l app=$backend -o jsonpath={.items[0].spec.nodeName}) --ignore-daemonsets --delete-emptydir-data --force --timeout=2m
     skip 20s
-  failed_requests: 2%
-- that: at most 2% of the requests fail during a broken release of $backend
+  failed_requests: 0%
+- that: no request fails during a broken release of $backend
   story: Watch the release
   after: |
     settle
@@ -33,7 +34,7 @@ checks:
     skip 2s
     kubectl set image deployment/$backend -n $namespace '*=httpd:2.4'
     skip 1m
-  failed_requests: 2%
+  failed_requests: 0%
 - that: 90 seconds after a power cut, no more requests fail
   story: Watch the power cut
   after: |
@@ -56,10 +57,11 @@ checks:
 hints:
 - In each story, find the step at which the Service $backend loses its last working endpoint.
 - How does a Deployment know that a new pod works, before it removes an old one?
-- The shop's own pods would survive all three failures. What did you give them in parts 3 and 4?
+- What did you give the shop's own pods in parts 3 and 4?
+- If the drain loses only a few requests, a pod has stopped before every node knew. The drained node has pods of both Deployments.
 solution_files:
   backend.yaml: solutions/backend-finale.yaml
   config.yaml: solutions/config.yaml
-  deployment.yaml: solutions/deployment-probes.yaml
+  deployment.yaml: solutions/deployment-finale.yaml
   secret.yaml: solutions/secret.yaml
   service.yaml: solutions/service.yaml

@@ -43,7 +43,7 @@ checks:
 - that: a container that does not answer on port $port is restarted
   after: |
     kubectl set image deployment/$app '*=httpd:2.4'
-    skip 2m
+    skip 3m
   kubectl: >-
     get pods -l app=$app -o go-template='these restart counts:{{range .items}}{{range .status.containerStatuses}} {{.restartCount}}{{end}}{{end}}'
   matches: '[1-9]'

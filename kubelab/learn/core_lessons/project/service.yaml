@@ -15,6 +15,7 @@ checks:
   kubectl: get service $app -o go-template='{{range $i, $one := .spec.ports}}{{if $i}} and {{end}}port {{.port}}{{else}}no port{{end}}'
   matches: port $service_port\b
 - that: it selects the $replicas pods of the shop, and forwards to port $port
+  after: settle
   kubectl: >-
     get endpointslices -l kubernetes.io/service-name=$app -o go-template='{{range .items}}{{if .endpoints}}{{len .endpoints}} selected,
     with{{range .ports}} the targetPort {{.port}}{{else}} a targetPort whose name no container declares{{end}}

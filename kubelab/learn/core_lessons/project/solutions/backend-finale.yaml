@@ -24,6 +24,10 @@ spec:
         env:
         - name: WHOAMI_PORT_NUMBER
           value: "$backend_port"
+        lifecycle:
+          preStop:
+            sleep:
+              seconds: 5
         readinessProbe:
           httpGet:
             path: /

@@ -15,11 +15,16 @@ MAX_VALUE_LENGTH = 24
 
 
 class FieldChange(NamedTuple):
-    """A field that is `SET`, `ADDED` or `REMOVED`. A long or secret `value` is None."""
+    """A field that is `SET`, `ADDED` or `REMOVED`. A long or secret `value` is None.
+
+    `before` and `after` are the whole values, except in a Secret.
+    """
 
     path: str
     value: str | None = None
     verb: str = SET
+    before: object = None
+    after: object = None
 
 
 def describe_changes(changes: Iterable[FieldChange], most: int = 2, form: str = "{} is {}") -> str:
@@ -47,7 +52,9 @@ def list_changed_fields(old: Obj, new: Obj) -> list[FieldChange]:
         for change in _iter_differences(get(old, *path), get(new, *path), path[-1])
         if "last-applied-configuration" not in change.path
     ]
-    return [one._replace(value=None) for one in changes] if new["kind"] == "Secret" else changes
+    if new["kind"] == "Secret":
+        return [FieldChange(one.path, verb=one.verb) for one in changes]
+    return changes
 
 
 def list_status_changes(old: Obj, new: Obj) -> list[FieldChange]:
@@ -65,7 +72,7 @@ def _iter_differences(old: object, new: object, path: str) -> Iterator[FieldChan
     elif isinstance(old, dict | None) and isinstance(new, dict | None):
         yield from _list_block_differences(old, new, path)
     else:
-        yield _build_change(path, new)
+        yield _build_change(path, new)._replace(before=old, after=new)
 
 
 def _list_block_differences(
@@ -76,7 +83,7 @@ def _list_block_differences(
         inner = f"{path}.{name}".removeprefix("spec.template.spec.")
         changes += _iter_differences(get(old, name), get(new, name), inner)
     if len(changes) > MAX_ADDED_VALUES and None in (old, new):
-        return [FieldChange(path, verb=ADDED if new else REMOVED)]
+        return [FieldChange(path, verb=ADDED if new else REMOVED, before=old, after=new)]
     return changes
 
 

@@ -19,7 +19,6 @@ from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter
 from kubelab.views.architecture_view.store import get_pod_name
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.decisions import is_decision
-from kubelab.views.core.etcd_journal import get_key_of
 from kubelab.views.core.landing import DecisionEffects, are_alike
 from kubelab.views.core.view import View
 from kubelab.views.core.words import Table, Words, plural
@@ -70,7 +69,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         cursor = cursor._replace(cut=_cut_off_bindings(trace, writes, cursor.event))
     data = frame.build_frame(cluster, cursor, {**options, "requests": True})
     if cursor.cut and cursor.cut.versions:
-        _date_facts([value for key, value in data.items() if key != "before"], cursor.cut)
+        frame.date_facts([value for key, value in data.items() if key != "before"], cursor.cut)
     names = dict.fromkeys(_name_subject(trace[number - 1]) for number in same)
     return data | {"down": data["stopped"], "same": list(filter(None, names))[1:]}
 
@@ -82,17 +81,6 @@ def _cut_off_bindings(trace: Trace, writes: list[int], end: int) -> Cut:
     later = trace[writes[0] : end] if pods else ()
     untold = {one.id for one in later if is_write(one) and get_pod_name(trace, one) in pods}
     return build_cut(trace, end, set(writes), untold - set(writes))
-
-
-def _date_facts(data: object, cut: Cut) -> None:
-    """Make each fact about an object that a cut holds back name the event at which it was true."""
-    if type(data) is dict and "object" in data and "field" in data:
-        kind, namespace, name = data["object"]
-        if version := cut.versions.get(get_key_of(kind, f"{namespace}/{name}")):
-            data["event"] = version.event
-    elif isinstance(data, dict | list):
-        for item in data.values() if isinstance(data, dict) else data:
-            _date_facts(item, cut)
 
 
 def _name_subject(event: Event) -> str:

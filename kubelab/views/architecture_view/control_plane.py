@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kubelab.sim.links import get_role
-from kubelab.views.architecture_view import pods
+from kubelab.views.architecture_view import column, pods
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box, Layout
+from kubelab.views.architecture_view.obstacles import Refusal
 from kubelab.views.architecture_view.pieces import (
     add_component,
+    choose_wording,
     draw_outline,
     get_state,
     is_lit,
@@ -18,8 +20,10 @@ from kubelab.views.core import diagram
 from kubelab.views.core.diagram import draw_card, draw_label, draw_verdict, get_deep_shade
 from kubelab.views.core.evidence import Fact, compute, constant
 from kubelab.views.core.fonts import clip_end, clip_text, measure_text
+from kubelab.views.core.marks import REFUSED, draw_badge, measure_badge
 from kubelab.views.core.palette import get_actor
-from kubelab.views.core.picture import GROUND, Picture, draw_path, draw_rect, draw_text
+from kubelab.views.core.picture import GROUND, Picture, draw_rect, draw_text
+from kubelab.views.core.words import plural
 
 TITLES = {
     "controller-manager": "Controller manager",
@@ -31,12 +35,13 @@ STAGES = ("authentication", "authorization", "admission", "validation", "watch c
 # Every cluster has these add-ons, so they get a card only while they matter.
 QUIET_ADD_ONS = ("kubeadm", "metrics-server")
 REPLICA_SIZE = 20
+BAR_TITLE_WIDTH = 100
 
 
 def list_cards(data: Frame) -> list[str]:
     """Return the roles that get a card in the top row."""
     add_ons = ["add-ons"] if _list_add_ons(data) else []
-    return ["you", "controller-manager", "scheduler", *add_ons, "etcd"]
+    return ["you", "controller-manager", "scheduler", *add_ons]
 
 
 def _list_add_ons(data: Frame) -> list[str]:
@@ -50,7 +55,9 @@ def _list_add_ons(data: Frame) -> list[str]:
 def draw_control_plane(picture: Picture, layout: Layout, data: Frame) -> None:
     you, also = layout.cards["you"], ("you/etcd", "faults")
     is_active = is_lit(data, ("you", *also))
-    body = diagram.draw_component(you.w, you.h, "You", "you", lines=["kubectl"], active=is_active)
+    body = diagram.draw_component(
+        you.w, you.h, "You", "you", lines=["kubectl"] if you.w > 56 else [], active=is_active
+    )
     add_component(picture, data, you, "you", body, also=also)
     _draw_controller_manager(picture, layout.cards["controller-manager"], data)
     _draw_scheduler(picture, layout.cards["scheduler"], data)
@@ -94,7 +101,8 @@ def _add_card(
     title = data.get("stand_ins", {}).get(role) or title or TITLES[role]
     tone = get_actor(role) if is_lit(data, names) else ""
     radius, is_bar = min(box.h / 2, 12) if box.h < 30 else 8, role == "apiserver"
-    body = draw_card(0, 0, box.w, box.h, tone=tone, active=bool(tone) and not is_bar, radius=radius)
+    is_outlined = bool(tone) and role not in ("apiserver", "etcd")
+    body = draw_card(0, 0, box.w, box.h, tone=tone, active=is_outlined, radius=radius)
     ink, note_ink = (get_deep_shade(tone), "ink") if tone else ("ink", "muted")
     if trouble == "not started":
         body, ink, note_ink = draw_outline(box.w, box.h, radius), "muted", "muted"
@@ -104,9 +112,22 @@ def _add_card(
     chips = len(names) * (REPLICA_SIZE + 3) if len(names) > 1 else 0
     if is_bar:
         words = ": ".join(filter(None, (title, trouble or _describe_replicas(data, role))))
+        words, room = (title, BAR_TITLE_WIDTH - 16) if extra else (words, box.w - 2 * chips)
         x, anchor = (12, "start") if extra else (box.w / 2, "middle")
-        body += draw_label(x, 16.5, words, box.w - 2 * chips, bold=True, fill=ink, anchor=anchor)
+        body += draw_label(x, 16.5, words, room, bold=True, fill=ink, anchor=anchor)
+    elif role == "etcd":
+        end = box.w - 10 - chips
+        room = end - 16 - measure_text(title, 13, True)
+        body += draw_label(10, 16.5, title, end - 10, bold=True, fill=ink)
+        if trouble or measure_text(note, 12) <= room:
+            body += draw_label(
+                end, 16.5, trouble or note, room, size=12, fill=note_ink, anchor="end"
+            )
     else:
+        if measure_text(title, 12, True) > box.w - 20 - chips:
+            title = title.removesuffix(" controller").replace(
+                TITLES["controller-manager"], "Controllers"
+            )
         body += draw_label(12, 19, title, box.w - 20 - chips, bold=True, fill=ink)
         body += draw_label(12, 37, trouble or note, box.w - 18, fill=note_ink)
     if len(names) == 1:
@@ -117,7 +138,9 @@ def _add_card(
     picture.put(key, box.x, box.y, box.w, box.h, body + extra, **fields)
     for at, replica in enumerate(data["components"][role]):
         x = box.right - 6 - chips + at * (REPLICA_SIZE + 3)
-        chip = Box(x, box.y + (2 if is_bar else 4), REPLICA_SIZE, REPLICA_SIZE)
+        chip = Box(
+            x, box.y + (1.5 if role in ("apiserver", "etcd") else 4), REPLICA_SIZE, REPLICA_SIZE
+        )
         _add_replica(picture, chip, data, replica, at + 1)
 
 
@@ -215,11 +238,15 @@ def _draw_scheduler(picture: Picture, box: Box, data: Frame) -> None:
     if rejected and not _find_trouble(data, "scheduler"):
         facts.append(compute("count", *rejected))
         note, words = "", f"{len(rejected)} {'fits' if len(rejected) == 1 else 'fit'} no node"
-        extra = draw_label(12, 37, words, 110, fill="deep-alarm")
+        extra = draw_label(12, 37, words, min(110, box.w - 16), fill="deep-alarm")
     _add_card(picture, box, data, "scheduler", note=note, extra=extra, facts=facts)
     left = min(124, box.w - 44)
     top = 24 if len(_list_replicas(data, "scheduler")) > 1 else 3
     area = Box(box.x + left, box.y + top, box.w - left - 6, box.h - top - 3)
+    if left < 110 and top < 24:
+        # The note needs the whole width of a narrow card.
+        left = min(88, box.w - 18)
+        area = Box(box.x + left, box.y + 5, box.w - left - 4, 18)
     pods.draw_waiting_pods(picture, area, data, waiting)
 
 
@@ -244,20 +271,33 @@ def _draw_add_ons(picture: Picture, box: Box, data: Frame) -> None:
 
 
 def _draw_etcd(picture: Picture, box: Box, data: Frame) -> None:
-    names, revision = _list_replicas(data, "etcd"), data["last_write"]
-    note, facts = "", [revision] if revision else []
+    """Draw etcd with its cards. Its menu lists the objects that have no room."""
+    is_tall = box.h > column.ROOMY_HEIGHT
+    top, bottom = (27, 22) if is_tall else (23, 4)
+    area = Box(box.x + 6, box.y + top, box.w - 12, box.h - top - bottom)
+    placed = column.place_cards(data["cards"], area)
+    folded = len(data["card_names"]) - len(placed)
+    more = plural(folded, "more object") if folded else ""
+    revision, replicas = data["last_write"], _describe_replicas(data, "etcd")
+    note, facts = (f"revision {revision['value']}", [revision]) if revision else ("empty", [])
+    extra, footer = "", replicas or more
+    if footer and is_tall:
+        extra = draw_label(10, box.h - 8, footer, box.w - 20, size=12, fill="muted")
+    elif footer:
+        note = footer
     if stored := data["stored"]:
         note, facts = stored["text"], [stored["count"]]
-    note = note or _describe_replicas(data, "etcd")
-    note = note or (f"revision {revision['value']}" if revision else "empty")
-    extra = ""
-    if len(names) == 1 and measure_text(note, 13) < box.w - 56:
-        edge = "deep-etcd" if is_lit(data, names) else "line"
-        x = box.w - 38
-        discs = (f"M{x:.0f} {y}a13 4.5 0 0 0 26 0a13 4.5 0 0 0 -26 0" for y in (31, 23, 15))
-        fill = "tint-etcd" if is_lit(data, names) else "soft"
-        extra = "".join(draw_path(disc, fill=fill, stroke=edge, width=1.2) for disc in discs)
-    _add_card(picture, box, data, "etcd", note=note, extra=extra, facts=facts)
+    _add_card(picture, box, data, "etcd", note=note, extra=extra, facts=[*facts, constant(folded)])
+    column.draw_cards(picture, placed)
+
+
+def _draw_refusal(refusal: Refusal, end: float) -> str:
+    """Say at the right end of the API server which request it has refused, and on whose account."""
+    by = f"by {refusal['refuser']}" if refusal["refuser"] else ""
+    wordings = [": ".join(filter(None, (by, refusal["request"]))), by or refusal["request"]]
+    words = choose_wording(wordings, end - BAR_TITLE_WIDTH - measure_badge(REFUSED) - 5)
+    x = end - measure_text(words, 12)
+    return draw_badge(x - 5, 12, REFUSED) + draw_text(x, 16, words, size=12, fill="deep-alarm")
 
 
 def _draw_api_server(picture: Picture, box: Box, data: Frame) -> None:
@@ -270,13 +310,16 @@ def _draw_api_server(picture: Picture, box: Box, data: Frame) -> None:
     elif data["is_whole"]:
         stages = stages if "failed" in outcomes.values() else []
     x, extra = box.w - 12 - (len(names) > 1) * len(names) * (REPLICA_SIZE + 3), ""
+    is_free = not stages or (data["is_whole"] and "failed" in outcomes.values())
+    if data["refusal"] and is_free and not _find_trouble(data, "apiserver"):
+        stages, extra = [], _draw_refusal(data["refusal"], x)
     for stage in reversed(stages if not _find_trouble(data, "apiserver") else []):
         outcome = outcomes.get(stage)
-        x -= measure_text(stage, 12) + 34
-        if x < 100:
+        x -= measure_text(stage, 12) + (28 if outcome else 14)
+        if x < BAR_TITLE_WIDTH - 10:
             break
         ink = "deep-alarm" if outcome == "failed" else "ink" if outcome else "muted"
-        extra += draw_text(x + 28, 16.5, stage, size=12, fill=ink)
+        extra += draw_text(x + (28 if outcome else 14), 16.5, stage, size=12, fill=ink)
         if outcome in ("passed", "failed"):
             extra += draw_verdict(x + 17, 12, passed=outcome == "passed", r=6)
     _add_card(picture, box, data, "apiserver", extra=extra)

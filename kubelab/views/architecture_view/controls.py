@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import partial
 
 from kubelab.sim.links import get_role
+from kubelab.views.architecture_view.cards import EXTRA_KINDS
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
 from kubelab.views.architecture_view.network import rank_services
@@ -42,7 +43,9 @@ def _list_objects(data: Frame) -> list[tuple[str, str]]:
     """List the kind and name of each object that has no owner, and of each add-on."""
     rows = (row for row in data["objects"] if row["kind"] and not row["depth"])
     add_ons = (("component", one["name"]) for one in data["components"]["add-ons"])
-    return [*((row["kind"], row["name"]) for row in rows), *add_ons]
+    stored = [(row["kind"], row["name"]) for row in rows]
+    stored += [(kind, name) for kind, name in data["card_names"] if kind in EXTRA_KINDS]
+    return [*dict.fromkeys(stored), *add_ons]
 
 
 def _build_selection_menu(name: str, label: str, items: list[tuple[str, str]]) -> Control:

@@ -15,11 +15,13 @@ from kubelab.views.architecture_view.steps import Hop
 from kubelab.views.core import diagram
 from kubelab.views.core.diagram import Point, draw_verdict, get_deep_shade
 from kubelab.views.core.evidence import constant
-from kubelab.views.core.fonts import clip_text, measure_text
+from kubelab.views.core.fonts import clip_end, clip_text, measure_text
+from kubelab.views.core.marks import CHANGED, MARK_INKS, draw_badge, measure_badge
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.picture import GROUND, Picture, Piece, draw_path, draw_rect, draw_text
 
 MIN_LABEL_WIDTH = 40
+MAX_CAPTION_LENGTH = 160
 
 
 def build_layout(data: Frame, width: float) -> Layout:
@@ -46,6 +48,8 @@ def draw(data: Frame, width: float) -> Picture:
         network.draw_network(picture, layout, data)
     _draw_waits(picture, layout, data)
     _draw_messages(picture, layout, data)
+    if not data["hops"]:
+        _draw_obstacles(picture, layout, data)
     return picture
 
 
@@ -63,6 +67,8 @@ def _draw_links(picture: Picture, layout: Layout, data: Frame) -> None:
             body += draw_path(way, stroke="rule")
             continue
         x, y = points[0][0], points[0][1] + LANE / 2 * (1 if box.y < layout.bar.y else -1)
+        if box == layout.column:
+            x, y = (x - 2, y) if layout.stacked else (x - LANE / 2, layout.bar.cy)
         body += draw_path(way, stroke="deep-alarm", dash="2 3") + draw_verdict(x, y, passed=False)
     picture.add("links", 0, 0, body, layer=GROUND)
 
@@ -83,13 +89,51 @@ def _draw_waits(picture: Picture, layout: Layout, data: Frame) -> None:
         if host is None or _get_box(host) == layout.bar:
             continue
         x, y = _get_middle(layout.route_to_api(_get_box(host)))
+        if _get_box(host) == layout.column:
+            y = layout.bar.y - LANE / 2
+        end = layout.get_lane_end(y)
         tone = get_deep_shade(get_actor(wait["holder"]))
-        words = clip_text(f"{wait['label']}: {wait['text']} left", picture.width - 70, 12)
+        words = clip_text(f"{wait['label']}: {wait['text']} left", end - 70, 12)
         w = measure_text(words, 12) + 58
         body = draw_rect(0, -8, w, 16, fill="paper") + draw_text(54, 4, words, size=12, fill=tone)
         body += diagram.draw_meter(4, -2.5, 44, wait["left"] / (wait["total"] or 1), tone=tone)
-        x = min(x + 10, picture.width - w)
+        x = min(x + 10, end - w)
         picture.add(f"wait/{wait['holder']}", x, y, body, label=words, facts=(constant(words),))
+
+
+def _draw_obstacles(picture: Picture, layout: Layout, data: Frame) -> None:
+    """Write what is in the way above and below the API server, where no timer is running."""
+    timers = [one.y for one in picture.pieces if one.key.startswith("wait/")]
+    lanes = [layout.bar.y - LANE / 2, layout.bar.bottom + LANE / 2]
+    lanes = [y for y in lanes if all(abs(y - taken) > LANE for taken in timers)]
+    if data["machine_change"] and lanes:
+        x, y = measure_badge(CHANGED), lanes.pop()
+        _add_caption(picture, layout, "setting", (x, y), data["machine_change"], MARK_INKS[CHANGED])
+        picture.add("setting-mark", 0, y, draw_badge(x, 0, CHANGED))
+    client, words = "you", "your request fails" if data["is_unanswered"] else ""
+    if refusal := data["refusal"]:
+        client, words = refusal["client"], refusal["message"]
+    host = _find_host(picture, client) if words else None
+    if host and _get_box(host) != layout.bar:
+        points = layout.route_to_api(_get_box(host))
+        line = draw_path(diagram.build_route_path(points), stroke="deep-alarm", width=2.5)
+        picture.add("refused", 0, 0, line + draw_verdict(*points[-1], passed=False, r=7))
+        if lanes:
+            _add_caption(picture, layout, "refusal", (points[-1][0] + 6, lanes.pop(0)), words)
+    if data["misfit"] and lanes:
+        x = min(
+            layout.cards["scheduler"].x + 44, layout.bar.w - measure_text(data["misfit"], 12) - 8
+        )
+        _add_caption(picture, layout, "misfit", (max(x, 0), lanes[0]), data["misfit"])
+
+
+def _add_caption(
+    picture: Picture, layout: Layout, key: str, at: Point, text: str, ink: str = "deep-alarm"
+) -> None:
+    words = clip_end(text[:MAX_CAPTION_LENGTH], layout.get_lane_end(at[1]) - at[0] - 7, 12)
+    body = draw_rect(2, -7.5, measure_text(words, 12) + 4, 15, fill="paper")
+    body += draw_text(4, 4, words, size=12, fill=ink)
+    picture.add(key, *at, body, label=text, facts=(constant(text),))
 
 
 def _get_middle(points: list[Point]) -> Point:
@@ -117,11 +161,13 @@ def _draw_messages(picture: Picture, layout: Layout, data: Frame) -> None:
             points = layout.route_to_api(_get_box(client), slots[client.key])
             slots[client.key] += 1
             anchor, points = _get_middle(points), points[::-1] if start == layout.bar else points
+            if _get_box(client) == layout.column:
+                anchor = _find_free_corner(picture, layout, data)
         elif source.kind == target.kind == "component" and "/" in source.key:
             y = start.bottom + 9
             points = [(start.cx, start.bottom), (start.cx, y), (end.cx, y), (end.cx, end.bottom)]
             anchor = _get_middle(layout.route_to_api(layout.nodes[source.key.partition("/")[2]]))
-        elif source.key != "you" or target.y == source.y:
+        elif source.key != "you" or target.y == source.y or end == layout.column:
             points = layout.route_between(start, end)
             anchor = min(start.cx, end.cx), points[len(points) // 2][1]
         else:
@@ -130,7 +176,7 @@ def _draw_messages(picture: Picture, layout: Layout, data: Frame) -> None:
     anchors = [anchor for *_, anchor in arrows]
     for at, (hop, source, target, points, anchor) in enumerate(arrows, 1):
         words = f"{at} {hop['label']}" if len(arrows) > 1 else hop["label"]
-        words, center = _place_label(words, anchor, anchors, picture.width)
+        words, center = _place_label(words, anchor, anchors, layout.get_lane_end(anchor[1]))
         sender = hop["sender"]["value"]
         diagram.add_arrow(
             picture,
@@ -149,6 +195,15 @@ def _draw_messages(picture: Picture, layout: Layout, data: Frame) -> None:
             failed=hop["failed"],
             beat=at,
         )
+
+
+def _find_free_corner(picture: Picture, layout: Layout, data: Frame) -> Point:
+    """Return where to label etcd's short arrow: in the lane that the other messages leave free."""
+    names = [hop[end]["value"] for hop in data["hops"] for end in ("sender", "receiver")]
+    hosts = filter(None, (_find_host(picture, name) for name in names))
+    is_above = any(host.y + host.h < layout.bar.y for host in hosts)
+    y = layout.bar.bottom + LANE / 2 if is_above else layout.bar.y - LANE / 2
+    return layout.bus if layout.stacked else layout.column.x + 4, y
 
 
 def _place_label(

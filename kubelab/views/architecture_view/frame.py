@@ -17,15 +17,24 @@ from kubelab.network.load_balancer import is_manual
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import get_role
 from kubelab.sim.plurals import get_natural_sort_key
-from kubelab.sim.reasons import get_reason
-from kubelab.views.architecture_view import steps, store, traffic
+from kubelab.sim.reasons import Subject, get_reason
+from kubelab.views.architecture_view import obstacles, steps, store, traffic
+from kubelab.views.architecture_view.cards import Cards
 from kubelab.views.architecture_view.control_loop import describe_control_loop
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
+from kubelab.views.architecture_view.pod_marks import list_gone_pods, mark_pods
 from kubelab.views.architecture_view.pod_rows import CONTROL_PLANE, describe_pods
 from kubelab.views.architecture_view.requests import add_requests, describe_allocation
+from kubelab.views.architecture_view.story_state import (
+    StoryState,
+    find_ending,
+    find_story,
+    get_setup_end,
+)
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.decisions import is_refusal
 from kubelab.views.core.desk import get_desk
+from kubelab.views.core.etcd_journal import get_key_of
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
 from kubelab.views.core.stand_ins import get_stand_in_names
 from kubelab.views.core.workload_colors import get_workload_colors
@@ -48,6 +57,8 @@ def _get_event_topic(event: Event) -> str:
     detail = event.detail
     if "change" in detail and steps.is_write(event):
         return "write"
+    if event.verb == "start_container":
+        return f"start/{detail.get('pod')}/{detail.get('container')}"
     is_election = "leads" in detail or (get_reason(detail) in ("lead", "stop-leading"))
     if is_election or ("role" in detail and event.target.startswith("etcd")):
         return f"role/{event.target}"
@@ -62,7 +73,10 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     """
     trace, is_whole = cluster.trace, bool(options.get("events"))
     index = index_of(cluster, "architecture", _get_event_topic)
-    cut = cursor.get_cut()
+    if cursor.event == get_setup_end(cluster) and not is_whole:
+        cursor = cursor._replace(focus=0)
+    cut, story = cursor.get_cut(), find_story(cluster, cursor.event)
+    state = StoryState(cluster, story, cut, find_ending(cluster, story, cursor))
     numbers = options.get("events") or ([cursor.focus] if cursor.focus else [])
     events = [trace[number - 1] for number in numbers]
     event = events[0] if events else None
@@ -72,6 +86,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     if event and is_refusal(event):
         hops[-1]["failed"] = True
     requests = traffic.list_recent_requests(trace, index, cursor.event)
+    requests = requests or traffic.list_final_request(state)
     # etcd only passes a watch event on, so it stays quiet unless it stores something.
     involved = [hop["receiver"]["value"] for hop in hops]
     involved += [hop["sender"]["value"] for hop in hops if not hop["watch"] or hop is hops[-1]]
@@ -91,8 +106,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "stages": {server: stages},
         "stored": store.describe_writes(cluster, events),
         "flows": traffic.find_flows(requests),
-        "clients": traffic.describe_clients(requests),
-        **_read_state(cluster, index, cut, events, options),
+        "clients": traffic.describe_clients(requests, state),
+        **_read_state(state, index, events, options),
     }
     if leaderless := _list_leaderless(data, index, cursor.event):
         data["leaderless"] = leaderless
@@ -108,9 +123,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         data["sentence"], data["why"] = steps.describe_write(cluster, event, subject[0], subject[2])
     # While its messages travel, a write is shown with the state that it is about to change.
     if messages and (is_whole or cursor.event == event.id):
-        data["before"] = _read_state(
-            cluster, index, cut.before or Cut(event.id - 1), events, options
-        )
+        before = StoryState(cluster, story, cut.before or Cut(event.id - 1))
+        data["before"] = _read_state(before, index, events, options)
     return data
 
 
@@ -144,9 +158,10 @@ def get_in_transit_frame(data: Frame) -> Frame | None:
 
 
 def _read_state(
-    cluster: ClusterLike, index: Index, cut: Cut, events: list[Event], options: dict[str, Any]
+    story: StoryState, index: Index, events: list[Event], options: dict[str, Any]
 ) -> Frame:
-    snapshot, event = cut.read_store(cluster), events[0] if events else None
+    cluster, cut = story.cluster, story.cut
+    snapshot, event = story.snapshot, events[0] if events else None
     moment, pods = cut.end, snapshot.list("Pod")
     outages = Outages(cluster, moment)
     stopped = outages.stopped
@@ -162,7 +177,7 @@ def _read_state(
 
     nodes = sorted(snapshot.list("Node"), key=lambda node: get_natural_sort_key(name_of(node)))
     names = [name_of(node) for node in nodes]
-    pod_rows = describe_pods(pods, outages, colors, tree)
+    pod_rows = describe_pods(pods, outages, colors)
     pods_by_node: dict[str, list[Frame]] = {name: [] for name in (*names, "")}
     for row in pod_rows:
         pods_by_node.get(row["node"], pods_by_node[""]).append(row)
@@ -170,14 +185,20 @@ def _read_state(
         down = [one for one in names if f"kubelet/{one}" in stopped or outages.is_cut_off(one)]
         used = [row["node"] for row in pod_rows if not row["name"].startswith("kube-system/")]
         first = [one for one in used[:1] if one in names]
+        written_nodes = [one.key for one in story.written if one.kind == "Node"]
+        first = [one for one in written_nodes[:1] if one in names] + first
         names = [_choose_node(cluster, [*down, *first, *names], pods, event, subject)]
     node_rows = [
         _describe_node(node, pods_by_node[name], outages) | {"detailed": name in names}
         for node in nodes
         for name in [name_of(node)]
     ]
+    gone = list_gone_pods(pod_rows, story, pods, names)
+    drawn = [row for name in (*names, "") for row in pods_by_node[name]]
+    mark_pods([*drawn, *gone], story, tree, index)
     for row, node in zip(node_rows, nodes, strict=True):
         if row["detailed"]:
+            row["gone"] = [one for one in gone if one["node"] == row["name"]]
             row |= describe_allocation(node, pods, colors)
     if options.get("requests"):
         add_requests(node_rows, nodes, pods, stopped)
@@ -204,7 +225,38 @@ def _read_state(
         "unscheduled": compute("count", *(cite_object(pod, "spec", "nodeName") for pod in own)),
         "tray": pods_by_node[""],
         "nodes": node_rows,
-        "services": traffic.list_services(snapshot),
+        "services": traffic.list_services(story),
+        **_describe_story(story, tree, Subject(kind, selected), own),
+    }
+
+
+def date_facts(data: object, cut: Cut) -> None:
+    """Make each fact about an object that a cut holds back name the event at which it was true."""
+    if type(data) is dict and "object" in data and "field" in data:
+        kind, namespace, name = data["object"]
+        version = cut.versions.get(get_key_of(kind, f"{namespace}/{name}"))
+        if version and data.get("event", cut.end) == cut.end:
+            data["event"] = version.event
+    elif isinstance(data, dict | list):
+        for item in data.values() if isinstance(data, dict) else data:
+            date_facts(item, cut)
+
+
+def _describe_story(
+    story: StoryState, tree: store.ObjectTree, selected: Subject, waiting: list[Obj]
+) -> Frame:
+    refusal = obstacles.find_refusal(story)
+    stored = Cards(story, tree, selected, obstacles.list_causes(story, refusal))
+    cards = stored.list_cards()
+    if story.cut.versions:
+        date_facts([card["facts"] for card in cards], story.cut)
+    return {
+        "cards": cards,
+        "card_names": [list(one) for one in stored.marks],
+        "refusal": refusal,
+        "is_unanswered": obstacles.is_unanswered(story),
+        "misfit": obstacles.describe_misfit(story, waiting),
+        "machine_change": obstacles.describe_machine_change(story),
     }
 
 

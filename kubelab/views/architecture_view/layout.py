@@ -1,14 +1,15 @@
 """Where each part of the map is, and the routes between the parts.
 
-From top to bottom, the map has the API server's clients and etcd, the API server, the nodes, and
-the Services with their clients. Places depend only on the width and on what exists, so nothing
-moves between steps.
+From top to bottom, the map has the API server's clients, the API server, the nodes, and the Services
+with their clients. etcd is a column on the right, which ends above the nodes if they need its
+width. On a phone, it comes last. Places depend only on the width and on what exists.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from math import ceil
 
 from kubelab.views.core.diagram import Point
 from kubelab.views.core.picture import HEIGHT, STACK_BELOW
@@ -19,9 +20,11 @@ CARD_HEIGHT, BAR_HEIGHT, NETWORK_HEIGHT = 46, 24, 40
 # The space between neighbors, and between rows, where the messages travel.
 GAP, LANE = 10, 24
 # The relative widths of the cards in the top row.
-CARD_WIDTHS = {"you": 76, "controller-manager": 256, "scheduler": 232, "add-ons": 176, "etcd": 196}
-# On a phone, the nodes form a column, and their links to the API server run down its left side.
-STACKED_NODE_HEIGHT, STACKED_BUS = 152, 5
+CARD_WIDTHS = {"you": 72, "controller-manager": 244, "scheduler": 214, "add-ons": 160}
+COLUMN_WIDTH, COLUMN_SHARE, SHORT_COLUMN_HEIGHT = 224, 0.25, 100
+MIN_NODE_WIDTH = 125
+# On a phone, the nodes form rows, and the lower links to the API server run down the right side.
+STACKED_NODE_HEIGHT, STACKED_NODES_PER_ROW, STACKED_BUS = 139, 3, 4
 
 
 @dataclass(frozen=True)
@@ -67,6 +70,15 @@ def fit_grid(count: int, w: float, h: float, *, largest: float) -> float:
     return float(pitch)
 
 
+def _stack_nodes(count: int, per_row: int, top: float, width: float) -> list[Box]:
+    rows = ceil(count / per_row)
+    boxes = []
+    for at in range(rows):
+        row = Box(0, top + at * (STACKED_NODE_HEIGHT + LANE), width, STACKED_NODE_HEIGHT)
+        boxes += split_row(row, [1] * ceil(count / rows))
+    return boxes[:count]
+
+
 class Layout:
     """The boxes of one frame at one width.
 
@@ -88,43 +100,64 @@ class Layout:
         has_network: bool,
     ) -> None:
         self.width, self.stacked = width, width < STACK_BELOW
-        self.bar = Box(0, CARD_HEIGHT + LANE, width, BAR_HEIGHT)
-        self.cards: dict[str, Box] = {}
+        self.bus = width - STACKED_BUS
+        column = max(COLUMN_WIDTH, width * COLUMN_SHARE)
+        left = width if self.stacked else width - column - LANE
+        self.bar = Box(0, CARD_HEIGHT + LANE, left, BAR_HEIGHT)
+        top_row = split_row(Box(0, 0, left, CARD_HEIGHT), [CARD_WIDTHS[one] for one in cards])
+        self.cards = dict(zip(cards, top_row, strict=True))
         top = self.bar.bottom + LANE
-        self._place_cards(cards[:2] if self.stacked else cards, Box(0, 0, width, CARD_HEIGHT))
         below = NETWORK_HEIGHT + 2 * GAP if has_network else 0
         weights = [1, 2.2] if has_fleet else [1] * len(nodes)
         if self.stacked:
-            left = STACKED_BUS + GAP
-            self._place_cards(cards[2:], Box(left, top, width - left, CARD_HEIGHT))
-            top, pitch = top + CARD_HEIGHT + LANE, STACKED_NODE_HEIGHT + LANE
-            boxes = [
-                Box(left, top + at * pitch, width - left, STACKED_NODE_HEIGHT)
-                for at in range(len(weights))
-            ]
-            self.height = top + max(len(boxes), 1) * pitch - LANE + below
+            room = width - GAP
+            boxes = _stack_nodes(len(weights), 1 if has_fleet else STACKED_NODES_PER_ROW, top, room)
+            bottom = (boxes[-1].bottom if boxes else top + STACKED_NODE_HEIGHT) + below
+            self.column = Box(0, bottom + GAP / 2, width, SHORT_COLUMN_HEIGHT)
         else:
-            self.height = HEIGHT
-            boxes = split_row(Box(0, top, width, HEIGHT - top - below), weights)
+            is_crowded = len(weights) * (MIN_NODE_WIDTH + GAP) - GAP > left
+            room, bottom = width if is_crowded else left, HEIGHT
+            boxes = split_row(Box(0, top, room, HEIGHT - top - below), weights)
+            self.column = Box(
+                width - column, 0, column, SHORT_COLUMN_HEIGHT if is_crowded else HEIGHT
+            )
+        self.cards["etcd"] = self.column
+        self.height = max(bottom, self.column.bottom)
+        self.has_one_row = all(box.y == top for box in boxes)
         self.nodes = dict(zip(nodes, boxes, strict=False))
         self.fleet = boxes[-1] if has_fleet else None
-        self.network = Box(0, self.height - NETWORK_HEIGHT, width, NETWORK_HEIGHT)
+        self.network = Box(0, bottom - NETWORK_HEIGHT, room, NETWORK_HEIGHT)
 
-    def _place_cards(self, roles: Sequence[str], row: Box) -> None:
-        self.cards |= zip(roles, split_row(row, [CARD_WIDTHS[one] for one in roles]), strict=True)
+    def get_lane_end(self, y: float) -> float:
+        """Return how far to the right a label can reach at some height."""
+        is_beside_column = not self.stacked and y - 8 < self.column.bottom
+        return self.column.x - 2 if is_beside_column else self.width
 
     def route_to_api(self, box: Box, slot: int = 0) -> list[Point]:
         """Return the route from a card or a node to the API server. Each `slot` has its own."""
+        bar = self.bar
+        if box == self.column:
+            if self.stacked:
+                return [(self.bus, box.y), (self.bus, bar.bottom)]
+            return [(box.x, bar.cy), (bar.right, bar.cy)]
         x = box.x + min(38, box.w / 4) + slot * min(110, box.w / 2)
-        if box.bottom < self.bar.y:
-            return [(x, box.bottom), (x, self.bar.y)]
-        if box.y == self.bar.bottom + LANE:
-            return [(x, box.y), (x, self.bar.bottom)]
-        y = box.y - LANE / 2
-        return [(x, box.y), (x, y), (STACKED_BUS, y), (STACKED_BUS, self.bar.bottom)]
+        if box.bottom < bar.y:
+            return [(x, box.bottom), (x, bar.y)]
+        if box.y == bar.bottom + LANE and x < bar.right - GAP:
+            return [(x, box.y), (x, bar.bottom)]
+        y, bus = box.y - 9, self.bus if self.stacked else bar.right - 2 * GAP + slot * GAP
+        return [(x, box.y), (x, y), (bus, y), (bus, bar.bottom)]
 
     def route_between(self, source: Box, target: Box) -> list[Point]:
         """Return the route of a message that does not pass through the API server."""
+        if source == self.column:
+            return self.route_between(target, source)[::-1]
+        if target == self.column:
+            x, edge = source.cx, source.bottom if source.y < self.bar.y else source.y
+            y = edge + (GAP if source.y < self.bar.y else -GAP)
+            if y > target.bottom or self.stacked:
+                return [(x, edge), (x, y), (self.bus, y), (self.bus, target.y or target.bottom)]
+            return [(x, edge), (x, y), (target.x, y)]
         start, end = (source.cx, source.bottom), (target.cx, target.bottom)
         if source.y == target.y and source.bottom + GAP < self.height:
             y = source.bottom + GAP
@@ -134,7 +167,7 @@ class Layout:
             return [(source.cx, source.y), (source.cx, y), (target.cx, y), (target.cx, target.y)]
         if source.y > target.y:
             return self.route_between(target, source)[::-1]
-        x, y = STACKED_BUS if self.stacked else source.cx, target.y - GAP
+        x, y = self.bus if self.stacked else source.cx, target.y - GAP
         return [
             start,
             (source.cx, start[1] + GAP),

@@ -16,12 +16,13 @@ from kubelab.views.core import diagram
 from kubelab.views.core.diagram import Point, draw_card, draw_label, draw_verdict
 from kubelab.views.core.evidence import Fact, constant
 from kubelab.views.core.fonts import clip_text, measure_text
+from kubelab.views.core.marks import GONE, draw_badge
 from kubelab.views.core.picture import LINES, Picture, draw_path, draw_rect, draw_text
 from kubelab.views.core.words import plural
 
-CLIENTS_WIDTH, REQUEST_WIDTH, INTERNET_WIDTH = 140, 62, 76
+CLIENTS_WIDTH, REQUEST_WIDTH, INTERNET_WIDTH = 130, 54, 76
 # The width that the Service in focus keeps for itself, and that of the link to the others.
-MAIN_WIDTH, MORE_WIDTH = 340, 140
+MAIN_WIDTH, MORE_WIDTH = 240, 130
 PILL_HEIGHT = 32
 
 
@@ -51,7 +52,7 @@ def rank_services(data: Frame) -> list[Service]:
 
 def _is_broken(data: Frame, service: Service) -> bool:
     """Check for a Service without endpoints, unless the step shows it being set up."""
-    is_empty = not (service["count"]["value"] or service["is_external"])
+    is_empty = not (service["count"]["value"] or service["is_external"] or service["is_gone"])
     return is_empty and (not data["focus"] or bool(data["clients"] and data["clients"]["failed"]))
 
 
@@ -61,7 +62,7 @@ def _get_title(service: Service) -> str:
 
 def draw_network(picture: Picture, layout: Layout, data: Frame) -> None:
     row, clients, services = layout.network, data["clients"], rank_services(data)
-    left, right, y = 0.0, row.w, row.cy - PILL_HEIGHT / 2
+    left, right, y = 0.0, row.right, row.cy - PILL_HEIGHT / 2
     if "internet" in data["involved"]:
         right -= INTERNET_WIDTH + GAP
         body = diagram.draw_component(INTERNET_WIDTH, PILL_HEIGHT, "internet", "you", active=True)
@@ -94,7 +95,7 @@ def draw_network(picture: Picture, layout: Layout, data: Frame) -> None:
         right -= w + GAP
     box = Box(left, y, right - left, PILL_HEIGHT)
     _draw_service(picture, box, data, main, is_main=True)
-    if not layout.stacked:
+    if layout.has_one_row:
         _draw_endpoints(picture, layout, box, data, main)
     if clients:
         asks_dns = clients["fails_lookup"] and main["name"] == DNS_SERVICE
@@ -124,8 +125,18 @@ def _draw_service(
     if is_main and is_stale and not data["focus"]:
         state += ", although a pod is gone"
     title, notes = _get_title(service), [state]
-    if name == DNS_SERVICE:
-        notes = ["has no ready pod, so no name resolves", "has no ready pod"]
+    is_blocked = bool(service["obstacle"]) and not (is_broken or service["is_gone"])
+    if service["is_gone"]:
+        state, notes, ink = GONE, [""], "muted"
+        body += draw_badge(box.w - 10, box.h / 2 if is_main else 0, GONE)
+    elif is_blocked:
+        notes = service["obstacle"]
+    elif name == DNS_SERVICE:
+        notes = [
+            "has no ready pod, so no name resolves",
+            "no pod, so no name resolves",
+            "has no ready pod",
+        ]
     elif is_broken:
         notes = [f"{service['address']} has no endpoints, so requests fail", "no endpoints"]
     elif service["is_external"]:
@@ -145,10 +156,14 @@ def _draw_service(
     body += draw_text(14, 20.5, title, bold=True, fill=ink)
     if is_broken:
         body += draw_verdict(box.w - 6, 3, passed=False)
-    if is_main:
+    if is_main and not service["is_gone"]:
         words = choose_wording(notes, box.w - 38 - measure_text(title, 13, True), 13)
         body += draw_text(
-            box.w - 14, 20.5, words, fill="deep-alarm" if is_broken else "muted", anchor="end"
+            box.w - 14,
+            20.5,
+            words,
+            fill="deep-alarm" if is_broken or is_blocked else "muted",
+            anchor="end",
         )
     picture.put(
         f"service/{name}",
@@ -161,7 +176,7 @@ def _draw_service(
         name=name,
         state=state,
         label=f"Service {name}: {state}",
-        facts=(count,),
+        facts=(count, *map(constant, service["obstacle"])),
     )
 
 
@@ -195,7 +210,8 @@ def _draw_clients(
         words = draw_label(
             0, 0, "look up", end - CLIENTS_WIDTH, size=12, fill="deep-alarm", anchor="middle"
         )
-        picture.add("lookup", (CLIENTS_WIDTH + end) / 2, row.cy - 6, words)
+        if end - CLIENTS_WIDTH >= REQUEST_WIDTH:
+            picture.add("lookup", (CLIENTS_WIDTH + end) / 2, row.cy - 6, words)
     elif is_connected:
         # If no pod was tried, the request failed at the Service's rules.
         is_refused = has_failed and not any(key.startswith("flow/") for key in picture.keys)

@@ -39,12 +39,17 @@ def label_node(node: Frame) -> str:
     return f"node {node['name']}: {node['status']}, {plural(len(node['pods']), 'pod')}"
 
 
+def _list_own_pods(node: Frame) -> list[Frame]:
+    """List the user's pods in the order of their arrival. One that is gone keeps its place."""
+    own = [pod for pod in node["pods"] if not pods.is_system_pod(pod)]
+    return sorted([*own, *node["gone"]], key=lambda pod: pod["place"])
+
+
 def draw_nodes(picture: Picture, layout: Layout, data: Frame) -> None:
     detailed = [node for node in data["nodes"] if node["detailed"]]
-    counts = (sum(not pods.is_system_pod(pod) for pod in node["pods"]) for node in detailed)
-    most = max(counts, default=0)
+    crowd = pods.measure_crowd([_list_own_pods(node) for node in detailed])
     for node in detailed:
-        _draw_node(picture, layout.nodes[node["name"]], data, node, most)
+        _draw_node(picture, layout.nodes[node["name"]], data, node, crowd)
     for name in data.get("machines", ()):
         box = layout.nodes[name]
         body = draw_outline(box.w, box.h, 10) + draw_label(
@@ -58,7 +63,7 @@ def draw_nodes(picture: Picture, layout: Layout, data: Frame) -> None:
         _draw_parts(picture, box, data, name, "runtime")
     if not layout.nodes:
         words = draw_text(0, 0, "No node has registered yet.", fill="muted", anchor="middle")
-        picture.add("no-nodes", layout.width / 2, layout.network.y - 60, words)
+        picture.add("no-nodes", layout.bar.cx, layout.network.y - 60, words)
 
 
 def _list_notes(data: Frame, node: Frame) -> list[tuple[list[str], str]]:
@@ -75,17 +80,18 @@ def _list_notes(data: Frame, node: Frame) -> list[tuple[list[str], str]]:
     return [note for note in notes if note[0]]
 
 
-def _draw_node(picture: Picture, box: Box, data: Frame, node: Frame, most: int) -> None:
+def _draw_node(picture: Picture, box: Box, data: Frame, node: Frame, crowd: pods.Crowd) -> None:
     name, has_failed = node["name"], node["failed"]
     body = draw_rect(0, 0, box.w, box.h, radius=10, fill="paper", stroke="rule", width=1)
     if has_failed:
         body = draw_card(0, 0, box.w, box.h, failed=True, radius=10)
-    has_switch = box.w >= 120 and data["has_switches"]
+    has_switch = box.w >= 103 and data["has_switches"]
     end = box.w - 10 - (SWITCH_WIDTH + 4) * has_switch
-    title = shorten_host_name(name, end - 12, 14, True)
-    body += draw_text(12, 20, title, size=14, bold=True)
+    size = 14 if measure_text(name, 14, True) <= end - 12 else 12
+    title = shorten_host_name(name, end - 11, size, True)
+    body += draw_text(12, 20, title, size=size, bold=True)
     # The status goes beside the name if a full wording fits there, and otherwise into the footer.
-    x, used = 20 + measure_text(title, 14, True), 0.0
+    x, used = 20 + measure_text(title, size, True), 0.0
     notes = _list_notes(data, node)
     if notes and any(measure_text(one, 12) <= end - x for one in notes[0][0][:2]):
         wordings, ink = notes.pop(0)
@@ -121,8 +127,7 @@ def _draw_node(picture: Picture, box: Box, data: Frame, node: Frame, most: int) 
         _draw_switch(picture, box, name, is_on=f"kernel/{name}" not in data["stopped"])
     _draw_parts(picture, box, data, name, node["runtime"])
     area = Box(box.x + 6, box.y + top, box.w - 12, box.h - top - FOOTER_HEIGHT)
-    own = [pod for pod in node["pods"] if not pods.is_system_pod(pod)]
-    pods.draw_pods(picture, area, data, own, most)
+    pods.draw_pods(picture, area, data, _list_own_pods(node), crowd)
     if system:
         footer = Box(box.x + 12 + used, area.bottom - 3, box.w - 20 - used, FOOTER_HEIGHT)
         pods.draw_system_pods(picture, footer, data, node, system)
@@ -132,7 +137,9 @@ def _draw_requests(node: Frame, w: float, y: float) -> str:
     """Draw the shares of a node's CPU and memory that its pods request."""
     cores = f"{node['requested']['value'] / 1000:g} of {node['allocatable']['value'] / 1000:g}"
     shares = {bar["resource"]: bar["share"] for bar in node["bars"]}
-    labels = {"cpu": f"CPU {cores}", "memory": "Memory"} if w > 240 else {"cpu": "CPU"}
+    labels = {"cpu": f"CPU {cores}", "memory": "Memory"}
+    if w <= 240:
+        labels = {"cpu": labels["cpu"] if w > 160 else "CPU"}
     room = (w - 12 - sum(measure_text(one, 12) + 18 for one in labels.values())) / len(labels)
     body, x = "", 12.0
     for resource, words in labels.items():
@@ -175,7 +182,7 @@ def _draw_parts(picture: Picture, node: Box, data: Frame, name: str, runtime: st
     single = [title * (at == ranks.index(min(ranks))) for at, title in enumerate(full)]
     short = [stand_ins.get(role, role.removeprefix("kube-")) for role in NODE_PARTS]
     for titles in (full, short, single):
-        widths = [measure_text(title, 12) + 8 for title in titles]
+        widths = [measure_text(title, 12) + 6 for title in titles]
         if sum(widths) <= room:
             break
     x, spare = node.x + 10, min((room - sum(widths)) / 3, 12)

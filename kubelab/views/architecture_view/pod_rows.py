@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from kubelab.api.objects import Obj, get
 from kubelab.api.podstatus import PodSummary, is_true
@@ -14,16 +14,12 @@ from kubelab.views.core.evidence import cite_object
 from kubelab.views.core.fonts import get_workload_name
 from kubelab.views.core.workload_colors import WorkloadColors
 
-if TYPE_CHECKING:
-    from kubelab.views.architecture_view.store import ObjectTree
-
 PodRow = dict[str, Any]
 
 CONTROL_PLANE = ("controller-manager", "scheduler", "apiserver", "etcd")
 # Suffixes of the kubectl statuses that indicate a failing container.
 FAILURE_SUFFIXES = ("BackOff", "Error", "Killed", "CannotRun")
 UNLISTED = "still running, API says deleted"
-REVISION = "deployment.kubernetes.io/revision"
 
 
 def _build_row(pod: Obj) -> PodRow:
@@ -69,9 +65,7 @@ def _get_state(pod: Obj, word: str) -> tuple[str, str]:
     return ("ready" if is_true(pod.get("status"), "Ready") else "working"), word
 
 
-def describe_pods(
-    pods: list[Obj], outages: Outages, colors: WorkloadColors, tree: ObjectTree
-) -> list[PodRow]:
+def describe_pods(pods: list[Obj], outages: Outages, colors: WorkloadColors) -> list[PodRow]:
     """Describe the stored pods, oldest first, and those that still run after their deletion."""
     oldest_first = sorted(pods, key=lambda pod: str(pod["metadata"].get("creationTimestamp")))
     rows = [_describe_pod(pod, outages) for pod in oldest_first]
@@ -82,15 +76,20 @@ def describe_pods(
         rows.append(
             {**row, "key": f"unlisted/{key}", "word": UNLISTED, "status": UNLISTED, "restarts": 0}
         )
+    for row in rows:
+        row["tone"] = colors.get_tone("Pod", row["name"])
+    name_pods(rows)
+    return rows
+
+
+def name_pods(rows: list[PodRow]) -> None:
+    """Give each row its workload's name, with the namespace if several are in use."""
     namespaces = {row["name"].partition("/")[0] for row in rows} - {"kube-system"}
     for row in rows:
         # The name of a static pod ends with the name of its node.
         workload = get_workload_name(row["short"].removesuffix(f"-{row['node']}"))
         prefix = row["name"].removesuffix(row["short"]) if len(namespaces) > 1 else ""
         row |= {"title": row["short"], "workload": workload, "caption": prefix + workload}
-        row["tone"] = colors.get_tone("Pod", row["name"])
-    _mark_versions(rows, tree)
-    return rows
 
 
 def _describe_pod(pod: Obj, outages: Outages) -> PodRow:
@@ -133,18 +132,3 @@ def _find_hosted_component(pod: Obj, world: World) -> str:
     manifest = slot, f"{labels.get('component')}.yaml"
     names = (name for name in world.components if name.startswith(CONTROL_PLANE))
     return next((name for name in names if locate_manifest(name) == manifest), "")
-
-
-def _mark_versions(rows: list[PodRow], tree: ObjectTree) -> None:
-    """Label the pods of a Deployment as `old` or `new` while several ReplicaSets have pods."""
-    versions: dict[str, dict[str, list[PodRow]]] = {}
-    for row in rows:
-        namespace = row["name"].partition("/")[0]
-        owner = tree.objects.get(("ReplicaSet", namespace, row["owner"]))
-        if revision := get(owner, "metadata", "annotations", REVISION):
-            workload = versions.setdefault(f"{namespace}/{row['workload']}", {})
-            workload.setdefault(str(revision).zfill(9), []).append(row)
-    for workload in (one for one in versions.values() if len(one) > 1):
-        for revision, members in workload.items():
-            for row in members:
-                row["version"] = "new" if revision == max(workload) else "old"

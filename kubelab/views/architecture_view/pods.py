@@ -4,19 +4,32 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from math import ceil
+from typing import NamedTuple
 
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box, fit_grid
 from kubelab.views.architecture_view.pieces import choose_wording, get_acts, is_lit
 from kubelab.views.core.diagram import draw_heptagon, fits_heptagon
 from kubelab.views.core.evidence import cite_name, compute, constant
-from kubelab.views.core.fonts import clip_end, measure_text
+from kubelab.views.core.fonts import GENERATED_SUFFIX, clip_end, measure_text
+from kubelab.views.core.marks import (
+    CHANGED,
+    GONE,
+    MARK_INKS,
+    draw_badge,
+    draw_small_mark,
+    measure_badge,
+)
 from kubelab.views.core.picture import Picture, draw_rect, draw_text, translate_markup
 from kubelab.views.core.shapes import draw_pod, get_pod_symbol
 
-LARGE_RADIUS, SYSTEM_RADIUS = 22, 8
+LARGE_RADIUS, SYSTEM_RADIUS = 20, 8
 # The range of widths of a large pod with its captions, and the height of a pod in a list.
-MIN_CELL, MAX_CELL, ROW = 56, 120, 19
+MIN_CELL, MAX_CELL, ROW = 54, 120, 15.4
+# A large pod gets this much room for a long name. Otherwise a list shows more of it.
+NAMED_CELL = 80
+# The height of a large pod's badge and captions.
+CAPTIONS_HEIGHT = 36
 MIN_LIST_WIDTH = 72
 MIN_WAITING_PITCH = 12
 # Shorter alternatives for statuses that do not fit, longest first.
@@ -34,6 +47,19 @@ SHORT_STATUSES = {
 }  # fmt: skip
 
 
+class Crowd(NamedTuple):
+    """The number of pods on the fullest node, and the width that each needs to be drawn large."""
+
+    most: int
+    cell: float
+
+
+def measure_crowd(nodes: Sequence[Sequence[Frame]]) -> Crowd:
+    widest = max((measure_text(pod["caption"], 12) for pods in nodes for pod in pods), default=0)
+    cell = max(MIN_CELL, min(widest + 4, max(NAMED_CELL, widest * 0.8)))
+    return Crowd(max(map(len, nodes), default=0), cell)
+
+
 def get_pod_key(pod: Frame) -> str:
     return str(pod.get("key") or f"pod/{pod['name']}")
 
@@ -43,14 +69,16 @@ def is_system_pod(pod: Frame) -> bool:
 
 
 def _describe_status(pod: Frame, room: float) -> str:
-    """Return the caption of a pod. One that is ready needs none, except during a rollout."""
-    if pod["state"] == "ready":
-        return str(pod.get("version", ""))
+    """Return a pod's status or, if nothing is wrong with it, its note."""
+    if pod["state"] in ("ready", GONE):
+        return choose_wording(pod["note"], room) if pod["note"] else ""
     reality = pod["status"].partition(", API says")[0]
     return choose_wording((pod["status"], reality, *SHORT_STATUSES.get(reality, ())), room)
 
 
 def _get_status_color(pod: Frame) -> str:
+    if pod["state"] == "ready":
+        return MARK_INKS[CHANGED]
     return "deep-alarm" if pod["state"] in ("failed", "unreported") else "muted"
 
 
@@ -60,6 +88,18 @@ def _shorten(name: str, room: float) -> str:
     if measure_text(name, 12) > room and stem and ordinal.isdecimal() and len(ordinal) < 4:
         return clip_end(stem, room, 12, tail=ordinal)
     return clip_end(name, room, 12)
+
+
+def _get_suffix(pod: Frame) -> str:
+    """Return the random end of a pod's name, if it has one."""
+    return str(pod["title"][-5:]) if GENERATED_SUFFIX.search(pod["title"]) else ""
+
+
+def _identify(pod: Frame, room: float) -> str:
+    """Name a pod's workload, followed by as much of the end of its own name as fits."""
+    name, suffix = pod["caption"], _get_suffix(pod)
+    forms = (f"{name} {suffix}", f"{name}…{suffix[-2:]}") if suffix else ()
+    return next((one for one in forms if measure_text(one, 12) <= room), "") or _shorten(name, room)
 
 
 def _add_pod(
@@ -73,6 +113,15 @@ def _add_pod(
     below: float = 0,
 ) -> None:
     """Add a pod that is centered on a point, with room `below` for its captions."""
+    facts = tuple(map(constant, (pod["title"], pod["status"], *pod["note"])))
+    details = dict.fromkeys(filter(None, (pod["status"], pod["mark"], *pod["note"][:1])))
+    label = f"pod {pod['title']}: {', '.join(details)}"
+    if pod["state"] == GONE:
+        body = draw_heptagon(0, 0, pod["caption"], r=r, tone="line", style="dashed") + text
+        picture.add(
+            get_pod_key(pod), x - r, y - r, translate_markup(r, r, body), label=label, facts=facts
+        )
+        return
     names = tuple(filter(None, (pod["name"], pod["component"])))
     is_involved = is_lit(data, names) or pod["name"] in data["subjects"]
     tone = pod["tone"] if is_involved or not is_system_pod(pod) else "rule"
@@ -91,65 +140,84 @@ def _add_pod(
         kind="component" if pod["component"] else "Pod",
         name=pod["component"] or pod["name"],
         state=pod["state"],
-        label=f"pod {pod['title']}: {pod['status']}",
+        label=label,
         glides=True,
         stands_for=names,
         acts=get_acts(data, names),
-        facts=(constant(pod["title"]), constant(pod["status"])),
+        facts=facts,
     )
 
 
-def is_large(area: Box, most: int) -> bool:
-    """Check whether the pods of the fullest node fit side by side at their full size."""
-    return most * MIN_CELL <= area.w and area.h >= 2 * LARGE_RADIUS + 14
-
-
-def draw_pods(picture: Picture, area: Box, data: Frame, pods: Sequence[Frame], most: int) -> None:
-    """Draw a node's pods in the style that suits the fullest node, which has `most` of them."""
-    rows = max(int(area.h // ROW), 1)
-    if is_large(area, most):
-        cell = min(area.w / max(most, 1), MAX_CELL)
+def draw_pods(
+    picture: Picture, area: Box, data: Frame, pods: Sequence[Frame], crowd: Crowd
+) -> None:
+    """Draw a node's pods in the style that suits the fullest node."""
+    # There is always room for a second pod, so that a replacement moves nothing.
+    most, rows = max(crowd.most, 2), max(int((area.h + 1) // ROW), 1)
+    if most * crowd.cell <= area.w and area.h >= 2 * LARGE_RADIUS + CAPTIONS_HEIGHT:
+        cell = min(area.w / most, max(MAX_CELL, crowd.cell))
         for at, pod in enumerate(pods):
             _draw_large_pod(picture, data, pod, Box(area.x + at * cell, area.y, cell, area.h))
     elif ceil(most / rows) * MIN_LIST_WIDTH <= area.w:
         w = area.w / max(ceil(len(pods) / rows), 1)
         for at, pod in enumerate(pods):
-            row = Box(area.x + at // rows * w, area.y + at % rows * ROW, w, ROW)
+            row = Box(area.x + at // rows * w, area.y - 2 + at % rows * ROW, w, ROW)
             _draw_listed_pod(picture, data, pod, row)
     else:
-        _draw_grid(picture, area, data, pods, fit_grid(most, area.w, area.h, largest=26))
+        _draw_grid(picture, area, data, pods, _fit_pitch(most, area))
+
+
+def _fit_pitch(count: int, area: Box) -> float:
+    """Shrink a grid in a few large steps, so that most new pods move no other."""
+    pitch = 26.0
+    while pitch > 1 and (area.w // pitch) * (area.h // pitch) < count:
+        pitch *= 0.72
+    return pitch
 
 
 def _draw_large_pod(picture: Picture, data: Frame, pod: Frame, cell: Box) -> None:
-    r, name = float(LARGE_RADIUS), pod["caption"]
-    is_inside = fits_heptagon(name, r) and get_pod_symbol(pod["state"], pod["word"]) in (
-        "ready",
-        "made",
-        "unreported",
+    r, room, mark = LARGE_RADIUS, cell.w - 2, pod["mark"]
+    symbol = get_pod_symbol(pod["state"], pod["word"])
+    is_inside = fits_heptagon(pod["caption"], r) and symbol in ("ready", "made", "unreported", GONE)
+    name = (
+        (_get_suffix(pod), "muted") if is_inside else (_identify(pod, room), _get_name_color(pod))
     )
-    lines = [] if is_inside else [(_shorten(name, cell.w - 4), "ink")]
-    lines.append((_describe_status(pod, cell.w - 4), _get_status_color(pod)))
-    lines = [line for line in lines if line[0]]
-    if len(lines) > 1 and cell.h < 2 * r + 28:
-        r = (cell.h - 28) / 2
+    status = _describe_status(pod, room), _get_status_color(pod)
+    lines = [line for line in (name, status) if line[0]]
     text = "".join(
-        draw_text(0, r + 13 + 13 * row, words, size=12, fill=ink, anchor="middle")
+        draw_text(0, r + 12 + 13 * row, words, size=12, fill=ink, anchor="middle")
         for row, (words, ink) in enumerate(lines)
     )
-    top = cell.y + max(min((cell.h - 2 * r - 28) / 2, 20), 6 * (len(lines) < 2))
-    _add_pod(picture, data, pod, cell.cx, top + r, r, text, 13 * len(lines) + 5 if lines else -2)
+    if measure_badge(mark) <= cell.w:
+        text += draw_badge(min(cell.w / 2, 40), 1 - r, mark)
+    else:
+        text += draw_small_mark(r, mark)
+    _add_pod(
+        picture, data, pod, cell.cx, cell.y + 6 + r, r, text, 13 * len(lines) + 4 if lines else -2
+    )
+
+
+def _get_name_color(pod: Frame) -> str:
+    return {"failed": "deep-alarm", GONE: "muted"}.get(pod["state"], "ink")
 
 
 def _draw_listed_pod(picture: Picture, data: Frame, pod: Frame, row: Box) -> None:
-    room = row.w - 24
-    status = _describe_status(pod, room * 0.55) if room > 100 else ""
-    name = _shorten(pod["caption"], room - (measure_text(status, 12) + 6) * bool(status))
-    text = draw_text(13, 4, name, size=12, fill="deep-alarm" if pod["state"] == "failed" else "ink")
+    """Draw a pod in one line. Its name and its status come before a badge."""
+    r, room, mark = 6.8, row.w - 19, pod["mark"]
+    name_width = measure_text(pod["caption"], 12)
+    spare = room - min(name_width + 5, room * 0.45)
+    status = _describe_status(pod, min(spare, room * 0.4 + 20)) if spare > 40 else ""
+    room -= measure_text(status, 12) + 5 if status else 0
+    text = draw_small_mark(r, mark)
+    if mark and name_width + measure_badge(mark) + 3 <= room:
+        text = draw_badge(row.w - 9, 0, mark)
+        room -= measure_badge(mark) + 3
+    name = _identify(pod, room)
+    text += draw_text(10, 4, name, size=12, fill=_get_name_color(pod))
     if status:
-        text += draw_text(
-            19 + measure_text(name, 12), 4, status, size=12, fill=_get_status_color(pod)
-        )
-    _add_pod(picture, data, pod, row.x + 10, row.cy, 7.5, text)
+        x = 15 + measure_text(name, 12)
+        text += draw_text(x, 4, status, size=12, fill=_get_status_color(pod))
+    _add_pod(picture, data, pod, row.x + 9, row.cy, r, text)
 
 
 def _draw_grid(
@@ -158,7 +226,7 @@ def _draw_grid(
     columns = max(int(area.w // pitch), 1)
     for at, pod in enumerate(pods):
         x, y = area.x + (at % columns + 0.5) * pitch, area.y + (at // columns + 0.5) * pitch
-        _add_pod(picture, data, pod, x, y, pitch * 0.44)
+        _add_pod(picture, data, pod, x, y, pitch * 0.44, draw_small_mark(pitch * 0.44, pod["mark"]))
 
 
 def draw_waiting_pods(picture: Picture, area: Box, data: Frame, pods: Sequence[Frame]) -> None:
@@ -178,7 +246,15 @@ def draw_system_pods(
     pitch = min(2 * SYSTEM_RADIUS + 2, row.w / len(pods))
     for at, pod in enumerate(pods):
         x = row.right - (len(pods) - at - 0.5) * pitch
-        _add_pod(picture, data, pod, x, row.cy, pitch / 2 - 1)
+        _add_pod(
+            picture,
+            data,
+            pod,
+            x,
+            row.cy,
+            pitch / 2 - 1,
+            draw_small_mark(pitch / 2 - 1, pod["mark"]),
+        )
     failed = [pod for pod in pods if pod["state"] == "failed"]
     static = [pod for pod in pods if pod["hosts"] and "/" not in pod["hosts"]]
     names = {pod["workload"].replace("coredns", "CoreDNS") for pod in failed or pods}

@@ -150,6 +150,8 @@ class ObjectTree:
     ) -> None:
         self.objects = objects = _collect_objects(snapshot, pods)
         self.subject, self.deleted = subject, None
+        # A subject of any other kind is in the tree only for its step.
+        self.visitor = None if subject in objects else subject
         if subject is not None and subject not in objects:
             stored = find_object(snapshot, subject[0], f"{subject[1]}/{subject[2]}")
             if (obj := stored or written) and get_identity(obj) == subject:

@@ -1,6 +1,7 @@
 """Read the Services, their endpoints, and the requests that clients have just made.
 
-Requests come from single programs, such as `curl`, and from the ticks of running loads.
+Requests come from single programs, such as `curl`, and from the ticks of running loads. Without
+any, a story's ending knows from its probes which clients have lost or regained a Service.
 """
 
 from __future__ import annotations
@@ -8,17 +9,30 @@ from __future__ import annotations
 from itertools import islice, takewhile
 from typing import TypedDict
 
-from kubelab.api.clusterlike import SnapshotLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, namespace_of
+from kubelab.explain.endings.record import Connection, Reach
 from kubelab.explain.index import Index
+from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.problems import Problem
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.trace import Trace
+from kubelab.views.architecture_view.story_state import StoryState
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
 
 # A request stays visible for this long after it has finished.
 WINDOW_NS = 2 * SECOND
 MAX_REQUESTS = 50
 DNS_SERVICE = "kube-system/kube-dns"
+# Short forms for the reasons of a failed connection that are unclear by themselves.
+OBSTACLES = {
+    "denied": "blocked by {name}",
+    "closed port": "nothing listens on {port}",
+    "no server": "its pods do not listen",
+    "no port": "the old port is gone",
+    "stale rules": "stale rules on {name}",
+    "powered off": "{name} is off",
+    "setting": "misconfigured",
+}
 
 
 class Flow(TypedDict):
@@ -49,6 +63,9 @@ class Service(TypedDict):
     endpoints: list[str]
     count: Fact
     is_external: bool
+    is_gone: bool
+    # Why clients no longer reach it, in wordings from longest to shortest.
+    obstacle: list[str]
 
 
 def is_finished_request(event: Event) -> bool:
@@ -91,10 +108,49 @@ def find_flows(requests: list[Event]) -> list[Flow]:
     return list(flows.values())
 
 
-def describe_clients(requests: list[Event]) -> Clients | None:
+def list_final_request(story: StoryState) -> list[Event]:
+    """Return the user's last request in a story that has ended, however long ago it was."""
+    responses = [one for one in story.milestones if one.kind is MilestoneKind.RESPONSE]
+    events = [story.cluster.trace[one.event - 1] for one in responses[-1:] if story.ending]
+    return list(filter(is_finished_request, events))
+
+
+def describe_clients(requests: list[Event], story: StoryState) -> Clients | None:
+    """Say what clients notice. A lost connection matters more than one request that worked."""
+    latest = _summarize_requests(requests) if requests else None
+    if story.ending is None or (latest and (latest["load"] or latest["failed"])):
+        return latest
+    probed = story.ending.clients
+    news = probed.lost or ([] if latest else probed.restored)
+    return _describe_connection(min(news, key=lambda one: one.rank)) if news else latest
+
+
+def _describe_connection(connection: Connection) -> Clients:
+    namespace, _, name = connection.subject.key.partition("/")
+    is_lookup, has_failed = connection.subject.key == DNS_SERVICE, connection.problem is not None
+    verb = "resolve" if is_lookup else "connect"
+    note = f"cannot {verb}" if has_failed else f"{verb}s again"
+    return {
+        "load": "",
+        "title": connection.client.key.rpartition("/")[2],
+        "note": "sometimes fails" if connection.after is Reach.SOME else note,
+        "host": f"{name}.{namespace}",
+        "failed": has_failed,
+        "fails_lookup": is_lookup and has_failed,
+        "facts": [],
+    }
+
+
+def _describe_obstacle(problem: Problem | None) -> list[str]:
+    if problem is None:
+        return []
+    name = problem.subject.key.rpartition("/")[2]
+    form = OBSTACLES.get(problem.reason, problem.reason)
+    return [problem.brief, form.format(name=name, port=problem.values.get("port")), "unreachable"]
+
+
+def _summarize_requests(requests: list[Event]) -> Clients:
     """Summarize the newest of some requests, or a load that fails."""
-    if not requests:
-        return None
     latest = {event.detail.get("load"): event for event in reversed(requests)}
     event = next((one for one in latest.values() if one.detail.get("errors")), requests[0])
     detail = event.detail
@@ -119,22 +175,27 @@ def describe_clients(requests: list[Event]) -> Clients | None:
     }
 
 
-def list_services(snapshot: SnapshotLike) -> list[Service]:
-    """List the user's Services, after that of the cluster's DNS if it has no ready endpoint."""
+def list_services(story: StoryState) -> list[Service]:
+    """List the user's Services, after that of the cluster's DNS if that fails."""
+    snapshot = story.snapshot
+    connections = story.ending.clients.lost if story.ending else []
+    lost = {one.subject.key: one.problem for one in reversed(connections)}
+    stored = {key_of(one): one for one in snapshot.list("Service")}
+    originals = {one.key: obj for one, obj in story.list_originals("Service").items()}
     slices: dict[str, list[Obj]] = {}
     for one in snapshot.list("EndpointSlice"):
         name = labels_of(one).get("kubernetes.io/service-name")
         slices.setdefault(f"{one['metadata'].get('namespace')}/{name}", []).append(one)
     services: list[Service] = []
     # The oldest Service is usually the one that clients use.
-    for obj in sorted(
-        snapshot.list("Service"),
-        key=lambda one: str(one["metadata"].get("resourceVersion")).zfill(20),
+    for name, original in sorted(
+        (stored | originals).items(),
+        key=lambda item: str(item[1]["metadata"].get("resourceVersion")).zfill(20),
     ):
-        name = key_of(obj)
+        obj = stored.get(name, original)
         if name == "default/kubernetes" or (name.startswith("kube-") and name != DNS_SERVICE):
             continue
-        lists = [cite_object(one, "endpoints") for one in slices.get(name, ())]
+        lists = [cite_object(one, "endpoints") for one in slices.get(name, ()) if name in stored]
         rows = [row for fact in lists for row in fact["value"] or ()]
         ready = [row for row in rows if get(row, "conditions", "ready") is not False]
         pods = [get(row, "targetRef", "name") for row in ready]
@@ -145,10 +206,12 @@ def list_services(snapshot: SnapshotLike) -> list[Service]:
             "endpoints": [f"{namespace_of(obj)}/{pod}" for pod in pods if pod],
             "count": compute("ready endpoints", *lists),
             "is_external": bool(external),
+            "is_gone": name not in stored,
+            "obstacle": _describe_obstacle(lost.get(name)),
         }
         if name != DNS_SERVICE:
             services.append(service)
-        elif not ready:
+        elif not ready or name in lost:
             services.insert(0, service)
     return services
 

@@ -67,6 +67,8 @@ def describe_frame(data: Frame) -> Words:
         alt += f" Without a node: {plural(len(data['tray']), 'pod')}."
     if clients := data["clients"]:
         alt += f" {clients['title']}: {clients['note']}."
+    if refusal := data["refusal"]:
+        alt += f" Refused by {refusal['refuser'] or 'the API server'}: {refusal['request']}."
     if data["stopped"]:
         alt += f" Stopped: {join_names(data['stopped'])}."
     if data.get("unstarted"):
@@ -96,6 +98,11 @@ def describe_frame(data: Frame) -> Words:
     objects = [(row["name"], row["kind"], row["status"]) for row in data["objects"]]
     if data["hidden"]:
         objects.append((data["hidden"]["text"], "", ""))
+    gone = [pod for node in nodes for pod in node.get("gone", ())]
+    changes = [(one["name"], one["kind"], one["mark"], one["text"]) for one in data["cards"]]
+    for pod in (*gone, *(pod for pod, _ in pods), *data["tray"]):
+        if pod.get("mark"):
+            changes.append((pod["name"], "Pod", pod["mark"], "".join(pod["note"][:1])))
     tables = (
         Table("Messages", ("from", "to", "message"), hops),
         Table("Control plane", ("component", "state"), components),
@@ -117,7 +124,11 @@ def describe_frame(data: Frame) -> Words:
             tuple(
                 (one["name"], one["address"], str(one["count"]["value"]))
                 for one in data["services"]
+                if not one["is_gone"]
             ),
+        ),
+        Table(
+            "Changes", ("name", "kind", "mark", "detail"), tuple(one for one in changes if one[2])
         ),
     )
     return Words(
@@ -143,9 +154,8 @@ def split_by_line(data: Frame, picture: Picture, side: Side) -> tuple[list[str],
     names = {node["name"] for node in data["nodes"]}
     names |= {one["name"] for group in data["components"].values() for one in group} - {"kubeadm"}
     groups: tuple[list[str], list[str]] = ([], [])
-    for name, piece in {
-        one.name: one for one in picture.pieces if one.name in names and one.kind != "switch"
-    }.items():
+    drawn = (one for one in picture.pieces if not one.key.startswith(("power/", "card/")))
+    for name, piece in {one.name: one for one in drawn if one.name in names}.items():
         groups[side(piece.x + piece.w / 2, piece.y + piece.h / 2)].append(name)
     return groups
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from functools import lru_cache
 
 from kubelab.views.core.fonts import measure_text
-from kubelab.views.core.picture import draw_rect, draw_text
+from kubelab.views.core.picture import draw_line, draw_rect, draw_text
 
 NEW, GONE, CHANGED, REFUSED = "new", "gone", "changed", "refused"
 BADGE_HEIGHT = 15
@@ -56,3 +56,31 @@ def draw_marked_box(x: float, y: float, w: float, h: float, mark: str, *, radius
         width=2 if mark == CHANGED else 1,
         dash="4 3" if mark in (GONE, REFUSED) else "",
     )
+
+
+@lru_cache(maxsize=256)
+def draw_small_mark(r: float, mark: str) -> str:
+    """Mark a shape of radius `r` around the origin, which has no room for a badge.
+
+    A new one gets a plus sign, one that is gone a slash, and any other a dot.
+    """
+    if not mark:
+        return ""
+    if mark == GONE:
+        return draw_line(-r, r, r, -r, stroke=MARK_INKS[GONE])
+    x, y, size = r * 0.65, -r * 0.55, min(r * 0.7, 6)
+    body = draw_rect(
+        x - size,
+        y - size,
+        2 * size,
+        2 * size,
+        radius=size,
+        fill=MARK_INKS[mark],
+        stroke="paper",
+        width=1,
+    )
+    if mark == NEW:
+        arm = size * 0.6
+        body += draw_line(x - arm, y, x + arm, y, stroke="paper")
+        body += draw_line(x, y - arm, x, y + arm, stroke="paper")
+    return body

@@ -297,7 +297,11 @@ def admit(server: APIServer, route: Route, obj: Any, user: str) -> tuple[Any, di
             if name in server.left_out:
                 continue
             before = obj
-            obj = plugin(server, route, obj, user)
+            try:
+                obj = plugin(server, route, obj, user)
+            except errors.ApiError:
+                server.note(refuser=f"{name} admission")
+                raise
             ran[name] = _summarize_plugin(name, obj["spec"], before is not obj)
     elif route.subresource == "resize" and obj.get("spec") and "LimitRanger" not in server.left_out:
         obj = admit_limit_ranger(server, route, obj, user)
@@ -366,6 +370,7 @@ def _check_limit_ranges(server: APIServer, pending: PendingRequest, obj: Obj) ->
     if "LimitRanger" not in server.left_out:
         ranges = server.caches["/registry/limitranges/"].list_objects(pending.route.namespace)
         _reject_or_pass(
+            server,
             pending,
             obj,
             "LimitRanger",
@@ -382,7 +387,7 @@ def _check_quotas(
     if quotas and "ResourceQuota" not in server.left_out:
         name = f"{kind.api_version}/{kind.kind}"
         problem = resourcequota.check_quotas(server, name, obj, namespace, dry=pending.dry, old=old)
-        _reject_or_pass(pending, obj, "ResourceQuota", problem, _describe_checked(quotas))
+        _reject_or_pass(server, pending, obj, "ResourceQuota", problem, _describe_checked(quotas))
 
 
 def _check_claim_resize(server: APIServer, pending: PendingRequest, obj: Obj) -> None:
@@ -401,13 +406,19 @@ def _check_claim_resize(server: APIServer, pending: PendingRequest, obj: Obj) ->
             "only dynamically provisioned pvc can be resized and the storageclass that provisions "
             "the pvc must support resize"
         )
-    _reject_or_pass(pending, obj, "PersistentVolumeClaimResize", problem)
+    _reject_or_pass(server, pending, obj, "PersistentVolumeClaimResize", problem)
 
 
 def _reject_or_pass(
-    pending: PendingRequest, obj: Obj, gate: str, problem: str, compared: str = ""
+    server: APIServer,
+    pending: PendingRequest,
+    obj: Obj,
+    gate: str,
+    problem: str,
+    compared: str = "",
 ) -> None:
     if problem:
+        server.note(refuser=gate)
         raise errors.new_forbidden(pending.route.kind, name_of(obj), problem)
     pending.record_stage(gate, compared)
 
@@ -439,7 +450,7 @@ def _check_pod_security(server: APIServer, pending: PendingRequest, obj: Obj) ->
             if violations
             else ""
         )
-        _reject_or_pass(pending, obj, "PodSecurity", text, f"level {level}:{version}")
+        _reject_or_pass(server, pending, obj, "PodSecurity", text, f"level {level}:{version}")
     warned, version = podsecurity.get_level_and_version(namespace, "warn")
     violations = podsecurity.find_violations(spec, warned, version, annotations)
     if violations:

@@ -96,6 +96,7 @@ def validate(server: APIServer, pending: PendingRequest, asked: Attributes) -> N
         server.note(policies=evaluated)
         pending.record_stage("ValidatingAdmissionPolicy")
     if refusals:
+        server.note(refuser="ValidatingAdmissionPolicy")
         raise _build_denial_error(asked, refusals[0])
 
 

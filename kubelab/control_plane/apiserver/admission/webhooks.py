@@ -77,7 +77,7 @@ def mutate(server: APIServer, pending: PendingRequest, asked: Attributes) -> Obj
         answer = _get_webhook_response(server, pending, hook, now, MUTATING)
         if answer is None:
             continue
-        _enforce_response(pending, hook, answer)
+        _enforce_response(server, pending, hook, answer)
         change = answer.get("patch")
         if change:
             whole = Obj({**obj, "apiVersion": asked.kind.api_version, "kind": asked.kind.kind})
@@ -98,7 +98,7 @@ def validate(server: APIServer, pending: PendingRequest, asked: Attributes) -> N
     for hook in _iter_matching_webhooks(server, VALIDATING, asked) if not server.restored else ():
         answer = _get_webhook_response(server, pending, hook, asked, VALIDATING)
         if answer is not None:
-            _enforce_response(pending, hook, answer)
+            _enforce_response(server, pending, hook, answer)
             pending.record_stage(f"webhook {hook['name']}")
 
 
@@ -231,12 +231,13 @@ def parse_response(answer: Any) -> Obj:
     return Obj(response)
 
 
-def _enforce_response(pending: PendingRequest, hook: Obj, answer: Obj) -> None:
+def _enforce_response(server: APIServer, pending: PendingRequest, hook: Obj, answer: Obj) -> None:
     """Forward a webhook's warnings, and raise ApiError if it denied the request."""
     for text in answer.get("warnings") or NOTHING:
         pending.warn(str(text))
     if answer.get("allowed") is True:
         return
+    server.note(refuser=f"webhook {hook['name']}")
     result = answer.get("status") or EMPTY
     message = f'admission webhook "{hook["name"]}" denied the request'
     reason = result.get("message") or result.get("reason")

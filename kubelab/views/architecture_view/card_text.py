@@ -1,0 +1,183 @@
+"""The line on an object's card: the fields that have changed, or else a summary."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+
+from kubelab.api.objects import Obj, get
+from kubelab.explain.field_changes import REMOVED, FieldChange
+from kubelab.explain.transitions import list_images
+from kubelab.views.architecture_view.store import summarize_object
+
+# No card has room for more characters than this.
+MAX_LENGTH = 120
+# The keys of these maps are the user's own names, which may contain dots.
+NAMED_KEY = re.compile(r"(?:^|\.)(data|binaryData|labels|annotations|hard)\.(.+)")
+# These fields mean little without the name of the block that they are in.
+QUALIFIERS = ("requests", "limits", "selector", "nodeSelector", "matchLabels", "env", "strategy")
+
+
+def format_value(value: object) -> str:
+    """Write any value on one line, without brackets or quotes."""
+    if isinstance(value, dict):
+        if "key" in value and "effect" in value:
+            return f"{str(value['key']).rpartition('/')[2]}:{value['effect']}"
+        if value.keys() == {"name", "value"}:
+            return f"{value['name']}={format_value(value['value'])}"
+        return ", ".join(_format_field(name, one) for name, one in value.items())[:MAX_LENGTH]
+    if isinstance(value, list):
+        return ", ".join(filter(None, map(format_value, value)))[:MAX_LENGTH]
+    if isinstance(value, bool):
+        return str(value).lower()
+    return "" if value is None else " ".join(str(value)[:MAX_LENGTH].split())
+
+
+def _format_field(name: str, value: object) -> str:
+    if isinstance(value, dict):
+        return f"{name} {format_value(value)}".strip()
+    return f"{name}={format_value(value)}"
+
+
+def _name_field(path: str) -> str:
+    if match := NAMED_KEY.search(path):
+        return ("label " if match[1] == "labels" else "") + match[2].rpartition("/")[2]
+    *blocks, name = path.split(".")
+    qualifiers = [one for one in blocks if one in QUALIFIERS or one.endswith(("Probe", "ffinity"))]
+    return " ".join([*qualifiers[-1:], name.rpartition("/")[2]])
+
+
+def describe_change(change: FieldChange) -> str:
+    """Write a change as `name: old → new`, or with a plus or a minus sign."""
+    name, old, new = _name_field(change.path), change.before, change.after
+    if old is None and new is None:
+        # These are the values of a Secret.
+        return f"− {name}" if change.verb == REMOVED else f"{name} → a new value"
+    if isinstance(old, str) and isinstance(new, str) and "\n" in old + new:
+        old, new = old.splitlines(), new.splitlines()
+    if isinstance(old, list) and isinstance(new, list):
+        old, new = [one for one in old if one not in new], [one for one in new if one not in old]
+    before, after = format_value(old), format_value(new)
+    if name == "image":
+        before, after = _shorten_images(before, after)
+    if before and after:
+        return f"{name}: {before} → {after}"
+    return f"{'−' if before or new is None else '+'} {name}: {before or after}".removesuffix(": ")
+
+
+def _shorten_images(old: str, new: str) -> tuple[str, str]:
+    """Leave out the registry, and then the repository, if both images have the same one."""
+    for separator in "/:":
+        if old.rpartition(separator)[0] == new.rpartition(separator)[0]:
+            old, new = old.rpartition(separator)[2], new.rpartition(separator)[2]
+    return old, new
+
+
+def _read(obj: object, *path: str | int) -> str:
+    return format_value(get(obj, *path))
+
+
+def _list(obj: object, *path: str) -> list[object]:
+    items = get(obj, *path)
+    return list(items) if isinstance(items, list | dict) else []
+
+
+def name_images(obj: Obj) -> str:
+    return ", ".join(image.rpartition("/")[2] for image in list_images(obj))
+
+
+def _summarize_service(obj: Obj) -> str:
+    if alias := _read(obj, "spec", "externalName"):
+        return f"alias for {alias}"
+    selector = _read(obj, "spec", "selector")
+    text = f"selects {selector}" if selector else "no selector"
+    form = "headless" if get(obj, "spec", "clusterIP") == "None" else _read(obj, "spec", "type")
+    return text if form == "ClusterIP" else f"{form}, {text}"
+
+
+def _summarize_policy(obj: Obj) -> str:
+    selector = get(obj, "spec", "podSelector")
+    parts = [_read(selector, "matchLabels") or ("some pods" if selector else "all pods")]
+    for direction, word in (("Ingress", "in"), ("Egress", "out")):
+        if direction in _list(obj, "spec", "policyTypes"):
+            rules = _list(obj, "spec", direction.lower())
+            amount = "nothing" if not rules else "only some" if all(rules) else "everything"
+            parts.append(f"{amount} {word}")
+    return ", ".join(parts)
+
+
+def _summarize_quota(obj: Obj) -> str:
+    return ", ".join(
+        f"{name}: {_read(obj, 'status', 'used', name) or '?'} of {_read(obj, 'spec', 'hard', name)}"
+        for name in map(str, _list(obj, "spec", "hard"))
+    )
+
+
+def _summarize_autoscaler(obj: Obj) -> str:
+    size = f"{_read(obj, 'spec', 'minReplicas')}–{_read(obj, 'spec', 'maxReplicas')} pods"
+    resource = get(obj, "spec", "metrics", 0, "resource")
+    current = get(obj, "status", "currentMetrics", 0, "resource", "current")
+    if target := _read(resource, "target", "averageUtilization"):
+        usage = _read(current, "averageUtilization") or "?"
+        return f"{_read(resource, 'name')} {usage}% of {target}%, {size}"
+    return size
+
+
+def _summarize_ingress(obj: Obj) -> str:
+    rule = get(obj, "spec", "rules", 0)
+    path = get(rule, "http", "paths", 0)
+    backend = get(path, "backend") or get(obj, "spec", "defaultBackend")
+    address = _read(rule, "host") + _read(path, "path") or "everything"
+    text = f"{address} to {_read(backend, 'service', 'name')}"
+    return text if get(obj, "status", "loadBalancer", "ingress") else f"{text}, no address"
+
+
+def _summarize_storage(obj: Obj) -> str:
+    size = get(obj, "spec", "capacity") or get(obj, "spec", "resources", "requests")
+    phase, storage_class = get(obj, "status", "phase"), get(obj, "spec", "storageClassName")
+    return format_value([phase, get(size, "storage"), storage_class])
+
+
+def _summarize_role(obj: Obj) -> str:
+    rules = _list(obj, "rules")
+    return "; ".join(f"{_read(one, 'verbs')} {_read(one, 'resources')}" for one in rules)
+
+
+def _summarize_binding(obj: Obj) -> str:
+    names = format_value([get(one, "name") for one in _list(obj, "subjects")])
+    return f"grants {_read(obj, 'roleRef', 'name')} to {names or 'no user'}"
+
+
+def _summarize_fields(obj: Obj) -> str:
+    fields = obj.get("spec") or obj
+    skipped = ("apiVersion", "kind", "metadata", "status", "selector")
+    return format_value({name: one for name, one in fields.items() if name not in skipped})
+
+
+SUMMARIES: dict[str, Callable[[Obj], str]] = {
+    **dict.fromkeys(
+        ("Deployment", "StatefulSet", "ReplicationController"),
+        lambda obj: f"{_read(obj, 'spec', 'replicas')} × {name_images(obj)}",
+    ),
+    **dict.fromkeys(("Job", "Namespace"), lambda obj: summarize_object(obj)[0]),
+    **dict.fromkeys(("PersistentVolumeClaim", "PersistentVolume"), _summarize_storage),
+    **dict.fromkeys(("Role", "ClusterRole"), _summarize_role),
+    **dict.fromkeys(("RoleBinding", "ClusterRoleBinding"), _summarize_binding),
+    "Pod": name_images,
+    "Node": lambda obj: f"{_read(obj, 'status', 'capacity', 'cpu') or '?'} CPUs",
+    "DaemonSet": lambda obj: f"{name_images(obj)}, one per node",
+    "CronJob": lambda obj: f"schedule {_read(obj, 'spec', 'schedule')}",
+    "ConfigMap": lambda obj: _read(obj, "data"),
+    "Secret": lambda obj: f"keys: {format_value(_list(obj, 'data')) or 'none'}",
+    "CustomResourceDefinition": lambda obj: f"defines {_read(obj, 'spec', 'names', 'kind')}",
+    "Service": _summarize_service,
+    "NetworkPolicy": _summarize_policy,
+    "ResourceQuota": _summarize_quota,
+    "HorizontalPodAutoscaler": _summarize_autoscaler,
+    "Ingress": _summarize_ingress,
+}
+
+
+def summarize(obj: Obj) -> str:
+    """Say in a few words what an object asks for."""
+    return SUMMARIES.get(obj["kind"], _summarize_fields)(obj)[:MAX_LENGTH]

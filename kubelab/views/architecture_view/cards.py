@@ -1,0 +1,267 @@
+"""Choose the objects that get a card in etcd, and compare each with the start of the story."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from enum import IntEnum, auto
+from typing import TypedDict
+
+from kubelab.api.objects import Obj, get, uid_of
+from kubelab.explain.field_changes import FieldChange, list_changed_fields
+from kubelab.explain.inference import get_subject, is_active, is_deleted
+from kubelab.sim.reasons import Subject
+from kubelab.views.architecture_view import card_text, store
+from kubelab.views.architecture_view.story_state import Objects, StoryState, read_kind, read_subject
+from kubelab.views.core.evidence import Fact, cite_object, compute, constant
+from kubelab.views.core.marks import CHANGED, GONE, NEW
+
+# The kinds that have a card even outside a story, in addition to those of the `ObjectTree`.
+EXTRA_KINDS = (
+    *("Secret", "Ingress", "NetworkPolicy", "LimitRange", "RoleBinding"),
+    *("HorizontalPodAutoscaler", "PodDisruptionBudget"),
+)
+# No column has room for more cards than this.
+MAX_CARDS = 8
+MAX_FIELDS = 3
+# Controllers keep their own counters in these annotations.
+COUNTERS = ("annotations.deployment.kubernetes.io/", "annotations.deprecated.daemonset.")
+
+
+class Priority(IntEnum):
+    """Why an object has a card. When space is short, the later ones fold first."""
+
+    SUBJECT = auto()
+    SELECTED = auto()
+    CAUSE = auto()
+    WRITTEN = auto()
+    MARKED = auto()
+    RELATED = auto()
+    WORKLOAD = auto()
+    OTHER = auto()
+    OWNED = auto()
+
+
+class Card(TypedDict):
+    """One object in etcd.
+
+    Attributes:
+        owner: The `key` of its owner's card, if it has one.
+        rank: Its place in the order in which cards get room.
+        may_wrap: Whether it gets several lines. Only the user's writes do, because they come first.
+        is_cause: Whether it is what stands in the way.
+    """
+
+    key: str
+    kind: str
+    name: str
+    title: str
+    text: str
+    mark: str
+    owner: str
+    rank: int
+    may_wrap: bool
+    is_cause: bool
+    facts: list[Fact]
+
+
+def get_card_key(subject: Subject) -> str:
+    return f"card/{subject.kind}/{subject.key}"
+
+
+def _is_users_own(subject: Subject) -> bool:
+    return not (
+        subject.key.startswith("kube-")
+        or subject.key.endswith("/kube-root-ca.crt")
+        or subject in (("Service", "default/kubernetes"), ("Namespace", "default"))
+    )
+
+
+class Cards:
+    """The cards of one picture. `causes` are the objects that stand in the story's way."""
+
+    def __init__(
+        self, story: StoryState, tree: store.ObjectTree, selected: Subject, causes: list[Subject]
+    ) -> None:
+        self.story, self.tree, self.selected, self.causes = story, tree, selected, causes
+        self.subject = story.ending.subject if story.ending else None
+        self.now: Objects = {
+            get_subject(obj): obj
+            for identity, obj in tree.objects.items()
+            if identity[0] != "Pod" and identity not in (tree.deleted, tree.visitor)
+        }
+        for kind in EXTRA_KINDS:
+            self.now |= read_kind(story.snapshot, kind)
+        self.marks = {one: self._find_mark(one) for one in self._collect_subjects()}
+        self.marks = {one: mark for one, mark in self.marks.items() if self._has_card(one, mark)}
+        self.lineages = {one: self._list_lineage(one) for one in self.marks}
+
+    def _collect_subjects(self) -> list[Subject]:
+        story = self.story
+        kinds = (*store.KINDS, *store.SUPPORTING_KINDS, *EXTRA_KINDS)
+        originals = (one for kind in kinds for one in story.list_originals(kind))
+        own = list(filter(_is_users_own, (*self.now, *originals)))
+        named = [one for one in story.mentioned if one.kind != "Pod" or one in story.written]
+        named += [one for one in (self.subject, *self.causes) if one and one.kind[:1].isupper()]
+        for subject in named:
+            if subject not in self.now and (obj := read_subject(story.snapshot, subject)):
+                self.now[subject] = obj
+        return list(dict.fromkeys([*own, *named]))
+
+    def _find_latest(self, subject: Subject) -> Obj | None:
+        return self.now.get(subject) or self.story.find_original(subject)
+
+    def _find_mark(self, subject: Subject) -> str:
+        if not self.story.has_begun:
+            return ""
+        old, new = self.story.find_original(subject), self.now.get(subject)
+        if new is None:
+            return GONE if old or subject in self.story.written else ""
+        if old is None or uid_of(old) != uid_of(new):
+            return NEW
+        is_changed = is_deleted(old) != is_deleted(new) or self._list_changes(subject, old, new)
+        return CHANGED if is_changed else ""
+
+    def _list_changes(self, subject: Subject, old: Obj, new: Obj) -> list[FieldChange]:
+        if old is new:
+            return []
+        ignored = COUNTERS if subject in self.story.written else ("annotations", "finalizers")
+        return [one for one in list_changed_fields(old, new) if not one.path.startswith(ignored)]
+
+    def _has_card(self, subject: Subject, mark: str) -> bool:
+        """Leave out what the nodes already show, and the ReplicaSets of earlier rollouts."""
+        obj = self._find_latest(subject)
+        is_owned = bool(get(obj, "metadata", "ownerReferences"))
+        if subject.kind == "Node" and obj:
+            # The nodes of a new cluster register during its first story.
+            return bool(mark) and (mark != NEW or bool(self.story.list_originals("Node")))
+        if subject == self.subject:
+            return True
+        if subject.kind == "Pod":
+            is_edited = mark == CHANGED and not is_deleted(self.now[subject])
+            return subject in self.story.written and (is_edited or not is_owned)
+        if subject in self.causes or subject in self.story.written or mark:
+            return True
+        return obj is not None and not (is_owned and get(obj, "spec", "replicas") == 0)
+
+    def _list_lineage(self, subject: Subject) -> list[Subject]:
+        """Return an object and its owners that have a card, starting with the topmost one."""
+        lineage = [subject]
+        while reference := get(self._find_latest(lineage[0]), "metadata", "ownerReferences", 0):
+            key = f"{subject.key.rpartition('/')[0]}/{get(reference, 'name')}".lstrip("/")
+            owner = Subject(str(get(reference, "kind")), key)
+            if owner not in self.marks or owner in lineage:
+                break
+            lineage.insert(0, owner)
+        return lineage
+
+    def _find_priority(self, subject: Subject, workloads: set[str]) -> Priority:
+        root = self.lineages[subject][0]
+        if subject in (self.subject, self.selected):
+            return Priority.SUBJECT if subject == self.subject else Priority.SELECTED
+        if subject in self.causes:
+            return Priority.CAUSE
+        if subject in self.story.written:
+            return Priority.WRITTEN
+        if self.marks[subject]:
+            return Priority.MARKED
+        if root in self.story.mentioned or root.key.partition("/")[2] in workloads:
+            return Priority.RELATED
+        if root != subject:
+            return Priority.OWNED
+        return Priority.WORKLOAD if subject.kind in store.WORKLOAD_KINDS else Priority.OTHER
+
+    def _get_place(self, subject: Subject) -> list[tuple[bool, bool, int, Subject]]:
+        """Put new objects last, and workloads just before them, so that few cards ever move."""
+        places = []
+        for one in self.lineages[subject]:
+            is_new = self.story.has_begun and self.story.find_original(one) is None
+            arrival = self.story.mentioned.get(one, self.story.cut.end) if is_new else 0
+            is_late = one.kind in store.WORKLOAD_KINDS or (is_new and one not in self.story.written)
+            places.append((is_new or one.kind in ("Node", "Pod"), is_late, arrival, one))
+        return places
+
+    def list_cards(self) -> list[Card]:
+        """Return the most important cards, from top to bottom."""
+        workloads = {one.workload for one in self.story.milestones if one.workload}
+        ranked = sorted(self.marks, key=lambda one: self._find_priority(one, workloads))
+        families = (one for subject in ranked for one in reversed(self.lineages[subject]))
+        chosen = list(dict.fromkeys(families))[:MAX_CARDS]
+        placed = sorted(chosen, key=self._get_place)
+        return [self._build_card(one, chosen.index(one)) for one in placed]
+
+    def _build_card(self, subject: Subject, rank: int) -> Card:
+        owners, title = self.lineages[subject][:-1], subject.key.removeprefix("default/")
+        if owners and subject.kind == "ReplicaSet":
+            title = subject.key.replace(f"{owners[-1].key}-", "…")
+        facts = list(self._iter_facts(subject))
+        return {
+            "key": get_card_key(subject),
+            "kind": subject.kind,
+            "name": subject.key,
+            "title": title,
+            "text": self._describe(subject, facts),
+            "mark": self.marks[subject],
+            "owner": get_card_key(owners[-1]) if owners else "",
+            "rank": rank,
+            "may_wrap": subject in self.story.written or subject.kind == "Node",
+            "is_cause": subject in self.causes,
+            "facts": facts,
+        }
+
+    def _iter_facts(self, subject: Subject) -> Iterator[Fact]:
+        if obj := self.now.get(subject):
+            yield from _cite_fields(obj, 0)
+        if self.marks[subject] and (obj := self.story.find_original(subject)):
+            yield from _cite_fields(obj, self.story.origin)
+
+    def _describe(self, subject: Subject, facts: list[Fact]) -> str:
+        """Return a card's text, and add the facts that its two versions do not have."""
+        old, new = self.story.find_original(subject), self.now.get(subject)
+        mark = self.marks[subject]
+        if new is None:
+            absence = "created, then deleted" if mark else "does not exist"
+            return self._summarize(old, facts) if old else absence
+        if is_deleted(new):
+            finalizers = card_text.format_value(get(new, "metadata", "finalizers"))
+            return f"deletion waits for {finalizers}" if finalizers else "being deleted"
+        if old and mark == CHANGED:
+            changes = self._list_changes(subject, old, new)[:MAX_FIELDS]
+            if subject.kind == "ReplicaSet" and [one.path for one in changes] == ["spec.replicas"]:
+                has = self._count_pods(new, facts)
+                return f"wants {changes[0].before} → {changes[0].after}, has {has}"
+            return "\n".join(map(card_text.describe_change, changes))
+        if old and not mark and (write := self.story.written.get(subject)):
+            written = read_subject(self.story.cluster.at(event=write.event), subject) or old
+            for change in self._list_changes(subject, old, written)[:1]:
+                facts += _cite_fields(written, write.event)
+                return f"{card_text.describe_change(change)}, undone"
+        return self._summarize(new, facts)
+
+    def _summarize(self, obj: Obj, facts: list[Fact]) -> str:
+        if obj["kind"] == "ReplicaSet":
+            wanted = get(obj, "spec", "replicas")
+            if get_subject(obj) not in self.now:
+                return f"wanted {wanted}"
+            return f"wants {wanted}, has {self._count_pods(obj, facts)}"
+        if obj["kind"] == "Job":
+            # The API omits a count that is zero.
+            facts.append(constant(0))
+        return card_text.summarize(obj)
+
+    def _count_pods(self, owner: Obj, facts: list[Fact]) -> int:
+        """Count the pods that are drawn, because a status can be behind or ahead of the cut."""
+        tree = self.tree
+        owned = tree.children.get(store.get_identity(owner), ())
+        pods = [tree.objects[one] for one in owned if one[0] == "Pod" and one != tree.deleted]
+        names = [cite_object(pod, "metadata", "name") for pod in pods if is_active(pod)]
+        facts.append(compute("count", *names))
+        return len(names)
+
+
+def _cite_fields(obj: Obj, event: int) -> list[Fact]:
+    if obj["kind"] == "Key":
+        return [constant(obj["value"]), constant(obj["metadata"]["name"])]
+    if obj["kind"] == "Secret":
+        return [cite_object(obj, "metadata", "name", event=event)]
+    names = [name for name in obj if name not in ("apiVersion", "kind", "metadata")]
+    return [cite_object(obj, name, event=event) for name in (*names, "metadata")]

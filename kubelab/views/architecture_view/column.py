@@ -1,0 +1,118 @@
+"""Draw the cards inside etcd, each under its owner."""
+
+from __future__ import annotations
+
+from functools import lru_cache
+
+from kubelab.views.architecture_view.cards import Card
+from kubelab.views.architecture_view.layout import Box
+from kubelab.views.core.diagram import draw_verdict
+from kubelab.views.core.fonts import clip_end, clip_text, measure_text, wrap_text
+from kubelab.views.core.marks import (
+    CHANGED,
+    GONE,
+    MARK_INKS,
+    draw_badge,
+    draw_marked_box,
+    measure_badge,
+)
+from kubelab.views.core.picture import GROUND, Picture, draw_path, draw_text
+
+TITLE_HEIGHT, LINE_HEIGHT, MAX_LINES = 21, 14, 3
+INDENT, INSET, MAX_DEPTH = 12, 8, 2
+# A column that is shorter than this packs its cards closely.
+ROOMY_HEIGHT = 200
+SHORT_KINDS = {
+    "HorizontalPodAutoscaler": "HPA",
+    "PersistentVolumeClaim": "PVC",
+    "PersistentVolume": "PV",
+    "PodDisruptionBudget": "PDB",
+    "CustomResourceDefinition": "CRD",
+}
+
+
+def _get_badge(mark: str) -> str:
+    """A changed card needs no badge, because it has a heavy outline and shows the change."""
+    return "" if mark == CHANGED else mark
+
+
+@lru_cache(maxsize=256)
+def _fit_text(text: str, room: float, max_lines: int) -> tuple[str, ...]:
+    lines = [line for field in text.split("\n") for line in wrap_text(field, room, 12)] or [""]
+    if len(lines) > max_lines:
+        lines[max_lines - 1 :] = [clip_end(" ".join(lines[max_lines - 1 :]), room, 12)]
+    return tuple(lines)
+
+
+def _list_lines(card: Card, w: float, max_lines: int = MAX_LINES) -> tuple[str, ...]:
+    room = w - 2 * INSET - measure_badge(_get_badge(card["mark"]))
+    return _fit_text(card["text"], room, max_lines if card["may_wrap"] else 1)
+
+
+def place_cards(cards: list[Card], area: Box) -> list[tuple[Card, Box]]:
+    """Return the most important cards that fit into an area, with their boxes."""
+    gap = 5 if area.h >= ROOMY_HEIGHT else 3
+    room, heights = area.h + gap, {}
+    for card in sorted(cards, key=lambda one: one["rank"]):
+        lines = _list_lines(card, area.w - MAX_DEPTH * INDENT * bool(card["owner"]))
+        count = min(len(lines), (room - gap - TITLE_HEIGHT) // LINE_HEIGHT)
+        if count < 1:
+            break
+        heights[card["key"]] = TITLE_HEIGHT + LINE_HEIGHT * count
+        room -= heights[card["key"]] + gap
+    y, placed = area.y, []
+    depths: dict[str, int] = {}
+    for card in (one for one in cards if one["key"] in heights):
+        depth = depths[card["key"]] = min(depths.get(card["owner"], -1) + 1, MAX_DEPTH)
+        box = Box(area.x + depth * INDENT, y, area.w - depth * INDENT, heights[card["key"]])
+        placed.append((card, box))
+        y = box.bottom + gap
+    return placed
+
+
+def draw_cards(picture: Picture, placed: list[tuple[Card, Box]]) -> None:
+    boxes, links = {card["key"]: box for card, box in placed}, ""
+    for card, box in placed:
+        if owner := boxes.get(card["owner"]):
+            links += f"M{box.x - INDENT / 2:.0f} {owner.bottom:.0f}V{box.cy:.0f}H{box.x:.0f}"
+        state = ", ".join(filter(None, (card["mark"], *card["text"].split("\n"))))
+        picture.put(
+            card["key"],
+            box.x,
+            box.y,
+            box.w,
+            box.h,
+            _draw_card(card, box),
+            kind=card["kind"],
+            name=card["name"],
+            label=f"{card['kind']} {card['name'].removeprefix('default/')} in etcd: {state}",
+            facts=tuple(card["facts"]),
+        )
+    if links:
+        picture.add("owners", 0, 0, draw_path(links, stroke="line", width=1), layer=GROUND)
+
+
+def _draw_card(card: Card, box: Box) -> str:
+    mark = card["mark"]
+    ink = MARK_INKS[mark] if mark in (CHANGED, GONE) else "ink"
+    body = draw_marked_box(0, 0, box.w, box.h, mark)
+    body += _draw_title(
+        card["kind"], card["title"], box.w - 2 * INSET - 12 * card["is_cause"], mark
+    )
+    for row, line in enumerate(_list_lines(card, box.w, int(box.h - TITLE_HEIGHT) // LINE_HEIGHT)):
+        body += draw_text(INSET, 29 + LINE_HEIGHT * row, line, size=12, fill=ink)
+    if card["is_cause"]:
+        body += draw_verdict(box.w - 10, 9.5, passed=False, r=6)
+    return body + draw_badge(box.w - 4, box.h - 10, _get_badge(mark))
+
+
+@lru_cache(maxsize=256)
+def _draw_title(kind: str, name: str, room: float, mark: str) -> str:
+    name_width = measure_text(name, 12, True) + 4
+    if measure_text(kind, 12) + name_width > room:
+        kind = clip_text(SHORT_KINDS.get(kind, kind), max(room - name_width, room * 0.6), 12)
+        name = name.rpartition("/")[2]
+    x = measure_text(kind, 12) + 4
+    name, ink = clip_text(name, room - x, 12, True), "muted" if mark == GONE else "ink"
+    body = draw_text(INSET, 14.5, kind, size=12, fill="muted")
+    return body + draw_text(INSET + x, 14.5, name, size=12, fill=ink, bold=True)

@@ -1,0 +1,112 @@
+"""How far a story has come in one picture, and what the objects were when it began."""
+
+from __future__ import annotations
+
+import weakref
+
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.errors import ApiError
+from kubelab.api.objects import Obj
+from kubelab.explain.chapter import STATE
+from kubelab.explain.cut import Cut
+from kubelab.explain.endings.comparison import find_action
+from kubelab.explain.endings.record import Ending
+from kubelab.explain.holds import find_subject
+from kubelab.explain.inference import get_subject
+from kubelab.explain.milestones import Milestone, is_well_formed
+from kubelab.explain.story import Story, get_story
+from kubelab.sim.reasons import Subject
+from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.desk import get_desk
+
+Objects = dict[Subject, Obj]
+
+# The objects just before each story, by kind. Once etcd has compacted them, a read is a replay.
+_ORIGINALS: weakref.WeakKeyDictionary[Story, dict[str, Objects]] = weakref.WeakKeyDictionary()
+
+
+def read_kind(snapshot: SnapshotLike, kind: str) -> Objects:
+    """Return the objects of a kind, which need not be defined."""
+    try:
+        return {get_subject(obj): obj for obj in snapshot.list(kind) if is_well_formed(obj)}
+    except ApiError:
+        return {}
+
+
+def read_subject(snapshot: SnapshotLike, subject: Subject) -> Obj | None:
+    """Return a stored object. A plain key in etcd becomes an object with the field `value`."""
+    if subject.kind != "Key":
+        obj = find_subject(snapshot, subject)
+        return obj if obj and is_well_formed(obj) else None
+    for record in snapshot.keys(subject.key)[:1]:
+        if record.key.decode("utf-8", "replace") == subject.key:
+            is_plain = isinstance(record.value, bytes) and not subject.key.startswith("/registry/")
+            value = record.value.decode("utf-8", "replace") if is_plain else "unreadable"
+            return Obj(kind="Key", metadata=Obj(name=subject.key), value=value)
+    return None
+
+
+def get_setup_end(cluster: ClusterLike) -> int:
+    """Return the last event that has set up a question or an incident, or else -1."""
+    experiment = get_desk(cluster).experiment
+    return max(experiment.since if experiment else -1, int(cluster.history.hidden_until))
+
+
+def find_story(cluster: ClusterLike, event: int) -> Story | None:
+    """Return the story of the user's own action. Marks on a set-up would give its answer away."""
+    set_up_until = get_setup_end(cluster)
+    if event <= set_up_until:
+        return None
+    story = get_story(cluster, event)
+    return story if story.start > set_up_until and find_action(cluster, story.start) else None
+
+
+def find_ending(cluster: ClusterLike, story: Story | None, cursor: Cursor) -> Ending | None:
+    """Return the story's ending, if a cursor has reached it."""
+    if story is None:
+        return None
+    if cursor.chapter:
+        return cursor.chapter.ending
+    if cursor.shows != STATE or cursor.event < story.seen:
+        return None
+    chapters = story.list_chapters(cluster)
+    return chapters[-1].ending if chapters else None
+
+
+class StoryState:
+    """The part of a story that a cut includes. Without a story, nothing has changed.
+
+    Attributes:
+        origin: The last event before the story.
+        mentioned: The event in which the story first mentions each subject.
+        written: The user's last write to each object.
+    """
+
+    def __init__(
+        self, cluster: ClusterLike, story: Story | None, cut: Cut, ending: Ending | None = None
+    ) -> None:
+        self.cluster, self.cut, self.ending = cluster, cut, ending
+        self.snapshot = cut.read_store(cluster)
+        self.has_begun = story is not None
+        self.origin = story.start - 1 if story else cut.end
+        self._originals = _ORIGINALS.setdefault(story, {}) if story else {}
+        told = (one for wave in story.waves for one in wave.milestones) if story else ()
+        self.milestones = [one for one in told if cut.includes(one.event)]
+        self.mentioned: dict[Subject, int] = {}
+        self.written: dict[Subject, Milestone] = {}
+        for one in self.milestones:
+            if one.subject.kind[:1].isupper():
+                self.mentioned.setdefault(one.subject, one.event)
+                if one.is_user:
+                    self.written[one.subject] = one
+
+    def list_originals(self, kind: str) -> Objects:
+        """Return the objects of a kind as they were before the story."""
+        if self.has_begun and kind not in self._originals:
+            self._originals[kind] = read_kind(self.cluster.at(event=self.origin), kind)
+        return self._originals.get(kind, {})
+
+    def find_original(self, subject: Subject) -> Obj | None:
+        if subject.kind == "Key":
+            return read_subject(self.cluster.at(event=self.origin), subject)
+        return self.list_originals(subject.kind).get(subject)

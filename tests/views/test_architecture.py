@@ -151,7 +151,9 @@ def test_requests_flow_and_failed_ones_are_marked():
     assert flows() == ["ready", "ready"]
     cluster.kubectl("scale deployment web --replicas=0")
     cluster.run(10)
-    assert flows() == []
+    # The request has faded, and the ending's probes show that the next one would fail.
+    assert views.architecture(cluster).frame["flows"] == []
+    assert views.architecture(cluster).frame["clients"]["note"] == "cannot connect"
     cluster.curl("default/client", "http://web/")
     assert flows() == ["failed"]
 

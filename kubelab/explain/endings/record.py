@@ -128,11 +128,15 @@ class Traffic(NamedTuple):
         failed: The failures during the story, and in an outage that was under way at its start.
         failing_share: The share of the latest requests that failed.
         error: The most common error among those.
+        cut_off: The loads whose latest requests all failed, unless another fails only in part.
+        spared: The loads whose latest requests all succeeded.
     """
 
     failed: int
     failing_share: float
     error: str
+    cut_off: tuple[str, ...] = ()
+    spared: tuple[str, ...] = ()
 
 
 class Clients(NamedTuple):

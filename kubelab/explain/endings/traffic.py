@@ -24,10 +24,14 @@ def measure_traffic(cluster: ClusterLike, start: int, end: int) -> Traffic | Non
     """Return how the requests of the running loads fared between two events, if there were any."""
     failed = recent = 0
     errors: Counter[str] = Counter()
+    shares: dict[str, float] = {}
     for load in getattr(cluster.world.components.get("load"), "loads", {}).values():
         seconds = load.recorder.seconds if load.is_running else []
         first, last = (bisect_right(seconds, at, key=lambda one: one.event) for at in (start, end))
-        for second in seconds[max(first, last - RECENT_SECONDS) : last]:
+        latest = seconds[max(first, last - RECENT_SECONDS) : last]
+        if requests := sum(second.requests for second in latest):
+            shares[load.name] = sum(second.errors for second in latest) / requests
+        for second in latest:
             recent += second.requests
             for kind, count in second.failures:
                 errors[load.recorder.failures[kind].reason] += count
@@ -37,7 +41,11 @@ def measure_traffic(cluster: ClusterLike, start: int, end: int) -> Traffic | Non
         failed += sum(second.errors for second in seconds[first:last])
     if not recent:
         return None
-    return Traffic(failed, errors.total() / recent, errors.most_common(1)[0][0] if errors else "")
+    error = errors.most_common(1)[0][0] if errors else ""
+    spared = tuple(name for name, share in shares.items() if not share)
+    failing = tuple(name for name, share in shares.items() if share)
+    cut_off = failing if all(shares[name] >= 1 for name in failing) else ()
+    return Traffic(failed, errors.total() / recent, error, cut_off, spared)
 
 
 class EndpointHistory:

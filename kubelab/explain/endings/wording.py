@@ -233,6 +233,9 @@ def _count_results(ending: Ending) -> Fact | None:
     gone = [one.kind is EffectKind.GONE for one in _list_results(ending)]
     if len(gone) <= MAX_LISTED or any(gone) != all(gone):
         return None
+    if any(one.facts[0].name == "released" for one in _list_results(ending)):
+        # A pod that has left its workload has not arrived anywhere.
+        return None
     return Fact("many gone" if gone[0] else "many arrived", {"count": len(gone)})
 
 
@@ -357,6 +360,9 @@ def describe_traffic(cluster: ClusterLike, start: int, end: int) -> str:
 def _describe_requests(traffic: Traffic, *, explains: bool = False) -> str:
     if traffic.failing_share:
         reason = f": {truncate_words(traffic.error, MAX_ERROR_WORDS)}" if explains else ""
+        if traffic.spared and traffic.cut_off:
+            spared, cut_off = join_names(traffic.spared), join_names(traffic.cut_off)
+            return f"The requests of {spared} succeed, but those of {cut_off} fail{reason}."
         return f"{max(traffic.failing_share, 0.01):.0%} of the requests fail{reason}."
     if traffic.failed:
         return f"Requests succeed again, after {traffic.failed:,} failed."

@@ -20,9 +20,12 @@ EXTRA_KINDS = (
     *("Secret", "Ingress", "NetworkPolicy", "LimitRange", "RoleBinding"),
     *("HorizontalPodAutoscaler", "PodDisruptionBudget"),
 )
+SYSTEM_NAMESPACES = ("kube-system", "kube-public", "kube-node-lease")
 # No column has room for more cards than this.
 MAX_CARDS = 8
 MAX_FIELDS = 3
+# If the user writes more objects than this, each gets a single line.
+MAX_WRAPPED = 3
 # Controllers keep their own counters in these annotations.
 COUNTERS = ("annotations.deployment.kubernetes.io/", "annotations.deprecated.daemonset.")
 
@@ -70,7 +73,7 @@ def get_card_key(subject: Subject) -> str:
 
 def _is_users_own(subject: Subject) -> bool:
     return not (
-        subject.key.startswith("kube-")
+        subject.key.partition("/")[0] in SYSTEM_NAMESPACES
         or subject.key.endswith("/kube-root-ca.crt")
         or subject in (("Service", "default/kubernetes"), ("Namespace", "default"))
     )
@@ -91,21 +94,22 @@ class Cards:
         }
         for kind in EXTRA_KINDS:
             self.now |= read_kind(story.snapshot, kind)
+        kinds = (*store.KINDS, *store.SUPPORTING_KINDS, *EXTRA_KINDS)
+        originals = (one for kind in kinds for one in story.list_originals(kind))
+        # These have a card whether or not the story mentions them.
+        self.residents = dict.fromkeys(filter(_is_users_own, (*self.now, *originals)))
         self.marks = {one: self._find_mark(one) for one in self._collect_subjects()}
         self.marks = {one: mark for one, mark in self.marks.items() if self._has_card(one, mark)}
         self.lineages = {one: self._list_lineage(one) for one in self.marks}
 
     def _collect_subjects(self) -> list[Subject]:
         story = self.story
-        kinds = (*store.KINDS, *store.SUPPORTING_KINDS, *EXTRA_KINDS)
-        originals = (one for kind in kinds for one in story.list_originals(kind))
-        own = list(filter(_is_users_own, (*self.now, *originals)))
         named = [one for one in story.mentioned if one.kind != "Pod" or one in story.written]
         named += [one for one in (self.subject, *self.causes) if one and one.kind[:1].isupper()]
         for subject in named:
             if subject not in self.now and (obj := read_subject(story.snapshot, subject)):
                 self.now[subject] = obj
-        return list(dict.fromkeys([*own, *named]))
+        return list(dict.fromkeys([*self.residents, *named]))
 
     def _find_latest(self, subject: Subject) -> Obj | None:
         return self.now.get(subject) or self.story.find_original(subject)
@@ -119,7 +123,16 @@ class Cards:
         if old is None or uid_of(old) != uid_of(new):
             return NEW
         is_changed = is_deleted(old) != is_deleted(new) or self._list_changes(subject, old, new)
-        return CHANGED if is_changed else ""
+        return CHANGED if is_changed or self._describe_reversal(subject, old, []) else ""
+
+    def _describe_reversal(self, subject: Subject, old: Obj, facts: list[Fact]) -> str:
+        """Describe the user's change to an object that is back in its original state."""
+        if write := self.story.written.get(subject):
+            written = read_subject(self.story.cluster.at(event=write.event), subject) or old
+            for change in self._list_changes(subject, old, written)[:1]:
+                facts += _cite_fields(written, write.event)
+                return f"{card_text.describe_change(change)}, undone"
+        return ""
 
     def _list_changes(self, subject: Subject, old: Obj, new: Obj) -> list[FieldChange]:
         if old is new:
@@ -141,7 +154,8 @@ class Cards:
             return subject in self.story.written and (is_edited or not is_owned)
         if subject in self.causes or subject in self.story.written or mark:
             return True
-        return obj is not None and not (is_owned and get(obj, "spec", "replicas") == 0)
+        is_retired = is_owned and get(obj, "spec", "replicas") == 0
+        return obj is not None and _is_users_own(subject) and not is_retired
 
     def _list_lineage(self, subject: Subject) -> list[Subject]:
         """Return an object and its owners that have a card, starting with the topmost one."""
@@ -175,9 +189,10 @@ class Cards:
         places = []
         for one in self.lineages[subject]:
             is_new = self.story.has_begun and self.story.find_original(one) is None
-            arrival = self.story.mentioned.get(one, self.story.cut.end) if is_new else 0
+            arrival = self.story.mentioned.get(one, self.story.cut.end + 1)
             is_late = one.kind in store.WORKLOAD_KINDS or (is_new and one not in self.story.written)
-            places.append((is_new or one.kind in ("Node", "Pod"), is_late, arrival, one))
+            is_guest = is_new or one not in self.residents
+            places.append((is_guest, is_late, arrival if is_guest else 0, one))
         return places
 
     def list_cards(self) -> list[Card]:
@@ -193,7 +208,7 @@ class Cards:
         owners, title = self.lineages[subject][:-1], subject.key.removeprefix("default/")
         if owners and subject.kind == "ReplicaSet":
             title = subject.key.replace(f"{owners[-1].key}-", "…")
-        facts = list(self._iter_facts(subject))
+        facts, written = list(self._iter_facts(subject)), self.story.written
         return {
             "key": get_card_key(subject),
             "kind": subject.kind,
@@ -203,8 +218,9 @@ class Cards:
             "mark": self.marks[subject],
             "owner": get_card_key(owners[-1]) if owners else "",
             "rank": rank,
-            "may_wrap": subject in self.story.written or subject.kind == "Node",
-            "is_cause": subject in self.causes,
+            "may_wrap": subject.kind == "Node"
+            or (subject in written and len(written) <= MAX_WRAPPED),
+            "is_cause": subject in self.causes and self.marks[subject] != GONE,
             "facts": facts,
         }
 
@@ -229,12 +245,8 @@ class Cards:
             if subject.kind == "ReplicaSet" and [one.path for one in changes] == ["spec.replicas"]:
                 has = self._count_pods(new, facts)
                 return f"wants {changes[0].before} → {changes[0].after}, has {has}"
-            return "\n".join(map(card_text.describe_change, changes))
-        if old and not mark and (write := self.story.written.get(subject)):
-            written = read_subject(self.story.cluster.at(event=write.event), subject) or old
-            for change in self._list_changes(subject, old, written)[:1]:
-                facts += _cite_fields(written, write.event)
-                return f"{card_text.describe_change(change)}, undone"
+            text = "\n".join(map(card_text.describe_change, changes))
+            return text or self._describe_reversal(subject, old, facts)
         return self._summarize(new, facts)
 
     def _summarize(self, obj: Obj, facts: list[Fact]) -> str:

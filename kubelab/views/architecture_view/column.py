@@ -6,7 +6,6 @@ from functools import lru_cache
 
 from kubelab.views.architecture_view.cards import Card
 from kubelab.views.architecture_view.layout import Box
-from kubelab.views.core.diagram import draw_verdict
 from kubelab.views.core.fonts import clip_end, clip_text, measure_text, wrap_text
 from kubelab.views.core.marks import (
     CHANGED,
@@ -17,6 +16,7 @@ from kubelab.views.core.marks import (
     measure_badge,
 )
 from kubelab.views.core.picture import GROUND, Picture, draw_path, draw_text
+from kubelab.views.core.shapes import draw_disc
 
 TITLE_HEIGHT, LINE_HEIGHT, MAX_LINES = 21, 14, 3
 INDENT, INSET, MAX_DEPTH = 12, 8, 2
@@ -95,6 +95,7 @@ def draw_cards(picture: Picture, placed: list[tuple[Card, Box]]) -> None:
 def _draw_card(card: Card, box: Box) -> str:
     mark = card["mark"]
     ink = MARK_INKS[mark] if mark in (CHANGED, GONE) else "ink"
+    ink = "deep-alarm" if card["is_cause"] and not mark else ink
     body = draw_marked_box(0, 0, box.w, box.h, mark)
     body += _draw_title(
         card["kind"], card["title"], box.w - 2 * INSET - 12 * card["is_cause"], mark
@@ -102,7 +103,9 @@ def _draw_card(card: Card, box: Box) -> str:
     for row, line in enumerate(_list_lines(card, box.w, int(box.h - TITLE_HEIGHT) // LINE_HEIGHT)):
         body += draw_text(INSET, 29 + LINE_HEIGHT * row, line, size=12, fill=ink)
     if card["is_cause"]:
-        body += draw_verdict(box.w - 10, 9.5, passed=False, r=6)
+        # A cross in this corner would look like a button that closes the card.
+        body += draw_disc(box.w - 11, 9.5, "alarm", 6.5)
+        body += draw_path(f"M{box.w - 11:.1f} 5.3v5.2m0 1.4v2", stroke="paper", width=2)
     return body + draw_badge(box.w - 4, box.h - 10, _get_badge(mark))
 
 

@@ -113,18 +113,21 @@ def _draw_obstacles(picture: Picture, layout: Layout, data: Frame) -> None:
     client, words = "you", "your request fails" if data["is_unanswered"] else ""
     if refusal := data["refusal"]:
         client, words = refusal["client"], refusal["message"]
-    host = _find_host(picture, client) if words else None
+    host = _find_host(picture, client) if refusal or words else None
     if host and _get_box(host) != layout.bar:
         points = layout.route_to_api(_get_box(host))
+        x, y = points[-1]
+        points[-1] = x, y - 5 if y == layout.bar.y else y + 5
         line = draw_path(diagram.build_route_path(points), stroke="deep-alarm", width=2.5)
         picture.add("refused", 0, 0, line + draw_verdict(*points[-1], passed=False, r=7))
-        if lanes:
-            _add_caption(picture, layout, "refusal", (points[-1][0] + 6, lanes.pop(0)), words)
-    if data["misfit"] and lanes:
+        if lanes and words:
+            _add_caption(picture, layout, "refusal", (x + 6, lanes.pop(0)), words)
+    if data["stuck_pod"] and lanes:
         x = min(
-            layout.cards["scheduler"].x + 44, layout.bar.w - measure_text(data["misfit"], 12) - 8
+            layout.cards["scheduler"].x + 44, layout.bar.w - measure_text(data["stuck_pod"], 12) - 8
         )
-        _add_caption(picture, layout, "misfit", (max(x, 0), lanes[0]), data["misfit"])
+        y = lanes[0] if data["tray"] else lanes[-1]
+        _add_caption(picture, layout, "stuck-pod", (max(x, 0), y), data["stuck_pod"])
 
 
 def _add_caption(

@@ -1,8 +1,8 @@
 """Where each part of the map is, and the routes between the parts.
 
-From top to bottom, the map has the API server's clients, the API server, the nodes, and the Services
-with their clients. etcd is a column on the right, which ends above the nodes if they need its
-width. On a phone, it comes last. Places depend only on the width and on what exists.
+From top to bottom, the map has the API server's clients, the API server, the nodes, and the
+Services with their clients. etcd is a column on the right, which ends above the nodes if they need
+its width. On a phone, it comes last. Places depend only on the width and on what exists.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from math import ceil
 
 from kubelab.views.core.diagram import Point
+from kubelab.views.core.fonts import measure_text
 from kubelab.views.core.picture import HEIGHT, STACK_BELOW
 
 # A larger cluster shows one node in detail, and all nodes as tiles.
@@ -22,7 +23,9 @@ GAP, LANE = 10, 24
 # The relative widths of the cards in the top row.
 CARD_WIDTHS = {"you": 72, "controller-manager": 244, "scheduler": 214, "add-ons": 160}
 COLUMN_WIDTH, COLUMN_SHARE, SHORT_COLUMN_HEIGHT = 224, 0.25, 100
-MIN_NODE_WIDTH = 125
+MIN_NODE_WIDTH = 120
+# What a node needs around its name, including its power switch.
+NAME_MARGINS = 56
 # On a phone, the nodes form rows, and the lower links to the API server run down the right side.
 STACKED_NODE_HEIGHT, STACKED_NODES_PER_ROW, STACKED_BUS = 139, 3, 4
 
@@ -108,7 +111,7 @@ class Layout:
         self.cards = dict(zip(cards, top_row, strict=True))
         top = self.bar.bottom + LANE
         below = NETWORK_HEIGHT + 2 * GAP if has_network else 0
-        weights = [1, 2.2] if has_fleet else [1] * len(nodes)
+        weights = [1.0, 2.0] if has_fleet else [1.0] * len(nodes)
         if self.stacked:
             room = width - GAP
             boxes = _stack_nodes(len(weights), 1 if has_fleet else STACKED_NODES_PER_ROW, top, room)
@@ -117,6 +120,14 @@ class Layout:
         else:
             is_crowded = len(weights) * (MIN_NODE_WIDTH + GAP) - GAP > left
             room, bottom = width if is_crowded else left, HEIGHT
+            needs = [
+                max(measure_text(one, 12, True) + NAME_MARGINS, MIN_NODE_WIDTH) for one in nodes
+            ]
+            if not has_fleet and sum(needs) <= room - GAP * (len(nodes) - 1) < max(
+                needs, default=0
+            ) * len(nodes):
+                # A long name gets its room from the other nodes.
+                weights = needs
             boxes = split_row(Box(0, top, room, HEIGHT - top - below), weights)
             self.column = Box(
                 width - column, 0, column, SHORT_COLUMN_HEIGHT if is_crowded else HEIGHT

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import TypedDict
 
 from kubelab.api.objects import Obj
@@ -9,6 +10,7 @@ from kubelab.api.status_conditions import get_condition
 from kubelab.explain.endings.record import Fate
 from kubelab.explain.inference import get_subject
 from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.problems import IN_PROGRAM
 from kubelab.explain.settings import Settings, describe_setting, name_setting
 from kubelab.explain.writers import get_request
 from kubelab.sim.differences import CONTENTS, DATA, EMPTY_DATA, Difference
@@ -25,6 +27,10 @@ REFUSERS = {
 }
 # The details in which admission names the object that it enforces.
 RULE_KINDS = {"quota": "ResourceQuota", "budget": "PodDisruptionBudget"}
+# The parts of the API server's messages that name the object again, or give advice.
+MESSAGE_FRAME = re.compile(
+    r'^.*? is (forbidden|invalid): |^Operation cannot .*?": | in API group ".*?"|; please .*'
+)
 # The faults that change the look of no component.
 INVISIBLE_FAULTS = ("impaired", "expired")
 
@@ -65,14 +71,13 @@ def find_refusal(story: StoryState) -> Refusal | None:
         if name := verdict.detail.get(field):
             refuser, rule = f"{kind} {name}", [kind, f"{asked.get('namespace')}/{name}"]
     verb = "evict" if last.values["is_eviction"] else asked.get("verb")
-    # The start of a message only names the object again.
-    message = last.values["message"].split(" is forbidden: ")[-1].split(" is invalid: ")[-1]
     return {
         "client": response.target,
         "request": " ".join(filter(None, (verb, asked.get("kind"), asked.get("name")))),
         "refuser": refuser,
         "rule": rule,
-        "message": message.split('": ')[-1] if last.values["code"] == 409 else message,
+        # The card of a rule says as much as the message does.
+        "message": "" if rule else MESSAGE_FRAME.sub("", last.values["message"]),
     }
 
 
@@ -91,7 +96,13 @@ def list_causes(story: StoryState, refusal: Refusal | None) -> list[Subject]:
     if ending := story.ending:
         problems = [ending.headline.problem, *(one.problem for one in ending.clients.lost)]
         # A controller whose request is refused is not at fault.
-        causes += [one.root.subject for one in problems if one and one.root.reason != "refused"]
+        roots = [one.root for one in problems if one and one.root.reason != "refused"]
+        # A Service's own shape shows that its pods are gone.
+        causes += [
+            one.subject
+            for one in roots
+            if one.subject.kind != "Service" or one.subject in story.written
+        ]
     return causes
 
 
@@ -100,12 +111,15 @@ def is_unanswered(story: StoryState) -> bool:
     return bool(change and change.fate is Fate.REFUSED and change.problem)
 
 
-def describe_misfit(story: StoryState, waiting: list[Obj]) -> str:
-    """Quote the scheduler's reasons for the first of the story's pods that fits no node."""
+def describe_stuck_pod(story: StoryState, waiting: list[Obj]) -> str:
+    """Say why one of the story's pods fits no node, or else why the ending's pod fails."""
     for pod in waiting:
         condition = get_condition(pod, "PodScheduled")
         if condition.get("reason") == "Unschedulable" and get_subject(pod) in story.mentioned:
             return str(condition.get("message")).split(". ")[0].split("available: ")[-1]
+    problem = story.ending.headline.problem if story.ending else None
+    if problem and problem.root.subject.kind == "Pod" and problem.root.reason in IN_PROGRAM:
+        return problem.root.brief.partition(", so ")[0]
     return ""
 
 
@@ -113,8 +127,10 @@ def describe_machine_change(story: StoryState) -> str:
     """Describe what the story has changed outside etcd, such as a flag in a manifest."""
     world, hidden_until = story.cluster.world, story.cluster.history.hidden_until
     changed = Settings(world, story.cut.end, hidden_until).changed
-    if changed and changed[0].event > story.origin and changed[0].node:
-        return _describe_difference(changed[0])
+    if edits := [one for one in changed if one.event > story.origin and one.node]:
+        # One edit can change several settings, among which a flag says the most.
+        edits.sort(key=lambda one: (not one.is_failure, not one.setting.startswith("--")))
+        return _describe_difference(edits[0])
     remaining = set(map(name_setting, changed))
     for one in Settings(world, story.origin, hidden_until).changed if story.ending else ():
         if name_setting(one) not in remaining and one.setting not in (DATA, EMPTY_DATA):

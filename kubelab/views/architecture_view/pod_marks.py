@@ -42,7 +42,8 @@ def mark_pods(rows: list[PodRow], story: StoryState, tree: ObjectTree, index: In
             row["mark"] = row["mark"] if subject in story.mentioned else ""
         elif pod is not None:
             pods.append((row, pod))
-            if old and not is_new and (note := _describe_update(old, pod)):
+            is_told = not is_new and subject in story.mentioned
+            if old and is_told and (note := _describe_update(old, pod)):
                 row["mark"], row["note"] = CHANGED, note
             elif row["state"] == "ready":
                 seen = (note for one in settings for note in _iter_seen(pod, one, story, index))

@@ -155,7 +155,7 @@ def draw_pods(
     # There is always room for a second pod, so that a replacement moves nothing.
     most, rows = max(crowd.most, 2), max(int((area.h + 1) // ROW), 1)
     if most * crowd.cell <= area.w and area.h >= 2 * LARGE_RADIUS + CAPTIONS_HEIGHT:
-        cell = min(area.w / most, max(MAX_CELL, crowd.cell))
+        cell = min(area.w / max(len(pods), 2), max(MAX_CELL, crowd.cell))
         for at, pod in enumerate(pods):
             _draw_large_pod(picture, data, pod, Box(area.x + at * cell, area.y, cell, area.h))
     elif ceil(most / rows) * MIN_LIST_WIDTH <= area.w:
@@ -209,7 +209,7 @@ def _draw_listed_pod(picture: Picture, data: Frame, pod: Frame, row: Box) -> Non
     status = _describe_status(pod, min(spare, room * 0.4 + 20)) if spare > 40 else ""
     room -= measure_text(status, 12) + 5 if status else 0
     text = draw_small_mark(r, mark)
-    if mark and name_width + measure_badge(mark) + 3 <= room:
+    if mark and measure_text(_identify(pod, room), 12) + measure_badge(mark) + 3 <= room:
         text = draw_badge(row.w - 9, 0, mark)
         room -= measure_badge(mark) + 3
     name = _identify(pod, room)
@@ -243,7 +243,7 @@ def draw_system_pods(
     picture: Picture, row: Box, data: Frame, node: Frame, pods: Sequence[Frame]
 ) -> None:
     """Draw the pods of kube-system small, at the right end of a row, with a caption if it fits."""
-    pitch = min(2 * SYSTEM_RADIUS + 2, row.w / len(pods))
+    pitch = min(2 * SYSTEM_RADIUS + (2 if len(pods) < 4 else -3), row.w / len(pods))
     for at, pod in enumerate(pods):
         x = row.right - (len(pods) - at - 0.5) * pitch
         _add_pod(

@@ -159,6 +159,9 @@ def _summarize_requests(requests: list[Event]) -> Clients:
         facts = [cite(event, "requests"), cite(event, "errors")]
         note = f"{detail['requests']} a second, OK" if detail["requests"] else "no reply yet"
         note = f"{detail['errors']} of {detail['requests']} fail" if failed else note
+        working = [name for name, one in latest.items() if name and not one.detail["errors"]]
+        if failed and working and latest[working[0]].detail["requests"]:
+            title, note = f"{working[0]}: OK", f"{detail['load']}: failing"
     else:
         title, failed = str(detail.get("pod") or "Client").rpartition("/")[2], _has_failed(event)
         facts = [cite(event, "status")]

@@ -12,6 +12,7 @@ from kubelab.views.architecture_view.drawing import build_layout, draw
 from kubelab.views.architecture_view.fleet import place_tiles
 from kubelab.views.architecture_view.frame import Frame, build_frame, get_in_transit_frame
 from kubelab.views.architecture_view.steps import build_step_filter
+from kubelab.views.core.etcd_journal import get_key_of, get_prefix_of_kind
 from kubelab.views.core.kind import Side
 from kubelab.views.core.picture import Picture
 from kubelab.views.core.view import Kind, View
@@ -100,9 +101,8 @@ def describe_frame(data: Frame) -> Words:
         objects.append((data["hidden"]["text"], "", ""))
     gone = [pod for node in nodes for pod in node.get("gone", ())]
     changes = [(one["name"], one["kind"], one["mark"], one["text"]) for one in data["cards"]]
-    for pod in (*gone, *(pod for pod, _ in pods), *data["tray"]):
-        if pod.get("mark"):
-            changes.append((pod["name"], "Pod", pod["mark"], "".join(pod["note"][:1])))
+    marked = [one for one in (*gone, *(pod for pod, _ in pods), *data["tray"]) if one.get("mark")]
+    changes += [(one["name"], "Pod", one["mark"], "".join(one["note"][:1])) for one in marked]
     tables = (
         Table("Messages", ("from", "to", "message"), hops),
         Table("Control plane", ("component", "state"), components),
@@ -168,6 +168,8 @@ def get_related_view(view: View, kind: str, name: str) -> tuple[str, Callable[[]
     cluster, role, place = view.cluster, get_role(name), name.partition("/")[2]
     if kind == "Pod":
         return "kubelet", lambda: views.kubelet(cluster, name)
+    if kind != "Node" and get_prefix_of_kind(kind):
+        return "etcd", lambda: views.etcd(cluster, get_key_of(kind, name))
     if kind != "component":
         return None
     if role in ("kubelet", "runtime"):

@@ -12,6 +12,7 @@ from typing import NamedTuple
 from kubelab import ApiError
 from kubelab.explain.endings.record import EffectKind, Fate, Reach
 from tests.explain.laws import cases
+from tests.explain.laws.drawing import find_text_problems, is_drawn
 from tests.views.test_controls import Page
 
 MAX_PRESSES = 30
@@ -19,6 +20,8 @@ TABS = ("scheduler", "etcd", "dns", "node")
 LOOKS = ("kubectl get pods -o wide", "kubectl auth can-i get pods", "etcdctl member list")
 WEB = ("Service", "default/web")
 REQUESTS = 4
+# A notebook's cell and a phone.
+WIDTHS = (800, 360)
 DAY_SECONDS = 86400
 DIAGNOSED_KINDS = ("Pod", "Deployment", "Service", "StatefulSet", "DaemonSet", "Job")
 
@@ -28,10 +31,11 @@ SHOWS_OUTCOME = ("add/add-configured-app", "add/add-namespace", "app/traffic", "
 
 
 class Shot(NamedTuple):
-    """What the map shows: its text, and the node and status of each pod."""
+    """What the map shows: its text, the node and status of each pod, and its marks."""
 
     text: str
     pods: dict
+    marks: dict
 
 
 def take_shot(page):
@@ -42,7 +46,10 @@ def take_shot(page):
     # Until the first Step, an invitation to press it takes the place of an action's reason.
     chapter = page.live.view.position.chapter
     why = "" if chapter and chapter.kind == "action" else sentence.get("why", "")
-    return Shot(f"{sentence['what']} {why}", pods)
+    rows += [pod for node in frame["nodes"] for pod in node.get("gone", ())]
+    marks = {row.get("key", row["name"]): row["mark"] for row in rows if row.get("mark")}
+    marks |= {card["key"]: card["mark"] for card in frame["cards"] if card["mark"]}
+    return Shot(f"{sentence['what']} {why}", pods, marks)
 
 
 def press(page, command):
@@ -128,6 +135,7 @@ class Run:
             shots.append(take_shot(page))
             chapters.append(self.position.chapter)
             self.log.append(f"  {number}. {shots[-1].text}")
+            self.check_drawing(number)
             if page.head["is_over"]:
                 break
             if number == detour:
@@ -148,6 +156,18 @@ class Run:
         self.check_clients(ending, before)
         self.check_effects(ending, before)
         self.check_steadiness(ending)
+
+    def check_drawing(self, number):
+        """No text overlaps or leaves the map, on which an ending's subject is drawn."""
+        view, ending = self.page.live.view.owner, self.position.chapter.ending
+        frame = view.frame
+        for width in WIDTHS:
+            picture = view.kind.draw(frame, width)
+            for problem in find_text_problems(picture):
+                self.require("drawing", False, f"step {number} at {width} px: {problem}")
+            if ending and ending.subject:
+                is_there = is_drawn(picture, ending.subject)
+                self.require("drawing", is_there, f"{ending.subject} is missing at {width} px")
 
     def check_step(self):
         """Take a step. Something else can interrupt a countdown, but not days before its end."""
@@ -218,6 +238,7 @@ class Run:
             press(page, "back")
             if (shot := take_shot(page)) != shots[number]:
                 difference = dict(shot.pods.items() ^ shots[number].pods.items())
+                difference |= shot.marks.items() ^ shots[number].marks.items()
                 self.require("order", False, f"Back to {number} shows: {shot.text} {difference}")
                 break
         press(page, "finish")

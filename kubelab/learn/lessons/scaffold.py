@@ -51,7 +51,8 @@ def create_lesson(folder: Path, example: str | None = None) -> list[str]:
 
 
 def _read(folder: Path) -> dict[str, str]:
-    return {path.name: path.read_text("utf-8") for path in sorted(folder.glob("[!._]*.*"))}
+    paths = sorted([*folder.glob("[!._]*.*"), *folder.glob("*/*.yaml")])
+    return {path.relative_to(folder).as_posix(): path.read_text("utf-8") for path in paths}
 
 
 def _copy_lesson(example: str, name: str) -> dict[str, str]:
@@ -66,7 +67,7 @@ def _copy_lesson(example: str, name: str) -> dict[str, str]:
     }
     book = json.loads(files.pop(notebook.name))
     own = _read(lesson.folder) | _copy_code(lesson.folder) if lesson.folder else {}
-    if lesson.folder and lesson.id in course.NAMED_LESSONS:
+    if lesson.folder and lesson.id in course.CORE_LESSONS:
         own = _select_used_files(own, lesson.folder, json.dumps(book))
         # A question and its cell share one copy of each manifest.
         files = {file.removeprefix(f"manifests/{lesson.id}/"): text for file, text in files.items()}

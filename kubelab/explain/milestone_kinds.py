@@ -299,6 +299,42 @@ class MilestoneKind(Enum):
         importance=14,
     )
 
+    # The kubelet's duties, which only the view of one pod tells.
+    FETCHED = Row(
+        "Fetch",
+        "{actor} fetches {notes} from the API server",
+        "The pod's spec has only the names of its Secrets and ConfigMaps, and not their data",
+        lists_notes=True,
+    )
+    MOUNTED = Row(
+        "Mount",
+        "{actor} mount{v} {note}",
+        "Volumes belong to the pod, and no container starts until all of them are mounted",
+    )
+    SANDBOX_CREATED = Row(
+        "Sandbox",
+        "{actor} get{v} a sandbox from the runtime",
+        "The sandbox has the pod's IP address, {ip}, which all of its containers share",
+    )
+    CONTAINER_STARTED = Row(
+        "Start",
+        {
+            "several_notes": "{actor} start{v} the containers {sequence}",
+            "": "{actor} start{v} the container {note}",
+        },
+        "It asks the runtime to create each container inside the sandbox, and then to run it",
+        lists_notes=True,
+    )
+    PROBE_PASSED = Row(
+        "Probe passes",
+        "{actor} run{v} the {note} probe, which succeeds",
+        {
+            "startup": "The other probes begin only after the startup probe has succeeded",
+            "liveness": "If this probe keeps failing, the kubelet kills the container",
+            "": "This probe decides whether the pod is Ready",
+        },
+    )
+
     # A pod in trouble.
     PROBE_FAILED = Row(
         "Probe fails",

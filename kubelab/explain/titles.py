@@ -277,6 +277,7 @@ PHRASES: dict[str, Callable[[Group], str]] = {
     "s": lambda group: "" if _has_several_subjects(group) else "s",
     "noun": lambda group: "Pods" if group[0].is_pod else group[0].subject.kind,
     "notes": lambda group: join_names(_list_notes(group), 4),
+    "sequence": lambda group: join_names([one.note for one in group], 4),
     "nodes": _name_nodes,
     "total": _count_endpoints,
     "changes": lambda group: shorten_note(describe_changes(group[0].values["changes"])),

@@ -43,7 +43,10 @@ def test_the_chapters_of_a_pod_leave_out_other_pods():
     _, *middle, ending = [one.title for one in view.chapters]
     assert middle == [
         "The scheduler assigns pod web to node-1",
+        "The kubelet on node-1 mounts the service account token",
+        "The kubelet on node-1 gets a sandbox from the runtime",
         "The kubelet on node-1 pulls nginx:latest",
+        "The kubelet on node-1 starts the container web",
         "The kubelet on node-1 reports pod web Ready",
     ]
     assert ending == "Pod web is Ready on node-1"
@@ -65,7 +68,9 @@ def test_a_new_container_does_not_inherit_failed_probes():
     c.run_until(lambda c: "1 (" in str(c.kubectl("get pods")), 60)
     view = views.kubelet(c, c.list("Pod", "default")[0]["metadata"]["name"])
     assert "liveness failed before the restart" in repr(view)
-    assert "3 of 3" not in view.picture().svg()
+    assert (
+        "3 of 3" not in [one for one in view.picture().pieces if one.kind == "container"][-1].body
+    )
 
 
 def test_a_pod_on_a_node_without_power_is_not_called_running():

@@ -85,7 +85,7 @@ def test_only_the_pod_that_needs_an_image_is_shown_pulling_it():
     cluster.settle()
     cluster.kubectl("run web --image=nginx")
     cluster.settle()
-    view = views.kubelet(cluster, "web", by="chapter").replay().step(2)
+    view = views.kubelet(cluster, "web", by="chapter").replay().step(4)
     assert "pulls nginx" in repr(view)
     assert "is at stage pull." in repr(view)
     assert "is at stage ready." in repr(views.kubelet(cluster, "other"))

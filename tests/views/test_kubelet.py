@@ -166,56 +166,114 @@ def test_pull_stage_is_marked_not_needed_only_for_a_cached_image(tmp_path):
     assert notes == [False, True]
 
 
-def get_tasks(view):
-    return {task["title"]: (task["state"], task["text"]) for task in view.frame["tasks"]}
+def read_parts(view):
+    """Return the labels of the containers and the volumes that are drawn."""
+    assert not list(find_problems(view.cluster, view.picture(), view.cursor.event))
+    pieces = view.picture().pieces
+    return [one.label for one in pieces if one.key.startswith(("container/", "volume/", "more/"))]
 
 
-def test_each_task_says_what_it_did_or_what_it_waits_for(cluster):
+def test_the_parts_of_a_pod_appear_once_its_secret_exists(cluster):
     view = views.kubelet(cluster, "web")
-    state, text = get_tasks(view)["Volumes"]
-    assert state == "failed" and 'secret "db" not found (next try in' in text
-    assert get_tasks(view)["Sandbox"] == ("ahead", "")
+    assert read_parts(view)[:2] == ["container web, not created", "Secret db, does not exist"]
+    assert 'secret "db" not found (next try in' in view.frame["interior"]["note"]
+    assert view.picture().piece("address").label == "no sandbox"
     cluster.apply("{apiVersion: v1, kind: Secret, metadata: {name: db}}")
     cluster.run(14)
-    tasks, address = get_tasks(view.now()), cluster.get("pod/web")["status"]["podIP"]
-    assert tasks["Volumes"] == ("ready", "mounted Secret db and the service account token")
-    assert tasks["Sandbox"] == ("ready", f"gave the pod the IP address {address}")
-    assert tasks["Image"] == ("ready", "pulled kubelab/http")
-    assert tasks["Restart"][1].startswith("1 restart of web")
+    old, new, secret, _ = read_parts(view.now())
+    assert old.startswith("gone container web, exit code") and new == "new container web, running"
+    assert secret == "Secret db, mounted"
+    assert view.picture().piece("address").label.endswith(cluster.get("pod/web")["status"]["podIP"])
+    old = view.frame["interior"]["containers"][0]
+    assert (old["cause"], old["probes"][0]["results"]) == ("killed by the kubelet", [False] * 3)
+
+
+@pytest.mark.parametrize("chosen", [None, "app"])
+def test_each_duty_has_a_step_whose_picture_adds_its_result(cluster, chosen):
+    cluster.kubectl("create secret generic key")
+    cluster.run(1)
+    probe = {"readinessProbe": {"tcpSocket": {"port": 80}}}
+    volumes = [{"name": "key", "secret": {"secretName": "key"}}]
+    cluster.apply(pod("app", image="nginx", container=probe, volumes=volumes))
+    view, seen = views.kubelet(cluster, chosen, by="chapter").replay(), {}
+    while not view.step().cursor.is_ending:
+        inside = view.frame["interior"]
+        (container,) = inside["containers"]
+        for milestone in view.cursor.chapter.milestones:
+            seen[milestone.kind.name] = (
+                inside["volumes"][0]["text"],
+                inside["has_sandbox"],
+                container["state"],
+                True in container["probes"][0]["results"],
+                view.frame["stored"][0] == "ready",
+            )
+    expected = {
+        "SCHEDULED": ("not mounted", False, "absent", False, False),
+        "FETCHED": ("fetched", False, "absent", False, False),
+        "MOUNTED": ("mounted", False, "absent", False, False),
+        "SANDBOX_CREATED": ("mounted", True, "absent", False, False),
+        "CONTAINER_STARTED": ("mounted", True, "ready", False, False),
+        "PROBE_PASSED": ("mounted", True, "ready", True, False),
+        "READY": ("mounted", True, "ready", True, True),
+    }
+    assert [one for one in seen.items() if one[0] in expected] == list(expected.items())
+
+
+def test_a_changed_configmap_reaches_the_files_but_not_the_variables(cluster):
+    cluster.kubectl("create configmap app --from-literal=A=1")
+    mounts = [{"name": "a", "mountPath": "/a"}, {"name": "b", "mountPath": "/b", "subPath": "A"}]
+    uses = {"envFrom": [{"configMapRef": {"name": "app"}}], "volumeMounts": mounts}
+    volumes = [{"name": name, "configMap": {"name": "app"}} for name in "ab"]
+    cluster.apply(pod("app", image="nginx", container=uses, volumes=volumes))
+    cluster.run(8)
+    cluster.kubectl("""patch configmap app -p '{"data": {"A": "2"}}'""")
+    view = views.kubelet(cluster, "app")
+    assert read_parts(view.run(1))[1] == "ConfigMap app, files not updated"
+    texts = [one["text"] for one in view.run(70).frame["interior"]["volumes"]]
+    assert texts[:3] == ["files updated", "files not updated", "variables not updated"]
+    assert str(cluster.kubectl("exec app -- sh -c 'cat /a/A /b; echo $A'")).strip() == "211"
+
+
+@pytest.mark.parametrize("width", [340, 720, 1240])
+def test_a_failing_container_is_never_among_those_that_are_folded(cluster, width):
+    manifest = pod("app", restartPolicy="Never")
+    containers = [SLEEPER | {"name": f"c{n}", "image": "busybox:1"} for n in range(14)]
+    manifest["spec"]["containers"] = [*containers, SLEEPER | {"command": ["false"]}]
+    cluster.apply(manifest)
+    cluster.run(15)
+    view = views.kubelet(cluster, "app")
+    view.width = width
+    *drawn, more, _ = read_parts(view)
+    assert drawn[-1] == "container first, exit code 1" and more == f"{15 - len(drawn)} more"
+    assert width < 720 or view.picture().height == HEIGHT
 
 
 SLEEPER = {"name": "first", "image": "busybox", "command": ["sleep", "99"]}
 
 
 @pytest.mark.parametrize(
-    ("manifest", "title", "state", "words"),
+    ("manifest", "key", "words"),
     [
-        (pod("app", "99", nodeName="node-1"), "Admission", "failed", "OutOfcpu"),
-        (pod("app", image="nginx:nope"), "Image", "failed", "nginx:nope cannot be pulled"),
-        (pod("app", initContainers=[SLEEPER]), "Init containers", "working", "first: running"),
+        (pod("app", "99", nodeName="node-1"), "note", "OutOfcpu"),
+        (pod("app", image="nginx:nope"), "note", "nginx:nope cannot be pulled"),
+        (pod("app", initContainers=[SLEEPER]), "container/first", "init container first running"),
         (
             pod("app", container={"readinessProbe": {"tcpSocket": {"port": 9}}}),
-            "Probes",
-            "failed",
-            "readiness failed",
+            "api",
+            "not Ready",
         ),
         (
             pod("app", image="busybox", container={"command": ["false"]}),
-            "Restart",
-            "failed",
+            "note",
             "keeps exiting, most recently with code 1",
         ),
     ],
 )
-def test_the_last_marked_task_is_the_one_that_holds_the_pod_up(
-    cluster, manifest, title, state, words
-):
+def test_the_picture_says_what_holds_the_pod_up(cluster, manifest, key, words):
     cluster.apply(manifest)
     cluster.run(12)
     view = views.kubelet(cluster, "app")
-    marked = [task for task in view.frame["tasks"] if task["state"] in ("working", "failed")]
-    assert (marked[-1]["title"], marked[-1]["state"]) == (title, state)
-    assert words in marked[-1]["text"]
+    assert words in " ".join(re.findall(">([^<]+)<", view.picture().piece(key).body))
     assert not list(find_problems(cluster, view.picture(), view.cursor.event))
 
 
@@ -224,8 +282,9 @@ def test_termination_counts_down_the_grace_period(cluster):
     cluster.run(5)
     cluster.kubectl("delete pod app --wait=false")
     cluster.run(10)
-    state, text = get_tasks(views.kubelet(cluster, "app"))["Termination"]
-    assert state == "working" and text.endswith("(20 s left)")
+    view = views.kubelet(cluster, "app")
+    assert read_parts(view)[0] == "container app, stopping"
+    assert view.frame["interior"]["note"].endswith("(20 s left)")
 
 
 def test_without_a_choice_the_view_follows_the_pod_in_trouble(cluster):
@@ -259,16 +318,18 @@ def test_a_static_pod_is_known_to_its_kubelet():
     c.settle()
     view = views.kubelet(c, "kube-system/etcd-control-plane")
     assert view.frame["node"] == "control-plane"
-    assert get_tasks(view)["Start"] == ("ready", "etcd: running")
+    assert read_parts(view)[0] == "container etcd, running"
 
 
-def test_the_restart_task_names_the_memory_limit_that_killed_the_container():
+def test_the_gone_container_shows_the_memory_limit_that_killed_it():
     view = learn.what_if("kubelet/out-of-memory", tabs=False)
+    assert not view.frame["interior"]["mark"]
     page = Page(view)
     page.ask("finish")
     while page.head["searching"]:
         page.ask("finish")
-    text = get_tasks(page.live.view)["Restart"][1]
-    assert text == "1 restart of app, after OOMKilled (memory limit 64Mi)"
+    old, new = page.live.view.frame["interior"]["containers"]
+    assert (old["mark"], old["cause"], old["share"]) == ("gone", "OOMKilled", 1)
+    assert (new["mark"], new["memory"], new["share"]) == ("new", "memory 10Mi of 64Mi", 10 / 64)
     view = page.live.view
     assert list(find_problems(view.cluster, view.state()["picture"], view.cursor.event)) == []

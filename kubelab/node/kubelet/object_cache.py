@@ -25,6 +25,12 @@ if TYPE_CHECKING:
 TTL_NS = SECOND // 100
 # The reply callback for a periodic refresh of a pod's mounted files.
 REFRESH_REPLY = "mounting.on_objects_refreshed"
+# What a pod fetches a Secret or a ConfigMap for, by reply callback. The default is a container.
+PURPOSES = {
+    REFRESH_REPLY: "refresh",
+    "mounting.on_claims_fetched": "volume",
+    "adopting.on_objects_fetched": "adoption",
+}
 
 # Every pod mounts the cluster's root CA certificate, which never changes.
 CERTIFICATE = "kube-root-ca.crt"
@@ -132,6 +138,7 @@ class ObjectCache:
             if ref.token is not None:
                 fresh = ref.token.use_ns
             if obj is not None and now - fetched_ns < fresh:
+                self._record_use(waiter, ref.kind, ref.name, obj)
                 continue
             first = ref.key not in self.waiting
             self.waiting.setdefault(ref.key, []).append(waiter)
@@ -180,6 +187,8 @@ class ObjectCache:
         self.entries[key] = (obj, self.kubelet.now, error)
         self.kubelet.note(kind=kind, name=name, found=response.ok)
         for number, waiter in enumerate(waiters):
+            if obj is not None:
+                self._record_use(waiter, kind, name, obj)
             self.missing[waiter] -= 1
             if not self.missing[waiter]:
                 del self.missing[waiter]
@@ -191,6 +200,16 @@ class ObjectCache:
                     before = self.kubelet.because(cause if number else None)
                     worker.resolve_callback(waiter[2])()
                     self.kubelet.because(before)
+
+    def _record_use(self, waiter: tuple[str, int, str], kind: str, name: str, obj: Obj) -> None:
+        """Record which version of a Secret or a ConfigMap a pod gets, and what for."""
+        if kind not in ("Secret", "ConfigMap") or name == CERTIFICATE:
+            return
+        uid, _, reply = waiter
+        if worker := self.kubelet.workers.get(uid):
+            use = [PURPOSES.get(reply, "container"), f"{kind} {name}", get_resource_version(obj)]
+            pods = self.kubelet.world.detail.get("fetched_for", {})
+            self.kubelet.note(fetched_for={**pods, worker.key: [*pods.get(worker.key, ()), use]})
 
 
 def get_resource_version(obj: Obj | None) -> str:

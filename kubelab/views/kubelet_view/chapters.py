@@ -20,8 +20,6 @@ from kubelab.explain.problems import Problems
 from kubelab.explain.sentences import to_upper
 from kubelab.explain.story import Story, get_story
 from kubelab.explain.summary import explain
-from kubelab.explain.writers import iter_causes
-from kubelab.sim.kernel import Event
 from kubelab.sim.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.views.kubelet_view.life import get_pod
@@ -77,11 +75,6 @@ def describe_pod(cluster: ClusterLike, pod: str) -> str:
     restart = find_restart([one for one in own if one.subject == subject])
     fact = restart[0] if restart else find_result(None, App(stored, [stored], None))
     return to_upper(describe_fact(fact, subject))
-
-
-def find_causing_pod(trace: Trace, event: Event) -> str:
-    """Return the pod that an event or its nearest cause refers to, or an empty string."""
-    return next(filter(None, map(get_pod, iter_causes(trace, event))), "")
 
 
 def _concerns_pod(trace: Trace, milestone: Milestone, pod: str, node: str) -> bool:

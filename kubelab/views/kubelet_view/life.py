@@ -7,10 +7,12 @@ the pod.
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 from kubelab.api.objects import Obj, get
 from kubelab.api.status_conditions import get_condition, is_ready
+from kubelab.explain.event_reader import is_kill
+from kubelab.explain.writers import get_decision
 from kubelab.sim.kernel import Event
 from kubelab.views.core.evidence import Fact, cite, cite_fields, cite_object, compute
 
@@ -41,6 +43,7 @@ CALLS = (
     "stop_pod_sandbox",
     "remove_pod_sandbox",
 )
+STARTING = ("ContainerCreating", "PodInitializing")
 CREATE_HINT = "; you can create it"
 # The number of results to keep for each probe.
 MAX_PROBE_RESULTS = 14
@@ -49,6 +52,38 @@ MAX_PROBE_RESULTS = 14
 DELAY_FIELDS = ("waits_seconds", "backoff_seconds", "next_try_seconds")
 OOM = " (OOMKilled)"
 WAIT_FIELDS = ("message", "waits_for", *DELAY_FIELDS)
+# What has ended a container, by the runtime's record.
+CAUSES = {"sigkill": "killed with SIGKILL", "sandbox": "lost its sandbox"}
+
+ContainerRow = dict[str, Any]
+
+
+class Copy(NamedTuple):
+    """A pod's copy of a Secret or a ConfigMap. `updated` is the event that last changed it."""
+
+    updated: int
+    version: str
+
+
+def build_container_row(name: str) -> ContainerRow:
+    """Return the state of a container that has not been created yet."""
+    return {
+        "name": name,
+        "state": "waiting",
+        "word": "waiting",
+        "restarts": 0,
+        "image": "",
+        "ended": "",
+        "ticks": {},
+        # A container that has not been created yet has no restarts to count.
+        "facts": {"restarts": compute("count")},
+        # The rest is about the latest attempt. `created` is an event, or 0 if that is unknown.
+        "created": None,
+        "exit": "",
+        "cause": "",
+        "is_oom": False,
+        "memory": None,
+    }
 
 
 def get_pod(event: Event) -> str:
@@ -90,6 +125,14 @@ class PodLifecycle:
         # Maps each completed stage to the event that completed it, or to 0 if that is unknown.
         self.done: dict[str, int] = {}
         self.containers: dict[str, dict[str, Any]] = {}
+        # The previous attempt of each container.
+        self.replaced: dict[str, ContainerRow] = {}
+        self.is_mounted = self.has_sandbox = self.is_pulling = self.has_mount_errors = False
+        self.pending_volumes: list[str] = []
+        # The Secrets and ConfigMaps that were last fetched, and those that each container got.
+        self.volume_copies: dict[str, Copy] = {}
+        self.container_copies: dict[str, Copy] = {}
+        self.started_with: dict[tuple[str, str], dict[str, Copy]] = {}
         self.calls: list[dict[str, Any]] = []
         # The statuses that the kubelet reported to the API server.
         self.reports: list[dict[str, Any]] = []
@@ -102,6 +145,8 @@ class PodLifecycle:
         has_sandbox = (
             self.address or get_condition(pod, "PodReadyToStartContainers").get("status") == "True"
         )
+        self.is_mounted = bool(has_sandbox)
+        self.has_sandbox = self.is_mounted and self.phase not in ("Succeeded", "Failed")
         self.station = "pull" if has_sandbox else "secrets, volumes"
         for field in ("initContainerStatuses", "containerStatuses"):
             for index, container in enumerate(status.get(field) or ()):
@@ -119,6 +164,8 @@ class PodLifecycle:
         row["facts"]["restarts"] = compute("or zero", restarts)
         row["restarts"], row["image"] = restarts["value"] or 0, status.get("image", "")
         reason = get(state, "waiting", "reason", default="")
+        if row["restarts"] or not reason:
+            row["created"] = 0
         if "running" in state:
             row["state"], row["word"] = "ready", "running"
         elif ended := state.get("terminated"):
@@ -126,7 +173,7 @@ class PodLifecycle:
             row["word"] = f"terminated: {ended.get('reason', 'Unknown')}"
         elif reason:
             row["word"] = f"waiting: {reason}"
-        if reason not in ("", "ContainerCreating", "PodInitializing"):
+        if reason and reason not in STARTING:
             row["state"], self.failing = "failed", True
             self.waits = f"container {row['name']}: {reason}"
             stage = "create" if reason.startswith("CreateContainer") else "start"
@@ -137,6 +184,9 @@ class PodLifecycle:
     def apply_event(self, event: Event) -> None:
         """Update the state with the pod's next event."""
         detail, verb = event.detail, event.verb
+        if detail.get("pod", self.pod) != self.pod:
+            self._record_shared(event)
+            return
         if detail.get("arrives") and not self.is_restored:
             self.begin()
             self.node = event.target.partition("/")[2]
@@ -144,6 +194,8 @@ class PodLifecycle:
             self.station = "secrets, volumes"
             if get(detail, "status", "phase") == "Failed":
                 self.rejection = str(detail.get("event", ""))
+        self._record_shared(event)
+        self.is_pulling |= "pulls" in detail
         if verb in CALLS:
             self._call(event, verb)
         elif verb == "cri_answered" and detail.get("call") in COMPLETED_STAGES:
@@ -153,14 +205,11 @@ class PodLifecycle:
         elif detail.get("outcome"):
             self._record_probe(event)
         self._record_wait(event)
-        if detail.get("exit_code") is not None and detail.get("ended"):
-            row, code = self._get_container(str(detail["ended"])), detail["exit_code"]
-            row["ended"] = f"exit code {code}" + OOM * (detail.get("reason") == "OOMKilled")
-            row["facts"]["exit code"] = cite(event, "exit_code")
-            row["state"], row["word"] = (
-                "failed" if code else "stopped",
-                f"terminated: {row['ended']}",
-            )
+        if (decision := get_decision(event)) and is_kill(decision):
+            self._get_container(decision.values["container"])["cause"] = "killed by the kubelet"
+        for record in detail.get("exits", ()):
+            if record["pod"] == self.pod:
+                self._record_exit(event, record["container"], record.get("ended_by", ""))
         if "waits_seconds" in detail:
             self._record_blocked(
                 self._get_container(str(detail["container"])), "CrashLoopBackOff", event
@@ -187,20 +236,45 @@ class PodLifecycle:
         self.station, self.waits, self.failing = name, "", False
 
     def _get_container(self, name: str) -> dict[str, Any]:
-        return self.containers.setdefault(
-            name,
-            {
-                "name": name,
-                "state": "waiting",
-                "word": "waiting",
-                "restarts": 0,
-                "image": "",
-                "ended": "",
-                "ticks": {},
-                # A container that has not been created yet has no restarts to count.
-                "facts": {"restarts": compute("count")},
-            },
-        )
+        if name not in self.containers:
+            self.containers[name] = build_container_row(name)
+        return self.containers[name]
+
+    def _record_shared(self, event: Event) -> None:
+        """Read the records that one event can have for several pods."""
+        if "fetched_for" in event.detail:
+            for use in event.detail["fetched_for"].get(self.pod, ()):
+                self._record_fetch(event, *use)
+        if "memory_mib" in event.detail:
+            for name in event.detail["memory_mib"].get(self.pod, ()):
+                self._record_memory(name, cite(event, "memory_mib", self.pod, name))
+
+    def _record_fetch(self, event: Event, purpose: str, name: str, version: str) -> None:
+        copies = self.volume_copies if purpose in ("volume", "refresh") else self.container_copies
+        if copies.setdefault(name, Copy(0, version)).version != version:
+            copies[name] = Copy(event.id, version)
+
+    def _record_memory(self, name: str, usage: Fact) -> None:
+        row = self._get_container(name)
+        row["memory"], row["facts"]["memory"] = usage["value"], usage
+
+    def _record_exit(self, event: Event, name: str, ended_by: str) -> None:
+        row, code = self._get_container(name), event.detail["exit_code"]
+        row["is_oom"] = event.detail.get("reason") == "OOMKilled"
+        row["ended"], row["exit"] = f"exit code {code}" + OOM * row["is_oom"], f"exit code {code}"
+        row["cause"] = "OOMKilled" if row["is_oom"] else row["cause"] or CAUSES.get(ended_by, "")
+        row["facts"]["exit code"] = cite(event, "exit_code")
+        row["state"], row["word"] = "failed" if code else "stopped", f"terminated: {row['ended']}"
+        self.has_sandbox &= ended_by != "sandbox"
+
+    def _begin_attempt(self, row: ContainerRow, event: Event) -> None:
+        name = row["name"]
+        if row["created"] is not None:
+            ticks = {probe: list(results) for probe, results in row["ticks"].items()}
+            self.replaced[name] = row | {"ticks": ticks, "facts": dict(row["facts"])}
+        row.update(created=event.id, exit="", cause="", is_oom=False, memory=None)
+        self.started_with[name, "volume"] = dict(self.volume_copies)
+        self.started_with[name, "container"] = dict(self.container_copies)
 
     def _record_wait(self, event: Event) -> None:
         """Record what the pod is waiting for and when the kubelet will retry."""
@@ -208,11 +282,15 @@ class PodLifecycle:
         if detail.get("does") == "makes a sandbox":
             self._complete_stage("secrets, volumes", event)
             self.station = "sandbox, address"
+            self.pending_volumes = []
         elif detail.get("waits_for") or str(detail.get("event", "")).startswith("Failed"):
             self.waits = str(detail.get("event") or f"waiting for {detail['waits_for'][0]}")
             self.waits += _suggest_fix(detail) + _describe_retry(detail)
             self.wait_facts = cite_fields(event, *WAIT_FIELDS)
             self.failing = True
+            if "waits_for" in detail:
+                self.pending_volumes = list(detail["waits_for"])
+                self.has_mount_errors = "volume_errors" in detail
 
     def _call(self, event: Event, call: str) -> None:
         detail = event.detail
@@ -231,11 +309,13 @@ class PodLifecycle:
             # A static pod does not arrive from the API server.
             self.node = self.node or event.target.partition("/")[2]
             self.done.setdefault("bound", 0)
+            self.is_mounted, self.has_sandbox = True, False
             # One response can release several pods, and its event names only one of them.
             self.done.setdefault("secrets, volumes", event.cause or event.id)
             self.station, self.address = "sandbox, address", str(detail.get("ip") or "")
         elif event.verb == "create_container":
             row = self._get_container(str(detail.get("container")))
+            self._begin_attempt(row, event)
             row["restarts"] = int(detail.get("attempt") or 0)
             row["facts"]["restarts"] = compute("or zero", cite(event, "attempt"))
             row["image"] = str(detail.get("image") or "")
@@ -245,17 +325,22 @@ class PodLifecycle:
             # The probes start over with each new container.
             for ticks in row["ticks"].values():
                 ticks[-1]["is_old"] = True
+        elif event.verb == "start_container" and "base_mib" in detail:
+            self._get_container(detail["container"]).update(state="ready", word="running")
+            self._record_memory(detail["container"], cite(event, "base_mib"))
         elif event.verb == "stop_container":
             row = self._get_container(str(detail.get("container")))
             row["state"], row["word"] = "leaving", "stopping"
         elif event.verb == "stop_pod_sandbox":
             self._complete_stage("stopping", event)
+            self.has_sandbox = False
 
     def _record_response(self, event: Event) -> None:
         detail = event.detail
         if detail["call"] == "pull_image":
             # The request names only an image, so it is the response that ties a pull to this pod.
             self._call(event, "pull_image")
+            self.is_pulling = False
         if detail.get("error") or str(detail.get("event", "")).startswith("Failed"):
             self.station = COMPLETED_STAGES[detail["call"]]
             return
@@ -263,6 +348,9 @@ class PodLifecycle:
         self.address = str(detail.get("ip") or self.address)
         if detail["call"] == "pull_image":
             self.pulled[str(detail.get("image"))] = None
+        elif detail["call"] == "run_pod_sandbox":
+            self.has_sandbox = True
+            self.done.pop("stopping", None)
         elif detail["call"] == "start_container":
             for row in self.containers.values():
                 if row["state"] == "working":
@@ -320,9 +408,9 @@ class PodLifecycle:
                     row["state"], row["word"] = "ready", "running"
         for name, reason in (status.get("waiting") or {}).items():
             row = self._get_container(name)
-            row["state"] = "failed" if reason.endswith(("BackOff", "Error")) else "waiting"
+            row["state"] = "waiting" if reason in STARTING else "failed"
             row["word"] = f"waiting: {reason}"
-            if row["state"] == "failed":
+            if reason.endswith(("BackOff", "Error")):
                 self._record_blocked(row, reason, event)
         for name, reason in (status.get("ended") or {}).items():
             row = self._get_container(name)

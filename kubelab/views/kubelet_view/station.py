@@ -71,6 +71,8 @@ def describe_selection(
             if call["call"] in CALLS.get(name, ()):
                 caption = f"{call['title']} {call['subject']}".strip()
                 out.append([format_time(call["event"]), f"{caption}: {', '.join(call['steps'])}"])
+        if name == "secrets, volumes":
+            out += [[one["title"], one["text"]] for one in data["interior"]["volumes"]]
         for container in data["containers"] if name in ("create", "start", "ready") else ():
             out.append(["container", container["name"]])
             out += describe_selection(cluster, cursor, data, "container", container["name"])
@@ -108,12 +110,12 @@ def list_inputs(view: View, data: dict[str, Any]) -> list[Control]:
     pods = map(key_of, view.cursor.read_store(view.cluster).list("Pod"))
     keys = sorted(pods, key=lambda key: key.startswith("kube-system/"))[:MAX_CHOICES]
     choices = [key.removeprefix("default/") for key in dict.fromkeys([*keys, data["pod"]])]
-    chosen, place = data["pod"].removeprefix("default/"), ("card", 54, 11)
+    chosen, place = data["pod"].removeprefix("default/"), ("choice", 0, 0)
     controls.append(
         Control("pod", "Pod", "choice", chosen, options=choices, width=CHOICE_WIDTH, at=place)
     )
-    label = "Show the stages" if data["shows_calls"] else "Show its calls"
-    controls.append(Control("calls", label, style="link", width=130, at=("runtime", 4, 56)))
+    label = "Show the pod" if data["shows_calls"] else "Show its calls"
+    controls.append(Control("calls", label, style="link", width=130, at=("runtime", 4, 66)))
     if data["node"] and data["flavour"] and not is_restored(data):
         names = dict.fromkeys([data["flavour"], *RUNTIMES])
         controls.append(make_choice("runtime", "Replay with runtime", *names))

@@ -1,26 +1,35 @@
-"""Draw a pod's card, the kubelet between the API server and the runtime, and its tasks."""
+"""Draw a node under the API server, with its kubelet, its runtime and one of its pods."""
 
 from __future__ import annotations
 
-from itertools import chain
 from typing import Any
 
 from kubelab.views.core import diagram
 from kubelab.views.core.arguments import format_missing_pod
 from kubelab.views.core.diagram import draw_card, draw_label, draw_paragraph, draw_verdict, get_port
-from kubelab.views.core.evidence import constant
-from kubelab.views.core.fonts import measure_text, wrap_text
-from kubelab.views.core.picture import GROUND, HEIGHT, LINES, STACK_BELOW, Picture, translate_markup
+from kubelab.views.core.evidence import compute, constant
+from kubelab.views.core.fonts import measure_text
+from kubelab.views.core.marks import CHANGED, GONE, MARK_INKS, REFUSED, draw_badge, draw_marked_box
+from kubelab.views.core.picture import (
+    GROUND,
+    HEIGHT,
+    LINES,
+    STACK_BELOW,
+    Picture,
+    Piece,
+    draw_rect,
+    translate_markup,
+)
 from kubelab.views.core.shapes import draw_pod, get_pod_symbol
-from kubelab.views.kubelet_view.tasks import is_failing
+from kubelab.views.core.words import plural
+from kubelab.views.kubelet_view.pod_drawing import add_interior
 
 Frame = dict[str, Any]
 
-CHOICE_WIDTH = 270
-# The width of the components' column, the gap next to it, and the width of the tasks' titles.
-COLUMN, GUTTER, TITLE_WIDTH = 196, 24, 150
-COLUMN_HEIGHT, LINE_HEIGHT, MAX_TICKS = 272, 17, 6
-RUNTIME_TASKS = ("sandbox, address", "pull", "create", "start")
+CHOICE_WIDTH = 250
+# The width of the kubelet and the runtime, the gap next to them, and the margin inside a frame.
+COLUMN, GUTTER, MARGIN = 160, 24, 10
+BAR_HEIGHT, NODE_TOP, POD_HEIGHT = 28, 54, 258
 NOT_CREATED = "Not created yet"
 
 
@@ -52,11 +61,14 @@ def draw(data: Frame, width: float) -> Picture:
         # The last step's messages date from before the kubelet stopped.
         data = data | {"sends": [], "reports": []}
     picture, is_narrow = Picture(HEIGHT, width=width), width < STACK_BELOW
-    top = _draw_pod_card(picture, data) + 10
-    _draw_components(picture, data, top, width if is_narrow else COLUMN)
-    left, top = (0, top + COLUMN_HEIGHT + 10) if is_narrow else (COLUMN + GUTTER, top)
-    (_draw_calls if data["shows_calls"] else _draw_tasks)(picture, data, left, top)
-    _draw_connections(picture, data)
+    picture.put("choice", 0 if is_narrow else width - CHOICE_WIDTH, 1, CHOICE_WIDTH, 26, "")
+    top = _add_api_server(picture, data) + NODE_TOP - BAR_HEIGHT
+    _add_components(picture, data, top)
+    x, y = (MARGIN, top + 212) if is_narrow else (MARGIN + COLUMN + GUTTER, top + MARGIN)
+    add_content = _add_calls if data["shows_calls"] else _add_pod
+    bottom = add_content(picture, data, x, y, width - x - MARGIN)
+    _add_node(picture, data, top, bottom + 8 - top)
+    _add_connections(picture, data)
     return picture
 
 
@@ -64,180 +76,181 @@ def _is_kubelet_stopped(data: Frame) -> bool:
     return f"kubelet/{data['node'] or data['bound']}" in data["stopped"]
 
 
-def _draw_pod_card(picture: Picture, data: Frame) -> float:
-    """Draw the pod and its status, with room for the choice of pod. Return the bottom edge."""
-    width, (state, word) = picture.width, data["stored"]
-    x, y, h = (12, 60, 104) if width < STACK_BELOW else (CHOICE_WIDTH + 74, 29, 48)
-    has_failed = bool(data["outage"]) or state == "failed"
-    body = draw_card(0, 0, width, h)
-    if has_failed:
-        body, x = body + draw_verdict(x + 6, y - 5, passed=False), x + 22
-    if data["outage"]:
-        room = width - x - 12
-        y -= 8 * (measure_text(data["outage"], 13) > room)
-        body += draw_paragraph(x, y, data["outage"], room, max_lines=h // 24, fill="deep-alarm")[0]
-    else:
-        notes = {"ready": " and Ready", "working": ", not Ready"}
-        status = word + notes.get(state, "") * (word == "Running")
-        status += ", as last reported" * (bool(data["node"]) and _is_kubelet_stopped(data))
-        ink = "deep-alarm" if has_failed else "ink"
-        body += draw_label(x, y, status, width - x - 12, size=14, bold=True, fill=ink)
-    picture.put("card", 0, 0, width, h, body, layer=GROUND)
-    symbol = data["real_state"] or get_pod_symbol(state, word)
-    body = translate_markup(18, 18, draw_pod(symbol, 17, data["tone"]))
-    named: Frame = {"kind": "Pod", "name": data["pod"], "label": f"Pod {data['pod']}, {word}"}
-    picture.put("pod", 10, 7, 36, 36, body, state=symbol, **named)
-    return h
+def _format_status(state: str, word: str) -> str:
+    notes = {"ready": " and Ready", "working": ", not Ready"}
+    return word + notes.get(state, "") * (word == "Running")
 
 
-def _find_current_task(data: Frame) -> str:
-    """Return the name of the task that the kubelet is busy with or stuck on, if it is running."""
-    names = [task["name"] for task in data["tasks"] if task["state"] in ("working", "failed")]
-    return names[-1] if names and not _is_kubelet_stopped(data) else ""
+def _add_api_server(picture: Picture, data: Frame) -> float:
+    """Draw the API server with the status that it has for the pod. Return the bottom edge."""
+    is_narrow, is_stopped = picture.width < STACK_BELOW, data["server"] in data["stopped"]
+    top, w, h = 0, picture.width - CHOICE_WIDTH - 12, BAR_HEIGHT
+    x, y = 104, 18.5
+    if is_narrow:
+        top, w, h, x, y = 36, picture.width, 46, 12, 36
+    status = _format_status(*data["stored"])
+    before = _format_status(*data["stored_before"] or data["stored"])
+    ink = "ink" if before == status else MARK_INKS[CHANGED]
+    words = f"status: {status}" if data["exists"] else status
+    if is_stopped:
+        words = "stopped"
+    elif before != status and measure_text(f"{before} → {status}", 12) < w - x - 10:
+        words = f"{before} → {status}"
+    elif data["node"] and (_is_kubelet_stopped(data) or not data["can_report"]):
+        words += ", as last reported"
+    is_active = any(message["source"] == "api" for (message,) in data["sends"])
+    body = diagram.draw_component(w, h, "API server", "api", active=is_active, stopped=is_stopped)
+    ink = "deep-alarm" if is_stopped or data["stored"][0] == "failed" else ink
+    body += draw_label(x, y, words, w - x - 10, fill=ink)
+    named: Frame = {"kind": "component", "name": data["server"], "label": f"API server, {words}"}
+    state = "stopped" if is_stopped else ""
+    picture.put("api", 0, top, w, h, body, stands_for=("apiserver-*",), state=state, **named)
+    return top + h
 
 
-def _draw_components(picture: Picture, data: Frame, top: float, w: float) -> None:
-    """Draw the API server above the node, which contains the kubelet and the runtime."""
+def _add_node(picture: Picture, data: Frame, top: float, h: float) -> None:
     node = data["node"] or data["bound"]
     is_off = f"kernel/{node}" in data["stopped"]
-    status = "is off" if is_off else ""
-    body = diagram.draw_node_frame(w, 200, node or "No node yet", status=status, failed=is_off)
-    named: Frame = {"kind": "Node", "name": node, "label": f"Node {node} {status}"} if node else {}
-    picture.put("node", 0, top + 72, w, 200, body, layer=GROUND, **named)
-    actors = {message["source"] for beat in data["sends"] for message in beat}
-    if not actors and (task := _find_current_task(data)):
-        has_failed = any(one["state"] == "failed" for one in data["tasks"])
-        actors = {"kubelet", "runtime"} if task in RUNTIME_TASKS and not has_failed else {"kubelet"}
-    kubelet, runtime = data.get("stand_in", "kubelet"), data["flavour"] or "runtime"
-    for key, title, role, component, x, y, h in (
-        ("api", "API server", "", data["server"], 0, 0, 34),
-        ("kubelet", kubelet, "manages the pod", f"kubelet/{node}", 10, 102, 46),
-        ("runtime", runtime, "runs its containers", f"runtime/{node}", 10, 186, 50),
+    body = diagram.draw_node_frame(picture.width, h, "", failed=is_off)
+    body += draw_label(12, 20, node or "No node yet", COLUMN - 22, size=14, bold=True)
+    label = f"Node {node}" + " is off" * is_off
+    named: Frame = {"kind": "Node", "name": node, "label": label} if node else {}
+    picture.put("node", 0, top, picture.width, h, body, layer=GROUND, **named)
+    # Its height depends on the pod, but it lies behind the pod.
+    picture.pieces.insert(0, picture.pieces.pop())
+
+
+def _add_components(picture: Picture, data: Frame, top: float) -> None:
+    node, is_narrow = data["node"] or data["bound"], picture.width < STACK_BELOW
+    actors = {message["source"] for (message,) in data["sends"]}
+    if data["is_acting"]:
+        actors.add("kubelet")
+    restarts = compute("sum", *(row["facts"]["restarts"] for row in data["containers"]))
+    count = plural(restarts["value"], "restart") if restarts["value"] else "no restarts"
+    images = data["interior"]["images"] or ["runs containers"]
+    for key, title, lines, y, h in (
+        ("kubelet", data.get("stand_in", "kubelet"), [count] if data["node"] else [], 34, 46),
+        ("runtime", data["flavour"] or "runtime", images, 116 if is_narrow else 146, 63),
     ):
+        component = f"{key}/{node}"
         is_stopped = component in data["stopped"]
+        if is_stopped:
+            lines = ["powered off" if f"kernel/{node}" in data["stopped"] else "stopped"]
         body = diagram.draw_component(
-            w - 2 * x,
-            h,
-            f"{title} is stopped" if is_stopped and not role else title,
-            "kubelet" if role else "api",
-            lines=["stopped" if is_stopped else role] if role else (),
-            active=key in actors,
-            stopped=is_stopped,
+            COLUMN, h, title, "kubelet", lines=lines, active=key in actors, stopped=is_stopped
         )
         picture.put(
             key,
-            x,
+            MARGIN,
             top + y,
-            w - 2 * x,
+            COLUMN,
             h,
             body,
-            stands_for=(component if role else "apiserver-*",),
+            stands_for=(component,),
             kind="component",
-            name=component if node or not role else "",
+            name=component if node else "",
             state="stopped" if is_stopped else "",
-            label=f"{title} on {node}" if role else title,
+            label=f"{title} on {node}",
+            facts=(restarts,) if key == "kubelet" else (),
         )
 
 
-def _draw_tasks(picture: Picture, data: Frame, left: float, top: float) -> None:
-    """Draw a row for each task. A long result gets a second line, as long as there is room."""
-    w, is_narrow, tasks = picture.width - left, picture.width < STACK_BELOW, data["tasks"]
-    if not data["node"]:
-        text = explain_missing_pod(data)
-        tasks = [tasks[0] | {"text": text, "facts": [constant(text)]}, *tasks[1:]]
-    x = 34 if is_narrow else TITLE_WIDTH + 22
-    is_busy = bool(_find_current_task(data))
-    lines = {task["name"]: 1 for task in tasks}
-    for task in sorted(tasks, key=lambda task: task["state"] != "failed"):
-        spare = 3 if is_narrow else len(tasks) + 2 - sum(lines.values())
-        lines[task["name"]] += min(max(len(wrap_text(task["text"], w - x - 10, 13)) - 1, 0), spare)
-    extra = LINE_HEIGHT * (sum(lines.values()) - len(tasks))
-    pitch = 32 if is_narrow else (COLUMN_HEIGHT + 4 - extra) / len(tasks)
-    for number, task in enumerate(tasks, 1):
-        state, count = task["state"], lines[task["name"]]
-        drop = LINE_HEIGHT * (is_narrow and bool(task["text"]))
-        h, y = pitch - 4 + LINE_HEIGHT * (count - 1) + drop, pitch / 2 + 2.5
-        tone = "alarm" if state == "failed" else "kubelet" if state == "working" and is_busy else ""
-        has_begun = state not in ("ahead", "quiet")
-        ink = f"deep-{tone}" if tone else "ink" if has_begun else "muted"
-        body = draw_card(0, 0, w, h, tone=tone, active=bool(tone), failed=state == "failed")
-        body += draw_label(12, y, str(number), 12, fill="muted")
-        body += draw_label(28, y, task["title"], TITLE_WIDTH - 30, bold=has_begun, fill=ink)
-        if state in ("ready", "failed"):
-            body += draw_verdict(x - 14, y + drop - 4.5, passed=state == "ready", r=7)
-        ink = "deep-alarm" if state == "failed" else "ink" if has_begun else "muted"
-        body += draw_paragraph(x, y + drop, task["text"], w - x - 10, max_lines=count, fill=ink)[0]
-        if task["name"] == "ready" and has_begun:
-            body += _draw_probe_results(data, x + measure_text(task["text"], 13), w, y + drop)
-        picture.put(
-            f"station/{task['name']}",
-            left,
-            top,
-            w,
-            h,
-            body,
-            kind="station",
-            name=task["name"],
-            state=state,
-            label=f"{task['title']}: {task['text'] or 'nothing yet'}",
-            facts=(*task["facts"], constant(number)),
-            stands_for=tuple(row["name"] for row in data["containers"]),
-        )
-        top += h + 4
+def _add_pod(picture: Picture, data: Frame, x: float, y: float, w: float) -> float:
+    """Draw the pod, whose outline is its sandbox. Return the bottom edge."""
+    pod, is_narrow = data["interior"], picture.width < STACK_BELOW
+    left, room = x + MARGIN, w - 2 * MARGIN
+    _add_heading(picture, data, left, y + 5, room)
+    bottom = add_interior(picture, pod, left, y + (60 if is_narrow else 39), room)
+    note = data["outage"] or (pod["note"] if data["node"] else explain_missing_pod(data))
+    if note:
+        ink = "deep-alarm" if data["outage"] or pod["has_failed"] else "ink"
+        lines = 2 if pod["containers"] and not is_narrow else 6
+        top = bottom + 3 if pod["containers"] else y + 60
+        body, height = draw_paragraph(0, 12, note, room, max_lines=lines, size=12, fill=ink)
+        picture.put("note", left, top, room, height, body, facts=(constant(note),))
+        bottom = top + height
+    h = bottom + MARGIN - y if is_narrow else POD_HEIGHT
+    if pod["mark"] in (GONE, REFUSED):
+        body = draw_marked_box(0, 0, w, h, pod["mark"], radius=12)
+    elif pod["has_sandbox"]:
+        fill, edge = diagram.get_tint(data["tone"]), diagram.get_deep_shade(data["tone"])
+        body = draw_rect(0, 0, w, h, radius=12, fill=fill, stroke=edge, width=2)
+    else:
+        body = draw_rect(0, 0, w, h, radius=12, stroke="line", width=1, dash="1 3")
+    body += draw_badge(w - 14, 0, pod["mark"])
+    names = tuple(row["name"] for row in data["containers"])
+    picture.put("sandbox", x, y, w, h, body, layer=GROUND, stands_for=names)
+    return y + h
 
 
-def _draw_probe_results(data: Frame, left: float, right: float, y: float) -> str:
-    """Draw the latest results of a probe, preferably a failing one, with the newest last."""
-    probes = chain.from_iterable(row["ticks"].values() for row in data["containers"])
-    ticks: list[Frame] = max(probes, key=is_failing, default=[])
-    count = min(MAX_TICKS, max(int((right - left - 24) // 15), 0))
-    return "".join(
-        draw_verdict(right - 18 - 15 * age, y - 4.5, passed=tick["good"], r=5)
-        for age, tick in enumerate(ticks[::-1][:count])
+def _add_heading(picture: Picture, data: Frame, x: float, y: float, room: float) -> None:
+    """Draw the pod's symbol and name, and its sandbox's address."""
+    words, (state, word) = data["interior"]["sandbox"], data["stored"]
+    is_narrow, w = picture.width < STACK_BELOW, min(measure_text(words, 12) + 1, room)
+    body = draw_label(0, 13, words, w, size=12, fill="ink")
+    place = (x, y + 26) if is_narrow else (x + room - w, y + 4)
+    picture.put(
+        "address", *place, w, 18, body, kind="station", name="sandbox, address", label=words
     )
+    title = f"Pod {data['pod'].removeprefix('default/')}"
+    w = min(measure_text(title, 14, True) + 31, room if is_narrow else room - w - 10)
+    symbol = data["real_state"] or get_pod_symbol(state, word)
+    body = translate_markup(12, 13, draw_pod(symbol, 11, data["tone"]))
+    body += draw_label(30, 18, title, w - 30, size=14, bold=True)
+    named: Frame = {"kind": "Pod", "name": data["pod"], "label": f"Pod {data['pod']}, {word}"}
+    picture.put("pod", x, y, w, 26, body, state=symbol, **named)
 
 
-def _draw_calls(picture: Picture, data: Frame, left: float, top: float) -> None:
-    """List the latest CRI calls, with the runtime's steps for each."""
-    w, calls = picture.width - left, data["calls"][-6:]
+def _add_calls(picture: Picture, data: Frame, left: float, top: float, w: float) -> float:
+    """List the latest CRI calls, with the runtime's steps for each. Return the bottom edge."""
+    calls = data["calls"]
     if not calls:
         picture.add("calls", left, top, diagram.draw_heading(12, 22, "No calls yet", w))
     for index, call in enumerate(calls):
         name = f"{call['title']} {call['subject']}".strip()
         is_new, steps = call["event"] == data["focus"], " › ".join(call["steps"])
-        body = diagram.draw_component(w, 43, name, "kubelet", lines=[steps], active=is_new)
+        body = draw_card(0, 0, w, 31, tone="kubelet" if is_new else "", radius=6)
+        body += draw_label(10, 13 if steps else 20, name, w - 20, size=12, bold=True)
+        body += draw_label(10, 27, steps, w - 20, size=12, fill="muted")
         named: Frame = {"kind": "call", "name": call["call"], "label": name, "event": call["event"]}
-        y, facts = top + 45.8 * index, tuple(call["facts"])
-        picture.put(f"call/{call['event']}", left, y, w, 43, body, facts=facts, **named)
+        y, facts = top + 32.5 * index, tuple(call["facts"])
+        picture.put(f"call/{call['event']}", left, y, w, 31, body, facts=facts, **named)
+    return top + POD_HEIGHT
 
 
-def _draw_connections(picture: Picture, data: Frame) -> None:
-    """Link the kubelet to the API server, the runtime and its task, and draw the messages."""
+def _add_connections(picture: Picture, data: Frame) -> None:
+    """Link the kubelet to the API server and the runtime, and draw the step's messages."""
     pieces = {piece.key: piece for piece in picture.pieces}
-    kubelet = pieces["kubelet"]
-    x, side = kubelet.x + kubelet.w - 16, get_port(kubelet, "right")
+    kubelet, runtime, pod = pieces["kubelet"], pieces["runtime"], pieces.get("sandbox")
+    x, api_y = kubelet.x + kubelet.w - 12, pieces["api"].y + pieces["api"].h
     routes = {
-        "api": [(x, kubelet.y), (x, pieces["api"].y + pieces["api"].h)],
-        "runtime": [(x, kubelet.y + kubelet.h), (x, pieces["runtime"].y)],
+        "api": [(x, kubelet.y), (x, api_y)],
+        "runtime": [(x, kubelet.y + kubelet.h), (x, runtime.y)],
     }
-    if picture.width >= STACK_BELOW and not data["shows_calls"]:
-        for key in (f"station/{task['name']}" for task in data["tasks"]):
-            end, bend = get_port(pieces[key], "left"), COLUMN + GUTTER / 3
-            routes[key] = [side, (bend, side[1]), (bend, end[1]), end]
-    picture.add("links", 0, 0, "".join(map(diagram.draw_link, routes.values())), layer=LINES)
-    labels = {"api": f"status: {data['reports'][-1]['text']}"} if data["reports"] else {}
+    links = "".join(map(diagram.draw_link, routes.values()))
+    if pod:
+        routes["sandbox"] = _route_to_pod(kubelet, pod, 50)
+        links += diagram.draw_link(_route_to_pod(runtime, pod, 24))
+    picture.add("links", 0, 0, links, layer=LINES)
+    if _is_kubelet_stopped(data) or not data["can_report"]:
+        body = draw_verdict(0, 0, passed=False, r=7)
+        body += draw_label(12, 4, "no status reports", 160, size=12, fill="deep-alarm")
+        picture.add("reports", x, api_y + 13, body)
+        del routes["api"]
     for beat, (message,) in enumerate(() if data.get("still") else data["sends"], 1):
         ends = [
-            "station/ready" if end.startswith("container/") else end
+            "sandbox" if end.startswith("container/") else end
             for end in (message["source"], message["target"])
         ]
         is_sent = ends[0] == "kubelet"
-        if (other := ends[is_sent]) not in routes or (beat > 1 and other == "station/ready"):
+        if (other := ends[is_sent]) not in routes or (beat > 1 and other == "sandbox"):
             continue
         if other == "api" and not is_sent and len(data["sends"]) > beat:
             continue
-        labels.pop(other, "")
-        words = message["text"] if other in ("api", "runtime") else ""
+        words = "" if other == "sandbox" else message["text"]
+        room = picture.width - x - 10 if other == "api" else x - 14
+        offset = 8 + min(measure_text(words, 12) + 8, room) / 2
+        middle = (kubelet.y + kubelet.h + runtime.y) / 2
         diagram.add_arrow(
             picture,
             ends[0],
@@ -247,15 +260,16 @@ def _draw_connections(picture: Picture, data: Frame) -> None:
             receiver=message["receiver"],
             tone="api" if ends[0] == "api" else "kubelet",
             words=words,
-            at=(
-                x - 10 - min(measure_text(words, 12), x - 18) / 2,
-                routes[other][-1][1] + (19 if other == "api" else -19),
-            ),
-            room=x - 10,
+            at=(x + offset, api_y + 13) if other == "api" else (x - offset, middle),
+            room=room,
             dashed=message.get("watch", False),
             failed=message.get("stop", False),
             beat=beat,
         )
-    if "api" in labels:
-        body = draw_label(x - 10, 23, labels["api"], x - 10, size=12, fill="muted", anchor="end")
-        picture.add("reports", 0, routes["api"][-1][1], body)
+
+
+def _route_to_pod(component: Piece, pod: Piece, reach: float) -> list[diagram.Point]:
+    x, y = get_port(component, "right")
+    if pod.x > x:
+        return [(x, y), (pod.x, y)]
+    return [(x, y), (x + reach, y), (x + reach, pod.y)]

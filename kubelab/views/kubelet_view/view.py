@@ -17,10 +17,10 @@ from kubelab.api.objects import Obj, get
 from kubelab.explain.chapter import STATE, STEP, Chapter
 from kubelab.explain.cut import Cut
 from kubelab.explain.holds import list_holds
-from kubelab.explain.index import index_of
+from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.outages import Outages
 from kubelab.explain.past import find_object
-from kubelab.explain.story import Story
+from kubelab.explain.story import Story, get_story
 from kubelab.explain.transitions import explain_unschedulable
 from kubelab.sim.kernel import Event
 from kubelab.sim.reasons import Subject
@@ -29,6 +29,7 @@ from kubelab.sim.tree import EMPTY
 from kubelab.views.architecture_view.pod_rows import get_pod_state
 from kubelab.views.core import health
 from kubelab.views.core.arguments import find_similar_pods, parse_pod_name
+from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.decisions import is_decision
 from kubelab.views.core.desk import get_desk
@@ -38,7 +39,11 @@ from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.core.workload_colors import get_workload_colors
 from kubelab.views.kubelet_view import lives, station, strip
-from kubelab.views.kubelet_view.chapters import describe_pod, find_causing_pod, list_pod_chapters
+from kubelab.views.kubelet_view.chapters import describe_pod, list_pod_chapters
+from kubelab.views.kubelet_view.containers import stop_container
+from kubelab.views.kubelet_view.duties import add_duties
+from kubelab.views.kubelet_view.events import list_pod_events
+from kubelab.views.kubelet_view.interior import describe_interior
 from kubelab.views.kubelet_view.life import (
     CALLS,
     CREATE_HINT,
@@ -47,7 +52,6 @@ from kubelab.views.kubelet_view.life import (
     get_pod,
     to_cri_name,
 )
-from kubelab.views.kubelet_view.tasks import list_tasks, summarize_probes
 from kubelab.views.scheduler_view.queue import find_obstacle
 
 # CRI calls that only query state.
@@ -58,6 +62,8 @@ MAX_CALLS, MAX_REPORTS = 8, 7
 MAX_REPORT_EVENTS = 100
 NODE_ROLES = ("kernel", "kubelet", "runtime")
 MISSING_SOURCE = re.compile(r'(secret|configmap) "([^"]+)" not found')
+
+Message = dict[str, Any]
 
 
 def kubelet(
@@ -192,12 +198,12 @@ def _list_pods(
 def _describe_life(
     cluster: ClusterLike, cursor: Cursor, pod: str, moment: SnapshotLike, outages: Outages
 ) -> dict[str, Any]:
-    numbers = index_of(cluster, "pods", get_pod).list_until(pod, cursor.event)
+    numbers = list_pod_events(cluster, pod, cursor.event)
     numbers = _select_on_one_node(cluster.trace, numbers, cursor)
-    numbers = sorted([*numbers, *_list_pull_starts(cluster, pod, numbers, cursor.event)])
     numbers = list(filter(cursor.get_cut().includes, numbers))
     now_ns = get_time_ns(cluster.trace, cursor)
-    life = _replay_lifecycle(cluster, pod, numbers, cursor.get_cut(), now_ns)
+    replay = partial(_replay_lifecycle, cluster, pod, now_ns, _find_start(cluster, cursor))
+    life = replay(numbers, cursor.get_cut(), moment)
     obj = find_object(moment, "Pod", pod)
     # A question's commands may be about to create the pod.
     absent = strip.NOT_CREATED if get_desk(cluster).experiment else "No such pod"
@@ -230,11 +236,11 @@ def _describe_life(
         data["stand_in"] = name
     data["flavour"] = getattr(runtime, "flavour", "")
     data["chain"] = list(getattr(runtime, "chain", ()))
-    if cursor.focus and cursor.shows != STATE and cursor.focus in numbers:
-        data["sends"] = build_messages(cluster.trace[cursor.focus - 1])
-        data["sends"] += _find_report(cluster.trace, cursor, life["reports"])
-        earlier = [number for number in numbers if number < cursor.focus]
-        data["was"] = _replay_lifecycle(cluster, pod, earlier, Cut(cursor.focus - 1), now_ns)
+    data["is_acting"] = bool(cursor.chapter and cursor.chapter.actor == f"kubelet/{life['node']}")
+    data["sends"] = _list_messages(cluster.trace, cursor, pod, numbers, life["reports"])
+    if data["sends"]:
+        before = cursor.get_cut().before or Cut(data["sends"][0][0]["event"] - 1)
+        data["was"] = replay(filter(before.includes, numbers), before, before.read_store(cluster))
     return data
 
 
@@ -247,25 +253,41 @@ def _select_on_one_node(trace: Trace, numbers: Sequence[int], cursor: Cursor) ->
     marks = [one for one in events if one.detail.get("arrives")]
     marks += [one for one in events if one.id == cursor.focus and cursor.shows == STEP]
     node = marks[-1].target.partition("/")[2] if marks else ""
-    return [one.id for one in events if node in ("", one.target.partition("/")[2])]
-
-
-def _list_pull_starts(
-    cluster: ClusterLike, pod: str, numbers: Sequence[int], until: int
-) -> list[int]:
-    """Find the events that begin a pull for a pod. They name only the image."""
-    if not numbers:
-        return []
-    trace, index = cluster.trace, index_of(cluster, "pulls", _get_pulling_node)
     return [
-        number
-        for number in index.list_until(trace[numbers[0] - 1].target.partition("/")[2], until)
-        if number > numbers[0] and find_causing_pod(trace, trace[number - 1]) == pod
+        one.id
+        for one in events
+        if node in ("", one.target.partition("/")[2]) or "memory_mib" in one.detail
     ]
 
 
-def _get_pulling_node(event: Event) -> str:
-    return event.target.partition("/")[2] if event.detail.get("pulls") else ""
+def _find_start(cluster: ClusterLike, cursor: Cursor) -> int:
+    """Return the first event whose changes are marked. A set-up is not part of any story."""
+    journal, experiment = get_journal(cluster), get_desk(cluster).experiment
+    if journal.is_task and journal.is_at_start:
+        return cursor.event + 1
+    start = get_story(cluster, cursor.event).start
+    return max(start, min(experiment.since, cursor.event) + 1) if experiment else start
+
+
+def _list_messages(
+    trace: Trace, cursor: Cursor, pod: str, numbers: Sequence[int], reports: Sequence[Message]
+) -> list[list[Message]]:
+    """Return the messages of a step, or those with which a chapter does its part for a pod."""
+    if cursor.shows == STATE:
+        return []
+    if cursor.chapter:
+        own = [one for one in cursor.chapter.milestones if one.target == Subject("Pod", pod)]
+        if not own or own[-1].actor.partition("/")[0] != "kubelet":
+            return []
+        event = trace[own[-1].event - 1]
+        if own[-1].kind is MilestoneKind.MOUNTED:
+            return []
+        if event.target.startswith(("kubelet/", "runtime/")):
+            return build_messages(event)
+        return _find_report(trace, cursor, reports)
+    if cursor.focus not in numbers:
+        return []
+    return build_messages(trace[cursor.focus - 1]) + _find_report(trace, cursor, reports)
 
 
 def _describe_outage(
@@ -277,6 +299,7 @@ def _describe_outage(
     server = next(iter(reachable), "apiserver-1")
     stopped = sorted(outages.stopped & {server, *(f"{role}/{node}" for role in NODE_ROLES)})
     data = {"server": server, "stopped": stopped, "outage": "", "real_state": ""}
+    data["can_report"] = not (node and outages.members) or outages.can_write(f"kubelet/{node}")
     stored = get_pod_state(obj) if obj else ("leaving", "that it is deleted")
     state, word = outages.correct_pod(pod, node, *stored)
     if life["station"] == "gone" or stored[0] == "stopped":
@@ -296,11 +319,13 @@ def _describe_outage(
     if state != "unreported":
         ended = {"state": "stopped", "word": "not running"}
         data["containers"] = [row | ended for row in life["containers"]]
-        changes = {"start": ("failed", "not running"), "ready": ("quiet", "")}
-        data["tasks"] = [
-            task | dict(zip(("state", "text"), changes.get(task["name"], ()), strict=False))
-            for task in life["tasks"]
-        ]
+        for container in life["interior"]["containers"]:
+            if container["state"] in ("ready", "working"):
+                stop_container(container, "not running")
+    if f"kernel/{node}" in stopped:
+        life["interior"].update(has_sandbox=False, sandbox="no sandbox")
+        for volume in life["interior"]["volumes"]:
+            volume.update(state="absent", text="not in use", mark="")
     return data | {"outage": note, "real_state": state}
 
 
@@ -311,10 +336,16 @@ def _changes_pod(event: Event) -> bool:
 
 
 def _replay_lifecycle(
-    cluster: ClusterLike, pod: str, numbers: Iterable[int], cut: Cut, now_ns: int
+    cluster: ClusterLike,
+    pod: str,
+    now_ns: int,
+    marked_from: int,
+    numbers: Iterable[int],
+    cut: Cut,
+    store: SnapshotLike,
 ) -> dict[str, Any]:
     """Return the lifecycle at a cut as plain data, given the pod's events."""
-    until, obj = cut.end, find_object(cut.read_store(cluster), "Pod", pod)
+    until, obj = cut.end, find_object(store, "Pod", pod)
     life, events = PodLifecycle(pod), [cluster.trace[number - 1] for number in numbers]
     arrivals = [at for at, event in enumerate(events) if event.detail.get("arrives")]
     events = events[max(arrivals, default=0) :]
@@ -329,9 +360,18 @@ def _replay_lifecycle(
     at, last = life.station, max([STAGES.index(name) for name in life.done], default=0)
     if obj is None and events:
         obj = find_object(cluster.at(event=events[0].id), "Pod", pod)
+    experiment = get_desk(cluster).experiment
+    if obj is None and experiment and experiment.subject.get("pod") == pod:
+        obj = experiment.announced_pod
+    earlier = find_object(cluster.at(event=marked_from - 1), "Pod", pod)
+    if get(earlier, "metadata", "uid") != get(obj, "metadata", "uid"):
+        earlier = None
     holds = list_holds(cluster, until, Subject("Pod", pod))
     return {
-        "tasks": list_tasks(life, get(obj, "spec", default=EMPTY), holds, now_ns),
+        "interior": describe_interior(
+            life, obj or EMPTY, store, holds, earlier=earlier, start=marked_from, now_ns=now_ns
+        ),
+        "stored_before": list(get_pod_state(earlier)) if earlier else None,
         "node": life.node,
         "phase": life.phase,
         "address": life.address,
@@ -464,6 +504,8 @@ def _describe_pod(data: dict[str, Any]) -> Words:
     )
     if data["outage"]:
         alt += f" {data['outage']}"
+    elif data["interior"]["note"] and not waits:
+        alt += f" {data['interior']['note'].rstrip('.')}."
     if strip.is_restored(data):
         alt += " The stages that are marked as earlier come from the pod's stored status."
     stations = tuple(
@@ -482,10 +524,10 @@ def _describe_pod(data: dict[str, Any]) -> Words:
     calls = tuple(
         (row["title"], row["container"], ", ".join(row["steps"])) for row in data["calls"]
     )
-    work = tuple((task["title"], task["text"]) for task in data["tasks"] if task["text"])
+    volumes = tuple((one["title"], one["text"]) for one in data["interior"]["volumes"])
     tables = (
         Table("Stages", ("stage", "state"), stations),
-        Table("The kubelet's work", ("task", "result"), work),
+        Table("Volumes and variables", ("source", "state"), volumes),
         Table("Containers", ("container", "state", "restarts", "image", "probes"), lanes),
         Table("Runtime calls", ("call", "container", "steps"), calls),
     )
@@ -495,6 +537,20 @@ def _describe_pod(data: dict[str, Any]) -> Words:
         sentence=sentence if data["phase"] else "",
         tables=tuple(table for table in tables if table.rows),
     )
+
+
+def summarize_probes(ticks: dict[str, list[dict[str, Any]]]) -> str:
+    """Summarize the latest result of each of a container's probes."""
+    out = []
+    for probe, row in ticks.items():
+        last = row[-1]
+        word = "passes" if last["good"] else f"failed {last['row']} of {last['threshold']} in a row"
+        if not last["good"] and last["row"] > last["threshold"]:
+            word = f"failed {last['row']} times in a row"
+        if last.get("is_old"):
+            word = f"{'passed' if last['good'] else 'failed'} before the restart"
+        out.append(f"{probe} {word}")
+    return ", ".join(out)
 
 
 def _format_stage_state(row: dict[str, Any], at: str) -> str:
@@ -513,8 +569,12 @@ def list_chapters(
     cluster: ClusterLike, story: Story, options: Mapping[str, object]
 ) -> list[Chapter]:
     """Return the chapters for one pod, or the whole story if no pod was chosen."""
-    pod = options["pod"]
-    return list_pod_chapters(cluster, story, str(pod)) if pod else story.list_chapters(cluster)
+    pod = str(options["pod"] or "")
+    chapters = list_pod_chapters(cluster, story, pod) if pod else story.list_chapters(cluster)
+    known = story.outline.duties
+    if pod not in known or known[pod][:2] != (story.seen, chapters):
+        known[pod] = story.seen, chapters, add_duties(cluster, story, chapters, pod)
+    return list(known[pod][2])
 
 
 def describe_outcome(cluster: ClusterLike, options: Mapping[str, object]) -> str:

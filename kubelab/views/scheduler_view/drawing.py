@@ -104,9 +104,9 @@ def _add_pod(picture: Picture, data: Frame) -> None:
     picture.put("pod", 0, 0, x + room, 32, body, label=name, state=status, **named)
     # Once there is a decision, the sliders show the requests and the priority.
     rules = data["needs"][1:]
-    if data["decided"]:
+    if data["decided"] or not data["priority"]:
         rules = [need for need in rules if need["field"] != "priority"]
-    else:
+    if not data["decided"]:
         requests = data["needs"][0]
         body = draw_label(0, 0, requests["text"], picture.width - 76)
         picture.add("requests", 62, 86 if is_stacked else 53, body, facts=tuple(requests["facts"]))

@@ -192,6 +192,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "requests": {
             name: requested.requests.get_quantity(name) if requested else 0 for name in RESOURCES
         },
+        "priority": get(scene.pod, "spec", "priority"),
         "gates": [],
         "winner": None,
         "scale": [],
@@ -367,7 +368,6 @@ def _describe_decision(scene: Scene, record: DecisionRecord, part: int | None) -
         "cpu": requests["cpu"]["value"] or 0,
         "largest_cpu": max([usage[1] for usage in (record.get("usage") or {}).values()] + [0]),
         "largest_memory": max([usage[3] for usage in (record.get("usage") or {}).values()] + [0]),
-        "priority": get(scene.pod, "spec", "priority"),
         "node": record.get("node"),
         "winner": record.get("node") if done else None,
         "message": (record.get("message") or "") if done else "",

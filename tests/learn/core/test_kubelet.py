@@ -12,20 +12,26 @@ from tests.learn.core.playing import (
 from tests.views.test_controls import Page
 
 
-def read_rows(page):
-    return {task["title"]: task["text"] for task in page.live.view.frame["tasks"]}
+def read_pod(page):
+    return page.live.view.frame["interior"]
 
 
 def test_a_pod_gets_its_secret_one_sandbox_and_two_containers():
     page = run_cell("kubelet/start")
-    assert "Sandbox" in page.live.view.picture().svg()
-    tell(page)
-    rows = read_rows(page)
-    assert list(rows)[:4] == ["Admission", "Volumes", "Sandbox", "Image"]
-    assert rows["Volumes"] == "mounted Secret db and the service account token"
-    assert rows["Sandbox"].startswith("gave the pod the IP address")
-    assert rows["Start"] == "web and cache: running"
-    assert "status: Ready" in page.live.view.picture().svg()
+    assert "no sandbox" in page.live.view.picture().svg()
+    assert_in_order(
+        tell(page),
+        "fetches Secret db",
+        "mounts Secret db",
+        "gets a sandbox",
+        "container web",
+        "Ready",
+    )
+    pod = read_pod(page)
+    assert [one["title"] for one in pod["volumes"]] == ["Secret db", "service account token"]
+    assert pod["sandbox"].startswith("sandbox · 10.244.")
+    assert [one["text"] for one in pod["containers"]] == ["running", "running"]
+    assert "status: Running and Ready" in page.live.view.picture().svg()
     assert page.use("calls") == ""
     calls = [call["title"] for call in page.live.view.frame["calls"]]
     assert calls == ["RunPodSandbox", *["PullImage", "CreateContainer", "StartContainer"] * 2]
@@ -36,18 +42,18 @@ def test_a_pod_waits_for_its_secret_without_a_sandbox():
     page = run_cell("kubelet/no-secret")
     assert tell(page)[-1].count("cannot mount") == 1
     assert page.live.view.frame["stored"][1] == "ContainerCreating"
-    assert 'secret "db" not found' in read_rows(page)["Volumes"]
-    assert read_rows(page)["Sandbox"] == ""
+    assert 'secret "db" not found' in read_pod(page)["note"]
+    assert read_pod(page)["sandbox"] == "no sandbox"
     follow_suggestion(page)
     assert press_end(page).startswith("Pod app is Ready")
 
 
 def test_only_the_first_restart_is_immediate():
     page = run_cell("kubelet/crash")
-    sandbox = read_rows(page)["Sandbox"]
+    sandbox = read_pod(page)["sandbox"]
     assert "CrashLoopBackOff" not in " ".join(tell(page))
-    assert read_rows(page)["Restart"] == "1 restart of web, after exit code 137"
-    assert read_rows(page)["Sandbox"] == sandbox
+    assert [one["text"] for one in read_pod(page)["containers"]] == ["exit code 137", "running"]
+    assert read_pod(page)["sandbox"] == sandbox
     follow_suggestion(page)
     page.ask("step")
     page.ask("step")
@@ -65,14 +71,14 @@ def test_three_failed_probes_restart_the_container_without_its_file():
     assert_in_order(tell(page), "failed 3 times in a row", "restarts the container")
     assert "stuck" not in follow_suggestion(page)
     press_end(page)
-    assert read_rows(page)["Probes"] == "liveness passes"
+    assert read_pod(page)["containers"][-1]["probes"][0]["results"][-1]
 
 
 def test_the_status_is_stale_until_the_kubelet_returns():
     page = run_cell("kubelet/stale-status")
     assert_in_order(tell(page), "marks node-1 NotReady", "50 s ago", "pod web as not Ready")
     assert "Running" in read_output(page)
-    assert read_rows(page)["Start"] == "not running"
+    assert read_pod(page)["containers"][0]["text"] == "exit code 137"
     assert page.live.view.frame["outage"].endswith("but the API says Running.")
     follow_suggestion(page)
     assert press_end(page).startswith("The kubelet has restarted the container")

@@ -62,7 +62,7 @@ c.run(5)
 views.kubelet(c, "app", by="decision")
 """
     view = notebook.play(source)
-    station = notebook.thing(view, kind="station", name="secrets, volumes")
+    station = notebook.thing(view, kind="station", name="secrets, volumes").first
     assert station.get_attribute("data-state") == "failed"
     words = notebook.drawn(view)
     assert 'secret "db" not found' in words
@@ -74,7 +74,7 @@ views.kubelet(c, "app", by="decision")
     )
     for _ in range(12):
         notebook.press(view, "Step")
-        ready = notebook.thing(view, kind="station", name="start")
+        ready = notebook.thing(view, kind="container")
         if ready.get_attribute("data-state") == "ready":
             break
     assert ready.get_attribute("data-state") == "ready"

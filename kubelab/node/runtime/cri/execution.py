@@ -126,6 +126,7 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
         pid_namespace.link_filesystems(process)
         self.note(program=describe_program(program))
         memory = resource_usage.get_base_memory(container)
+        self.note(base_mib=memory >> 20)
         if config.memory_limit_bytes and memory > config.memory_limit_bytes:
             self.after(OOM_SECONDS, "out_of_memory", container.id)
         self.call_program(container, "start")

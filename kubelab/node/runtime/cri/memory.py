@@ -28,8 +28,17 @@ class MemoryMixin(Component):
         process.acquired_bytes += size
         self.has_varying_memory, self.stirred = True, self.now
         container = self.containers[process.container_id]
-        if 0 < container.config.memory_limit_bytes < resource_usage.get_memory_bytes(container):
+        used = resource_usage.get_memory_bytes(container)
+        if used >> 20 != (used - size) >> 20:
+            self.record_memory(container, used)
+        if 0 < container.config.memory_limit_bytes < used:
             self.kill_for_memory(process)
+
+    def record_memory(self, container: Container, used: int) -> None:
+        """Record the usage by pod and container. One event can change that of several."""
+        pods = self.world.detail.get("memory_mib", {})
+        containers = {**pods.get(container.pod, {}), container.config.name: used >> 20}
+        self.note(memory_mib={**pods, container.pod: containers})
 
     def kill_for_memory(self, process: Process) -> None:
         if OOM_TIMER not in process.timers:

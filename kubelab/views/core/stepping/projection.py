@@ -87,7 +87,8 @@ def _match_own_chapter(view: View, shared: Cursor) -> Cursor:
         if own.kind == chapter.kind == ENDING:
             return shared._replace(chapter=own)
         if set(own.events or [own.end]) & set(chapter.events):
-            return build_chapter_cursor(view.cluster, story, chapters, index)
+            cursor = build_chapter_cursor(view.cluster, story, chapters, index)
+            return cursor._replace(pod=shared.pod) if own == chapter else cursor
     return shared._replace(chapter=None)
 
 

@@ -1,0 +1,41 @@
+"""Find the events in which a node works on a pod."""
+
+from __future__ import annotations
+
+from itertools import takewhile
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.index import index_of
+from kubelab.explain.writers import iter_causes
+from kubelab.sim.kernel import Event
+from kubelab.sim.trace import Trace
+from kubelab.views.kubelet_view.life import get_pod
+
+# The topic of the events that may concern a pod that they do not have as their `pod`.
+SHARED = "*"
+
+
+def list_pod_events(cluster: ClusterLike, pod: str, until: int, first: int = 0) -> list[int]:
+    """Return the IDs of a pod's events from `first` to `until`, in order."""
+    trace = cluster.trace
+    own = index_of(cluster, "pods", get_pod).list_until(pod, until)
+    if not own:
+        return []
+    first = max(first, own[0])
+    shared = index_of(cluster, "shared by pods", _get_topic).iter_backward(SHARED, until)
+    recent = takewhile(lambda number: number >= first, shared)
+    numbers = {number for number in recent if _concerns(trace, trace[number - 1], pod)}
+    return sorted(numbers.union(number for number in own if number >= first))
+
+
+def _get_topic(event: Event) -> str:
+    detail = event.detail
+    return SHARED if "pulls" in detail or "fetched_for" in detail or "memory_mib" in detail else ""
+
+
+def _concerns(trace: Trace, event: Event, pod: str) -> bool:
+    detail = event.detail
+    if detail.get("pulls"):
+        # The beginning of a pull names only the image.
+        return next(filter(None, map(get_pod, iter_causes(trace, event))), "") == pod
+    return pod in detail.get("fetched_for", ()) or pod in detail.get("memory_mib", ())

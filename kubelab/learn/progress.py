@@ -7,6 +7,7 @@ import io
 import re
 from collections.abc import Mapping
 from contextlib import suppress
+from functools import cache
 from html import escape
 from typing import TYPE_CHECKING, Any
 
@@ -35,9 +36,16 @@ if TYPE_CHECKING:
 
 EMPTY_MESSAGE = "No progress yet. Your answers and solved tasks will appear here."
 WHOLE_PATH = "core"
-SINGLE_LESSONS = (*course.CORE_LESSONS, course.PROJECT)
 # A restored entry can have any name, and looking up a URL or an archive would fetch it.
 QUESTION_ID = re.compile(r"[\w -]+/[\w -]+")
+
+
+@cache
+def _read_titles(lesson: str) -> dict[str, str]:
+    """Return the titles of a core lesson's tasks by ID. A report needs them at every refresh."""
+    pack = read_pack(course.CORE_FOLDER / lesson)
+    items = [load_item(pack, name) for name in pack.order or pack.files]
+    return {item.id: item.title for item in items if item.kind == TASK}
 
 
 class ProgressReport(work.WithButtons):
@@ -53,13 +61,12 @@ class ProgressReport(work.WithButtons):
         self, entries: dict[str, dict[str, Any]], remark: str = "", lesson: str = ""
     ) -> None:
         self.entries, self.remark, self.lesson = entries, remark, lesson
+        # The project has a report at its top, and another at its end.
+        self.replaces_same_text = lesson != course.PROJECT
 
     def _list_tasks(self, lesson: str) -> list[tuple[str, bool]]:
         """Return the title of each task of a core lesson, and whether it is solved."""
-        pack = read_pack(course.CORE_FOLDER / lesson)
-        items = [load_item(pack, name) for name in pack.order or pack.files]
-        tasks = [item for item in items if item.kind == TASK]
-        return [(one.title, self._is_solved(one.id)) for one in tasks]
+        return [(title, self._is_solved(name)) for name, title in _read_titles(lesson).items()]
 
     def _is_solved(self, id: str) -> bool:
         entry = self.entries.get(id, {})
@@ -75,7 +82,7 @@ class ProgressReport(work.WithButtons):
 
     def _describe_core(self) -> list[str]:
         """Return the lines about one core lesson's task, or about all of them."""
-        if self.lesson in SINGLE_LESSONS:
+        if self.lesson in course.NAMED_LESSONS:
             return [
                 f"✓ Task solved: {title}" if is_solved else f"○ Task not solved yet: {title}"
                 for title, is_solved in self._list_tasks(self.lesson)
@@ -161,7 +168,7 @@ class ProgressReport(work.WithButtons):
 
     def list_missed(self) -> dict[str, str]:
         """Return the titles of the experiments whose latest prediction was wrong, by ID."""
-        prefix = f"{self.lesson}/" if self.lesson in SINGLE_LESSONS else ""
+        prefix = f"{self.lesson}/" if self.lesson in course.NAMED_LESSONS else ""
         missed = {}
         for name, entry in sorted(self.entries.items()):
             if name.startswith(prefix) and is_missed(entry) and QUESTION_ID.fullmatch(name):
@@ -187,7 +194,7 @@ class ProgressReport(work.WithButtons):
     def _build_parts(self) -> tuple[list[str], list[list[str]], list[str]]:
         """Return the lines above the table, its rows, and the lines below it."""
         above, below = self._describe_core(), [self.remark] if self.remark else []
-        rows = [] if self.lesson in SINGLE_LESSONS else self.build_rows()
+        rows = [] if self.lesson in course.NAMED_LESSONS else self.build_rows()
         if len(rows) <= 1:
             return above or [EMPTY_MESSAGE], [], below
         below = [line for line in (self.summarize_confidence(), *below) if line]
@@ -287,7 +294,7 @@ def report(lesson: str = "") -> ProgressReport:
     Example:
         >>> text = learn.report().csv()
     """
-    choices = (WHOLE_PATH, *SINGLE_LESSONS)
+    choices = (WHOLE_PATH, *course.NAMED_LESSONS)
     if lesson and lesson not in choices:
         raise ValueError(f"lesson must be one of {', '.join(choices)}, got {lesson!r}")
     progress = get_progress_store()

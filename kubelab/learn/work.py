@@ -32,6 +32,8 @@ class WithButtons(Renderable):
 
     is_notice = False
     opens_views = False
+    # Whether displaying this closes an earlier widget with the same text, as after a rerun.
+    replaces_same_text = True
 
     def get_state(self) -> dict[str, object]:
         """Return what the widget shows above the buttons. Every reply carries it again."""
@@ -47,7 +49,10 @@ class WithButtons(Renderable):
             return render()
         connection = WorkConnection(widget_class, self)
         widget = connection.widget
-        page.register_widget(widget, f"work {self.plain()}", is_permanent=self.is_notice)
+        name = f"work {self.plain() if self.replaces_same_text else widget.model_id}"
+        page.register_widget(widget, name, is_permanent=self.is_notice)
+        if connection.box is not None:
+            page.register_widget(connection.box, f"box of {name}")
         return Still(widget, render).show(connection.box)
 
 
@@ -256,4 +261,4 @@ class WorkConnection:
             return WorkReport(result)
         assert self.box is not None
         self.box.children = [self.widget, result.widget]
-        return WorkReport()
+        return WorkReport("The question is open below.")

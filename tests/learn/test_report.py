@@ -108,3 +108,12 @@ def test_an_entered_seed_outlasts_the_kernel_and_never_hides_the_hubs(monkeypatc
     assert student.get_seed() == 17
     monkeypatch.setenv(student.SEED_VARIABLE, "42")
     assert "not changed" in enter("5") and student.get_seed() == 42
+
+
+def test_the_report_at_the_end_of_the_project_leaves_the_first_one_open(monkeypatch):
+    pytest.importorskip("anywidget")
+    monkeypatch.setattr(page, "_SHOWN", {})
+    for _ in range(2):
+        learn.report("project")._repr_mimebundle_()
+    reports = [one for name, (one,) in page._SHOWN.items() if name.startswith("work")]
+    assert [one.whole["seed"] for one in reports if one.comm] == ["", ""]

@@ -160,7 +160,7 @@ def test_projected_question_is_large_and_has_no_answer():
 
 
 def test_a_caption_shows_backticks_as_code_and_escapes_the_rest():
-    frame = dict.fromkeys(("label", "svg", "alt", "clock"), "")
+    frame = dict.fromkeys(("label", "svg", "alt", "clock", "evidence"), "")
     html = markup.render_frames(
         [{**frame, "headline": [[("Run `ls <a>`.", "")], [("<i> is `text`.", "")]]}]
     )
@@ -215,7 +215,7 @@ def test_python_is_shown_as_its_commands_unless_the_cell_is_tagged():
 
 def test_an_experiment_with_a_chart_is_not_also_shown_on_the_map():
     question = {"id": "a", "text": "?", "options": ["x"], "first_label": "1"}
-    frame = dict.fromkeys(("label", "svg", "alt", "clock", "what", "why"), "")
+    frame = dict.fromkeys(("label", "svg", "alt", "clock", "evidence", "what", "why"), "")
     frame["headline"] = [[], []]
     answer = {"question": question, "correct": 0, "reason": "", "evidence": "", "feedback": [""]}
     ask, check = ("", {"question": question}), ("", {"answer": answer | {"story": [frame]}})
@@ -273,9 +273,11 @@ def test_a_folded_conclusion_gives_the_same_slides_and_the_plan_marks_an_optiona
         outline.end_section()
         return outline.slides
 
-    text = "**It waits.** No node has room."
+    text = "**Pods are indivisible.** No node has room."
     deck = build(f"<details>\n<summary>Conclusion</summary>\n\n{text}\n\n</details>")
     assert deck == build(text)
-    assert ["It waits" in slide.body for slide in deck] == [False, False, True]
+    assert ["indivisible" in slide.body for slide in deck] == [False, False, True]
+    *earlier, last = deck[1].body.split("<figure>")
+    assert "$ kubectl" in last and "$ kubectl" not in "".join(earlier)
     assert "Can be skipped" not in plan.render_plan(deck, 30, [])
     assert "Can be skipped" in plan.render_plan(build(text, "optional"), 30, [])

@@ -240,7 +240,7 @@ def _resolve_lesson(path: Path) -> list[GradedItem] | None:
 def _resolve_core_lesson(name: str, folder: Path) -> list[GradedItem] | None:
     """Return the task of a core lesson, unless a teacher's pack in `folder` has the same name."""
     lesson = name.partition("/")[0]
-    if lesson not in (WHOLE_CORE, course.PROJECT, *course.CORE_LESSONS):
+    if lesson not in (WHOLE_CORE, *course.NAMED_LESSONS):
         return None
     if lesson in packs.list_pack_names() or any(map(packs.is_item, (folder / lesson).glob("*"))):
         return None

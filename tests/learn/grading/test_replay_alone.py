@@ -11,6 +11,7 @@ from kubelab.learn.packs import attempts, course, progress
 from kubelab.learn.whatif.menu import load_question
 from tests.learn.grading.hand_ins import grade, make_notebook
 from tests.learn.grading.student import open_notebook
+from tests.learn.project import student as project
 
 pytestmark = [pytest.mark.native, pytest.mark.usefixtures("in_process", "magics")]
 
@@ -59,13 +60,13 @@ def test_an_exercise_is_flagged_if_its_code_may_not_run(tmp_path):
 
 def test_a_shipped_notebook_with_one_more_cell_is_a_plain_zero(tmp_path):
     files = {}
-    for name in course.CORE_LESSONS:
+    for name in course.NAMED_LESSONS:
         notebook = json.loads((course.NOTEBOOKS / course.NOTEBOOK_FILES[name]).read_bytes())
         notebook["cells"].append({"cell_type": "code", "metadata": {}, "source": "1"})
         files[f"ada/{course.NOTEBOOK_FILES[name]}"] = json.dumps(notebook)
-    row = grade(tmp_path, "core", files)["ada"]
+    row = grade(tmp_path, "core,project", files)["ada"]
     assert row["points"] == "0"
-    assert row["comments"].count("Not attempted.") == len(load_assignment("core").items)
+    assert row["comments"].count("Not attempted.") == len(load_assignment("core,project").items)
 
 
 def test_the_overview_counts_first_predictions_and_no_mark_depends_on_them(tmp_path):
@@ -84,3 +85,22 @@ def test_the_overview_counts_first_predictions_and_no_mark_depends_on_them(tmp_p
     assert f"{question}: 3 of 4 wrong" in page
     counts = re.findall(r"<b>(\d) students?:</b> (.*?)</li>", page)
     assert counts == [("2", options["b"].says), ("1", options["a"].says)]
+
+
+def test_the_project_counts_only_with_the_rosters_seed(tmp_path, capsys, monkeypatch):
+    monkeypatch.setenv("KUBELAB_STUDENT_SEED", "")
+    with open_notebook(tmp_path / "student") as student:
+        learn.report("project").on_request({"do": "seed", "text": "17"})
+        task = learn.challenge("project/pod")
+        project.solve(task)
+        assert task.check() and learn.report("project").plain().count("✓") == 1
+        work = student.list_hand_ins()["work.zip"]
+        learn.report("project").on_request({"do": "seed", "text": "42"})
+        assert "✓" not in learn.report("project").plain()
+        relabeled = student.list_hand_ins()["work.zip"]
+    files = {"ada.zip": work, "bob.zip": relabeled, "seeds.csv": "ada,17\nbob,42"}
+    rows = grade(tmp_path, "project", files)
+    assert [(row["points"], row["review"]) for row in rows.values()] == [("1", ""), ("", task.id)]
+    assert "seed 17 instead of 42. With that seed, it passes" in rows["bob"]["comments"]
+    assert "warning" not in capsys.readouterr().err
+    assert grade(tmp_path / "no roster", "project", {"bob.zip": relabeled})["bob"]["points"] == "1"

@@ -17,7 +17,6 @@ import hashlib
 import json
 import os
 import shutil
-import subprocess
 import sys
 import zipfile
 from collections.abc import Callable
@@ -106,7 +105,6 @@ def write_archive(path: Path, folder: Path, files: list[Path]) -> None:
 PRECACHED = (
     "*.mjs",
     "*.css",
-    "tools.js",
     "*.woff2",
     "play/index.html",
     "logo.svg",
@@ -143,17 +141,14 @@ def front(site: Path, work: Path) -> None:
 def play(site: Path, work: Path) -> None:
     """Build the playground's page."""
     write_assets(site)
-    shutil.copy(terminal_view.HERE / "line_editor.js", site / "line_editor.mjs")
-    shutil.copy(terminal_view.HERE / "line_editor.css", site)
+    for name in ("line_editor", "file_editor"):
+        shutil.copy(terminal_view.HERE / f"{name}.js", site / f"{name}.mjs")
+        shutil.copy(terminal_view.HERE / f"{name}.css", site)
     tools = work / "tools"
     tools.mkdir(exist_ok=True)
-    for name in ("package.json", "tools.js"):
-        shutil.copy(HERE / name, tools)
+    shutil.copy(HERE / "package.json", tools)
     install = ["npm", "install", "--prefix", str(tools), "--no-audit", "--no-fund"]
-    downloads.fetch(install, "the playground's libraries")
-    join = [str(tools / "node_modules/.bin/esbuild"), str(tools / "tools.js"), "--bundle"]
-    out = [f"--outfile={site / 'tools.js'}", "--minify", "--format=esm", "--log-level=error"]
-    subprocess.run([*join, *out], check=True)
+    downloads.fetch(install, "the playground's font")
     shutil.copy(tools / "node_modules" / FONT, site / "terminal.woff2")
     shutil.copy((tools / "node_modules" / FONT).parents[1] / "LICENSE", site / "terminal-font.txt")
     catalog = json.dumps(practice.build_catalog()).replace("<", "\\u003c")

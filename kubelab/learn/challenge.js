@@ -1,8 +1,9 @@
 // Renders the task and the buttons of a challenge. Its workbench is the next output of the cell.
 
 import { download } from "../views/core/web/download.js";
+import { renderInlineCode, renderTask } from "../views/core/web/markup.js";
 import { isNotebookKey, keepKeys } from "../views/core/web/notebook_keys.js";
-import { element, renderInlineCode } from "./element.js";
+import { element } from "./element.js";
 
 function renderParagraph(text) {
   return element("p", { class: "klq-text", dir: "auto" }, ...renderInlineCode(text));
@@ -14,7 +15,7 @@ function render({ model, el, signal }) {
   let lastClick = "";
   const send = (what) => {
     lastClick = what;
-    showCard(what !== "test");
+    showCard(true);
     model.send({ do: what, answer: field.value });
   };
   field.addEventListener("keydown", (event) => {
@@ -25,11 +26,9 @@ function render({ model, el, signal }) {
   );
   check.className = "klq-main";
   const messages = element("div", { "aria-live": "polite" });
-  // As in Markdown, a single line break continues the paragraph unless a list item follows.
-  const task = renderParagraph(text.replace(/(\S)\n(?![\s*-]|\d+\. )/g, "$1 "));
-  const close = element("button", { class: "klq-close", "aria-label": "Hide the task" }, "×");
   const offers = element("div", { class: "klq-sure klq-offers" });
-  const card = element("div", { class: "klq-card" }, close, task, messages, offers);
+  const task = element("div", { class: "klq-text klq-task", dir: "auto" }, ...renderTask(text));
+  const card = element("div", { class: "klq-card" }, task, messages, offers);
   const toggle = element("button", { class: "klq-title", dir: "auto" }, title);
   const root = element(
     "div",
@@ -54,20 +53,6 @@ function render({ model, el, signal }) {
   };
   showCard(true);
   toggle.addEventListener("click", () => showCard(card.hidden));
-  close.addEventListener("click", () => {
-    showCard(false);
-    toggle.focus();
-  });
-  // In a low window, the card lies over the workbench's headline, and makes way when that is used.
-  const makeWay = ({ target, key }) => {
-    // A result suggests a command, which must stay readable while it is typed.
-    const isTyping = target.matches?.(".kt-input") && key !== "Enter";
-    if (isTyping && model.get("whole").results.length) return;
-    const isInBench = root.closest(".jp-OutputArea")?.contains(target.closest?.(".kl"));
-    if (isInBench && getComputedStyle(card).position === "absolute") showCard(false);
-  };
-  for (const type of ["pointerdown", "keydown"])
-    document.addEventListener(type, makeWay, { capture: true, signal });
   let submitted = null;
   const draw = () => {
     const state = model.get("whole");

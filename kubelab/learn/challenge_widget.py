@@ -67,7 +67,7 @@ def challenge(id: str | os.PathLike[str], *, tab: str = "", resume: bool = True)
 
 
 def _mark_up(html: str) -> str:
-    """Turn Markdown's code and bold text into elements, as `element.js` does in the widget."""
+    """Turn Markdown's code and bold text into elements, as `markup.js` does in the widget."""
     return re.sub(
         r"`+([^`]+)`+|\*\*([^\s*][^*]*)\*\*",
         lambda match: f"<code>{match[1]}</code>" if match[1] else f"<b>{_mark_up(match[2])}</b>",

@@ -9,12 +9,3 @@ export function element(name, attributes, ...children) {
   node.append(...children.filter((child) => child !== null && child !== ""));
   return node;
 }
-
-// Split text into plain strings, and elements for Markdown's `code` and **bold**.
-export function renderInlineCode(text) {
-  return text.split(/(`+[^`]+`+|\*\*[^\s*][^*]*\*\*)/).map((part, at) => {
-    if (at % 2 === 0) return part;
-    if (part[0] === "`") return element("code", {}, part.replaceAll("`", ""));
-    return element("b", {}, ...renderInlineCode(part.slice(2, -2)));
-  });
-}

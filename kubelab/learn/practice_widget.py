@@ -263,6 +263,9 @@ class Practice(Renderable):
         terminal = self._task.terminal
         self._message_count += 1
         self._reply = {"to": kind, "count": self._message_count}
+        if kind == "check":
+            self._reply["checked"] = {"text": text, "errors": terminal.session.check_manifest(text)}
+            return
         if kind in ("complete", "page"):
             # These lookups are not recorded, so they must leave no events in the cluster.
             copy = terminal.session.copy_for(self.cluster, self.cluster.fork())

@@ -38,8 +38,7 @@ export class Catalog {
       this.addLink(event.target.link.value.trim());
     };
     // A file that is dropped on the editor is text for it, not a pack.
-    const isPack = (event) =>
-      event.dataTransfer?.types.includes("Files") && !event.target.closest?.(".cm-editor");
+    const isPack = (event) => event.dataTransfer?.types.includes("Files");
     addEventListener("dragover", (event) => isPack(event) && event.preventDefault());
     addEventListener("drop", (event) => {
       if (!isPack(event)) return;

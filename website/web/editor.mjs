@@ -1,25 +1,23 @@
 // The Editor tab. It edits the files in the terminal's home directory and saves them as you type.
 // It also stands in for vi, nano and the editor of `kubectl edit`, which wait until it is closed.
 import { byId, element } from "./dom.mjs";
-import {
-  EditorState,
-  EditorView,
-  basicSetup,
-  classHighlighter,
-  lintGutter,
-  setDiagnostics,
-  syntaxHighlighting,
-  yaml,
-} from "./tools.js";
+import { FileEditor, isYamlFile } from "./file_editor.mjs";
 
 export const HOME = "/home/learner/";
 const SAVE_DELAY_MS = 500;
-const isYaml = (path) => /\.ya?ml$/.test(path);
 
 export class Editor {
   constructor({ cluster, send, apply }) {
     Object.assign(this, { cluster, send, path: "", request: null, unsaved: false });
-    this.view = new EditorView({ parent: byId("editor") });
+    this.view = new FileEditor(byId("editor"), {
+      check: (text) => this.validate(text),
+      onSave: () => (this.request ? this.close(this.text) : this.save()),
+      onChange: () => {
+        this.unsaved = !this.request;
+        clearTimeout(this.timer);
+        this.timer = setTimeout(() => this.save(), SAVE_DELAY_MS);
+      },
+    });
     byId("file").onchange = () => this.open(byId("file").value);
     byId("apply").onclick = () => this.save().then(() => apply(this.path));
     byId("save").onclick = () => this.close(this.text);
@@ -30,34 +28,15 @@ export class Editor {
       event.target.reset();
     };
     byId("editor").addEventListener("focusout", () => this.save());
-    byId("editor").addEventListener("keydown", (event) => {
-      if (event.key !== "s" || !(event.ctrlKey || event.metaKey)) return;
-      event.preventDefault();
-      if (this.request) this.close(this.text);
-      else this.save();
-    });
   }
 
   get text() {
-    return this.view.state.doc.toString();
+    return this.view.text;
   }
 
   display(path, doc) {
-    const extensions = [
-      basicSetup,
-      isYaml(path) ? yaml() : [],
-      syntaxHighlighting(classHighlighter),
-      lintGutter(),
-      EditorState.readOnly.of(!path),
-      EditorView.contentAttributes.of({ "aria-label": path || "No file" }),
-      EditorView.updateListener.of(({ docChanged }) => {
-        if (!docChanged) return;
-        this.unsaved = !this.request;
-        clearTimeout(this.timer);
-        this.timer = setTimeout(() => this.save().then(() => this.validate()), SAVE_DELAY_MS);
-      }),
-    ];
-    this.view.setState(EditorState.create({ doc, extensions }));
+    this.view.open(doc, isYamlFile(path));
+    this.view.input.readOnly = !path;
     byId("problem").textContent = "";
   }
 
@@ -72,7 +51,7 @@ export class Editor {
     }
     byId("file").replaceChildren(...files.map((name) => element("option", {}, name)));
     byId("file").value = path;
-    byId("apply").disabled = !isYaml(path);
+    byId("apply").disabled = !isYamlFile(path);
     if (path !== this.path || text !== this.text) this.display(path, text);
     if (!path) byId("problem").textContent = "There are no files yet. Enter a name to create one.";
     this.path = path;
@@ -94,24 +73,10 @@ export class Editor {
   }
 
   // Mark the errors of a manifest on their lines.
-  async validate() {
-    const { doc } = this.view.state;
-    const isManifest = isYaml(this.request?.path ?? this.path) && /^kind:/m.test(this.text);
-    // A dry run would create the object, which is not what `kubectl edit` does.
-    const skip = !isManifest || /^kind: Kustomization|^\s+resourceVersion:/m.test(this.text);
-    const errors = skip ? [] : await this.cluster.ask("validate", { text: this.text });
-    if (doc !== this.view.state.doc) return;
-    const diagnostics = (errors.error ? [{ line: 1, text: errors.error }] : errors).map(
-      ({ line, text }) => {
-        const { from, to } = doc.line(Math.min(Math.max(line, 1), doc.lines));
-        return { from, to, severity: "error", message: text.replace(/^.*"STDIN": /, "") };
-      },
-    );
-    this.view.dispatch(setDiagnostics(this.view.state, diagnostics));
-    const [first] = diagnostics;
-    byId("problem").textContent = first
-      ? `Line ${doc.lineAt(first.from).number}: ${first.message}`
-      : "";
+  async validate(text) {
+    const reply = await this.cluster.ask("validate", { text });
+    const errors = reply.error ? [[0, reply.error]] : reply.map((one) => [one.line, one.text]);
+    this.view.showErrors({ text, errors });
   }
 
   // Start or stop editing for a command. `request` has a path and a text, or is null.

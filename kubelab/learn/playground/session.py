@@ -29,14 +29,13 @@ from kubelab.learn.packs.packs import resolve_location
 from kubelab.learn.packs.session import COMMANDS, PracticeSession
 from kubelab.learn.packs.stage import Stage
 from kubelab.learn.packs.task_terminal import restrict_to_learner
-from kubelab.learn.playground import old_links, places, practice, worker
+from kubelab.learn.playground import old_links, practice, worker
 from kubelab.learn.playground.old_links import MAX_SECONDS, LinkRefusedError
 from kubelab.learn.playground.recording import RecordingJournal, get_plain_options
 from kubelab.node.programs.pyapp import compiler
 from kubelab.node.runtime.custom_images.store import SHOP_MANIFEST
 from kubelab.sim.history import EventLimitReached
 from kubelab.sim.kernel import EPOCH_NS, SECOND
-from kubelab.tools.kubectl import commands
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core import widget as live
 from kubelab.views.core.controls.journal import get_journal
@@ -247,11 +246,8 @@ class Playground(worker.Page):
 
     def on_validate(self, text: str) -> list[dict[str, Any]]:
         """Validate manifests on a fork of the cluster, and return the errors with line numbers."""
-        if not text.strip():
-            return []
-        _, _, errors = commands.execute(self.cluster.fork(), "create --dry-run=server -f -", text)
-        lines = [line for line in errors.splitlines() if line and "(AlreadyExists)" not in line]
-        return [places.locate_error(text, line) for line in lines]
+        errors = self.terminal.check_manifest(text)
+        return [{"line": line, "text": message} for line, message in errors]
 
     def on_preview(self, url: str = "") -> dict[str, Any]:
         """List the URLs that lead to an app, and load one of them."""

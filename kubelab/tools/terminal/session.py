@@ -24,7 +24,14 @@ from kubelab.node.runtime.filesystem.files import DiskFull
 from kubelab.sim import arguments, fork
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.tables import Printer
-from kubelab.tools.terminal import commands, completion, kubeconfig, preview, remarks
+from kubelab.tools.terminal import (
+    commands,
+    completion,
+    kubeconfig,
+    manifest_errors,
+    preview,
+    remarks,
+)
 from kubelab.tools.terminal.command_text import split_commands
 from kubelab.tools.terminal.completion import Completion
 from kubelab.tools.terminal.computer import (
@@ -250,6 +257,12 @@ class TerminalSession:
         """Return the completions for the last word of a line."""
         with self._use_cluster():
             return completion.complete(self._computer, line)
+
+    def check_manifest(self, text: str, *, replaces: bool = False) -> list[tuple[int, str]]:
+        """Return the line and the message of each error in an editor's YAML. Nothing is changed."""
+        request = self._computer.editor
+        replaces = replaces or (request is not None and "/kubectl-edit-" in request.path)
+        return manifest_errors.list_errors(self.cluster, text, replaces=replaces)
 
     def resize(self, columns: int) -> None:
         """Set the width of the terminal."""

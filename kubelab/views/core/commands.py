@@ -193,6 +193,7 @@ COMMANDS: dict[str, Callable[[LiveView, Content], None]] = {
     "type": messages.on_type,
     "wait": messages.on_wait,
     "stop": lambda live, _: live.stop_waiting(),
+    "check": messages.on_check,
     "complete": messages.on_complete,
     "undo": messages.on_undo_or_redo,
     "redo": messages.on_undo_or_redo,

@@ -44,5 +44,6 @@ export default addStill(shared.default);
 @lru_cache(maxsize=1)
 def load_stylesheet() -> str:
     """Return the style sheet for all views, starting with the colors of both themes."""
-    sheets = ("view.css", "../terminal_view/line_editor.css", "controls.css", "questions.css")
+    editors = ("../terminal_view/line_editor.css", "../terminal_view/file_editor.css")
+    sheets = ("view.css", *editors, "controls.css", "questions.css")
     return build_theme_css() + "".join((HERE / name).read_text("utf-8") for name in sheets)

@@ -183,5 +183,10 @@ def build_theme_css() -> str:
     light = "".join(f"--kl-{name}:{value};" for name, value in LIGHT.items())
     light += f"--kl-font:{FAMILY};"
     dark = "".join(f"--kl-{name}:{value};" for name, value in DARK.items()) + "--kl-dark:1;"
-    darkened = ('[data-jp-theme-light="false"] .kl', "body.vscode-dark .kl", ".kl[data-theme=dark]")
+    darkened = (
+        '[data-jp-theme-light="false"] .kl',
+        "body.vscode-dark .kl",
+        "html[theme=dark] .kl",
+        ".kl[data-theme=dark]",
+    )
     return f".kl{{{light}}}\n{','.join(darkened)}{{{dark}}}\n"

@@ -35,18 +35,34 @@ def render_html(state: dict[str, Any], note: str = STILL_NOTE) -> str:
     causes = f"<details><summary>Why?</summary><ol>{chain}</ol></details>" if chain else ""
     options = "".join(f"<li>{escape(text)}</li>" for text in _list_options(head))
     status = f"<div>{escape(head['title'])} · {escape(format_status_line(head))}</div>{causes}"
-    footer = f'<ol type="a" style="color: {LIGHT["ink"]}">{options}</ol>' if options else status
+    choices = f'<ol type="a" style="color: {LIGHT["ink"]}">{options}</ol>' if options else ""
+    footer = "" if options else _render_result(head.get("experiment", {})) + status
     return (
         f'<div style="max-width: 804px; padding: 8px 12px; border: 1px solid {LIGHT["rule"]}; '
         f"border-radius: 10px; background-color: {LIGHT['paper']}; color: {LIGHT['muted']}; "
         f'font-family: {FONT}; font-size: 13px; line-height: 1.35">'
         f'<div style="font-weight: bold; color: {LIGHT["deep-api"]}">{note}</div>'
         f'<div style="font-size: 19px; font-weight: bold; color: {LIGHT["ink"]}">{what}</div>'
-        f'<div style="font-size: 14px; margin-bottom: 10px">{why}</div>'
+        f'<div style="font-size: 14px; margin-bottom: 10px">{why}</div>{choices}'
         f'<img alt="{escape(head["alt"])}" src="data:image/svg+xml;base64,{data}" '
         'style="max-width: 100%; margin: 0">'
         f"{footer}</div>"
     )
+
+
+def _render_result(experiment: dict[str, Any]) -> str:
+    """Render the evidence and the verdict, if an experiment has reached them."""
+    if "answer" not in experiment:
+        return ""
+    style = f"margin: 4px 0; padding: 4px 10px; color: {LIGHT['ink']}; background-color: "
+    evidence = "".join(
+        f'<pre style="{style}{LIGHT["soft"]}; font-size: 12px; white-space: pre-wrap">'
+        f"<b>$ {escape(one['command'])}</b>\n{escape(one['output'].rstrip())}</pre>"
+        for one in experiment.get("evidence", ())
+    )
+    conclusion = escape(experiment.get("conclusion", "").replace("`", ""))
+    verdict = f"<b>The answer: {escape(experiment['answer'])}</b> {conclusion}"
+    return f'{evidence}<div style="{style}{LIGHT["tint-etcd"]}">{verdict}</div>'
 
 
 def _list_options(head: dict[str, Any]) -> list[str]:

@@ -36,7 +36,7 @@ MAX_ERROR_LENGTH = 2000
 MAX_EVENTS_PER_UPDATE = 1_000
 REDRAWING_COMMANDS = ("here", "fit", "whole")
 # Any other command stops a long wait.
-WAITING_COMMANDS = (*REDRAWING_COMMANDS, "wait", "open", "complete")
+WAITING_COMMANDS = (*REDRAWING_COMMANDS, "wait", "open", "complete", "check")
 
 _HOOKED: list[bool] = []
 

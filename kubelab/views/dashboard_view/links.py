@@ -52,13 +52,14 @@ def list_links(shown: View, tab: str, switch_to: Callable[[str], object]) -> lis
         return Control(name, label, apply=follow, place="selection")
 
     kind, name = shown.desk.selection or ("", "")
-    writes = (("etcd", "Who has changed it?"),) if kind[:1].isupper() and kind != "Node" else ()
-    targets = VIEWS.get(get_role(name) if kind == "component" else kind, writes)
+    targets = VIEWS.get(get_role(name) if kind == "component" else kind, ())
     question, is_healthy = _choose_question(shown, kind, name)
     if question:
         # Only a healthy pod can send a request.
         is_idle = kind == "Pod" and not is_healthy
         targets = (("why", question), *(() if is_idle else targets))
+    if kind[:1].isupper():
+        targets = (*targets, ("etcd", "Show its key in etcd"))
     links = [link(target, label, target) for target, label in targets if target != tab]
     is_question = bool(links) and links[0].label.endswith("?")
     controls = [replace(links[0], style="link"), *links[1:]] if is_question else links

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from functools import partial
 
 from kubelab import views
@@ -24,10 +24,18 @@ OTHER_TABS = ("traffic", "request", "owners", "controllers", "timeline", "why")
 TABS = (*MAIN_TABS, *HOMES, *OTHER_TABS)
 
 
-def list_tabs(tab: str, home: str) -> list[dict[str, object]]:
-    """Describe the row of tabs. `home` is the tab to which closing another view returns."""
+def list_tabs(tab: str, home: str, panes: Mapping[str, str]) -> list[dict[str, object]]:
+    """Describe the row of tabs. `home` is the tab to which closing another view returns.
+
+    `panes` has the view that was last open under a main tab.
+    """
     tabs: list[dict[str, object]] = [
-        {"name": name, "label": label, "target": name, "is_current": name == HOMES.get(tab, tab)}
+        {
+            "name": name,
+            "label": label,
+            "target": panes.get(name, name),
+            "is_current": name == HOMES.get(tab, tab),
+        }
         for name, label in MAIN_TABS.items()
     ]
     if tab in OTHER_TABS:

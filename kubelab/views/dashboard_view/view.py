@@ -6,6 +6,7 @@ The workbench itself is a view of the map, whose methods move all of them.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -27,7 +28,7 @@ from kubelab.views.dashboard_view import questions
 from kubelab.views.dashboard_view.attention import list_problems
 from kubelab.views.dashboard_view.links import list_links
 from kubelab.views.dashboard_view.saving import build_save_form
-from kubelab.views.dashboard_view.tabs import MAP, OTHER_TABS, TABS, list_tabs, open_tab
+from kubelab.views.dashboard_view.tabs import HOMES, MAP, OTHER_TABS, TABS, list_tabs, open_tab
 
 NARROWING_TABS = ("scheduler", "etcd", "request", "kubelet", "node")
 
@@ -66,6 +67,7 @@ class Workbench(View):
 
     tab = home = MAP
     steps_by_chapter = False
+    _panes: Mapping[str, str] = {}
     # The view of each tab that has been open, and the selection for which it was opened.
     _views: dict[str, tuple[View, object]] | None = None
 
@@ -105,6 +107,7 @@ class Workbench(View):
             view.player.open()
         self.tab, view.is_tab, view.alert = tab, True, ""
         self.home = self.home if tab in OTHER_TABS else tab
+        self._panes = {**self._panes, HOMES.get(tab, tab): tab}
         view.deselect_deleted()
         if view.inner is not None and not view.inner.is_preview:
             view.show_inside(None)
@@ -160,7 +163,7 @@ class Workbench(View):
         return {
             "kind": KIND.name,
             "tab": self.tab,
-            "tabs": list_tabs(self.tab, self.home),
+            "tabs": list_tabs(self.tab, self.home, self._panes),
             "questions": None if get_journal(self.cluster).is_task else questions.list_groups(),
             "starts": self._shows_start(self.innermost),
         }

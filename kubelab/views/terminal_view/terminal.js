@@ -1,6 +1,7 @@
 // A terminal for a notebook: the command line, a file editor, a preview and the cluster's clock.
 
 import { isNotebookKey, keepKeys } from "../core/web/notebook_keys.js";
+import { FileEditor, isYamlFile } from "./file_editor.js";
 import { LineEditor } from "./line_editor.js";
 
 export const TICK_MS = 500;
@@ -25,7 +26,6 @@ const LAYOUT = `
     <button type="button" class="kt-save" title="Ctrl-S">Save and close</button>
     <button type="button" class="kt-quit">Discard</button>
   </div>
-  <textarea class="kt-text" aria-label="File contents" spellcheck="false" wrap="off"></textarea>
 </div>
 <div class="kt-pane kt-preview" hidden>
   <div class="kt-bar">
@@ -52,6 +52,11 @@ export class Terminal {
           this.send("complete", { text });
         }),
     });
+    this.fileEditor = new FileEditor(this.find("editor"), {
+      check: (text) => this.send("check", { text }),
+      onSave: () => this.closeEditor("save"),
+    });
+    this.fileEditor.input.classList.add("kt-text");
     this.find("speed").hidden = !hasClock;
     this.isBusy = false;
     this.isEditing = false;
@@ -91,12 +96,6 @@ export class Terminal {
     this.find("address").onkeydown = (event) => {
       if (event.key === "Enter" && !isNotebookKey(event)) loadPage();
     };
-    this.find("text").onkeydown = (event) => {
-      if (event.key === "s" && (event.ctrlKey || event.metaKey)) {
-        event.preventDefault();
-        this.closeEditor("save");
-      }
-    };
     keepKeys(this.root);
   }
 
@@ -111,7 +110,8 @@ export class Terminal {
   }
 
   closeEditor(type) {
-    this.send(type, { text: this.find("text").value });
+    this.fileEditor.checkAfter(null);
+    this.send(type, { text: this.fileEditor.text });
   }
 
   tick() {
@@ -134,6 +134,7 @@ export class Terminal {
     this.find("clock").textContent = reply.clock;
     if (reply.to === "complete") this.onCompleted?.(reply);
     this.showEditor(reply);
+    if (reply.checked) this.fileEditor.showErrors(reply.checked);
     this.showPage(reply);
     // A command takes a moment to start, which should not have to wait for the next tick.
     if (reply.to === "line" && this.isBusy && this.hasClock) this.send("tick", { seconds: 0.1 });
@@ -142,10 +143,8 @@ export class Terminal {
   showEditor({ editor, to }) {
     if (editor && (!this.isEditing || to === "save")) {
       this.find("path").textContent = editor.path;
-      this.find("text").value = editor.text;
       this.showPane("editor");
-      this.find("text").setSelectionRange(0, 0);
-      this.find("text").scrollTop = 0;
+      this.fileEditor.open(editor.text, isYamlFile(editor.path));
     } else if (!editor && this.isEditing) {
       this.showPane("screen");
     }

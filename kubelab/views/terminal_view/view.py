@@ -45,7 +45,8 @@ def load_widget_class() -> Any:
 
 def load_stylesheet() -> str:
     """Return the styles for a widget that embeds `terminal.js`."""
-    return "".join((HERE / name).read_text("utf-8") for name in ("terminal.css", "line_editor.css"))
+    sheets = ("terminal.css", "line_editor.css", "file_editor.css")
+    return "".join((HERE / name).read_text("utf-8") for name in sheets)
 
 
 class TerminalView:
@@ -98,6 +99,8 @@ class TerminalView:
             return {"rows": self.rows, "history": session.history}
         if kind == "complete":
             return {"line": text, **session.complete(text)._asdict()}
+        if kind == "check":
+            return {"checked": {"text": text, "errors": session.check_manifest(text)}}
         if kind == "page":
             urls = session.list_urls()
             url = text or next(iter(urls), "")

@@ -95,7 +95,7 @@ def paste(page, text):
 
 
 def replace_in_editor(page, text):
-    page.click("#editor .cm-content")
+    page.click("#editor textarea")
     page.keyboard.press("Control+a")
     page.keyboard.insert_text(text)
 
@@ -185,7 +185,7 @@ def test_the_terminal_the_editor_and_a_link_to_a_past_step(visit):
     page.click("[data-pane=editor]")
     page.wait_for_selector("#editor >> text=Deployment")
     replace_in_editor(page, f"kind: Pod\nname: {EVIL}\n")
-    page.wait_for_selector(".cm-lint-marker-error")
+    page.wait_for_selector(".ke-wrong")
     page.click("[data-pane=view]")
     for _ in range(3):
         page.click('[aria-label="Back"]')

@@ -12,6 +12,7 @@ NEXT_KEY = """target => {
   const active = document.activeElement;
   if (active === target) return null;
   if (active.closest(".kl-open-menu")) return target.closest(".kl-open-menu") ? "Tab" : "Escape";
+  if (active.matches(".ke-text") && active.toggleAttribute("data-escaped")) return "Escape";
   const isAhead = active.compareDocumentPosition(target) & Node.DOCUMENT_POSITION_FOLLOWING;
   if ([active, target].every(one => one.matches("g[data-name]")))
     return isAhead ? "ArrowDown" : "ArrowUp";
@@ -125,7 +126,9 @@ class Bench:
             self.page.keyboard.press("Enter")
         if kind == "form":
             for field, text in fields.items():
-                self._set(self.root.locator(f'.kl-form [data-input="{field}"]'), text)
+                self._set(
+                    self.root.locator(f':is(.kl-form, .kl-editor) [data-input="{field}"]'), text
+                )
             self._activate(self.root.locator("[data-submit]"))
         return self.wait()
 
@@ -176,7 +179,7 @@ class Bench:
 
     @property
     def error(self):
-        return self._read(".kl-refusal-text")
+        return self._read(".kl-refusal-text, .ke-problem, .kl-editor-note:not(:empty)")
 
     @property
     def command(self):

@@ -244,8 +244,10 @@ class Lab:
 
     @staticmethod
     def menu(view: Any) -> None:
-        """Open a view's menu."""
+        """Open a view's menu, and the groups in it."""
         view.locator("details:not([open]) > summary[aria-label=More]").click()
+        for group in view.locator(".kl-menu summary:visible").all():
+            group.click()
 
     @staticmethod
     def change_theme(page: Any, theme: str) -> None:

@@ -20,7 +20,7 @@ from pathlib import Path
 from kubelab.views.core import page as assets
 from kubelab.views.core.picture import MIN_FONT_SIZE
 from kubelab.views.core.widget import LiveView
-from tests.views.browser.lab import FLAGS
+from tests.views.browser.lab import FLAGS, Lab
 
 # The width and height of the window. A view on a phone may be taller than the screen.
 SCREENS = {"cell": (830, 560), "phone": (360, 740), "projector": (1280, 720), "wide": (1240, 720)}
@@ -192,7 +192,7 @@ class Stage:
         """Press a button, opening the menu first if necessary."""
         target = self.root.get_by_role("button", name=button, exact=True)
         if not target.count():
-            self.root.locator("summary[aria-label=More]").click()
+            Lab.menu(self.root)
         target.first.click()
         self.wait()
 

@@ -53,6 +53,7 @@ def test_replay_plays_through_a_wait_at_the_chosen_speed(stage):
     stage.show(begin("scheduler returns").run(30)).press("Replay")
     stage.root.locator(".kl-what", has_text="waits another").wait_for()
     stage.root.locator("summary[aria-label=More]").click()
+    stage.root.get_by_text("Step size and time").click()
     stage.root.get_by_label("Speed").select_option("8")
     stage.root.get_by_role("button", name="Play", exact=True).wait_for()
     assert stage.root.locator("[aria-current]").inner_text().startswith("Done") and not stage.errors

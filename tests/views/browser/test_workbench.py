@@ -195,10 +195,11 @@ def test_an_objects_menu_opens_beside_it_and_gives_the_focus_back(stage, keyboar
     assert "Expose" in bench.select("Pod", name).press("Select its Deployment").list_menu()
     bench.root.locator(".kl-sentence").click(position={"x": 2, "y": 2})
     assert not menu.count()
-    # Neither a form nor the output moves the rows.
+    # A form does not move the rows, and output takes room only while it is open.
     assert bench.press("Job…").root.bounding_box() == frame
-    assert bench.press("Cancel").type("kubectl get pods -A").root.bounding_box() == frame
+    assert bench.press("Cancel").type("kubectl get pods -A").root.bounding_box() != frame
     keys.press("Escape")
+    assert bench.root.bounding_box()["height"] == frame["height"]
     assert bench.use("power-node-1", False).command == "stop_node node-1"
 
 
@@ -214,7 +215,7 @@ def test_the_command_line_shows_that_a_command_has_run(stage):
     bench.type("kubectl get pods").type("touch notes")
     assert output.is_visible() and note.is_visible() and "touch notes" in output.inner_text()
     shown, player = output.bounding_box(), bench.root.locator(".kl-player").bounding_box()
-    assert shown["y"] + shown["height"] <= player["y"]
+    assert shown["y"] >= player["y"] + player["height"]
     assert "no output" in note.evaluate("note => getComputedStyle(note, '::before').content")
 
 

@@ -56,7 +56,8 @@ class Control:
         width: On the picture, the width of the whole control, with its label and readout.
             Elsewhere, the width of its field.
         place: The menu that holds the control: `more` for ⋯, or `selection` for that of the
-            selected item. The workbench's `header` is its row of tabs.
+            selected item. The workbench's `header` is its row of tabs. An `unlisted` control
+            can only be used by its name.
         at: The key of a piece and an offset, to put the control on the picture instead, where it
             is 26 px high. A negative x aligns its right edge with that of the piece. An empty key
             stands for the whole picture.

@@ -68,6 +68,8 @@ def describe_controls(view: View, frame: dict[str, Any], picture: Picture) -> di
     owner.drawn_controls = {one.name: one for one in iter_controls(controls)}
     rows: dict[str, list[dict[str, object]]] = {}
     for control in controls:
+        if control.place == "unlisted":
+            continue
         if control.at is None:
             rows.setdefault(control.place, []).append(control.to_json())
         elif position := _put_on_picture(control, picture):
@@ -95,11 +97,11 @@ def describe_console(owner: View, preview: str) -> dict[str, object]:
     # The row ends with the error, if there is one, and not with the remarks that follow it.
     before, error_line, _ = output.rpartition(error.split("\n")[-1]) if error else ("", "", "")
     lines = (before + error_line or output).split("\n")
-    # A question's output is its evidence, so the row shows as much of its end as may fit.
-    shown = lines[-2:] if owner.desk.experiment and len("".join(lines[-2:])) < 75 else lines[-1:]
     return {
         "command": journal.last_command,
-        "output": " ↵ ".join(shown)[:200],
+        "output": lines[-1][:200],
+        "lines": len(output.splitlines()),
+        "task": journal.task_text,
         "preview": preview,
         "error": error[-MAX_ERROR_LENGTH:] if error_line else "",
         "prompt": journal.prompt,

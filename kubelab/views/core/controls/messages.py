@@ -117,6 +117,15 @@ def on_complete(live: LiveView, content: Content) -> None:
             live.reply["completion"] = session.complete(str(content.get("text", "")))._asdict()
 
 
+def on_check(live: LiveView, content: Content) -> None:
+    """Find the errors in the editor's text. `name` is the control that has opened the editor."""
+    text, replaces = str(content.get("text", "")), content.get("name") == "selected-yaml"
+    journal = get_journal(live.view.owner.cluster)
+    session = None if getattr(journal.cluster, "followed", False) else journal.get_session()
+    errors = session.check_manifest(text, replaces=replaces) if session else []
+    live.reply["checked"] = {"text": text, "errors": errors}
+
+
 def on_undo_or_redo(live: LiveView, content: Content) -> None:
     view, where = live.view.owner, content.get("where")
     journal, is_undo = dispatch.open_journal(view), content["command"] == "undo"

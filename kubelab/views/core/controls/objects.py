@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
-from kubelab.api.objects import Obj, get, thaw
+from kubelab.api.objects import Obj, get, key_of, thaw
 from kubelab.api.podstatus import is_true
 from kubelab.api.quantity import to_whole_units
 from kubelab.explain.milestones import get_workload, is_well_formed
@@ -28,6 +28,7 @@ from kubelab.views.core.controls.control import (
 from kubelab.views.core.controls.target import Target
 from kubelab.views.core.controls.traffic import list_running_loads, list_traffic_controls
 from kubelab.views.core.facts import HEAL, format_taint, format_yaml
+from kubelab.views.pod_edits import build_patch_pipeline
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -117,6 +118,15 @@ def _list_object_controls(
     """Return an object's few common controls, followed by a menu of the others."""
     delete = build_delete(target, "delete", "Delete")
     labels = _build_label_form(target)
+    title = f"{target.kind} {key_of(target.obj)}"
+    edit = Control(
+        "yaml",
+        "Edit YAML…",
+        "form",
+        fields=lambda: [Control("text", title, "area", _format_editable(target))],
+        run=lambda text: apply_manifest(text, "replace"),
+    )
+    describe = Control("describe", "Describe", run=target.kubectl("describe"), shows_output=True)
     main, more = [], [labels, delete]
     if target.kind == "Node":
         main = list(_iter_node_controls(cluster, target))
@@ -132,22 +142,15 @@ def _list_object_controls(
         more.append(_build_request_form(target))
     elif target.kind == "Service":
         *common, change_type = _iter_service_forms(target)
-        main, more = [*list_traffic_controls(cluster, target), *common], [change_type, delete]
+        main = [*list_traffic_controls(cluster, target), *common, *_offer_headless(target)]
+        more = [change_type, *_offer_unready_pods(target), delete]
     elif target.kind in workloads.KINDS:
         main = [*workloads.iter_controls(cluster, snapshot, target), delete]
         orphan = build_delete(target, "orphan", "Delete, but keep its pods", "--cascade=orphan")
         more = [orphan]
     else:
         main = [_build_data_form(target)] if target.kind == "ConfigMap" else []
-        main.append(more.pop())
-    edit = Control(
-        "yaml",
-        "Edit YAML…",
-        "form",
-        fields=lambda: [Control("text", "YAML", "area", _format_editable(target))],
-        run=lambda text: apply_manifest(text, "replace"),
-    )
-    describe = Control("describe", "Describe", run=target.kubectl("describe"), shows_output=True)
+        return [*main, edit, describe, labels, delete]
     return [*main, make_menu("more", "More", *more, edit, describe)]
 
 
@@ -264,6 +267,23 @@ def _iter_service_forms(service: Target) -> Iterator[Control]:
         lambda type: service.patch({"type": type}),
         make_choice("type", "Change to", "NodePort", "LoadBalancer", "ClusterIP"),
     )
+
+
+def _offer_headless(service: Target) -> Iterator[Control]:
+    """Offer to remove or add the ClusterIP. It is immutable, so the Service is created again."""
+    if get(service.obj, "spec", "type") != "ClusterIP":
+        return
+    is_headless = get(service.obj, "spec", "clusterIP") == "None"
+    patch = {"spec": {"clusterIP": None if is_headless else "None", "clusterIPs": None}}
+    label = "Give it a ClusterIP" if is_headless else "Make it headless"
+    yield Control("headless", label, run=build_patch_pipeline("service", service.obj, patch))
+
+
+def _offer_unready_pods(service: Target) -> Iterator[Control]:
+    if get(service.obj, "spec", "selector"):
+        publishes = bool(get(service.obj, "spec", "publishNotReadyAddresses"))
+        command = service.patch({"publishNotReadyAddresses": not publishes})
+        yield Control("publish", f"{'Hide' if publishes else 'Publish'} unready pods", run=command)
 
 
 def _run_hog(node: Target) -> str:

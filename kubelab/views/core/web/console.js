@@ -1,16 +1,17 @@
 // The command line. It shows what a control will run and what has run, and accepts typed commands.
 
 import { LineEditor } from "../../terminal_view/line_editor.js";
-import { listen, make } from "./dom.js";
+import { button, listen, make } from "./dom.js";
 import { isNotebookKey } from "./notebook_keys.js";
 
 const MARKED_ROWS = 20;
 
-export function createConsole(send) {
+export function createConsole(send, onResize) {
   const screen = make("div");
   let onCompleted = null,
     state = null,
-    hint = "";
+    hint = "",
+    wasAnswered = false;
   const editor = new LineEditor(screen, {
     send: (kind, text) => send({ command: "type", kind, text }),
     complete: (text) =>
@@ -24,19 +25,43 @@ export function createConsole(send) {
   const overlay = make("div", { class: "kl-command-row" }, line, note);
   editor.input.after(overlay);
   editor.input.placeholder = " ";
-  const box = make("div", { class: "kl-console", hidden: "" }, screen);
+  editor.output.tabIndex = 0;
+  const opener = button("", () => collapse() || expand(), { class: "kl-text-link kl-show-output" });
+  const box = make("div", { class: "kl-console", hidden: "" }, screen, opener);
   listen(screen, "keydown", (event) => {
-    if (event.key === "Escape") collapse();
-    else if (!isNotebookKey(event)) event.stopPropagation();
+    if (event.key === "Escape" ? collapse() : !isNotebookKey(event)) event.stopPropagation();
   });
-  // The output floats above the picture until Escape or a click elsewhere.
-  const collapse = () => box.removeAttribute("data-open");
+  const isOpen = () => box.hasAttribute("data-open");
+  // Returns false if the output was not open.
+  function collapse() {
+    if (!isOpen()) return false;
+    box.removeAttribute("data-open");
+    paint();
+    const active = document.activeElement;
+    if (active === editor.output || (active === opener && opener.hidden)) editor.focus();
+    onResize();
+    return true;
+  }
   function expand() {
     box.setAttribute("data-open", "");
+    paint();
+    onResize();
     editor.output.scrollTop = editor.output.scrollHeight;
+    if (box.closest(".kl").contains(document.activeElement))
+      box.scrollIntoView({ block: "nearest" });
+  }
+  function resume() {
+    editor.input.disabled = false;
+    editor.input.focus();
   }
   function paint() {
     if (!state) return;
+    // One line of a longer output would mislead, unless it is the error.
+    const isLong = state.lines > 1 && !state.preview;
+    opener.hidden = !isOpen() && !isLong;
+    opener.textContent = isOpen() ? "Hide output" : `Show ${state.lines} lines`;
+    box.style.setProperty("--lines", state.lines);
+    note.hidden = isLong && !hint && !state.error;
     const [text, remark] = hint
       ? [hint, "will run"]
       : state.preview
@@ -54,8 +79,18 @@ export function createConsole(send) {
     box.hidden = !state;
     if (!state) return;
     editor.show({ prompt: state.prompt });
-    editor.input.disabled = !state.accepts_typing;
+    editor.input.disabled = !state.accepts_typing || Boolean(state.editor);
     paint();
+    // An experiment that names no evidence ends with the output of its own commands.
+    const { experiment } = head;
+    const isAnswered = Boolean(
+      experiment && !experiment.options && (experiment.answer || head.is_over),
+    );
+    if (isAnswered && !wasAnswered) {
+      if (experiment.evidence?.length) collapse();
+      else if (state.lines > 1) expand();
+    }
+    wasAnswered = isAnswered;
   }
   function setHint(text) {
     hint = text ?? "";
@@ -75,6 +110,7 @@ export function createConsole(send) {
   function receive(message) {
     if (message.screen !== undefined) {
       printScreen(message.screen);
+      editor.output.scrollTop = editor.output.scrollHeight;
       if (state?.command) editor.remember(state.command);
     }
     if (message.shows_output !== undefined) (message.shows_output ? expand : collapse)();
@@ -84,5 +120,5 @@ export function createConsole(send) {
   function close() {
     screen.onclick = editor.input.oninput = editor.input.onpaste = editor.input.onkeydown = null;
   }
-  return { box, show, setHint, receive, expand, collapse, close };
+  return { box, show, setHint, receive, expand, collapse, resume, close };
 }

@@ -3,8 +3,10 @@
 // Controls are on the picture, in the menu of the selected item, or in one of two elements that the
 // page lays out: `shared` for the workbench's row of tabs, and `more` for the ⋯ menu.
 
+import { isYamlFile } from "../../terminal_view/file_editor.js";
 import { createConsole } from "./console.js";
-import { SVG, listen, make } from "./dom.js";
+import { SVG, focusStep, listen, make } from "./dom.js";
+import { createEditorPanel } from "./editing.js";
 import { buildControl, syncControls } from "./fields.js";
 import { createForm } from "./form.js";
 import { createMenuBox } from "./popover.js";
@@ -12,6 +14,8 @@ import { createRefusal } from "./refusal.js";
 
 // A wider piece gets its menu at the pointer.
 const WIDE_PIECE_PX = 200;
+// A manifest in the home directory, whose name needs no quotes.
+const OWN_MANIFEST = /^~\/[\w./-]+\.ya?ml$/;
 
 // A control on the picture is part of the SVG, so that it moves and scales with it.
 function buildPlacedControl(first, host) {
@@ -34,11 +38,12 @@ function buildPlacedControl(first, host) {
   return { ...control, node, update };
 }
 
-export function createControls({ root, send, toggle }, svg, connection) {
+export function createControls({ root, send, toggle, sizing }, svg, connection) {
   const menus = createMenuBox(root);
   const form = createForm();
   const refusal = createRefusal(root, send);
-  const commandLine = createConsole(send);
+  const commandLine = createConsole(send, sizing.scale);
+  const panel = createEditorPanel(root, send, sizing.scale);
   const ask = ({ name }, value, phase) => ({ command: "control", name, value, phase });
   const host = {
     use: (spec, value) => (spec.act ? spec.act() : send(ask(spec, value))),
@@ -63,6 +68,7 @@ export function createControls({ root, send, toggle }, svg, connection) {
   let subject = "[]",
     hasNewItem = false,
     edited = "null",
+    latest = {},
     selectionMenu = null,
     clicked = null;
 
@@ -102,18 +108,16 @@ export function createControls({ root, send, toggle }, svg, connection) {
       redo && offerCommand("redo", "Redo", redo),
       head.console && { ...offerCommand("undo", "Undo", undo), disabled: !undo },
     ];
-    const session = [
-      head.console && offer("output", "Show the commands' output", commandLine.expand),
-      copies && undo && offerCommand("copy", "Copy as cell"),
-    ];
+    const copy = copies && undo && offerCommand("copy", "Copy as cell");
+    latest = head;
     if (!head.tabs && shared.parentNode !== commandLine.box) commandLine.box.append(shared);
     syncShared([...(head.controls?.header ?? []), ...history].filter(Boolean));
-    const entries = [...describeSelection(head), ...(head.controls?.more ?? []), ...session];
+    const entries = [...describeSelection(head), ...(head.controls?.more ?? []), copy];
     selectionMenu = syncMore(entries.filter(Boolean)).get("menu/selection")?.menu;
     syncPlaced(head.controls?.picture);
     // A form or a menu belongs to the item and the tab for which it was opened.
     const next = JSON.stringify([head.tab, head.selected?.kind, head.selected?.name]);
-    if (next !== subject && form.box.dataset.form !== "editor") closeForm();
+    if (next !== subject) closeForm();
     if (next !== subject) menus.close();
     hasNewItem = next !== subject && JSON.parse(subject)[0] === JSON.parse(next)[0];
     subject = next;
@@ -125,23 +129,56 @@ export function createControls({ root, send, toggle }, svg, connection) {
     refusal.hide();
     commandLine.setHint("");
   }
-  function openText(name, label, value, text, handlers) {
-    const fields = [{ name: "text", label: "", title: label, type: "area", value }];
-    form.open({ name, label, text, fields }, handlers);
-  }
   function showEditor(file) {
     if (JSON.stringify(file) === edited) return;
     edited = JSON.stringify(file);
-    const finish = (values) => send({ command: "type", kind: "close_editor", text: values?.text });
-    if (file) openText("editor", ...file, "Save and close", { onSubmit: finish, onCancel: finish });
-    else closeForm();
+    if (file) editFile(...file);
+    else if (panel.isOpen("file")) panel.end();
+  }
+  function editFile(path, text) {
+    const title = path.replace(/^\/home\/learner\//, "~/");
+    function finish(saved) {
+      panel.close();
+      commandLine.resume();
+      // The next command may open the same file again.
+      edited = "";
+      send({ command: "type", kind: "close_editor", text: saved });
+    }
+    const actions = { "Save and close": finish };
+    if (OWN_MANIFEST.test(title) && !title.includes("kustomization"))
+      actions["Save and apply"] = (saved) =>
+        panel.ifValid(() => {
+          finish(saved);
+          send({ command: "type", kind: "feed", text: `kubectl apply -f ${title}` });
+        });
+    const { task } = latest.console;
+    commandLine.collapse();
+    panel.open(
+      { name: "file", title, text, task, isYaml: isYamlFile(path), onCancel: finish },
+      actions,
+    );
+  }
+  function editManifest(spec) {
+    const [{ name, label, value }] = spec.fields;
+    const item = spec.name.startsWith("selected-") && latest.selected;
+    function submit(text) {
+      // The user may have looked at other objects meanwhile.
+      if (item) send({ command: "select", kind: item.kind, name: item.name });
+      host.use(spec, { [name]: text });
+    }
+    // A command that waits for its file would otherwise block the command line for good.
+    if (latest.console?.editor) send({ command: "type", kind: "close_editor" });
+    const file = { name: spec.name, title: label, text: value, task: latest.console?.task };
+    commandLine.collapse();
+    panel.open({ ...file, isYaml: true, onCancel: closeForm }, { Apply: submit });
   }
   function showCell(code) {
-    openText("cell", "Copy this into a notebook cell", code, "Done", { onSubmit: closeForm });
-    const [heading, area] = form.box.querySelectorAll("b, textarea");
-    area.select();
+    if (latest.console?.editor) send({ command: "type", kind: "close_editor" });
+    const title = "Copy this into a notebook cell";
+    panel.open({ name: "cell", title, text: code }, { Done: panel.close });
+    panel.editor.input.select();
     navigator.clipboard?.writeText(code).then(
-      () => heading.replaceChildren("Copied. Paste it into a notebook cell."),
+      () => panel.title.replaceChildren("Copied. Paste it into a notebook cell."),
       () => {},
     );
   }
@@ -158,7 +195,14 @@ export function createControls({ root, send, toggle }, svg, connection) {
       const piece = svg.querySelector(".kl-selected");
       menus.open(selectionMenu, piece ?? root.querySelector(".kl-more > summary"));
     }
-    if (message.form)
+    // An action from a menu or a form begins a story, so the next key is for Step.
+    const isDone = document.activeElement.matches("g[data-name], .kl-form *");
+    if (message.shows_output === false && isDone && root.contains(document.activeElement))
+      focusStep(root);
+    if (message.checked) panel.showErrors(message.checked);
+    if (message.used && panel.isOpen(message.used)) panel.close();
+    if (message.form?.fields[0]?.type === "area") editManifest(message.form);
+    else if (message.form)
       form.open(message.form, {
         onSubmit: (values) => host.use(message.form, values),
         onChange: (values) => host.change(message.form, values),
@@ -167,17 +211,31 @@ export function createControls({ root, send, toggle }, svg, connection) {
     if (message.used && message.used === form.box.dataset.form) form.close();
     if (message.used || message.hint !== undefined) commandLine.setHint(message.hint);
     if (message.cell) showCell(message.cell);
-    if (message.refusal) refusal.show(message.refusal);
+    if (message.refusal) showRefusal(message.refusal);
   }
-  function onPointerDown(event) {
-    menus.closeIfOutside(event);
-    if (!event.composedPath().includes(commandLine.box)) commandLine.collapse();
+  function showRefusal(refused) {
+    if (panel.isOpen(refused.request.name) && !refused.offers.length)
+      panel.showRefusal(refused.text);
+    else refusal.show(refused);
   }
+  const onPointerDown = menus.closeIfOutside;
   document.addEventListener("pointerdown", onPointerDown, true);
   function close() {
     document.removeEventListener("pointerdown", onPointerDown, true);
     for (const type of ["click", "keydown"]) svg.removeEventListener(type, onPiece, true);
     commandLine.close();
+    panel.editor.close();
   }
-  return { shared, more, commandLine: commandLine.box, refusal, show, receive, close };
+  return {
+    shared,
+    more,
+    commandLine: commandLine.box,
+    editor: panel.box,
+    showOutput: commandLine.expand,
+    hideOutput: commandLine.collapse,
+    refusal,
+    show,
+    receive,
+    close,
+  };
 }

@@ -72,5 +72,24 @@ export function put(box, ...children) {
   const next = [...box.querySelectorAll("button, summary")].find(
     (one) => (one.getAttribute("aria-label") ?? one.textContent) === held,
   );
-  (next ?? box.closest(".kl")).focus({ preventScroll: true });
+  if (next) next.focus({ preventScroll: true });
+  else focusStep(box.closest(".kl"));
+}
+
+export function focusStep(root) {
+  const step = root.querySelector(".kl-main");
+  (step?.getClientRects().length ? step : root).focus({ preventScroll: true });
+}
+
+// Make a change to a view. If that removes or hides the focused element, Step gets the focus.
+export function keepFocus(root, change) {
+  const before = document.activeElement;
+  const hadFocus = root.contains(before);
+  change();
+  if (!hadFocus) return;
+  // Moving an element within the page also takes its focus away.
+  if (!root.contains(document.activeElement)) before.focus({ preventScroll: true });
+  const now = document.activeElement;
+  const isGone = now.disabled || now.closest("[aria-hidden]") || !now.getClientRects().length;
+  if (isGone || !root.contains(now)) focusStep(root);
 }

@@ -144,8 +144,11 @@ export function drawing(send) {
       if (chosen) group.setAttribute("class", "kl-selected");
       else if (group.hasAttribute("class")) group.removeAttribute("class");
     }
-    // Tab enters the picture at its first item, and the arrow keys lead on from there.
-    for (const [at, group] of selectable().entries()) group.setAttribute("tabindex", at ? -1 : 0);
+    // Tab enters the picture at the selection or the first pod, and the arrow keys lead on.
+    const all = selectable();
+    const find = (selector) => all.find((group) => group.matches(selector));
+    const entry = find(".kl-selected") ?? find("[data-kind=Pod]") ?? all[0];
+    for (const group of all) group.setAttribute("tabindex", group === entry ? 0 : -1);
   }
   return { svg, draw, hover, ...motion };
 }

@@ -87,10 +87,7 @@ function buildNote() {
 }
 
 function buildText(get, host) {
-  const isArea = get().type === "area";
-  const field = isArea
-    ? make("textarea", { rows: 9, wrap: "off" })
-    : make("input", { type: "text" });
+  const field = make("input", { type: "text" });
   Object.assign(field, { spellcheck: false, autocapitalize: "off" });
   const list = make("datalist", { id: `kl-${Math.random().toString(36).slice(2)}` });
   let isEdited = false;
@@ -103,11 +100,11 @@ function buildText(get, host) {
     if (get().runs || host.submit) host.change(get(), field.value);
   });
   // Leaving a field applies a setting, but only Enter runs a command.
-  listen(field, "change", () => isEdited && (isArea || !get().runs) && commit());
-  if (!isArea) entered(field, host.submit ?? commit);
+  listen(field, "change", () => isEdited && !get().runs && commit());
+  entered(field, host.submit ?? commit);
   function update({ value, options }) {
     if (!isEdited || document.activeElement !== field) field.value = value ?? "";
-    if (!isArea) field.dataset.applied = value ?? "";
+    field.dataset.applied = value ?? "";
     if (options) field.setAttribute("list", list.id);
     setOptions(list, options);
   }

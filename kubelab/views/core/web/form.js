@@ -45,9 +45,8 @@ export function createForm() {
     const root = box.closest(".kl");
     const anchor = root !== opener && root.contains(opener) && findVisible(opener);
     placeBox(box, (anchor || root.querySelector(".kl-sentence")).getBoundingClientRect());
-    const first = box.querySelector("input, select, textarea, button");
-    if (first.type === "textarea") first.setSelectionRange(0, 0);
-    else first.select?.();
+    const first = box.querySelector("input, select, button");
+    first.select?.();
     first.focus({ preventScroll: true });
   }
   listen(box, "keydown", (event) => {

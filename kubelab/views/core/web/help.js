@@ -8,7 +8,7 @@ const HELP = [
   ["Home, End", "First, Now"],
   ["Space", "Play or pause"],
   ["c", "Switch between chapters and smaller steps"],
-  ["Tab, then ↑ ↓", "Move between items in the picture"],
+  ["o, then ↑ ↓", "Move between objects in the picture"],
   ["Enter", "Select an item"],
   ["e", "Skip to the end of the story"],
   ["u, U", "Undo, Redo"],

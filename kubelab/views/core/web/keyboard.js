@@ -16,6 +16,7 @@ export function command(key) {
 
 export function watchKeys({ root, parts, open, send, toggle }, signal) {
   const keys = {
+    o: () => root.querySelector('g[tabindex="0"]')?.focus(),
     w: () => toggle("why"),
     t: () => toggle("table"),
     p: () => toggle("projector"),
@@ -32,7 +33,7 @@ export function watchKeys({ root, parts, open, send, toggle }, signal) {
         return;
       }
       if (parts.tools.more.open) {
-        parts.tools.more.open = false;
+        parts.tools.closeMenu();
         return;
       }
       if (parts.questions.closeList()) return;
@@ -42,6 +43,7 @@ export function watchKeys({ root, parts, open, send, toggle }, signal) {
         root.focus({ preventScroll: true });
         return;
       }
+      if (parts.controls.hideOutput()) return;
       root.blur();
       document.activeElement?.blur?.();
     },

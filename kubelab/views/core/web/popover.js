@@ -23,7 +23,7 @@ export function placeBox(box, at, isBeside = false) {
 
 // The element that stands for a control on the screen, which is its menu's button if that is closed.
 export function findVisible(node) {
-  const shown = node?.closest("details:not([open])")?.querySelector("summary") ?? node;
+  const shown = node?.closest(".kl-more:not([open])")?.querySelector("summary") ?? node;
   return shown?.getClientRects().length ? shown : null;
 }
 

@@ -1,6 +1,7 @@
 // What if…: the start screen, the list of all questions, and a question's options and verdict.
 
 import { button, make, put } from "./dom.js";
+import { renderInlineCode } from "./markup.js";
 
 const START_GROUPS = 6,
   START_QUESTIONS = 3;
@@ -8,6 +9,8 @@ const HEADLINES = {
   start: ["What would you like to find out?", "Pick a question, or add an app of your own."],
   all: ["What if…", "Each question runs on a cluster of its own, so yours does not change."],
 };
+// A wide table scrolls, so that its columns line up. A line that ends in a message is wrapped.
+const TABLE_ROW = /\S {3,}\S+( \S+)? *$/;
 const link = (text, act) => button(text, act, { class: "kl-text-link" });
 
 // The start screen and the list take the place of the picture and the track.
@@ -81,7 +84,7 @@ export function createQuestionMenu(root, send, redraw) {
   }
   // Whatever the user does next is about the picture, so the list makes way for it.
   function onCommand({ command, kind, name }) {
-    if (["fit", "whole", "here", "complete", "tick"].includes(command)) return;
+    if (["fit", "whole", "here", "complete", "check", "tick"].includes(command)) return;
     isListOpen = false;
     const opensMap = kind === "tab" && name === "map" && drawn;
     if (opensMap || ["step", "back", "finish"].includes(command)) isDismissed ||= Boolean(drawn);
@@ -95,52 +98,73 @@ export function createQuestionMenu(root, send, redraw) {
   return { box, opener, show, onCommand, closeList };
 }
 
-// Text between backticks is a command.
-const withCode = (text) =>
-  text.split("`").map((part, at) => (at % 2 ? make("code", { text: part }) : part));
+// The last sentence of a question's text asks it, and the others describe the situation.
+function splitQuestion(text) {
+  const sentences = text.trim().split(/(?<=[.!])\s+/);
+  return [sentences.slice(0, -1).join(" "), sentences.at(-1)].map((part) => [[part, ""]]);
+}
 
-// The options, and later the verdict, take the place of the track.
-export function createExperiment(send) {
-  const box = make("div", { class: "kl-experiment", role: "group", hidden: "" });
+// The options follow the question, above the picture. The evidence and the verdict follow the track.
+export function createExperiment(root, send) {
+  const group = (name, label, shows) =>
+    make("div", {
+      class: name,
+      role: "group",
+      "aria-label": label,
+      "data-shows": shows,
+      hidden: "",
+    });
+  const box = group("kl-experiment", "Your prediction", "options");
+  const evidence = group("kl-evidence", "Evidence");
+  const verdict = group("kl-verdict", "Verdict", "verdict");
+  const result = make("div", { class: "kl-result", "aria-live": "polite" }, evidence, verdict);
+  evidence.tabIndex = 0;
   let drawn = "";
   const guess = (value) => () => send({ command: "guess", value });
-  const buildOptions = ({ options }) => [
+  const buildOptions = (options) => [
     ...Object.entries(options).map(([letter, text]) =>
       button(text, guess(letter), { class: "kl-option" }),
     ),
     link("Skip", guess("")),
   ];
-  function buildVerdict({ answer, choice, because, suggestion }) {
+  function buildEvidence({ command, output }) {
+    const lines = (output.trimEnd() || "(no output)").split("\n");
+    const rows = lines.map((line) =>
+      make("span", { class: TABLE_ROW.test(line) && "kl-table-row", text: `${line}\n` }),
+    );
+    return make("pre", {}, make("b", { text: `$ ${command}\n` }), ...rows);
+  }
+  function buildVerdict({ answer, choice, because, conclusion, suggestion, no_verdict: reason }) {
+    if (!answer) return reason ? [make("p", { text: reason })] : [];
     const lead = choice === answer ? "✓ You were right: " : "The answer: ";
     const title = make("b", { text: lead + answer, "data-right": String(choice === answer) });
-    const reason = choice && choice !== answer ? [`You chose “${choice}” `] : [];
-    const next = suggestion
-      ? [make("p", {}, make("b", { text: "Now try: " }), ...withCode(suggestion))]
-      : [];
-    return buildCard(make("p", {}, title, " ", ...reason, ...withCode(because)), ...next);
-  }
-  function buildCard(...paragraphs) {
-    const hide = () => {
-      put(box);
-      box.hidden = true;
-    };
+    const mistake = choice && choice !== answer ? `You chose “${choice}” ` : "";
+    const paragraph = (name, text, ...first) =>
+      make("p", { class: name }, ...first, ...renderInlineCode(text));
     return [
-      make("div", { role: "status" }, ...paragraphs),
-      button("×", hide, { "aria-label": "Hide the verdict", title: "Show the track" }),
-    ];
+      paragraph("kl-answer", `${because} `, title, " ", mistake),
+      conclusion && paragraph("kl-conclusion", conclusion),
+      suggestion && paragraph("kl-suggestion", suggestion, make("b", { text: "Now try: " })),
+    ].filter(Boolean);
   }
+  function fill(part, children) {
+    put(part, ...children);
+    part.hidden = !children.length;
+  }
+  // Return the header to show, whose headline stresses the question while it is open.
   function show(head) {
     const { experiment = {} } = head;
+    const isAsking = Boolean(experiment.options) && !head.preview;
     box.toggleAttribute("data-asked", Boolean(head.experiment));
+    root.toggleAttribute("data-asking", isAsking);
     const key = JSON.stringify(experiment);
-    if (key === drawn) return;
+    if (key !== drawn) {
+      fill(box, experiment.options ? buildOptions(experiment.options) : []);
+      fill(evidence, (experiment.evidence ?? []).map(buildEvidence));
+      fill(verdict, buildVerdict(experiment));
+    }
     drawn = key;
-    const { options, answer, no_verdict: reason } = experiment;
-    box.ariaLabel = options ? "Your prediction" : "Verdict";
-    box.dataset.shows = options ? "options" : "verdict";
-    put(box, ...(options ? buildOptions(experiment) : answer ? buildVerdict(experiment) : []));
-    if (reason) put(box, ...buildCard(make("p", { text: reason })));
-    box.hidden = !options && !answer && !reason;
+    return isAsking ? { ...head, headline: splitQuestion(head.sentence.text) } : head;
   }
-  return { box, show };
+  return { box, result, verdict, show };
 }

@@ -69,7 +69,7 @@ export function quiz(send, redraw) {
     return make(
       "div",
       {
-        class: "kl-verdict",
+        class: "kl-quiz-verdict",
         "data-right": String(right),
         title: hidden ? null : `Result: ${outcome}`,
       },

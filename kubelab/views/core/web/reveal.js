@@ -29,7 +29,17 @@ export function revealView(root, model) {
     setTimeout(() => {
       // The text below a question gives its answer, so that text stays out of sight.
       const block = root.querySelector(".kl-option") ? "end" : "nearest";
-      if (!watch.signal.aborted) root.scrollIntoView({ block });
+      if (watch.signal.aborted) return;
+      root.scrollIntoView({ block });
+      // If not everything fits, the task or the question comes first.
+      cell.querySelector(".klq-challenge, .kl-headline")?.scrollIntoView({ block: "nearest" });
       if (delay === DELAYS_MS.at(-1)) watch.abort();
     }, delay);
+}
+
+// Scroll to a verdict that the user has just reached, and keep as much of the picture as fits.
+export function revealResult(root, result, picture) {
+  if (!result.offsetHeight || !root.contains(document.activeElement)) return;
+  const answer = result.querySelector(".kl-answer") ?? result;
+  for (const part of [result, picture, answer]) part.scrollIntoView({ block: "nearest" });
 }

@@ -2,23 +2,25 @@
 
 import { chain, effects, passed, reasons } from "./causes.js";
 import { facts, placePanel, revealPanel } from "./details.js";
-import { button, make, put, table } from "./dom.js";
+import { button, listen, make, put, table } from "./dom.js";
 import { help } from "./help.js";
 import { createExperiment, createQuestionMenu } from "./questions.js";
+import { revealResult } from "./reveal.js";
 import { fitHeadline, showSentence } from "./sentence.js";
 import { createTabs } from "./tabs.js";
 import { createTermTip, listTerms } from "./terms.js";
 
 export function buildSections({ root, parts, open, send, toggle, redraw }) {
   parts.questions = createQuestionMenu(root, send, redraw);
-  parts.experiment = createExperiment(send);
+  parts.experiment = createExperiment(root, send);
   parts.holder = make("div", { class: "kl-drawing", tabindex: "-1" }, parts.stage.svg);
   parts.tabs = createTabs(send);
-  const { shared, more, commandLine } = parts.controls;
+  const { shared, more, commandLine, editor } = parts.controls;
   parts.header = make("div", { class: "kl-header", hidden: "" });
   parts.header.append(parts.tabs.box, parts.questions.opener, shared);
   parts.since = make("div", { class: "kl-since", role: "status", hidden: "" });
-  parts.tools.bar.append(parts.quiz.note, parts.experiment.box);
+  parts.experiment.result.append(parts.quiz.note);
+  listen(parts.tools.output, "click", parts.controls.showOutput);
   parts.tools.own.append(more);
   parts.sentence = make("div", { class: "kl-sentence", "aria-live": "polite", role: "status" });
   parts.alert = make("div", { class: "kl-alert", role: "alert" });
@@ -45,11 +47,14 @@ export function buildSections({ root, parts, open, send, toggle, redraw }) {
     parts.header,
     parts.tools.more,
     parts.headline,
+    parts.experiment.box,
     parts.questions.box,
     parts.holder,
     parts.help,
     parts.tools.bar,
+    parts.experiment.result,
     commandLine,
+    editor,
     parts.facts,
     parts.closer,
     parts.why,
@@ -78,12 +83,13 @@ function refill(box, data, build) {
 // `asked` is true if the user has just clicked an item in this view.
 export function showSections({ root, parts, open, send, toggle, sizing }, head, asked) {
   const { large, scale } = sizing;
-  scale();
+  const hadResult = !parts.experiment.verdict.hidden || !parts.quiz.note.hidden;
   parts.controls.show(head);
   parts.quiz.show({ ...head, projector: large() }, open.revealed);
   parts.tabs.show(head);
-  parts.experiment.show(head);
+  const asking = parts.experiment.show(head);
   parts.header.hidden = !head.tabs;
+  scale();
   parts.since.hidden = !head.since;
   put(
     parts.since,
@@ -97,7 +103,7 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
   parts.tools.show({ ...head, projector: large() });
   // A screen reader should not announce every tick of a countdown.
   parts.sentence.ariaBusy = head.between_steps ? "true" : null;
-  showSentence(parts.sentence, parts.questions.show(head));
+  showSentence(parts.sentence, parts.questions.show(asking));
   if (parts.alert.textContent !== head.alert) parts.alert.textContent = head.alert;
   fitHeadline(parts.headline);
   parts.closer.hidden = !open.why && !open.table && parts.story.hidden;
@@ -132,6 +138,7 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
   parts.facts.hidden = !open.details;
   placePanel(root, parts);
   if (asked && open.details) revealPanel(parts.facts, parts.holder);
+  if (!hadResult) revealResult(root, parts.experiment.result, parts.holder);
   Object.assign(root.dataset, {
     view: head.kind,
     event: head.event,

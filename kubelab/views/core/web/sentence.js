@@ -22,6 +22,11 @@ export function showSentence(box, head) {
 
 // Use the largest style in which the text fits, so that the picture stays where it is.
 export function fitHeadline(box) {
+  if (box.matches('[data-asking][data-questions=""] > *')) {
+    box.dataset.size = "question";
+    return;
+  }
+  box.dataset.size = "large";
   const reserved = parseFloat(getComputedStyle(box).minHeight);
   for (const size of ["large", "medium", "small"]) {
     box.dataset.size = size;

@@ -10,6 +10,8 @@ const MIN_ZOOM = 1.1;
 // The height of the rows that grow (the headline, the picture and the track), and of the others.
 const GROWING_PX = 478,
   FIXED_PX = 86;
+// From this width, the editor fits beside the picture.
+const TWO_COLUMNS_PX = 1230;
 
 // `large` returns whether projector mode is on.
 export function createSizing({ root, parts, send }, large) {
@@ -27,10 +29,16 @@ export function createSizing({ root, parts, send }, large) {
     const pane = document.fullscreenElement ? null : root.closest(".jp-WindowedPanel-outer");
     const top = document.fullscreenElement ? 0 : root.getBoundingClientRect().top + scrollY;
     const height = pane ? pane.clientHeight - 16 : innerHeight - top;
+    const { editor, commandLine } = parts.controls;
+    root.toggleAttribute("data-beside", !editor.hidden && root.offsetWidth >= TWO_COLUMNS_PX);
     const width = parts.holder.clientWidth;
     const largest = Math.min(width / USUAL_PX, (height - FIXED_PX) / GROWING_PX);
     const zoom = largest < MIN_ZOOM ? 1 : largest;
-    root.style.setProperty("--zoom", zoom);
+    // Text takes its room from the enlargement. The picture shrinks, but keeps its layout.
+    const output = commandLine.querySelector(".kt-output");
+    const text = parts.experiment.result.offsetHeight + output.offsetHeight;
+    const left = (height - FIXED_PX - text) / GROWING_PX;
+    root.style.setProperty("--zoom", Math.max(1, Math.min(zoom, left)));
     parts.tools.fullScreen.hidden = !large() || !pane;
     const drawn = Math.floor(Math.round(width / zoom) / STEP_PX) * STEP_PX;
     return width && Math.min(Math.max(drawn, NARROWEST), WIDEST);

@@ -96,18 +96,20 @@ export function controls(send, toggle, playback) {
     confirmRewind(!rewind.dataset.sure);
   });
   const save = (text, format) =>
-    tool(text, `Save as ${text}`, (event) => {
+    tool(`Save as ${text}`, `Save as ${text}`, (event) => {
       const dark = getComputedStyle(event.target).getPropertyValue("--kl-dark") === "1";
       send({ command: "save", format, dark });
     });
-  const group = (name, ...items) => make("section", {}, make("b", { text: name }), ...items);
+  const group = (name, ...items) =>
+    make("details", {}, make("summary", { text: name }), make("section", {}, ...items));
+  const output = make("button", { type: "button", text: "Show the commands' output" });
   const own = make("div", { class: "kl-own" }, act);
   const list = make(
     "div",
     { class: "kl-menu", role: "group", "aria-label": "More tools" },
     own,
     group(
-      "Time",
+      "Step size and time",
       live(line(caption("Step size"), by)),
       line(caption("Speed"), playback.speed),
       replay,
@@ -123,20 +125,25 @@ export function controls(send, toggle, playback) {
       why,
       live(command("Show the causes as text", "Story", "story")),
       words,
+      output,
       details,
       timeline,
       live(command("Compare with this moment", "Compare from here", "compare", { on: true })),
       live(command("Fork the cluster from here", "Fork: what if", "fork")),
       versus,
-      help,
     ),
-    group(
-      "Display",
-      projector,
-      live(pin),
-      live(command("Dock beside the notebook", "Dock this view beside the notebook", "dock")),
+    live(
+      group(
+        "Save or dock this view",
+        save("SVG", "svg"),
+        save("PNG", "png"),
+        save("Animation", "animation"),
+        pin,
+        command("Dock beside the notebook", "Dock this view beside the notebook", "dock"),
+      ),
     ),
-    live(group("Save as", save("SVG", "svg"), save("PNG", "png"), save("Animation", "animation"))),
+    projector,
+    help,
   );
   const summary = make("summary", { text: "⋯", "aria-label": "More", title: "More" });
   const more = make("details", { class: "kl-more" }, summary, list);
@@ -144,6 +151,9 @@ export function controls(send, toggle, playback) {
     more.open = false;
     if (list.contains(document.activeElement)) summary.focus({ preventScroll: true });
   }
+  listen(summary, "click", () => {
+    for (const one of list.querySelectorAll("details")) one.open = false;
+  });
   // Choosing an item closes the menu, but a number may need several clicks.
   listen(list, "click", ({ target }) => {
     if (target.closest("button") && !target.dataset.sure && !target.closest(".kl-stepper"))
@@ -184,11 +194,14 @@ export function controls(send, toggle, playback) {
     now.hidden = head.mode !== "past" || head.is_recording;
     const steps = head.chapters?.note ?? "";
     now.textContent = head.can_leave || steps ? "Go to now" : "In the past · Go to now";
-    again.hidden = !head.is_over || !now.hidden || head.is_recording;
+    // Before a question is answered, the latest story is only its setup.
+    const isAsking = Boolean(head.experiment?.options);
+    again.hidden = !head.is_over || isAsking || !now.hidden || head.is_recording;
     again.textContent = head.can_leave ? "Replay" : "The end · Replay";
     if (!again.hidden) leave.textContent = left.split(" ")[0];
     const state = isFork ? "This is a fork" : head.preview ? "This is a preview" : "";
-    note.textContent = head.can_leave ? "" : state || steps;
+    note.textContent = head.can_leave || isAsking ? "" : state || steps;
+    output.hidden = !head.console;
     details.hidden = !head.selected;
     timeline.hidden = !head.tabs;
     Object.assign(act, { hidden: !head.action, textContent: head.action, ariaLabel: head.action });
@@ -200,5 +213,19 @@ export function controls(send, toggle, playback) {
     walk.show(head);
     track.show(head);
   }
-  return { bar, own, show, finish, why, words, more, help, projector, details, fullScreen };
+  return {
+    bar,
+    own,
+    show,
+    finish,
+    why,
+    words,
+    more,
+    help,
+    projector,
+    details,
+    fullScreen,
+    output,
+    closeMenu,
+  };
 }

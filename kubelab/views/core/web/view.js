@@ -3,7 +3,7 @@
 
 import { openConnection } from "./connection.js";
 import { createControls } from "./controls.js";
-import { make, removeListeners } from "./dom.js";
+import { keepFocus, make, removeListeners } from "./dom.js";
 import { download } from "./download.js";
 import { drawing } from "./drawing.js";
 import { watchKeys } from "./keyboard.js";
@@ -44,7 +44,7 @@ export function render({ model, el, signal }) {
     // All views of a cluster share the selection, but only the clicked one opens its details.
     asked = ["select", "point"].includes(message.command) && !["", "tab"].includes(message.kind);
     if (asked) document.dispatchEvent(new CustomEvent("kl-select", { detail: root }));
-    if (!["tick", "fit", "whole"].includes(message.command)) parts.controls.refusal.hide();
+    if (!["tick", "fit", "whole", "check"].includes(message.command)) parts.controls.refusal.hide();
     parts.questions.onCommand(message);
     connection.send(message);
   };
@@ -84,7 +84,7 @@ export function render({ model, el, signal }) {
   parts.controls = createControls(view, parts.stage.svg, connection);
   buildSections(view);
   function words(head) {
-    showSections(view, head, asked);
+    keepFocus(root, () => showSections(view, head, asked));
     asked = false;
   }
   // A new step arrives as two pictures: the state before it, with the actor highlighted, and the
@@ -102,12 +102,12 @@ export function render({ model, el, signal }) {
     shown = next;
     const slow = calm.matches ? 0 : Number(root.dataset.slow || 1) / playback.getSpeed();
     const land = () => {
-      parts.stage.draw(next, slow);
+      keepFocus(root, () => parts.stage.draw(next, slow));
       parts.stage.whenStill(() => shown === next && delete root.dataset.moving);
     };
     root.dataset.moving = "true";
     if (start && slow) {
-      parts.stage.draw({ ...before, head: next.head }, slow);
+      keepFocus(root, () => parts.stage.draw({ ...before, head: next.head }, slow));
       parts.stage.travel(next, slow, land);
     } else land();
     words(next.head);

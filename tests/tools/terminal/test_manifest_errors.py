@@ -1,0 +1,113 @@
+"""The editor is told the line of each error, in any document of a file."""
+
+import re
+
+import pytest
+
+from kubelab import Cluster
+
+MANIFEST = """\
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: shop
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: web
+  namespace: shop
+spec:
+  ports:
+  - port: 81
+    targetPort: 80
+--- # The app
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: front
+  annotations:
+    example.com/tier: a
+spec:
+  replicas: 1
+  selector:
+    matchLabels: {app: web}
+  template:
+    metadata:
+      labels: {app: "web"}
+    spec:
+      containers:
+      - name: nginx
+        image: nginx
+        ports:
+        - containerPort: 80
+        - containerPort: 443
+        resources:
+          limits:
+            cpu: 100m
+            memory: 1Gi
+"""
+MISTAKES = [
+    ("replicas: 1", "replicas: two", "cannot unmarshal string"),
+    ("replicas: 1", "replicas: -1", "greater than or equal to 0"),
+    ("replicas: 1", "replica: 1", 'unknown field "spec.replica"'),
+    ("  replicas", "\treplicas", "not tabs"),
+    ("image: nginx", " image: nginx", "indentation"),
+    ("image: nginx", "image:nginx", "a colon and a space"),
+    ("image: nginx", "image: 'nginx", "error converting YAML"),
+    ("443", "'443'", "cannot unmarshal string"),
+    ("443", "443000", "between 1 and 65535"),
+    ("port: 81", "port: 0", "between 1 and 65535"),
+    ('"web"', "wbe", "does not match"),
+    ("apps/v1", "v1", "no matches for kind"),
+    ("namespace: shop", "namespace: shpo", "not found"),
+    ("name: front", "name: Front", "lowercase"),
+    ("tier: a", "tier: 1", "in quotes"),
+    ("ports:\n  - port", "ports:\n    port", "begins with a dash"),
+    ("image: nginx", "image: 7", "in quotes"),
+    ("1Gi", "1GB", "quantities must match"),
+]
+
+
+@pytest.fixture(scope="module", params=["new", "applied"])
+def session(request):
+    c = Cluster(nodes=1)
+    c.settle()
+    if request.param == "applied":
+        c.apply(MANIFEST)
+    return c.terminal_session
+
+
+@pytest.mark.parametrize(("right", "wrong", "words"), MISTAKES)
+def test_a_mistake_is_found_on_its_line(session, right, wrong, words):
+    ((line, message),) = session.check_manifest(MANIFEST.replace(right, wrong))
+    assert line == MANIFEST.partition(right)[0].count("\n") + 1, message
+    assert words in message and not re.search(r"STDIN|line \d", message)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [MANIFEST, "\ufeff---\n" + MANIFEST.replace("\n", "\r\n"), "", "a: 1", "kind: Kustomization"],
+    ids=range(5),
+)
+def test_valid_files_have_no_errors_and_change_nothing(session, text):
+    before = len(session.cluster.trace), session.cluster.world.now, session.get_state()
+    assert session.check_manifest(text) == []
+    assert before == (len(session.cluster.trace), session.cluster.world.now, session.get_state())
+
+
+@pytest.mark.parametrize("text", ["&a [*a]", "\0", "? [a]\n: b", "kind: [1]\nmetadata: 2"])
+def test_odd_text_gets_only_lines_that_exist(session, text):
+    assert all(0 <= line <= 2 for line, _ in session.check_manifest(text))
+
+
+def test_kubectl_edit_is_checked_as_a_change_to_an_object_that_has_moved_on():
+    c = Cluster(nodes=1)
+    c.apply(MANIFEST)
+    session = c.terminal_session
+    session.type_and_wait("kubectl edit deployment front")
+    text = session.poll().editor.text
+    c.settle()
+    assert session.check_manifest(text) == []
+    ((line, message),) = session.check_manifest(text.replace("app: web", "app: other"))
+    assert "immutable" in message and text.split("\n")[line - 1] == "  selector:"

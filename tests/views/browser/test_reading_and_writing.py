@@ -1,0 +1,114 @@
+"""Output, the editor and a verdict have room of their own, and the keyboard keeps its place."""
+
+from itertools import combinations
+
+import pytest
+
+from kubelab import Cluster, learn
+from tests.views.browser.bench import Bench
+
+pytestmark = pytest.mark.browser
+
+PARTS = ".kl-headline, .kl-experiment, .kl-drawing, .kl-bar, .kl-result, .kt-output, .kl-editor"
+BOXES = (
+    "parts => parts.map(one => ({name: one.className, ...one.getBoundingClientRect().toJSON()}))"
+)
+TYPED = (
+    "apiVersion: v1\nkind: Pod\nmetadata:\nname: a\n\bspec:\ncontainers:\n- name: a\nimag: nginx"
+)
+
+
+def find_overlaps(root):
+    return [
+        (a["name"], b["name"])
+        for a, b in combinations(root.locator(PARTS).evaluate_all(BOXES), 2)
+        if min(a["right"], b["right"]) - max(a["left"], b["left"]) > 1
+        and min(a["bottom"], b["bottom"]) - max(a["top"], b["top"]) > 1
+    ]
+
+
+def find_out_of_sight(root, selector):
+    height = root.page.viewport_size["height"]
+    boxes = root.locator(selector).evaluate_all(BOXES)
+    return [box for box in boxes if not -1 <= box["top"] < box["bottom"] <= height + 1]
+
+
+def get_focus(stage):
+    return stage.page.evaluate("document.activeElement.ariaLabel")
+
+
+@pytest.fixture
+def view():
+    return Cluster().show().settle().use("add-deployment").settle().select("", "")
+
+
+@pytest.mark.parametrize("screen", ["bench", "wide", "phone"])
+def test_output_and_the_editor_cover_nothing(stage, view, screen):
+    bench = Bench(stage.show(view, screen).root).type("kubectl get pods -A")
+    output = stage.root.get_by_role("log")
+    heading = output.get_by_text("NAMESPACE").bounding_box()
+    assert heading["y"] > output.bounding_box()["y"] and not find_out_of_sight(
+        stage.root, ".kt-line"
+    )
+    assert bench.press("Back") and output.is_visible() and find_overlaps(stage.root) == []
+    bench.type("kubectl edit deployment web")
+    assert get_focus(stage) == "File contents" and find_overlaps(stage.root) == []
+    assert find_out_of_sight(stage.root, ".kl-editor, .ke-key:text-is('replicas') >> nth=1") == []
+
+
+def test_a_manifest_is_indented_corrected_and_applied(stage, view):
+    bench, keys = Bench(stage.show(view, "bench").root).type("nano a.yaml"), stage.page.keyboard
+    for part in TYPED.partition("\b"):
+        keys.press("Backspace") if part == "\b" else keys.type(part)
+    field = stage.root.get_by_label("File contents")
+    text = field.input_value()
+    assert text.endswith("  name: a\nspec:\n  containers:\n    - name: a\n      imag: nginx")
+    for key in ("Control+a", "Tab", "Tab", "Shift+Tab", "Shift+Tab", "Escape", "Shift+Tab"):
+        keys.press(key)
+    assert field.input_value() == text and get_focus(stage) != "File contents"
+    assert bench.press("Save and apply").error.startswith("Line 8: unknown field")
+    assert stage.root.locator(".ke-wrong").inner_text().strip() == "imag: nginx"
+    # A control ends the command that waits for the file.
+    bench.use("power-node-1", False).type("nano a.yaml")
+    assert field.input_value() == text
+    field.fill(text.replace("imag", "image"))
+    assert bench.press("Save and apply").command == "kubectl apply -f ~/a.yaml"
+    assert view.cluster.get("pod/a") and get_focus(stage) == "Command line"
+
+
+def test_a_refused_edit_keeps_its_text_and_its_object(stage, view):
+    bench = Bench(stage.show(view.select("Deployment", "default/web"), "bench").root)
+    field = bench.press("Edit YAML…").root.get_by_label("File contents")
+    text = field.input_value().replace("replicas: 3", "replicas: -2")
+    field.fill(text)
+    line = text.split("\n").index("  replicas: -2") + 1
+    assert bench.press("Apply").error.startswith(f"Line {line}: ")
+    assert bench.select("Node", "node-1") and field.input_value() == text
+    field.fill(text.replace("replicas: -2", "replicas: 2"))
+    field.press("Control+Enter")
+    assert bench.wait() and view.cluster.get("deployment/web")["spec"]["replicas"] == 2
+    assert not field.is_visible() and get_focus(stage) == "Step"
+
+
+def test_after_an_action_by_keyboard_the_focus_is_on_step(stage, view):
+    bench = Bench(stage.show(view, "bench").root, keyboard=True)
+    stage.root.press("o")
+    stage.page.keyboard.press("Enter")
+    assert bench.wait().press("Delete").command.startswith("kubectl delete pod")
+    assert get_focus(stage) == "Step"
+    bench.finish().press("Back").press("Now")
+    assert get_focus(stage) == "Step"
+
+
+@pytest.mark.parametrize("screen", ["bench", "projector"])
+def test_a_question_is_next_to_its_options_and_its_verdict_leaves_the_track(stage, screen):
+    root = stage.show(learn.what_if("dns/headless", tabs=False), screen).root
+    question, options = root.locator(".kl-because, .kl-experiment").evaluate_all(BOXES)
+    assert root.locator(".kl-because").inner_text().endswith("?")
+    assert 0 <= options["top"] - question["bottom"] < 12 and stage.layout_problems() == []
+    bench = Bench(root).press("Skip")
+    assert get_focus(stage) == "Step"
+    bench.finish()
+    assert root.locator(".kl-evidence").inner_text().count("10.244.") >= 3
+    assert find_overlaps(root) == []
+    assert find_out_of_sight(root, ".kl-drawing, .kl-track, .kl-evidence, .kl-answer") == []

@@ -183,6 +183,7 @@ def test_compaction_shades_the_history_and_cancels_an_old_watch():
         etcd.put(b"a", bytes([value]))
     etcd.compact(4)
     view = views.etcd(etcd)
+    view.width = 1000
     states = {p.name: p.state for p in view.picture().pieces if p.kind == "revision"}
     assert [name for name, state in states.items() if state == "leaving"] == ["2", "3"]
     assert drawn_text(view, "title").startswith("Compacted up to revision 4")
@@ -350,7 +351,8 @@ def test_a_selection_shows_what_it_owns_and_how_its_writes_led_to_each_other():
     assert drawn_text(view, "scope") == f"web and what it owns · 4 of {total} keys"
     columns = {column["revision"]: column for column in view.frame["ribbon"]}
     chain = [view.frame["current"], *(columns[one] for one in view.frame["chain"])][::-1]
-    assert [(one["actor"], drawn_text(view, f"write/{one['revision']}/")) for one in chain] == [
+    words = [drawn_text(view, f"revision/{one['revision']}").partition(" ")[2] for one in chain]
+    assert list(zip((one["actor"] for one in chain), words, strict=True)) == [
         ("you", "wants 2"),
         ("controllers", "wants 2"),
         ("controllers", "created"),

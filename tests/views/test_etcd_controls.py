@@ -31,7 +31,7 @@ def test_a_lease_expires_or_is_revoked(view):
 
 def test_the_slider_reads_old_and_compacted_revisions(view):
     first = put_thrice(view).frame["ribbon"][0]["revision"]
-    assert view.use("read", str(first)).frame["read"]["fields"][0]["fact"]["value"] == "red"
+    assert view.use("read", str(first)).frame["read"]["fields"][0]["new"] == "red"
     assert "read" not in view.use("compact").frame
     assert view.use("read", str(first)).frame["read"]["is_compacted"]
 

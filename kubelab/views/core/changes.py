@@ -37,15 +37,6 @@ def diff_fields(before: Any, after: Any) -> list[Change]:
     return [Change(path, old.get(path, ""), new.get(path, "")) for path in paths]
 
 
-def split_path(path: str) -> tuple[str, str]:
-    """Split a field's path into its parent and its name. The keys of maps can contain dots."""
-    parts = path.split(".")
-    for index, part in enumerate(parts[:-1], 1):
-        if part in MAP_FIELDS and not parts[index].startswith("match"):
-            return ".".join(parts[:index]), ".".join(parts[index:])
-    return ".".join(parts[:-1]), parts[-1]
-
-
 def diff_keys(before: Any, after: Any, skip: tuple[str, ...] = ()) -> list[dict[str, str]]:
     """Compare two states of the store, and list the keys that were created, changed or deleted.
 
@@ -69,10 +60,6 @@ def diff_keys(before: Any, after: Any, skip: tuple[str, ...] = ()) -> list[dict[
     return rows
 
 
-MAP_FIELDS = (
-    "allocatable", "annotations", "binaryData", "capacity", "data", "hard", "labels", "limits",
-    "matchLabels", "nodeSelector", "requests", "selector", "used",
-)  # fmt: skip
 # Field prefixes, most significant first. Details such as a condition's message sort after them.
 FIELD_ORDER = (
     "metadata.deletion", "spec.nodeName", "spec.replicas", "spec.unschedulable", "spec.taints",
@@ -93,22 +80,26 @@ def _rank_field(path: str) -> int:
     )
 
 
+def decode_value(kv: object) -> object:
+    """Return the value of a stored record. Bytes are parsed if they are JSON."""
+    value = getattr(kv, "value", None)
+    try:
+        return json.loads(value) if isinstance(value, bytes) else value
+    except ValueError:
+        return value
+
+
 def flatten_value(kv: Any) -> dict[str, str]:
     """Flatten a stored value into a mapping from field paths to strings."""
-    if kv is None:
-        return {}
-    value = kv.value
+    value = decode_value(kv)
     if isinstance(value, bytes):
-        try:
-            value = json.loads(value)
-        except ValueError:
-            return {"value": value.decode("utf-8", "replace")}
+        return {"value": value.decode("utf-8", "replace")}
     out: dict[str, str] = {}
     _collect_fields(value, "", out)
     return out
 
 
-def _name_item(item: object) -> object:
+def name_item(item: object) -> object:
     """Identify a list item, so that it does not seem to change when it only moves."""
     if not isinstance(item, dict):
         return None
@@ -126,6 +117,6 @@ def _collect_fields(value: Any, path: str, out: dict[str, str]) -> None:
                 _collect_fields(item, f"{path}.{key}" if path else str(key), out)
     elif isinstance(value, list):
         for number, item in enumerate(value):
-            _collect_fields(item, f"{path}[{_name_item(item) or number}]", out)
+            _collect_fields(item, f"{path}[{name_item(item) or number}]", out)
     elif value is not None:
         out[path] = value if isinstance(value, str) else json.dumps(value)

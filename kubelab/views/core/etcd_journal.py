@@ -65,6 +65,8 @@ class CommandWatch(NamedTuple):
     subject: str
     # The first revision that it has not received.
     next_revision: int
+    # The revision at which it began. A resumed watch keeps this.
+    first_revision: int
 
 
 class WatchProgress:
@@ -174,6 +176,12 @@ class Journal:
         custom = (kind for prefix, kind in self.custom_kinds.items() if key.startswith(prefix))
         return get_kind_of_key(key) or next(custom, "")
 
+    def find_key(self, kind: str, name: str) -> str:
+        """Return the key of an object of a built-in or custom kind, or an empty string."""
+        custom = (prefix for prefix, one in self.custom_kinds.items() if one == kind)
+        prefix = get_prefix_of_kind(kind) or next(custom, "")
+        return prefix and prefix + name.lstrip("/")
+
     def find_notified(self, event: Event) -> Entry | None:
         """Return the write that a watch event announces."""
         revision = str(event.detail.get("revision", ""))
@@ -188,7 +196,10 @@ class Journal:
     def _track_command_watch(self, event: Event) -> None:
         detail, last = event.detail, self.find_command_watch(event.id)
         if event.verb == "relay" and detail.get("method") == "watch":
-            watch = CommandWatch(event.id, "watching", detail.get("key", ""), detail["start"])
+            subject, start = detail.get("key", ""), detail["start"]
+            watch = CommandWatch(event.id, "watching", subject, start, start)
+            if last and (last.subject, last.next_revision) == (subject, start):
+                watch = watch._replace(first_revision=last.first_revision)
         elif last is None or last.state != "watching" or detail.get("watched") != last.subject:
             return
         elif event.verb != "watch_response":
@@ -196,7 +207,8 @@ class Journal:
         elif detail.get("canceled"):
             watch = last._replace(state="canceled")
         elif detail["events"] or not last.next_revision:
-            watch = last._replace(next_revision=detail["revision"] + 1)
+            after = detail["revision"] + 1
+            watch = last._replace(next_revision=after, first_revision=last.first_revision or after)
         else:
             return
         self.command_watches.append(watch._replace(event=event.id))

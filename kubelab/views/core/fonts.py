@@ -149,3 +149,20 @@ def wrap_text(words: str, room: float, size: float = 14, bold: bool = False) -> 
         else:
             out.append(clip_text(word, room, size, bold))
     return out
+
+
+def count_columns(room: float, size: float = 12) -> int:
+    """Return how many monospace characters fit into a width."""
+    return max(int(room / measure_text("m", size, mono=True)), 2)
+
+
+def wrap_code(text: str, columns: int) -> list[str]:
+    """Wrap monospace text without losing any, after a dot, a slash or a space if possible."""
+    if len(text) <= columns:
+        return [text]
+    lines = [""]
+    for part in re.findall(rf"[^./ ]{{0,{columns - 1}}}[./ ]|[^./ ]{{1,{columns}}}", text):
+        if len(lines[-1] + part) > columns:
+            lines.append("")
+        lines[-1] += part
+    return lines

@@ -15,6 +15,13 @@ FOOTER_HEIGHT = 16
 MAX_ROWS = 100
 
 
+def count_visible_rows(count: int, row_height: float, height: float) -> int:
+    """Return how many of its rows a list shows at a time."""
+    if count * row_height <= height:
+        return count
+    return max(int((height - FOOTER_HEIGHT) // row_height), 1)
+
+
 def add_scrolling_list(
     picture: Picture,
     key: str,
@@ -31,7 +38,7 @@ def add_scrolling_list(
     """
     x, y, width, height = box
     fits = count * row_height <= height
-    size = count if fits else max(int((height - FOOTER_HEIGHT) // row_height), 1)
+    size = count_visible_rows(count, row_height, height)
     first = max(min(reveal + 1, count) - size, 0)
     visible = range(first, first + size)
     start = max(min(first - MAX_ROWS // 2, count - MAX_ROWS), 0)

@@ -13,7 +13,6 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from kubelab.api import kinds
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.explain import summary
@@ -25,9 +24,11 @@ from kubelab.sim.reasons import Subject
 from kubelab.views.controllers_view.view import KIND as CONTROLLERS
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
+from kubelab.views.core.etcd_journal import get_journal
 from kubelab.views.core.kind import Kind
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view.reasons import KIND as REASONS
+from kubelab.views.etcd_view.story_keys import Opened
 from kubelab.views.etcd_view.view import KIND as ETCD
 from kubelab.views.kubelet_view.view import KIND as KUBELET
 from kubelab.views.owners_view.view import KIND as OWNERS
@@ -106,9 +107,10 @@ def choose_tab_view(shown: Any, tab: str, cursor: Cursor) -> dict[str, Any] | No
     if tab == "scheduler":
         return {"pod": name if kind == "Pod" else None}
     if tab == "etcd":
-        keys = [f"{each.prefix}{name}" for each in kinds.ALL if each.kind == kind]
-        exists = keys and find_object(cursor.read_store(shown), kind, name)
-        return {"prefix": "/registry/", "noise": False, "owner": keys[0] if exists else ""}
+        key = get_journal(shown).find_key(kind, name)
+        opened = Opened(key, cursor.event) if key else None
+        owner = key if key and find_object(cursor.read_store(shown), kind, name) else ""
+        return {"prefix": "/registry/", "noise": False, "owner": owner, "opened": opened}
     if tab != "request":
         return None
     if kind == "Service":

@@ -49,7 +49,9 @@ class Laboratory:
         self.view, self.frame, self.members = view, frame, Members(view.cluster)
         kind, selected = view.desk.selection or ("", "")
         written = (column["key"] for column in reversed(frame["ribbon"]) if column["key"])
-        self.key: str = selected if kind == "key" else next(written, DEMO_KEY)
+        shown = frame["outcome"] or frame.get("read")
+        latest = shown["key"] if shown else next(written, DEMO_KEY)
+        self.key: str = selected if kind == "key" else latest
         # A write goes to one of Kubernetes' own keys only if the user has chosen it.
         is_foreign = self.key.startswith("/registry/") and kind != "key"
         self.own_key = DEMO_KEY if is_foreign else self.key
@@ -137,10 +139,11 @@ class Laboratory:
         yield self._build_get()
         key = make_field("key", "Key", self.key, 300)
         prefix = Control("prefix", "and all keys with this prefix", "toggle", False)
-        yield _as_write(make_form("delete", "Delete…", self._delete, key, prefix))
+        delete = _as_write(make_form("delete", "Delete…", self._delete, key, prefix))
+        yield replace(delete, place="unlisted")
         latest = make_field("revision", "Up to revision", self.frame["revision"])
         yield make_form("compact", "Compact the history…", self._compact, latest)
-        yield Control("wait", "Wait 10 seconds", run="skip 10s")
+        yield Control("wait", "Wait 10 seconds", run="skip 10s", place="unlisted")
         yield Control("folder", "Open a folder…", "form", fields=self._list_folders, apply=_open)
         filters = partial(list_filters, self.frame, self.view.options)
         yield Control("filter", "Filter or compare…", "form", fields=filters, apply=_apply_filters)
@@ -274,18 +277,19 @@ def list_controls(view: View, frame: dict[str, Any]) -> list[Control]:
     controls = (
         Laboratory(view, frame).list_controls() if is_real else list_filters(frame, view.options)
     )
-    if frame["count"] < frame["total"]["value"]:
-        at = "scope", measure_text(describe_scope(frame, view.width), 13) + 8, 0
-        root = frame["total"]["key"]
-        controls.append(
-            Control(
-                "all-keys",
-                "Show all keys",
-                style="link",
-                at=at,
-                apply=lambda view, _: view.use("prefix", root),
-            )
+    at = "scope", measure_text(describe_scope(frame, view.width), 13) + 8, 0
+    link = partial(Control, style="link", at=at)
+    scope = {"prefix": frame["total"]["key"], "owner": ""}
+    if frame["is_story"] or frame["count"] < frame["total"]["value"]:
+        widen = link(
+            "all-keys", "Show all keys", apply=lambda view, _: view.change(**scope, everything=True)
         )
+        controls.append(widen)
+    elif view.options.get("everything") and frame["has_story"]:
+        narrow = link(
+            "story-keys", "Only this story", apply=lambda view, _: view.change(everything=False)
+        )
+        controls.append(narrow)
     return controls
 
 
@@ -294,4 +298,7 @@ def list_selection_controls(
 ) -> list[Control]:
     if kind == "key" and _has_members(view):
         return Laboratory(view, view.frame).list_selected_key_controls()
+    if key := get_journal(view.cluster).find_key(kind, name):
+        select = Control("key", "Select its key", apply=lambda view, _: view.select("key", key))
+        return [*standard, add_prefix(select)]
     return [] if name == USER_CLIENT else standard

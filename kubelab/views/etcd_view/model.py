@@ -23,7 +23,6 @@ from kubelab.views.core.etcd_journal import (
     Entry,
     Journal,
     get_journal,
-    get_kind_of_key,
     get_notified_kind,
     get_prefix_of_kind,
     is_expired_watch,
@@ -35,11 +34,13 @@ from kubelab.views.core.evidence import (
     cite_revision,
     compute,
 )
+from kubelab.views.core.marks import REFUSED
 from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.etcd_view.leases import describe_lease
 from kubelab.views.etcd_view.ownership import narrow_options
 from kubelab.views.etcd_view.reading import describe_read
-from kubelab.views.etcd_view.watchers import describe_expiry, describe_watchers
+from kubelab.views.etcd_view.story_keys import Opened, Outcome, StoryKeys, rank_key
+from kubelab.views.etcd_view.watchers import count_received, describe_expiry, describe_watchers
 from kubelab.views.etcd_view.writes import (
     describe_entry,
     describe_transaction,
@@ -49,17 +50,9 @@ from kubelab.views.etcd_view.writes import (
 
 MAX_COLUMNS = 10
 MAX_CAUSES = 4
-# Owners are listed above what they own, and any other key follows.
-OWNER_ORDER = (
-    "CronJob",
-    "Deployment",
-    "StatefulSet",
-    "DaemonSet",
-    "Job",
-    "ReplicaSet",
-    "Pod",
-    "Service",
-)
+# The ending draws the first and the last write of this many of the story's keys.
+MAX_STORY_LINES = 12
+REJECTIONS = ("failed", "conflict")
 NOTIFICATIONS = ("watch_response", "watched")
 
 
@@ -127,7 +120,7 @@ def _choose_entries(
     """Choose the latest entries, and report if there are more."""
     # A rejected write has a column only until the next entry.
     visible = enumerate(journal.iter_entries_before(event, options))
-    kept = (one for at, one in visible if not at or one.type not in ("failed", "conflict"))
+    kept = (one for at, one in visible if not at or one.type not in REJECTIONS)
     entries = list(islice(kept, MAX_COLUMNS + 1))
     return entries[:MAX_COLUMNS][::-1], len(entries) > MAX_COLUMNS
 
@@ -167,6 +160,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     focus = trace[cursor.focus - 1] if cursor.focus else None
     read = options.get("read")
     shows_read = read and read.is_shown(cluster, cursor)
+    position = cursor
     if cursor.cut and cursor.focus:
         # A cut has no single revision, so show the store as the write that is being told left it.
         cursor = cursor._replace(event=_find_end_of_revision(journal, cursor))
@@ -224,7 +218,21 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "in_flight": False,
         "stand_in": get_stand_in_name(cluster, "store", cursor.event),
     }
-    data["rows"] = _choose_rows(cluster, cursor.event, data, kvs, options)
+    story = StoryKeys(cluster, cursor.event, options)
+    is_taken = shows_read or data["since"]
+    data["outcome"] = None if is_taken else _choose_outcome(story, position, entry, moment.revision)
+    data["received"] = count_received(journal, cursor.event)
+    if data["outcome"]:
+        ends = {story.writes[key][at] for key in story.keys[:MAX_STORY_LINES] for at in (0, -1)}
+        earlier = [describe_entry(cluster, one, options) for one in sorted(ends - {*entries})]
+        data["ribbon"] = sorted([*earlier, *columns], key=lambda one: one["event"])
+        data["openings"] = sorted(story.writes[key][0].revision for key in story.keys)
+    is_rejected = entry and entry.type in REJECTIONS and entry.event >= story.story.start
+    is_refused = data["outcome"] and data["outcome"]["is_refused"]
+    data["has_story"] = bool(story.keys or is_rejected or is_refused) and prefix == "/registry/"
+    has_scope = any(options.get(name) for name in ("owner", "everything", "noise"))
+    data["is_story"] = data["has_story"] and not has_scope
+    data["rows"] = _choose_rows(story, cursor.event, data, kvs)
     if entry is not None and current is not None:
         data["transaction"] = describe_transaction(cluster, entry)
         if entry.keys:
@@ -248,30 +256,58 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     return data
 
 
+def _choose_outcome(
+    story: StoryKeys, cursor: Cursor, entry: Entry | None, revision: int
+) -> Outcome | None:
+    """Return the key that the panel sums up, unless it shows a single entry."""
+    opened, experiment = story.options.get("opened"), get_desk(story.cluster).experiment
+    if isinstance(opened, Opened) and opened.event == cursor.event:
+        return story.describe_key(opened.key, revision)
+    # A rejection or a compaction changes no key, and a question about etcd ends on its last write.
+    is_news = entry and entry.type != "write" and entry.event >= story.story.start
+    if (is_news and not story.keys) or (experiment and experiment.tab == "etcd"):
+        return None
+    return story.describe_ending(cursor, revision)
+
+
 def _choose_rows(
-    cluster: ClusterLike,
-    event: int,
-    data: dict[str, Any],
-    kvs: dict[str, Any],
-    options: dict[str, Any],
+    story: StoryKeys, event: int, data: dict[str, Any], kvs: dict[str, Any]
 ) -> list[dict[str, Any]]:
-    """List the keys that the columns touch and, in a narrowed view, the others."""
-    touched = [key for column in reversed(data["ribbon"]) for key in column["changes"]]
-    keys = dict.fromkeys(touched[: scrolling.MAX_ROWS])
-    is_everything = options["prefix"] in ("", "/registry/") and len(kvs) > scrolling.MAX_ROWS
-    others = (key for key in kvs if data["owner"] or not (is_everything and keys))
-    keys |= dict.fromkeys(islice(others, scrolling.MAX_ROWS))
+    """List the story's keys and those of the step. A wider view also lists the others."""
+    current, outcome = data["current"], data["outcome"]
+    columns = data["ribbon"]
+    if data["is_story"]:
+        chain = [one for one in columns if one["revision"] in data["chain"]]
+        columns = [*chain, current] if current and not outcome else []
+    touched = [key for column in reversed(columns) for key in column["changes"]]
+    touched[scrolling.MAX_ROWS :] = [column["key"] for column in columns if column["key"]]
+    keys = [*story.keys[: scrolling.MAX_ROWS], *sorted(sorted(touched), key=rank_key)]
+    if not data["is_story"]:
+        # Most keys of a cluster are its built-in roles, which would crowd out the workloads.
+        is_long = len(kvs) > scrolling.MAX_ROWS and data["prefix"] in ("", "/registry/")
+        if story.options.get("everything") or data["owner"] or not (is_long and keys):
+            keys += sorted(kvs, key=rank_key)[: scrolling.MAX_ROWS]
+    refused = current["key"] if current and current["verb"] in REJECTIONS else ""
+    if outcome:
+        keys = keys if outcome["key"] in keys else [outcome["key"], *keys]
+        refused = outcome["key"] if outcome["is_refused"] else ""
     rows = []
-    for key in sorted(keys, key=_rank_key):
-        kv = kvs.get(key)
-        lease = describe_lease(cluster, event, kv.lease) if kv and kv.lease else None
-        rows.append({"key": key, "name": split_key(key)[1], "exists": bool(kv), "lease": lease})
+    for key in dict.fromkeys(keys):
+        kv, kind = kvs.get(key), story.journal.find_kind(key)
+        mark = story.get_mark(key, kv.create_revision if kv else 0)
+        lease = describe_lease(story.cluster, event, kv.lease) if kv and kv.lease else None
+        rows.append(
+            {
+                "key": key,
+                "kind": kind,
+                "object": key.removeprefix(story.journal.find_key(kind, "")),
+                "name": split_key(key)[1],
+                "exists": bool(kv),
+                "mark": mark or (REFUSED if key == refused else ""),
+                "lease": lease,
+            }
+        )
     return rows
-
-
-def _rank_key(key: str) -> tuple[int, str]:
-    kind = get_kind_of_key(key)
-    return OWNER_ORDER.index(kind) if kind in OWNER_ORDER else len(OWNER_ORDER), key
 
 
 def _diff_keys(

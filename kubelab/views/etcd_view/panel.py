@@ -4,33 +4,25 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from itertools import groupby
 from typing import Any, NamedTuple
 
 from kubelab.sim.templates import describe_component
-from kubelab.views.core.changes import BOOKKEEPING, split_path
 from kubelab.views.core.diagram import draw_label, draw_panel, draw_paragraph, draw_verdict
 from kubelab.views.core.evidence import Fact, constant
-from kubelab.views.core.fonts import clip_text, measure_text
-from kubelab.views.core.picture import GROUND, Picture, draw_rect
+from kubelab.views.core.fonts import clip_text, count_columns, wrap_code
+from kubelab.views.core.picture import GROUND, Picture, draw_rect, draw_text
 from kubelab.views.core.words import plural
+from kubelab.views.etcd_view.fields import ADDED, REMOVED, Field
+from kubelab.views.etcd_view.story_keys import Outcome
+from kubelab.views.etcd_view.yaml_diff import Line, fit_diff
 
-PANEL_HEIGHT, PADDING, LINE_HEIGHT = 298, 14, 21
+PANEL_HEIGHT, PADDING, LINE_HEIGHT = 298, 12, 16
 # The space at the bottom of the panel for its controls.
-CONTROLS_HEIGHT = 42
+CONTROLS_HEIGHT = 40
+MAX_TITLE_LINES = 3
 COMPARISON = re.compile(r'(\w+)\(".*?"\) (\S+) "(.*?)"(?: and |$)', re.S)
 TARGETS = {"mod": "mod_revision", "create": "create_revision"}
 SIGNS = {"created": "+", "changed": "~", "deleted": "−"}
-
-
-class Line(NamedTuple):
-    """A field or a key with its value. A line without a sign is context."""
-
-    key: str
-    sign: str
-    name: str
-    value: str = ""
-    facts: Sequence[Fact] = ()
 
 
 class Content(NamedTuple):
@@ -42,21 +34,26 @@ class Content(NamedTuple):
     lines: Sequence[Line] = ()
     verdict: str = ""
     passed: bool | None = None
-    omitted: int = 0
+    fields: Sequence[Field] = ()
+    field_count: int = 0
+    # Whether the fields are a change, rather than a value.
+    is_diff: bool = True
 
 
 def add_panel(picture: Picture, data: dict[str, Any], x: float, y: float, width: float) -> None:
     """Draw the panel for the current step."""
-    content = _describe(data, width - 2 * PADDING)
+    content = _describe(data)
     picture.put("panel", x, y, width, PANEL_HEIGHT, draw_panel(width, PANEL_HEIGHT), layer=GROUND)
     x, room, bottom = x + PADDING, width - 2 * PADDING, y + PANEL_HEIGHT - CONTROLS_HEIGHT
     is_key = any(row["key"] == content.title for row in data["rows"])
     facts = (*content.facts, constant(content.title))
-    caption, height = draw_paragraph(0, 32, content.caption, room, size=12, fill="muted")
-    body = draw_label(0, 13, content.title, room, bold=True, mono=is_key) + caption
+    body, top = draw_label(0, 13, content.title, room, bold=True), 15
+    if is_key:
+        body, top = _draw_key(content.title, room)
+    caption, height = draw_paragraph(0, top + 14, content.caption, room, size=12, fill="muted")
     link = {"kind": "key", "name": content.title} if is_key else {}
-    picture.put("title", x, y + 10, room, 20 + height, body, facts=facts, **link)
-    y += 38 + height
+    picture.put("title", x, y + 8, room, top + height, body + caption, facts=facts, **link)
+    y += top + height + 15
     if content.verdict:
         inset = 0 if content.passed is None else 22
         ink = "deep-alarm" if content.passed is False else "ink"
@@ -66,51 +63,62 @@ def add_panel(picture: Picture, data: dict[str, Any], x: float, y: float, width:
         body += draw_verdict(7, 9, passed=bool(content.passed)) if inset else ""
         bottom -= height + 6
         picture.put(
-            "verdict", x, bottom + 2 if content.lines else y, room, height, body, facts=facts
+            "verdict", x, bottom + 2 if content.fields else y, room, height, body, facts=facts
         )
-    fitting = max(int((bottom - y) // LINE_HEIGHT), 1)
-    lines, omitted = list(content.lines), content.omitted
-    if len(lines) + bool(omitted) > fitting:
-        # A field is shown either whole or not at all.
-        hidden = {line.key for line in lines[fitting - 1 :]}
-        lines = [line for line in lines if line.key not in hidden]
-        omitted += len(hidden)
-    if omitted:
-        lines.append(Line("more", "", f"and {omitted} more", "", [constant(omitted)]))
+    rows = max(int((bottom - y) // LINE_HEIGHT) - 1, 1)
+    lines, count = fit_diff(content.fields, count_columns(room) - 2, rows)
+    lines += content.lines[:rows]
+    omitted = content.field_count - count + len(content.lines[rows:])
     for at, line in enumerate(lines):
-        key = f"{line.key}/{line.sign}" if line.key in picture.keys else line.key
-        body = _draw_line(line, room)
+        key = f"{line.key}/{at}" if line.key in picture.keys else line.key
+        body = _draw_line(line, room, is_diff=content.is_diff)
         picture.put(key, x, y + at * LINE_HEIGHT, room, LINE_HEIGHT, body, facts=tuple(line.facts))
+    if omitted:
+        words = f"and {plural(omitted, 'more field' if content.fields else 'more key')}"
+        body = draw_text(0, 13, words, size=12, fill="muted")
+        picture.add("more", x, y + len(lines) * LINE_HEIGHT, body, facts=(constant(omitted),))
 
 
-def _draw_line(line: Line, room: float) -> str:
-    # Shorten the name and the value separately, so that both stay recognizable.
-    sign, value = line.sign and f"{line.sign} ", line.value and f": {line.value}"
-    name_room = max(room - measure_text(sign + value, 13, mono=True), room * 0.45)
-    start = sign + clip_text(line.name, name_room, 13, mono=True)
-    text = start + clip_text(value, room - measure_text(start, 13, mono=True), 13, mono=True)
-    is_new = line.sign not in ("", "−")
-    fill = "tint-ok" if line.sign == "+" else "room" if line.sign == "−" else "none"
-    body = draw_rect(-6, 0, room + 12, LINE_HEIGHT - 1, fill=fill)
-    return body + draw_label(
-        0, 14.5, text, room, mono=True, bold=is_new, fill="ink" if is_new else "muted"
+def _draw_key(key: str, room: float) -> tuple[str, int]:
+    """Draw a key on as many lines as it needs, and return their height."""
+    lines = wrap_code(key, count_columns(room))
+    if rest := "".join(lines[MAX_TITLE_LINES - 1 :]):
+        lines[MAX_TITLE_LINES - 1 :] = [clip_text(rest, room, 12, mono=True)]
+    texts = (
+        draw_text(0, 13 + 15 * at, line, size=12, mono=True, bold=True)
+        for at, line in enumerate(lines)
     )
+    return "".join(texts), 15 * len(lines)
 
 
-def _describe(data: dict[str, Any], room: float) -> Content:
+def _draw_line(line: Line, room: float, *, is_diff: bool) -> str:
+    if not is_diff:
+        return draw_label(0, 12, line.text, room, size=12, mono=True)
+    fill = {ADDED: "tint-ok", REMOVED: "room"}.get(line.sign)
+    body = draw_rect(-6, 0, room + 12, LINE_HEIGHT, radius=0, fill=fill) if fill else ""
+    text, ink = f"{line.sign or ' '} {line.text}", "ink" if line.sign else "muted"
+    is_bold = line.sign == ADDED and line.key.startswith("field/")
+    return body + draw_label(0, 12, text, room, size=12, mono=True, bold=is_bold, fill=ink)
+
+
+def _describe(data: dict[str, Any]) -> Content:
     current = data["current"]
     if read := data.get("read"):
-        lines = [
-            Line(f"read/{path}", " ", path, " ".join(fact["value"].split()), [fact, constant(path)])
-            for path, fact in ((field["path"], field["fact"]) for field in read["fields"])
-        ]
-        caption, passed = f"at revision {read['revision']}", False if read["is_compacted"] else None
         return Content(
-            read["key"], caption, read["facts"], lines, read["sentence"] * (not lines), passed
+            read["key"],
+            f"at revision {read['revision']}",
+            read["facts"],
+            verdict="" if read["fields"] else read["sentence"],
+            passed=False if read["is_compacted"] else None,
+            fields=read["fields"],
+            field_count=read["field_count"],
+            is_diff=False,
         )
+    if data["outcome"]:
+        return _describe_outcome(data["outcome"])
     if since := data["since"]:
         lines = [
-            Line(key, SIGNS[row["what"]], key.removeprefix("/registry/"), "", [constant(key)])
+            Line(key, SIGNS[row["what"]], key.removeprefix("/registry/"), [constant(key)])
             for row, key in ((row, row["key"]) for row in since["rows"])
         ]
         caption = f"{plural(len(since['rows']), 'key')} changed"
@@ -128,10 +136,28 @@ def _describe(data: dict[str, Any], room: float) -> Content:
         caption = "Every key keeps its current value, but older versions are gone."
         verdict = f"A read or a watch that starts before revision {facts[0]['value']} now fails."
         return Content(f"Compacted up to revision {facts[0]['value']}", caption, facts, (), verdict)
-    return _describe_write(data, room)
+    return _describe_write(data)
 
 
-def _describe_write(data: dict[str, Any], room: float) -> Content:
+def _describe_outcome(outcome: Outcome) -> Content:
+    writes, first = outcome["writes"], outcome["first_revision"]
+    caption = "not changed in this story" if outcome["exists"] else "This key does not exist."
+    if first:
+        caption = f"{plural(writes['value'], 'write')} since revision {first['value']}"
+        caption = f"after {caption}" if outcome["exists"] else f"deleted, with {caption}"
+    return Content(
+        outcome["key"],
+        caption,
+        [writes, first] if first else [],
+        verdict="Refused, so nothing was stored" if outcome["is_refused"] else "",
+        passed=False,
+        fields=outcome["fields"],
+        field_count=outcome["field_count"],
+        is_diff=bool(first),
+    )
+
+
+def _describe_write(data: dict[str, Any]) -> Content:
     current, value = data["current"], data["value"]
     notes, facts = [f"by {describe_component(current['who'])}"], [*data["transaction"]["facts"]]
     # A replica's name has a number, as in `controller manager 2`.
@@ -145,43 +171,9 @@ def _describe_write(data: dict[str, Any], room: float) -> Content:
     ):
         notes += [template.format(fact["value"])] if fact else []
         facts += [fact] if fact else []
-    # A timestamp is only counted, and so is the type of a condition, which its path already has.
-    major = [one for one in data["fields"] if not one["path"].endswith((*BOOKKEEPING, "].type"))]
-    shown, lines = major or data["fields"], []
-    for parent, run in groupby(shown, lambda field: split_path(field["path"])[0]):
-        fields = list(run)
-        heading = Line(f"field/{fields[0]['path']}", "", f"{parent}:", "", [constant(parent)])
-        lines += [heading] if parent else []
-        lines += [line for field in fields for line in _describe_field(field, room)]
     verdict, passed = _describe_guard(data)
-    omitted = value["field_count"] - len(shown)
-    return Content(current["key"], " · ".join(notes), facts, lines, verdict, passed, omitted)
-
-
-def _describe_field(field: dict[str, Any], room: float) -> list[Line]:
-    """Return the old and the new value of a field, as the lines of a diff."""
-    name, facts = (
-        split_path(field["path"])[1] or "value",
-        [*field["facts"], constant(field["path"])],
-    )
-    old, new = (" ".join(field[version].split()) for version in ("old", "new"))
-    if measure_text(f"+ {name}: {max(old, new, key=len)}", 13, mono=True) > room:
-        old, new = _drop_common_words(old, new)
-    versions = (("−", old), ("+", new))
-    return [
-        Line(f"field/{field['path']}", sign, name, text, facts) for sign, text in versions if text
-    ]
-
-
-def _drop_common_words(old: str, new: str) -> tuple[str, str]:
-    """Leave out the words with which two texts begin and end, so that their difference shows."""
-    one, other = old.split(" "), new.split(" ")
-    start = end = ""
-    while one[1:] and other[1:] and one[0] == other[0]:
-        one, other, start = one[1:], other[1:], "… "
-    while one[1:] and other[1:] and one[-1] == other[-1]:
-        one, other, end = one[:-1], other[:-1], " …"
-    return start + " ".join(one) + end, start + " ".join(other) + end
+    content = Content(current["key"], " · ".join(notes), facts, (), verdict, passed)
+    return content._replace(fields=data["fields"], field_count=value["field_count"])
 
 
 def _describe_guard(data: dict[str, Any]) -> tuple[str, bool | None]:

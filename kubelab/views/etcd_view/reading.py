@@ -9,6 +9,7 @@ from kubelab.explain.past import read_key_at
 from kubelab.views.core.changes import diff_fields
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.evidence import Fact, cite_key, constant
+from kubelab.views.etcd_view.fields import Field, Version, describe_fields, rank_changes
 
 
 class Read(NamedTuple):
@@ -26,11 +27,6 @@ class Read(NamedTuple):
         )
 
 
-class Field(TypedDict):
-    path: str
-    fact: Fact
-
-
 class ReadResult(TypedDict):
     key: str
     revision: int
@@ -38,6 +34,7 @@ class ReadResult(TypedDict):
     sentence: str
     facts: list[Fact]
     fields: list[Field]
+    field_count: int
 
 
 def describe_read(
@@ -45,7 +42,7 @@ def describe_read(
 ) -> ReadResult:
     """Describe a key at a revision. The fields that have changed since then come first."""
     key, revision = read.key, read.revision
-    facts, fields = [constant(key), constant(revision)], []
+    facts, fields, values = [constant(key), constant(revision)], [], []
     is_compacted = compacted is not None and revision < compacted["value"]
     if compacted is not None and is_compacted:
         facts.append(compacted)
@@ -56,10 +53,9 @@ def describe_read(
         facts += [cite_key(key, revision, getattr(kv, n), n) for n in ("version", "mod_revision")]
         outcome = f"returns version {kv.version}, which was written at revision {kv.mod_revision}"
         changed = {one.path for one in diff_fields(kv, read_key_at(cluster, latest, key))}
-        fields = [
-            Field(path=path, fact=cite_key(key, revision, text, "value", path))
-            for path, _, text in sorted(diff_fields(None, kv), key=lambda f: f.path not in changed)
-        ]
+        values = rank_changes(diff_fields(None, kv), is_whole=True)
+        values.sort(key=lambda one: one.path not in changed)
+        fields = describe_fields(key, Version(None, 0), Version(kv, revision), values)
     return ReadResult(
         key=key,
         revision=revision,
@@ -67,4 +63,5 @@ def describe_read(
         sentence=f"A read at revision {revision} {outcome}.",
         facts=facts,
         fields=fields,
+        field_count=len(values),
     )

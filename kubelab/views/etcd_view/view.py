@@ -15,11 +15,13 @@ from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import describe_component, format_subject
 from kubelab.views.core import health
 from kubelab.views.core.arguments import Misuse, require_cluster, require_string
+from kubelab.views.core.etcd_journal import get_journal, get_kind_of_key, is_visible
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.entries import describe_key
 from kubelab.views.etcd_view import controls, drawing, model
+from kubelab.views.etcd_view.story_keys import Opened, StoryKeys
 
 # A step by decision waits this long for the writes that follow from it.
 LANDS_NS = 20_000_000
@@ -170,7 +172,9 @@ def describe_frame(data: dict[str, Any]) -> Words:
         )
         for column in data["ribbon"]
     ]
-    fields = [(row["path"], row["old"], row["new"]) for row in data["fields"]]
+    outcome = data["outcome"]
+    changed = outcome["fields"] if outcome and outcome["first_revision"] else data["fields"]
+    fields = [(row["path"], row["old"], row["new"]) for row in changed]
     watchers = [
         (row["label"], row["state"], ", ".join(map(str, row["missed"])) or "–")
         for row in data["readers"]
@@ -215,7 +219,8 @@ def describe_stored(cluster: ClusterLike, options: Mapping[str, object]) -> str:
                 # A key that the story has created is new, however often it is updated.
                 if is_shown and (key not in changes or change != "update"):
                     changes[key] = f"{change}d"
-    if not changes or trace[story.start - 1].target == "faults":
+    is_fault = bool(changes) and trace[story.start - 1].target == "faults"
+    if not changes or (is_fault and not _has_written_objects(cluster, options)):
         return describe_etcd(cluster)
     groups = {
         verb: [key for key in changes if changes[key] == verb] for verb in PAST_TENSE.values()
@@ -227,16 +232,23 @@ def describe_stored(cluster: ClusterLike, options: Mapping[str, object]) -> str:
     )
 
 
+def _has_written_objects(cluster: ClusterLike, options: Mapping[str, object]) -> bool:
+    return any(map(get_kind_of_key, StoryKeys(cluster, len(cluster.trace), options).keys))
+
+
 def get_title(data: dict[str, Any]) -> str:
     """Return the title of the view."""
     return f"{data['stand_in'] or 'etcd'} · {data['prefix'] or 'all keys'}"
 
 
 def on_pick(view: View, kind: str, name: str) -> bool:
-    """Show the store at a revision that was clicked, or the keys in a folder that was clicked."""
+    """Show the key, the store at the revision, or the keys in the folder that was clicked."""
+    key = name if kind == "key" else get_journal(view.cluster).find_key(kind, name)
+    if key and is_visible(key, view.options):
+        view.options = {**view.options, "opened": Opened(key, view.cursor.event), "read": None}
     if kind not in ("folder", "revision", "column"):
         return False
-    view.desk.selection = None
+    view.desk.selection, view.options = None, {**view.options, "opened": None}
     if kind == "folder":
         view.change(prefix=name, owner="").desk.refresh()
         return True

@@ -33,7 +33,7 @@ from kubelab.views.core.etcd_journal import (
     get_kind_of_key,
     is_expired_watch,
 )
-from kubelab.views.core.evidence import Fact, cite, compute
+from kubelab.views.core.evidence import Fact, cite, compute, constant
 from kubelab.views.core.palette import get_actor, get_label
 
 MAX_ROWS = 5
@@ -182,13 +182,23 @@ def _track_watchers(
             and any(is_in_range(key, command.subject) for key in column["changes"])
         }
         missed = {revision for revision in revisions if 0 < command.next_revision <= revision}
-        seen = watchers[USER_CLIENT].seen - missed if USER_CLIENT in watchers else set()
+        seen = {one for one in revisions if command.first_revision <= one < command.next_revision}
         if revisions or not columns or command.state == "watching":
             expired = command.event * is_expired_watch(cluster.trace[command.event - 1])
             watchers[USER_CLIENT] = Watcher(
                 USER_CLIENT, seen, missed, command.event, expired, command.state != "watching"
             )
     return watchers
+
+
+def count_received(journal: Journal, event: int) -> Fact | None:
+    """Count the events that the user's watch has received, which is one for each changed key."""
+    command = journal.find_command_watch(event)
+    if command is None:
+        return None
+    entries = map(journal.by_revision.get, range(command.first_revision, command.next_revision))
+    keys = (key for entry in entries if entry for key in entry.keys)
+    return constant(sum(is_in_range(key, command.subject) for key in keys))
 
 
 def name_component(name: str) -> str:

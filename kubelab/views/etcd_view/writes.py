@@ -13,16 +13,17 @@ from kubelab.views.core.changes import diff_fields
 from kubelab.views.core.etcd_journal import Entry, get_journal, is_visible
 from kubelab.views.core.evidence import Fact, cite, cite_key, compute, constant
 from kubelab.views.core.palette import get_actor
+from kubelab.views.etcd_view.fields import Field, Version, describe_fields, rank_changes
 from kubelab.views.etcd_view.leases import describe_lease
 
 # The panel says how long a write took if it was at least this slow.
 SLOW_WRITE_NS = 20_000_000
-MAX_FIELDS = 9
 # The word for an update, by the beginning of its most significant field. `{}` is the new value.
 WORDS = {
     "metadata.deletion": "ending",
     "spec.nodeName": "bound",
     "spec.replicas": "wants {}",
+    "spec.template": "template",
     "spec.taints": "taints",
     "status.phase": "{}",
     "status.podIP": "has an IP",
@@ -135,7 +136,7 @@ def describe_transaction(cluster: ClusterLike, entry: Entry) -> dict[str, Any]:
 
 def describe_value(
     cluster: ClusterLike, entry: Entry, key: str, revision: int, event: int
-) -> tuple[list[dict[str, Any]], dict[str, Any]]:
+) -> tuple[list[Field], dict[str, Any]]:
     """Return the fields that an entry changed in a key, and the key's metadata afterward.
 
     `revision` and `event` identify the moment that the view shows.
@@ -146,11 +147,8 @@ def describe_value(
     if entry.type == "write":
         before = read_key_at(cluster, revision - 1, key) if revision > 1 else None
     changes = diff_fields(before, after) if before is not after else []
-    fields = []
-    for change in changes[:MAX_FIELDS]:
-        versions = ((before, revision - 1, change.old), (after, revision, change.new))
-        facts = [cite_key(key, at, text, "value", change.path) for kv, at, text in versions if kv]
-        fields.append({**change._asdict(), "facts": facts})
+    changes = rank_changes(changes, is_whole=not (before and after))
+    fields = describe_fields(key, Version(before, revision - 1), Version(after, revision), changes)
     kv = after or before
     value: dict[str, Any] = {
         "what": "deleted" if after is None else "created" if before is None else "changed",

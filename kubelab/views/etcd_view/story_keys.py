@@ -1,0 +1,141 @@
+"""Find the keys that a story has written, and what it has made of one of them."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Mapping
+from typing import NamedTuple, TypedDict
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.actions import USER_CLIENTS
+from kubelab.explain.chapter import STATE
+from kubelab.explain.endings.record import Ending, Fate
+from kubelab.explain.past import read_key_at
+from kubelab.explain.story import get_story
+from kubelab.explain.writers import get_author
+from kubelab.views.core.changes import diff_fields
+from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.etcd_journal import Entry, get_journal, get_kind_of_key, is_visible
+from kubelab.views.core.evidence import Fact, cite, count_events
+from kubelab.views.core.marks import CHANGED, GONE, NEW
+from kubelab.views.etcd_view.fields import Field, Version, describe_fields, rank_changes
+
+# Owners are listed above what they own, and any other key follows.
+OWNER_ORDER = (
+    "Node", "CronJob", "Deployment", "StatefulSet", "DaemonSet", "Job", "ReplicaSet", "Pod",
+    "Service",
+)  # fmt: skip
+
+
+class Opened(NamedTuple):
+    """A key that the user has opened. It applies only while the view stays at the event."""
+
+    key: str
+    event: int
+
+
+class Outcome(TypedDict):
+    """A key compared with the start of the story. Without `writes`, the fields are its value."""
+
+    key: str
+    exists: bool
+    is_refused: bool
+    writes: Fact
+    first_revision: Fact | None
+    fields: list[Field]
+    field_count: int
+
+
+def rank_key(key: str) -> int:
+    kind = get_kind_of_key(key)
+    return OWNER_ORDER.index(kind) if kind in OWNER_ORDER else len(OWNER_ORDER)
+
+
+class StoryKeys:
+    """The writes of a story up to an event.
+
+    Attributes:
+        writes: The writes to each key since the story began.
+        keys: The keys that the story tells of, with the user's own first.
+    """
+
+    def __init__(self, cluster: ClusterLike, event: int, options: Mapping[str, object]) -> None:
+        self.cluster, self.journal, self.options = cluster, get_journal(cluster), options
+        self.story = get_story(cluster, event)
+        entries, restores = self.journal.quiet_entries, self.journal.restores
+        start = max(self.story.start, restores[bisect_right(restores, event) - 1])
+        first, last = (
+            bisect_right(entries, at, key=lambda one: one.event) for at in (start - 1, event)
+        )
+        told = {one.event for wave in self.story.waves for one in wave.milestones}
+        self.writes: dict[str, list[Entry]] = {}
+        is_own: dict[str, bool] = {}
+        for entry in entries[first:last]:
+            for key in entry.keys if entry.type == "write" else ():
+                self.writes.setdefault(key, []).append(entry)
+                if entry.event in told and key not in is_own:
+                    author = get_author(cluster.trace[entry.event - 1])
+                    is_own[key] = author.startswith(USER_CLIENTS)
+        for key in list(is_own):
+            if (owner := self.journal.creators.get(key, "")) in self.writes:
+                is_own.setdefault(owner, False)
+        self._own = {key for key in is_own if is_own[key]}
+        self.keys = sorted(
+            (key for key in is_own if is_visible(key, options)),
+            key=lambda key: (not is_own[key], "/kube-system/" in key, rank_key(key)),
+        )
+
+    def get_mark(self, key: str, create_revision: int) -> str:
+        """Return a key's mark. Its `create_revision` is 0 if it does not exist."""
+        if key not in self.writes or not self.story.waves:
+            return ""
+        if not create_revision:
+            return GONE
+        return NEW if create_revision >= self.writes[key][0].revision else CHANGED
+
+    def describe_ending(self, cursor: Cursor, revision: int) -> Outcome | None:
+        """At the end of a story about objects, describe the one that it began with."""
+        ending = self._find_ending(cursor)
+        if ending is None:
+            return None
+        key, change = next(iter(self.keys), ""), ending.change
+        is_refused = not key and change.fate is Fate.REFUSED
+        if is_refused and change.subject:
+            key = self.journal.find_key(*change.subject)
+        key = str(self.options.get("owner") or key)
+        if not (self.journal.find_kind(key) and is_visible(key, self.options)):
+            return None
+        outcome = self.describe_key(key, revision)
+        outcome["is_refused"] = is_refused and not self.options.get("owner")
+        return outcome
+
+    def _find_ending(self, cursor: Cursor) -> Ending | None:
+        if cursor.chapter or cursor.shows != STATE:
+            return cursor.chapter.ending if cursor.chapter else None
+        chapters = self.story.list_chapters(self.cluster)
+        return chapters[-1].ending if chapters and chapters[-1].end == cursor.event else None
+
+    def describe_key(self, key: str, revision: int) -> Outcome:
+        """Compare a key at a revision with what it was before the story first wrote it."""
+        writes, cluster = self.writes.get(key, []), self.cluster
+        old, new = Version(None, 0), Version(read_key_at(cluster, revision, key), revision)
+        first_revision = None
+        if writes:
+            first = writes[0]
+            old = Version(read_key_at(cluster, first.revision - 1, key), first.revision - 1)
+            first_revision = cite(cluster.trace[first.event - 1], *first.path, "revision")
+        is_whole = not (old.record and new.record)
+        changes = rank_changes(diff_fields(old.record, new.record), is_whole=is_whole)
+        shown = changes
+        if key in self._own and not is_whole:
+            # What the user asked for should not drown in what the components report.
+            shown = [one for one in changes if not one.path.startswith("status.")] or changes
+        return Outcome(
+            key=key,
+            exists=bool(new.record),
+            is_refused=False,
+            writes=count_events(one.event for one in writes),
+            first_revision=first_revision,
+            fields=describe_fields(key, old, new, shown),
+            field_count=len(changes),
+        )

@@ -1,0 +1,142 @@
+"""The etcd tab opens on a story's objects, marks them, and shows their changes as YAML."""
+
+from functools import cache
+
+import pytest
+import yaml
+
+from kubelab import Cluster, views
+from kubelab.views.core.changes import diff_fields, flatten_value
+from kubelab.views.etcd_view.fields import MAX_FIELDS, Version, describe_fields
+from kubelab.views.etcd_view.yaml_diff import fit_diff
+from tests.views.test_controls import Page
+from tests.views.test_etcd import audit_of, standalone
+from tests.views.test_scheduler import drawn_text
+from tests.views.truth import find_problems
+
+WIDGETS = """
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: widgets.example.com}
+spec:
+  group: example.com
+  scope: Namespaced
+  names: {kind: Widget, plural: widgets}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
+"""
+
+
+@cache
+def build_scene():
+    cluster = Cluster(nodes=1)
+    cluster.apply(WIDGETS)
+    cluster.kubectl("create deployment web --image=nginx:1.27")
+    cluster.kubectl("expose deployment web --port=80")
+    cluster.kubectl("create configmap a --from-literal='file=one\ntwo\nthree'")
+    cluster.settle()
+    cluster.apply(
+        {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "w"}, "size": 1}
+    )
+    cluster.run(5)
+    return cluster
+
+
+def play(command):
+    bench = build_scene().fork().show().select("tab", "etcd")
+    Page(bench).ask("type", kind="feed", text=f"kubectl {command}")
+    return bench.end()
+
+
+def read_fields(bench):
+    return " ".join(drawn_text(bench, "field/").split())
+
+
+@pytest.mark.parametrize(
+    ("command", "marks", "diff"),
+    [
+        (
+            "set image deployment/web nginx=nginx:1.28",
+            [
+                "Deployment changed",
+                "ReplicaSet new",
+                "ReplicaSet changed",
+                "Pod new",
+                "Pod gone",
+                "EndpointSlice changed",
+            ],
+            "− image: nginx:1.27 + image: nginx:1.28",
+        ),
+        ("label node node-1 disk=ssd", ["Node changed"], "+ disk: ssd"),
+        ("delete configmap a", ["ConfigMap gone"], "− file: | − one − two − three"),
+        (
+            r"""patch configmap a -p '{"data": {"file": "one\n2\nthree"}}'""",
+            ["ConfigMap changed"],
+            "file: | − two + 2",
+        ),
+        (
+            """patch widget w --type=merge -p '{"size": 2}'""",
+            ["Widget changed"],
+            "− size: 1 + size: 2",
+        ),
+        ("create configmap a", ["ConfigMap refused"], ""),
+        ("create configmap b --as=alice", ["ConfigMap refused"], ""),
+    ],
+)
+def test_the_last_picture_sums_up_the_story(command, marks, diff):
+    view = play(command).innermost
+    assert [f"{row['kind']} {row['mark']}" for row in view.frame["rows"]] == marks
+    assert read_fields(view) == diff
+    assert list(find_problems(view.cluster, view.picture(), view.cursor.event)) == []
+
+
+@pytest.mark.parametrize(
+    ("kind", "name", "key", "text"),
+    [
+        ("Deployment", "default/web", "deployments/default/web", "− replicas: 1 + replicas: 2"),
+        ("Service", "default/web", "services/specs/default/web", "port: 80"),
+        ("Widget", "default/w", "example.com/widgets/default/w", "size: 1"),
+    ],
+)
+def test_an_object_leads_to_its_key(kind, name, key, text):
+    bench = play("scale deployment web --replicas=2").select("tab", "map")
+    bench.select(kind, name).select("tab", "etcd")
+    assert bench.picture().piece("title").name == f"/registry/{key}"
+    assert text in read_fields(bench)
+
+
+def is_part_of(part, whole):
+    if isinstance(part, dict):
+        return all(name in whole and is_part_of(part[name], whole[name]) for name in part)
+    if isinstance(part, list):
+        return all(any(is_part_of(item, other) for other in whole) for item in part)
+    return part == (whole if isinstance(whole, str) else str(whole).lower())
+
+
+def test_the_lines_of_every_kind_are_its_yaml_with_whole_names():
+    records = build_scene().moment().keys("/registry/")
+    for kv in {one.key.split(b"/")[2]: one for one in records if flatten_value(one)}.values():
+        changes = [one for one in diff_fields(None, kv) if "\n" not in one.new]
+        for start in range(0, len(changes), MAX_FIELDS):
+            fields = describe_fields("", Version(None, 0), Version(kv, 1), changes[start:])
+            text = "\n".join(line.text for line in fit_diff(fields, 9999, 999)[0])
+            assert is_part_of(yaml.load(text, yaml.BaseLoader), kv.value), text
+            for field in fields:
+                lines = [line.text for line in fit_diff([field], 36, 8)[0]]
+                assert len(lines) <= 8 and max(map(len, lines)) <= 36, lines
+                assert field["levels"][-1]["text"] in "".join(map(str.strip, lines))
+
+
+@pytest.mark.parametrize(
+    ("revision", "events"),
+    [("1", "3 events: red, green, blue"), ("3", "2 events: green, blue"), ("", "1 event: blue")],
+)
+def test_every_event_of_a_watch_is_drawn(revision, events):
+    view = views.etcd(standalone()).use("put").use("put")
+    view.use("watch", {"revision": revision}).use("put")
+    assert drawn_text(view, "watcher/") == f"Your watch · {events}"
+    arrows = [one for one in view.picture().pieces if one.ends or one.key.startswith("wakes/")]
+    assert len(arrows) == int(events[0]) and audit_of(view) == []

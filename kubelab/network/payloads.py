@@ -23,6 +23,9 @@ MAX_BODY_LINES = 5
 NOTE_HEADER = "Kubelab-Note"
 GRPC_HEALTH = "grpc.health.v1.Health/Check"
 
+# The trace keeps this many records of a DNS response, and counts the rest.
+MAX_TRACED_ANSWERS = 100
+
 
 class HttpRequest(NamedTuple):
     """An HTTP request. `headers` holds (name, value) pairs, and `tls` is true for HTTPS.

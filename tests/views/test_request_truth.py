@@ -68,6 +68,9 @@ def check_meaning(view, frame, picture):
     is_last_part = view.cursor.part == view.parts(event.id) - 1
     if "no rule in" in str(event.detail.get("why")) and is_last_part and not blocked:
         yield "the policy that dropped the packet is not drawn"
+    if event.target.startswith("coredns/") and (pod := picture.piece("server/pod")):
+        if pod.name != event.target.replace("coredns", "kube-system", 1):
+            yield f"{pod.name} is drawn, but {event.target} has the query"
     if "questions" in event.detail and "musl" not in str(frame["file"]):
         sent = [query for query in frame["questions"] if query["outcome"] != "truncated"]
         if len(sent) != event.detail["questions"]:
@@ -141,7 +144,7 @@ def test_every_frame_of_a_story_is_true(kind, name):
         ("ingress-policy", ["NetworkPolicy deny-all"]),
         ("upstream-blocked", ["SERVFAIL", "NetworkPolicy no-egress"]),
         ("many-records", ["12 records", "12 of 12 ready", "more"]),
-        ("many-domains", ["10 queries sent, all NXDOMAIN", "7 more"]),
+        ("many-domains", ["10 queries sent, all NXDOMAIN", "8 more"]),
         ("stale-rules", ["Stale rule on"]),
         ("node-resolver", ["CoreDNS is not involved"]),
         ("hosts-file", ["No query is needed", "0 queries sent"]),
@@ -155,7 +158,10 @@ def test_the_last_dns_picture_explains_the_lookup(name, expected):
 @pytest.mark.parametrize(
     ("name", "expected"),
     [
-        ("service", ["HTTP 200 from pod web-", "3 endpoints", "rewrites the destination"]),
+        (
+            "service",
+            ["HTTP 200 from pod web-", "3 endpoints", "rewrites the destination", "1 in 3"],
+        ),
         ("no-endpoints", ["has no endpoints", "connect to server"]),
         ("ingress-policy", ["NetworkPolicy deny-all", "timed out"]),
         ("egress-policy", ["NetworkPolicy no-egress", "timed out"]),
@@ -220,7 +226,7 @@ def test_clicking_the_choice_of_an_endpoint_shows_its_rule():
 
 def test_the_network_box_expands_into_the_traffic_picture():
     view = stories.look_up(stories.shop().fork(), "pay")
-    box = view.picture().piece("network")
+    box = view.picture().piece("network/rule")
     view.select(box.kind, box.name)
     assert "kube-system/kube-dns" in read(view.picture(), "rules")
     audit = Audit()
@@ -233,3 +239,52 @@ def test_the_network_box_expands_into_the_traffic_picture():
 def test_play_mode_does_not_show_the_next_name():
     view = views.dns(stories.shop().fork(), "db.default", play=True)
     assert not [piece for piece in view.picture().pieces if piece.kind == "query"]
+
+
+@pytest.mark.parametrize(
+    ("name", "end", "is_broken"),
+    [
+        ("cluster-ip", "server", False),
+        ("no-pods", "server", True),
+        ("stopped", "server", True),
+        ("stale-rules", "server", True),
+        ("egress-policy", "gate/client", True),
+    ],
+)
+def test_a_query_is_drawn_through_the_service(name, end, is_broken):
+    picture = play("DNS", name).picture()
+    assert picture.piece("network").name == "kube-system/kube-dns"
+    assert "alarm" not in picture.piece("trail/client/network").body
+    assert ("alarm" in picture.piece(f"trail/network/{end}").body) == is_broken
+
+
+def test_every_address_of_an_answer_is_drawn():
+    view = play("DNS", "many-records")
+    pieces = view.picture().pieces
+    keys = [one.key for one in pieces if one.key.startswith("response/") and not one.passing]
+    drawn = re.findall(r"A [\d.]+", read(view.picture(), *keys))
+    assert drawn == view.frame["answers"] and len(drawn) == 12 and "9 more" in view.told
+
+
+def test_an_old_lookup_does_not_hide_that_the_way_is_broken_now():
+    cluster = stories.shop().fork()
+    bench = cluster.show().select("tab", "dns").use("name", "web").end()
+    cluster.kubectl("scale deployment coredns -n kube-system --replicas=0")
+    assert bench.end().picture().piece("network").state == "failed"
+
+
+def test_a_service_that_prefers_an_endpoint_has_no_odds():
+    cluster = stories.shop().fork()
+    cluster.kubectl("""patch service web -p '{"spec": {"sessionAffinity": "ClientIP"}}'""")
+    cluster.settle()
+    view = stories.request(cluster, "http://web/")
+    assert "1 in" not in read(view.picture()) and "the client's own source address" in view.told
+
+
+def test_a_request_is_followed_from_a_ready_pod():
+    cluster = stories.shop().fork()
+    cluster.kubectl("delete pod client --force")
+    cluster.kubectl("run a-crash --image=busybox -- false")
+    cluster.run(30)
+    client = cluster.show().select("tab", "request").innermost.options["pod"]
+    assert cluster.get(client.replace("default", "pod"))["status"]["containerStatuses"][0]["ready"]

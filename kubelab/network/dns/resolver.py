@@ -23,7 +23,13 @@ from kubelab.network.addresses import is_address
 from kubelab.network.dns import narration, wire
 from kubelab.network.dns.musl import MuslResolverMixin
 from kubelab.network.kernel import Kernel
-from kubelab.network.payloads import DnsQueryStep, RequestOutcome, Resolution, ResourceRecord
+from kubelab.network.payloads import (
+    MAX_TRACED_ANSWERS,
+    DnsQueryStep,
+    RequestOutcome,
+    Resolution,
+    ResourceRecord,
+)
 from kubelab.sim.kernel import Component, Event
 
 BOTH = "A+AAAA"
@@ -225,7 +231,9 @@ class Resolver(MuslResolverMixin, Component):
             rcode=step.rcode,
             server=step.server,
             origin=step.origin,
-            answers=[f"{record.type} {record.data}" for record in step.answers[:8]],
+            answers=[
+                f"{record.type} {record.data}" for record in step.answers[:MAX_TRACED_ANSWERS]
+            ],
         )
         if job.musl:
             if not self.is_conclusive(number, job, step, at):

@@ -39,7 +39,7 @@ from kubelab.network.dns.names import KubernetesPluginOptions, LookupCaches, Plu
 from kubelab.network.dns.slices import EndpointSliceIndex
 from kubelab.network.dns.sources import describe_source
 from kubelab.network.kernel import Kernel
-from kubelab.network.payloads import HttpRequest, ResourceRecord
+from kubelab.network.payloads import MAX_TRACED_ANSWERS, HttpRequest, ResourceRecord
 from kubelab.sim.differences import ALL_NODES, list_notices
 from kubelab.sim.kernel import SECOND, Event, RoutineTimer
 from kubelab.sim.metrics import Family
@@ -407,8 +407,8 @@ class CoreDNS(ForwardingMixin):
             type=job.query.type,
             rcode=reply.rcode,
             origin=reply.origin,
-            answers=[f"{record.type} {record.data}" for record in answers[:MAX_TRACED_RECORDS]],
-            ttls=[record.ttl for record in answers[:MAX_TRACED_RECORDS]],
+            answers=[f"{record.type} {record.data}" for record in answers[:MAX_TRACED_ANSWERS]],
+            ttls=[record.ttl for record in answers[:MAX_TRACED_ANSWERS]],
             records=len(answers),
         )
         self._note_source(job, reply._replace(answers=answers))

@@ -8,6 +8,7 @@ from functools import partial
 from kubelab import views
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get, key_of
+from kubelab.api.status_conditions import is_ready
 from kubelab.explain.past import find_object
 from kubelab.views.core.controls.traffic import get_service_url
 from kubelab.views.core.cursor import Cursor
@@ -94,7 +95,9 @@ def _open_request(cluster: ClusterLike, kind: str, name: str) -> View:
 
     clients = list_clients(cluster.moment().list("Pod"))
     apps = (key for key in clients if not key.startswith("kube-system/"))
-    running = (key for key in (name, "default/client", *apps) if key in clients)
-    view = views.traffic(cluster, next(running, "client"), by=BY_CHAPTER)
+    running = [key for key in ("default/client", *apps) if key in clients]
+    client = max(running, key=lambda key: is_ready(clients[key]), default="client")
+    client = name if kind == "Pod" and name in clients else client
+    view = views.traffic(cluster, client, by=BY_CHAPTER)
     service = find_object(cluster.moment(), kind, name) if kind == "Service" else None
     return view.change(url=get_service_url(service)) if service else view

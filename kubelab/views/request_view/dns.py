@@ -17,6 +17,7 @@ from kubelab.explain.captions import Caption
 from kubelab.explain.lookups import LookupRecord, describe_response, explain_name_server
 from kubelab.explain.outages import list_stopped_components
 from kubelab.explain.past import find_object
+from kubelab.explain.story import get_story
 from kubelab.network import resolvconf
 from kubelab.network.addresses import is_address
 from kubelab.network.payloads import describe_reply
@@ -59,13 +60,18 @@ from kubelab.views.request_view.lookups import (
     start_lookup,
 )
 from kubelab.views.request_view.query_path import find_arrow, get_recorded, read_path
-from kubelab.views.request_view.records import list_records, list_servers
+from kubelab.views.request_view.records import (
+    DNS_PORT,
+    KUBE_DNS,
+    describe_service,
+    list_records,
+    list_servers,
+)
 from kubelab.views.request_view.scene import Moment, build_scene, find_host
 
 # The tables list at most this many of a query's hops, and of the Services.
 MAX_HOPS = 10
 MAX_SERVICES = 100
-DNS_PORT = 53
 
 
 def dns(
@@ -81,8 +87,8 @@ def dns(
 ) -> View:
     """Show a DNS lookup from a pod, query by query.
 
-    The picture shows the pod's queries in order, next to the records that CoreDNS has. Click the
-    DNAT box to see the hops of the current query.
+    The picture shows the way through the Service kube-dns to one CoreDNS pod, the queries in order,
+    and the records that CoreDNS has. Click DNAT to see the hops of the current query.
 
     Args:
         cluster: The cluster.
@@ -178,7 +184,7 @@ def _build_lookup_frame(
     # The cluster may have changed since the lookup, so the objects are those of its last step.
     event = cursor.focus if root else cursor.event
     moment = cluster.at(event=event) if root else cursor.read_store(cluster)
-    service = find_object(moment, "Service", "kube-system/kube-dns") or EMPTY
+    service = find_object(moment, "Service", KUBE_DNS) or EMPTY
     stopped = list_stopped_components(cluster, event)
     data: dict[str, Any] = {
         "revision": cluster.at(event=cursor.event).revision,
@@ -251,6 +257,7 @@ def _read_records(cluster: ClusterLike, moment: Moment, data: dict[str, Any]) ->
     source = get(data["path"]["recorded"], "source", "value") or {}
     namespace = source.get("service", "").partition("/")[0]
     return {
+        "service": describe_service(moment, data["path"]["nameserver"]),
         "records": list_records(moment, source),
         "tone": get_workload_tone(cluster, data["pod"]),
         "tones": {
@@ -282,7 +289,8 @@ def _read_pod(data: dict[str, Any], pod: Obj) -> None:
     data["candidates"] = (
         list(resolvconf.list_candidates(conf, data["name"])) if data["name"] else []
     )
-    data["path"] = read_path([], data["client"], next(iter(data["nameservers"]), ""), None)
+    nameserver = next(iter(data["nameservers"]), resolvconf.CLUSTER_DNS)
+    data["path"] = read_path([], data["client"], nameserver, None)
 
 
 def _read_start(data: dict[str, Any], cluster: ClusterLike, moment: Moment, root: Event) -> None:
@@ -533,6 +541,22 @@ def on_pick(view: View, kind: str, name: str) -> bool:
     return True
 
 
+def open_on_way(view: View, cursor: Cursor) -> Cursor:
+    """Like `open_at`, but leave out an older lookup if the way to CoreDNS has changed since."""
+    shown, cluster = open_at(view, cursor), view.cluster
+    if not 0 < shown.focus < get_story(cluster, cursor.event).start:
+        return shown
+    is_current = _summarize_way(cluster, shown.focus) == _summarize_way(cluster, cursor.event)
+    return shown if is_current else cursor._replace(focus=0)
+
+
+def _summarize_way(cluster: ClusterLike, event: int) -> object:
+    moment = cluster.at(event=event)
+    servers = list_servers(moment, event, list_stopped_components(cluster, event))
+    ready = [one["name"] for one in servers if one["ready"]]
+    return ready, describe_service(moment, resolvconf.CLUSTER_DNS)
+
+
 KIND = Kind(
     "dns",
     get_title,
@@ -549,7 +573,7 @@ KIND = Kind(
     pick=on_pick,
     before=build_frame_before,
     stages=get_stages,
-    open_at=open_at,
+    open_at=open_on_way,
     outage=health.describe_dns,
     panels={"hop": describe_hop},
 )

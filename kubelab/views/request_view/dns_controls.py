@@ -27,6 +27,7 @@ from kubelab.api.objects import (
     name_of,
     namespace_of,
 )
+from kubelab.api.status_conditions import is_ready
 from kubelab.explain.past import find_object
 from kubelab.network.addresses import is_address, join_host_port
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
@@ -101,9 +102,10 @@ def build_selection_controls(
 
 
 def list_clients(pods: list[Obj]) -> dict[str, Obj]:
+    """Return the running pods by their keys, with those that are Ready first."""
     return {
         key_of(pod): pod
-        for pod in pods
+        for pod in sorted(pods, key=is_ready, reverse=True)
         if get(pod, "status", "phase") == "Running" and "deletionTimestamp" not in pod["metadata"]
     }
 
@@ -439,15 +441,14 @@ class DnsControls:
         service = self._find_service()
         label = f"Request {name_of(service or EMPTY)} by its ClusterIP"
         is_offered = not self.pod or (action is not None and action.name == "request-ip")
-        changes = (
-            *(() if is_offered else self._offer_request(service, label)),
-            *(self._list_edits(service) if service else ()),
-            *self._list_new_services(),
-        )
+        additions = (*self._list_new_services(), *self._list_new_policies())
+        # The menus of these objects have the same actions, so only programs use these names.
+        unlisted = (*(self._list_edits(service) if service else ()), *self._list_policy_deletions())
         return [
-            Control("service", "Service", "menu", fields=changes),
-            Control("policy", "NetworkPolicy", "menu", fields=self._list_policies()),
+            *(() if is_offered else self._offer_request(service, label)),
+            Control("create", "Create", "menu", fields=additions),
             *self._list_coredns_changes(),
+            *(replace(one, place="unlisted") for one in unlisted),
         ]
 
     def _list_new_services(self) -> tuple[Control, ...]:
@@ -513,21 +514,23 @@ class DnsControls:
             ),
         ]
 
-    def _list_policies(self) -> list[Control]:
+    def _list_new_policies(self) -> list[Control]:
         namespace = self.namespace
         existing = [name_of(one) for one in self.moment.list("NetworkPolicy", namespace)]
-        controls = [
+        return [
             self._build_change(name, label.format(namespace), _add_policy(name, namespace))
             for name, (label, _) in POLICIES.items()
             if name not in existing
         ]
-        return controls + [
+
+    def _list_policy_deletions(self) -> list[Control]:
+        return [
             self._build_change(
                 f"delete-policy-{name}",
                 f"Delete {name}",
-                format_kubectl(namespace, "delete", "networkpolicy", name),
+                format_kubectl(self.namespace, "delete", "networkpolicy", name),
             )
-            for name in existing
+            for name in map(name_of, self.moment.list("NetworkPolicy", self.namespace))
         ]
 
     def _list_coredns_changes(self) -> list[Control]:
@@ -535,7 +538,9 @@ class DnsControls:
         if count is None:
             return []
         scale = partial(format_kubectl, "kube-system", "scale", "deployment", "coredns")
-        stepper = Control("coredns", "CoreDNS pods", "stepper", value=count, max=max(count, 10))
+        stepper = Control(
+            "coredns", "CoreDNS pods", "stepper", value=count, max=max(count, 10), place="unlisted"
+        )
         return [
             self._with_lookup(stepper, lambda to: ([scale(f"--replicas={to}"), "settle"], {})),
             Control(

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-import re
-from typing import Any
+from itertools import groupby
+from typing import Any, NamedTuple
 
 from kubelab.views.core.diagram import (
+    Point,
     draw_card,
     draw_component,
     draw_heading,
@@ -15,10 +16,16 @@ from kubelab.views.core.diagram import (
     draw_verdict,
 )
 from kubelab.views.core.evidence import Fact, compute, constant
-from kubelab.views.core.fonts import measure_text, shorten_host_name, shorten_name
+from kubelab.views.core.fonts import (
+    count_columns,
+    measure_text,
+    shorten_name,
+    wrap_code,
+)
 from kubelab.views.core.picture import GROUND, HEIGHT, STACK_BELOW, Picture, draw_rect
 from kubelab.views.core.scrolling import add_scrolling_list
 from kubelab.views.core.words import plural
+from kubelab.views.request_view import dns_way
 from kubelab.views.request_view.hops import (
     OUTSIDE,
     describe_drop,
@@ -26,28 +33,37 @@ from kubelab.views.request_view.hops import (
     get_packet_patterns,
 )
 from kubelab.views.request_view.lookups import Query
-from kubelab.views.request_view.query_path import get_recorded
+from kubelab.views.request_view.query_path import QueryPath, get_recorded
 from kubelab.views.request_view.records import find_namesakes
 from kubelab.views.request_view.shapes import (
     GATE_HEIGHT,
     GATE_WIDTH,
-    GUTTER,
     add_gate,
-    add_message,
-    add_trail,
     get_top,
     start_picture,
 )
 from kubelab.views.request_view.traffic_drawing import draw_scene
 
-# The width of the column between the queries and CoreDNS, and of a query's result.
-GAP, RESULT_WIDTH = 136, 156
-# The height of the list of queries, and the distance between two lines of records.
-LIST_HEIGHT, LINE = 172, 22
+# The width of a query's result.
+RESULT_WIDTH = 156
+# The height of the list of queries, of all that is below the way, and of a line of records.
+LIST_HEIGHT, QUERIES_HEIGHT, LINE = 104, 196, 20
+# The distance from the top of CoreDNS's card to the middle of its pod.
+POD_Y = 44
 MAX_SERVERS = 4
 Frame = dict[str, Any]
 # A line among the records: its name, its value, how it is marked, and the object that it selects.
 Record = tuple[str, str, str, tuple[str, str]]
+
+
+class Places(NamedTuple):
+    """The top left corner of each part. The last two also have a width."""
+
+    client: Point
+    service: Point
+    gate: Point
+    server: tuple[float, float, float]
+    queries: tuple[float, float, float]
 
 
 def draw(data: Frame, width: float) -> Picture:
@@ -55,38 +71,62 @@ def draw(data: Frame, width: float) -> Picture:
     if data["scene"] is not None:
         return draw_scene(data["scene"], width)
     picture = start_picture(data["pod"], data["tone"], width, is_preview=bool(data["draft"]))
-    top, path, is_stacked = get_top(width), data["path"], width < STACK_BELOW
-    x, w = (float(GUTTER), width - GUTTER) if is_stacked else (0, round((width - GAP) * 0.64))
-    if data["shows_file"]:
-        _add_file(picture, data, x, top, w)
-        lane = top + 26
-    else:
-        lane = _add_queries(picture, data, x, top, w)
-    # The current query's row is where its arrows start.
-    client = f"resolver/{data['node']}", *get_packet_patterns(data["client"])
-    picture.put("client", x, lane, w, 36, "", stands_for=client)
+    top, path, service = get_top(width) - 6, data["path"], data["service"]
     blocked = [one for one in path["gates"] if not one["passed"]]
-    if is_stacked:
-        network, gate = (x, top + 280), (width - GATE_WIDTH, top + 280)
-        _add_coredns(picture, data, x, top + 340, w)
+    is_forwarded = bool(path["upstream"] and path["server"])
+    gates = (blocked or ([] if is_forwarded else path["gates"]))[-1:]
+    is_outside = bool(path["upstream"]) and not (path["server"] or service["key"])
+    places = (
+        _place_stacked(top, width, bool(gates) and not is_forwarded)
+        if width < STACK_BELOW
+        else _place_in_row(top, width)
+    )
+    (_add_file if data["shows_file"] else _add_queries)(picture, data, *places.queries)
+    dns_way.add_client(picture, path, data["pod"], data["node"], data["tone"], places.client)
+    x, y, w = places.server
+    h = HEIGHT - 56 - 68 * is_forwarded
+    _add_coredns(picture, data, x, y, w, h)
+    gate = places.gate
+    if is_forwarded:
+        gate, inset = (x, y + h + 25), (GATE_WIDTH + 4) * bool(gates)
+        _add_upstream(picture, path, x + inset, y + h + 22, w - inset)
+    if is_outside:
+        _add_upstream(
+            picture, path, places.service[0], places.service[1] + 6, dns_way.SERVICE_WIDTH
+        )
     else:
-        network, gate = (w + 12, lane + 46), (w + 4, lane - GATE_HEIGHT - 2 + 6 * (lane < 96))
-        if blocked and path["server"]:
-            # The gate is on the way to the upstream server, so it leaves the client's lane.
-            gate = w + 4, HEIGHT - 92 if lane < 150 else top + 20
-        _add_coredns(picture, data, w + GAP, top, width - w - GAP)
-    _add_network(picture, data, *network)
-    for decision in (blocked or path["gates"])[-1:]:
-        add_gate(picture, get_gate_key(decision, path["client"]), decision, *gate)
-    if data["arrow"] is not None:
-        add_message(picture, data["arrow"], "dns")
-    elif data["hops"]:
-        target = "upstream" if path["upstream"] and not path["server"] else "server"
-        has_failed = bool(path["failure"] or path["is_lost"])
-        add_trail(picture, "client", target, "deep-dns", failed=has_failed)
-        if path["upstream"] and path["server"]:
-            add_trail(picture, "server", "upstream", "deep-dns", failed=bool(blocked))
+        is_stale = bool(path["dnat"]) and not (
+            path["server"] or dns_way.find_chosen_pod(path, data["servers"])
+        )
+        dns_way.add_service(picture, path, service, data["node"], places.service, is_stale=is_stale)
+    key = get_gate_key(gates[0], path["client"]) if gates else ""
+    if gates:
+        add_gate(picture, key, gates[0], *gate)
+    dns_way.add_lines(
+        picture, path, data["arrow"], key if blocked else "", is_sent=bool(data["hops"])
+    )
     return picture
+
+
+def _place_in_row(top: float, width: float) -> Places:
+    edge, middle = round(width * 0.68), top + POD_Y
+    gate = edge - GATE_WIDTH - 16
+    service = min(gate - dns_way.SERVICE_WIDTH - 22, round(edge * 0.4))
+    return Places(
+        client=(0, middle - dns_way.POD_HEIGHT / 2),
+        service=(service, middle - dns_way.SERVICE_HEIGHT / 2),
+        gate=(gate, middle - GATE_HEIGHT / 2),
+        server=(edge, top, width - edge),
+        queries=(0, HEIGHT - QUERIES_HEIGHT, edge - 14),
+    )
+
+
+def _place_stacked(top: float, width: float, has_gate: bool) -> Places:
+    client = top + QUERIES_HEIGHT + 20
+    service = client + dns_way.POD_HEIGHT + 24
+    gate = service + dns_way.SERVICE_HEIGHT + 24
+    server = gate + (GATE_HEIGHT + 24) * has_gate
+    return Places((0, client), (0, service), (0, gate), (0, server, width), (0, top + 14, width))
 
 
 def explain_order(data: Frame) -> str:
@@ -109,26 +149,21 @@ def explain_order(data: Frame) -> str:
 
 def wrap_name(name: str, room: float, size: float = 12) -> list[str]:
     """Wrap a DNS name or a record in monospace text, after a dot or a space if possible."""
-    columns, lines = max(int(room / measure_text("m", size, mono=True)), 2), [""]
-    for part in re.findall(rf"[^. ]{{0,{columns - 1}}}[. ]?", name):
-        if len(lines[-1] + part) > columns:
-            lines.append("")
-        lines[-1] += part
-    return lines
+    return wrap_code(name, count_columns(room, size))
 
 
 def _add_file(picture: Picture, data: Frame, x: float, y: float, w: float) -> None:
     lines = [line for entry in data["file"] for line in wrap_name(entry, w - 24, 13)]
-    body = draw_heading(2, 14, "/etc/resolv.conf", w) + draw_card(0, 26, w, 210)
-    for index, line in enumerate(lines if len(lines) <= 11 else [*lines[:9], "…", lines[-1]]):
-        body += draw_label(12, 46 + 18 * index, line, w - 24, mono=True)
+    body = draw_heading(2, 14, "/etc/resolv.conf", w) + draw_card(0, 22, w, 146)
+    for index, line in enumerate(lines if len(lines) <= 8 else [*lines[:6], "…", lines[-1]]):
+        body += draw_label(12, 40 + 17 * index, line, w - 24, mono=True)
     label = ". ".join(data["file"])
-    picture.put("resolv.conf", x, y, w, 236, body, label=label, facts=tuple(data["facts"]))
-    picture.put("queries", x, y + 242, w, 26, "")
+    picture.put("resolv.conf", x, y, w, 168, body, label=label, facts=tuple(data["facts"]))
+    picture.put("queries", x, y + QUERIES_HEIGHT - 26, w, 26, "")
 
 
-def _add_queries(picture: Picture, data: Frame, x: float, y: float, w: float) -> float:
-    """Draw a row for each name that has been tried, and return the top of the current one."""
+def _add_queries(picture: Picture, data: Frame, x: float, y: float, w: float) -> None:
+    """Draw a row for each name that has been tried, and the current one's response."""
     sent = [query for query in data["questions"] if query["facts"]]
     names = list(dict.fromkeys(query["name"] for query in sent))
     rows = [_describe_queries(data, [one for one in sent if one["name"] == name]) for name in names]
@@ -141,13 +176,21 @@ def _add_queries(picture: Picture, data: Frame, x: float, y: float, w: float) ->
         rows = [_describe_earlier_lookups(row) for row in data["earlier"]]
         heading, summary = "Earlier lookups" if rows else "The queries will appear here.", ""
     lines = 2 if picture.width < STACK_BELOW else 1
-    body = draw_paragraph(2, 26 - 12 * lines, heading, w, max_lines=lines, size=12, fill="muted")[0]
+    body = draw_paragraph(2, 29 - 16 * lines, heading, w, max_lines=lines, size=12, fill="muted")[0]
     picture.put("ndots", x, y, w, 20, body, facts=tuple(data["facts"]))
-    picture.put("queries", x, y + 242, w, 26, draw_heading(2, 18, summary, w - 126), facts=(total,))
+    picture.put(
+        "queries",
+        x,
+        y + QUERIES_HEIGHT - 26,
+        w,
+        26,
+        draw_heading(2, 18, summary, w - 126),
+        facts=(total,),
+    )
     room = w - 20 - RESULT_WIDTH
     size = 13 if all(len(wrap_name(row["text"], room, 13)) == 1 for row in rows) else 12
-    height = max((10 + 14 * len(wrap_name(row["text"], room, size)) for row in rows), default=0)
-    height = min(max(height, 37), LIST_HEIGHT - 22)
+    height = max((8 + 14 * len(wrap_name(row["text"], room, size)) for row in rows), default=0)
+    height = min(max(height, 23), LIST_HEIGHT - 20)
 
     def add_row(index: int, top: float) -> None:
         row = dict(rows[index])
@@ -155,7 +198,7 @@ def _add_queries(picture: Picture, data: Frame, x: float, y: float, w: float) ->
         is_current = data["asked"] and names[index] == data["current"]
         body = draw_card(0, 0, w, height, tone="dns" * is_current, active=is_current)
         typed = len(data["name"]) if data["asked"] else len(text)
-        body += _draw_name(wrap_name(text, room, size)[:10], typed, height, size)
+        body += _draw_name(wrap_name(text, room, size)[:6], typed, height, size)
         ink = {"ready": "deep-ok", "failed": "deep-alarm"}.get(row["state"], "muted")
         if row["state"] != "waiting":
             body += draw_verdict(room + 24, height / 2, passed=row["state"] == "ready", r=7)
@@ -166,15 +209,14 @@ def _add_queries(picture: Picture, data: Frame, x: float, y: float, w: float) ->
     visible = add_scrolling_list(
         picture,
         "names",
-        (x, y + 26, w, LIST_HEIGHT + 4),
+        (x, y + 20, w, LIST_HEIGHT),
         count=len(rows),
-        row_height=height + 6,
+        row_height=height + 3,
         add_row=add_row,
         reveal=current,
     )
-    used = len(rows) * (height + 6) if len(visible) == len(rows) else LIST_HEIGHT
-    _add_response(picture, data, x, y + 26 + used, w, 216 - used)
-    return y + 26 + (current - visible.start) * (height + 6) + (height - 36) / 2
+    used = len(rows) * (height + 3) if len(visible) == len(rows) else LIST_HEIGHT
+    _add_response(picture, data, x, y + 20 + used, w, QUERIES_HEIGHT - 41 - used)
 
 
 def _draw_name(lines: list[str], typed: int, height: float, size: float) -> str:
@@ -232,6 +274,8 @@ def _explain_path(data: Frame) -> str:
     for gate in path["gates"]:
         if not gate["passed"]:
             return describe_drop(gate, "query")
+    if data["hops"] and data["service"]["key"] and not (data["service"]["exists"] or path["dnat"]):
+        return f"The query never reaches CoreDNS: no Service has the address {path['nameserver']}."
     if path["failure"]:
         return f"The query never reaches CoreDNS: {path['failure']['value']}."
     if path["is_lost"]:
@@ -248,58 +292,41 @@ def _add_response(picture: Picture, data: Frame, x: float, y: float, w: float, h
     recorded, capacity = get_recorded(data["path"]), max(int(h // 17), 1)
     note, facts = _explain_path(data), [*data["path"]["recorded"].values(), data["path"]["failure"]]
     body, top = draw_paragraph(2, 15, note, w - 4, max_lines=capacity)
-    shown, total = 0, recorded.get("records", 0)
-    for record, ttl in zip(recorded.get("answers", ()), recorded.get("ttls", ()), strict=True):
-        lines = wrap_name(record, w - 84)
-        if top / 17 + len(lines) + (shown + 1 < total) > capacity:
-            break
-        body += draw_label(w - 4, top + 15, f"TTL {ttl}", 70, size=12, fill="muted", anchor="end")
-        for line in lines:
-            body += draw_label(12, top + 15, line, w - 84, size=12, mono=True)
-            top += 17
-        shown += 1
-    if 0 < shown < total:
-        facts.append(compute("difference", data["path"]["recorded"]["records"], constant(shown)))
-        body += draw_label(12, top + 15, f"and {total - shown} more", w, size=12, fill="muted")
-    state = recorded.get("rcode", "")
-    picture.put("response", x, y, w, h, body, state=state, facts=tuple(filter(None, facts)))
+    state, sources = recorded.get("rcode", ""), tuple(filter(None, facts))
+    picture.put("response", x, y, w, h, body, state=state, facts=sources)
+    answers = list(zip(recorded.get("answers", ()), recorded.get("ttls", ()), strict=True))
+    rows = _arrange_answers(answers, w - 84, int((h - top) // 17))
+    if rest := recorded.get("records", 0) - len(answers):
+        rows.append((f"and {rest} more", ""))
+
+    def add_row(index: int, row_y: float) -> None:
+        text, ttl = rows[index]
+        body = draw_label(12, 14, text, w - 84, size=12, mono=True)
+        body += draw_label(w - 8, 14, ttl, 64, size=12, fill="muted", anchor="end") if ttl else ""
+        picture.add(f"response/{index}", x, row_y, body, facts=(*sources, constant(rest)))
+
+    box = x, y + top, w, max(h - top, 17)
+    add_scrolling_list(picture, "answers", box, count=len(rows), row_height=17, add_row=add_row)
 
 
-def _add_network(picture: Picture, data: Frame, x: float, y: float) -> None:
-    """Draw what the client's node does with the name server's address."""
-    path, w = data["path"], GAP - 24
-    is_stale = path["dnat"] and all(one["address"] != path["address"] for one in data["servers"])
-    has_failed = bool(path["rejected"] or (is_stale and not path["server"]))
-    lines = ["to", path["nameserver"]]
-    if path["dnat"] or path["rejected"]:
-        rule = "Rejected on" if path["rejected"] else "Stale rule on" if has_failed else "DNAT on"
-        lines = [rule, shorten_host_name(data["node"], w - 8, 12)]
-    elif not data["current"]:
-        return
-    tone = "alarm" if has_failed else "proxy" if path["dnat"] else ""
-    body = draw_card(0, 0, w, 40, tone=tone, failed=has_failed, radius=6)
-    for baseline, line in zip((17, 32), lines, strict=True):
-        ink = f"deep-{tone}" if tone else "muted"
-        body += draw_label(w / 2, baseline, line, w - 8, size=12, fill=ink, anchor="middle")
-    picture.put(
-        "network",
-        x,
-        y,
-        w,
-        40,
-        body,
-        kind="tab" if data["hops"] else "",
-        name="hops" if data["hops"] else "",
-        state="failed" if has_failed else "ready",
-        label=f"{' '.join(lines)}: show each hop and rule",
-        facts=(path["dnat"],) if path["dnat"] else (),
-        stands_for=(*data["nameservers"], *get_packet_patterns(path["nameserver"])),
-    )
+def _arrange_answers(
+    answers: list[tuple[str, int]], room: float, capacity: int
+) -> list[tuple[str, str]]:
+    """Return the text and the TTL of each line. Records share lines if they would not all fit."""
+    rows = []
+    for ttl, group in groupby(answers, key=lambda answer: answer[1]):
+        records = [record for record, _ in group]
+        longest = max(map(len, records)) + 2
+        count = max((count_columns(room) + 2) // longest, 1) if len(answers) > capacity else 1
+        for start in range(0, len(records), count):
+            text = "".join(one.ljust(longest) for one in records[start : start + count])
+            *lines, last = wrap_name(text.rstrip(), room)
+            rows += [*((line, "") for line in lines), (last, f"TTL {ttl}")]
+    return rows
 
 
-def _add_coredns(picture: Picture, data: Frame, x: float, y: float, w: float) -> None:
+def _add_coredns(picture: Picture, data: Frame, x: float, y: float, w: float, h: float) -> None:
     path, servers = data["path"], data["servers"]
-    h = HEIGHT - 62 - (70 if path["upstream"] else 0)
     ready = compute("count", *(one["fact"] for one in servers if one["ready"]))
     is_down = not (path["server"] or ready["value"])
     actor = path["actor"] if path["actor"] and path["actor"]["value"] == path["server"] else None
@@ -307,12 +334,12 @@ def _add_coredns(picture: Picture, data: Frame, x: float, y: float, w: float) ->
         0, 0, w, h, tone="dns" * bool(path["server"]), active=bool(actor), failed=is_down, radius=10
     )
     ink = "deep-alarm" if is_down else "deep-dns" if path["server"] else "ink"
-    body += draw_label(14, 23, "CoreDNS", 80, size=14, bold=True, fill=ink)
+    body += draw_label(14, 19, "CoreDNS", 80, size=14, bold=True, fill=ink)
     count = f"{ready['value']} ready"
-    body += draw_label(w - 12, 23, count, 70, size=12, fill="muted", anchor="end")
+    body += draw_label(w - 12, 19, count, 70, size=12, fill="muted", anchor="end")
     if is_down:
-        words = "Its pods are stopped or not ready." if servers else "There are no CoreDNS pods."
-        body += draw_paragraph(14, 52, f"{words} No name can be looked up.", w - 28, fill=ink)[0]
+        words = "Its pods are stopped or not ready. " * bool(servers)
+        body += draw_paragraph(14, 84, f"{words}No name can be looked up.", w - 28, fill=ink)[0]
     picture.put(
         "server",
         x,
@@ -329,7 +356,7 @@ def _add_coredns(picture: Picture, data: Frame, x: float, y: float, w: float) ->
         stands_for=(f"*/{path['server'].partition('/')[2]}", *get_packet_patterns(path["address"])),
         acts=actor,
     )
-    chosen = [one for one in servers if one["address"] == path["address"] != ""]
+    chosen = [one for one in servers if one is dns_way.find_chosen_pod(path, servers)]
     others = [one for one in servers if one not in chosen]
     limit = min(MAX_SERVERS, int(w - 160) // 20)
     for index, pod in enumerate(sorted([*chosen, *others][:limit], key=lambda one: one["name"])):
@@ -337,7 +364,7 @@ def _add_coredns(picture: Picture, data: Frame, x: float, y: float, w: float) ->
         picture.put(
             f"server/{pod['name']}",
             x + 92 + 20 * index,
-            y + 9,
+            y + 5,
             18,
             18,
             draw_heptagon(9, 9, r=8, tone=tone, style="solid" if pod["ready"] else "outline"),
@@ -346,24 +373,31 @@ def _add_coredns(picture: Picture, data: Frame, x: float, y: float, w: float) ->
             label=f"Pod {pod['name']} on {pod['node']}"
             + ", which gets the query" * (pod in chosen),
         )
+    dns_way.add_chosen_pod(
+        picture, path, servers, (x + 10, y + POD_Y - dns_way.POD_HEIGHT / 2), w - 20
+    )
     if not is_down:
-        _add_plugins(picture, data, x + 14, y + 32, w - 28)
-        _add_records(picture, data, x + 10, y + 58, w - 20, h - 62)
-    if path["upstream"]:
-        reply = path["upstream_reply"]
-        is_acting = path["actor"] is not None and path["actor"]["value"] == OUTSIDE
-        line = f"{path['upstream']} · {reply['value']}" if reply else path["upstream"]
-        picture.put(
-            "upstream",
-            x,
-            y + h + 24,
-            w,
-            46,
-            draw_component(w, 46, "Upstream DNS server", "dns", lines=[line], active=is_acting),
-            facts=(reply,) if reply else (),
-            stands_for=(OUTSIDE, path["upstream"], *get_packet_patterns(path["upstream"])),
-            acts=path["actor"] if is_acting else None,
-        )
+        _add_plugins(picture, data, x + 14, y + 66, w - 28)
+        _add_records(picture, data, x + 10, y + 88, w - 20, h - 90)
+
+
+def _add_upstream(picture: Picture, path: QueryPath, x: float, y: float, w: float) -> None:
+    reply, address = path["upstream_reply"], path["upstream"]
+    is_acting = path["actor"] is not None and path["actor"]["value"] == OUTSIDE
+    line = f"{address} · {reply['value']}" if reply else address
+    line = line if measure_text(line, 12) <= w - 24 else address
+    name = "Upstream DNS server" if w >= dns_way.SERVICE_WIDTH else "Upstream"
+    picture.put(
+        "upstream",
+        x,
+        y,
+        w,
+        46,
+        draw_component(w, 46, name, "dns", lines=[line], active=is_acting),
+        facts=(reply,) if reply else (),
+        stands_for=(OUTSIDE, address, *get_packet_patterns(address)),
+        acts=path["actor"] if is_acting else None,
+    )
 
 
 def _add_plugins(picture: Picture, data: Frame, x: float, y: float, w: float) -> None:
@@ -424,7 +458,7 @@ def _add_records(picture: Picture, data: Frame, x: float, y: float, w: float, h:
     for index, (namespace, rows) in enumerate(groups):
         # The second namespace needs room only if the name was found there.
         is_needed = index == 0 and groups[1:] and groups[1][1][0][2] == "match"
-        rows = rows[: max(int((bottom - y - 28 - 78 * bool(is_needed)) // LINE), index == 0)]
+        rows = rows[: max(int((bottom - y - 28 - 56 * bool(is_needed)) // LINE), index == 0)]
         if not rows:
             break
         height = 28 + LINE * len(rows)
@@ -445,12 +479,15 @@ def _add_record(
 ) -> None:
     name, value, mark, (kind, key) = row
     is_match, inset = mark == "match", 18 if mark == "pod" else 8
-    body = draw_card(0, 0, w, LINE - 1, tone="api", active=True, radius=5) if is_match else ""
+    # The background makes the whole row respond to a click.
+    body = draw_rect(0, 0, w, LINE - 1, fill="paper")
+    if is_match:
+        body = draw_card(0, 0, w, LINE - 1, tone="api", active=True, radius=5)
     taken = min(measure_text(value, 12), w / 2)
     room, ink = w - inset - taken - 14, "deep-alarm" if mark == "missing" else "ink"
     short = shorten_name(name, room, 13) if mark == "pod" else name
-    body += draw_label(inset, 15, short, room, bold=is_match, fill=ink)
-    body += draw_label(w - 8, 15, value, taken, size=12, fill="muted", anchor="end")
+    body += draw_label(inset, 14, short, room, bold=is_match, fill=ink)
+    body += draw_label(w - 8, 14, value, taken, size=12, fill="muted", anchor="end")
     picture.put(
         f"record/{kind}/{key or name}/{value}",
         x,

@@ -7,9 +7,27 @@ from typing import Any, TypedDict
 
 from kubelab.api.objects import get, key_of, labels_of, name_of
 from kubelab.api.status_conditions import is_ready
-from kubelab.network.resolvconf import CLUSTER_DOMAIN
-from kubelab.views.core.evidence import Fact, cite_object
-from kubelab.views.request_view.scene import Moment
+from kubelab.explain.packets import find_service
+from kubelab.network.resolvconf import CLUSTER_DNS, CLUSTER_DOMAIN
+from kubelab.views.core.evidence import Fact, cite_object, constant
+from kubelab.views.request_view.scene import Moment, list_endpoints
+
+DNS_PORT, KUBE_DNS = 53, "kube-system/kube-dns"
+
+
+class DnsService(TypedDict):
+    """The Service that a pod's name server stands for, if any, and its ready endpoints."""
+
+    key: str
+    exists: bool
+    ready: Fact
+
+
+def describe_service(moment: Moment, address: str) -> DnsService:
+    key = find_service(moment, address, DNS_PORT)[0]
+    ready = sum(one["ready"] for one in list_endpoints(moment, key, address=address)[0])
+    expected = KUBE_DNS if address == CLUSTER_DNS else ""
+    return DnsService(key=key or expected, exists=bool(key), ready=constant(ready))
 
 
 class CoreDnsPod(TypedDict):

@@ -10,7 +10,8 @@ from collections.abc import Sequence
 from typing import Any, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import Obj, get, key_of, labels_of
+from kubelab.api.objects import EMPTY, Obj, get, key_of, labels_of
+from kubelab.api.status_conditions import is_ready
 from kubelab.explain.outages import Outages
 from kubelab.explain.packets import find_service
 from kubelab.explain.past import find_object
@@ -66,6 +67,9 @@ class Scene(TypedDict):
     is_node_port: bool
     endpoints: list[Backend]
     endpoint_count: Fact
+    # The number of endpoints among which the rules choose evenly, or 0 if they may not.
+    odds: int
+    is_client_ready: bool
     # The hosts on the right side of the picture, and a remark for some of their addresses.
     backends: list[Backend]
     remarks: dict[str, str]
@@ -203,6 +207,8 @@ def build_scene(
         is_node_port=is_node_port,
         endpoints=endpoints,
         endpoint_count=endpoint_count,
+        odds=0,
+        is_client_ready=is_ready(find_object(moment, "Pod", pod) or EMPTY),
         backends=select_visible(endpoints, picked),
         remarks={},
         picked=picked,
@@ -235,6 +241,8 @@ def build_scene(
             elif f"kernel/{row['node']}" in stopped:
                 scene["remarks"][row["address"]] = NODE_OFF
     _add_backends(scene, moment, events)
+    if not (scene["is_outdated"] or REMOVED in scene["remarks"].values()):
+        scene["odds"] = _count_even_choices(scene, moment)
     for name in (pod, *(row["name"] for row in scene["backends"])):
         scene["tones"][name] = get_workload_tone(cluster, name, "api")
     arrows = [_find_arrow(scene, hop, cluster.trace[hop["event"] - 1], request) for hop in hops]
@@ -246,6 +254,18 @@ def build_scene(
     if hops and hops[-1]["event"] == focus:
         scene["arrow"] = arrows[-1]
     return scene
+
+
+def _count_even_choices(scene: Scene, moment: Moment) -> int:
+    """Count the ready endpoints, unless something makes the rules prefer some of them."""
+    service = find_object(moment, "Service", scene["service"]) or EMPTY
+    spec, annotations = service.get("spec") or EMPTY, get(service, "metadata", "annotations") or ()
+    is_local = "Local" in (spec.get("internalTrafficPolicy"), spec.get("externalTrafficPolicy"))
+    has_hints = spec.get("trafficDistribution") or any("topology" in name for name in annotations)
+    is_scheduled = any(hop["what"] == "IPVS" for hop in scene["hops"])
+    if is_local or has_hints or is_scheduled or spec.get("sessionAffinity") == "ClientIP":
+        return 0
+    return sum(row["ready"] for row in scene["endpoints"]) if scene["picked"] else 0
 
 
 def _add_backends(scene: Scene, moment: Moment, events: Sequence[Event]) -> None:

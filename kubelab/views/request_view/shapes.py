@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import glob
 from dataclasses import replace
+from typing import NamedTuple
 
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.diagram import (
@@ -33,6 +34,14 @@ SLOTS = {
     "url": (0.28, 0.54, 1),
     "send": (0.84, 0.145, 2),
 }
+
+
+class Route(NamedTuple):
+    """The points of a line, with the center of its label and the room for it."""
+
+    points: list[Point]
+    at: Point
+    room: float
 
 
 def start_picture(pod: str, tone: str, width: float, *, is_preview: bool = False) -> Picture:
@@ -113,19 +122,25 @@ def _place_label(picture: Picture, points: list[Point]) -> tuple[Point, float]:
     return (x, y), abs(x2 - x1) - 6 if is_level else 0
 
 
-def add_message(picture: Picture, arrow: Arrow, tone: str, spread: float = 0) -> None:
+def _plan_route(picture: Picture, start: Piece, end: Piece, spread: float) -> Route:
+    points = find_route(start, end, spread)
+    (x1, y1), (x2, y2) = points[0], points[-1]
+    if x1 != x2 or len(points) > 2:
+        return Route(points, *_place_label(picture, points))
+    # On a phone, the note about kube-proxy fills the gap below the rules.
+    note = picture.piece("proxy")
+    is_taken = note and min(y1, y2) < note.y < max(y1, y2)
+    return Route(points, (x1 + 56, (y1 + y2) / 2), 0 if is_taken else 90)
+
+
+def add_message(
+    picture: Picture, arrow: Arrow, tone: str, spread: float = 0, *, route: Route | None = None
+) -> None:
     """Add the message of the current step, if both of its ends are in the picture."""
     start, end = picture.piece(arrow["source"]), picture.piece(arrow["target"])
     if start is None or end is None:
         return
-    points = find_route(start, end, spread)
-    at, room = _place_label(picture, points)
-    (x1, y1), (x2, y2) = points[0], points[-1]
-    if x1 == x2 and len(points) == 2:
-        # On a phone, the note about kube-proxy fills the gap below the rules.
-        note = picture.piece("proxy")
-        is_taken = note and min(y1, y2) < note.y < max(y1, y2)
-        at, room = (x1 + 56, (y1 + y2) / 2), 0 if is_taken else 90
+    points, at, room = route or _plan_route(picture, start, end, spread)
     add_arrow(
         picture,
         start.key,
@@ -151,12 +166,14 @@ def add_trail(
     failed: bool = False,
     spread: float = 0,
     message: Arrow | None = None,
+    route: Route | None = None,
 ) -> None:
     """Draw the way that an earlier message took. It ends in a cross if the message `failed`."""
     start, end = picture.piece(source), picture.piece(target)
     if start is None or end is None:
         return
-    points, ink = find_route(start, end, spread), "deep-alarm" if failed else ink
+    points = route.points if route else find_route(start, end, spread)
+    ink = "deep-alarm" if failed else ink
     (x0, y0), (x, y) = points[-2:]
     dx, dy = (x > x0) - (x < x0), (y > y0) - (y < y0)
     body = draw_path(build_route_path(points), stroke=ink, width=2, dash="4 3" if failed else "")

@@ -35,7 +35,13 @@ from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.entries import describe_hop, get_last_rule_change
 from kubelab.views.request_view import play
 from kubelab.views.request_view.chapters import PROGRAMS, get_request_stages, open_at
-from kubelab.views.request_view.hops import OUTSIDE, describe_drop, describe_refusal, read_gates
+from kubelab.views.request_view.hops import (
+    OUTSIDE,
+    describe_drop,
+    describe_refusal,
+    parse_packet_hosts,
+    read_gates,
+)
 from kubelab.views.request_view.lookups import (
     describe_event,
     describe_rcode,
@@ -358,6 +364,11 @@ def _describe_choice(scene: Scene) -> Caption | None:
 def _describe_response(data: dict[str, Any], scene: Scene) -> Caption:
     response, _, sender = scene["result"].replace("A reply", "a reply").partition(" from ")
     why = f"The response comes from {sender}." if data["answered_by"] else ""
+    replies = [hop["before"] for hop in scene["hops"] if hop["does"] == "answers"]
+    if why and len(replies) == 1 and " > " in replies[0]:
+        source = parse_packet_hosts(replies[0])[1]
+        whose = "the client's own" if source == scene["client"] else "the rewritten"
+        why += f" It saw {whose} source address, {source}."
     why += "" if scene["lookup"] else " The request needed no DNS lookup."
     return Caption(f"The request to {data['host']} gets {response}", why.strip())
 

@@ -82,7 +82,8 @@ def draw_scene(scene: Scene, width: float) -> Picture:
 def _add_client(picture: Picture, scene: Scene, x: float, y: float) -> None:
     name, middle = scene["pod"].rpartition("/")[2], CLIENT_WIDTH / 2
     is_outside = scene["pod"] == OUTSIDE
-    body = draw_heptagon(middle, 28, r=26, tone=scene["tones"][scene["pod"]])
+    style = "solid" if scene["is_client_ready"] else "outline"
+    body = draw_heptagon(middle, 28, r=26, tone=scene["tones"][scene["pod"]], style=style)
     if is_outside:
         body = draw_card(0, 0, CLIENT_WIDTH, CLIENT_HEIGHT)
         body += draw_label(middle, 34, "outside", CLIENT_WIDTH, fill="muted", anchor="middle")
@@ -238,13 +239,17 @@ def _add_backend(
     line = " · ".join(
         remarks if measure_text(" · ".join(remarks), 12) <= room else remarks[:-1] or remarks
     )
-    title = shorten_name(name, room, 13, True) or address
+    is_candidate = row["ready"] and row in scene["endpoints"] and scene["proxy"] == "kube-proxy"
+    odds = f"1 in {scene['odds']}" if is_candidate and scene["odds"] > 1 else ""
+    body += draw_label(w - 6, top, odds, 60, size=12, fill="muted", anchor="end") if odds else ""
+    title = shorten_name(name, room - measure_text(odds, 13), 13, True) or address
     details = f"{address} · {shorten_host_name(place, room / 2, 12)}" if name else place
     body += draw_label(44, top, title, room, bold=True)
     body += draw_label(44, top + 15, details, room, size=12, fill="muted")
     ink = "deep-alarm" if has_failed else "ink"
     body += draw_label(44, top + 30, line, room, size=12, fill=ink)
     facts = [fact for hop in scene["hops"] if hop["pod"] for fact in hop["facts"]]
+    facts += [constant(odds)] if odds else []
     picture.put(
         # Pods on the host network share their node's address.
         f"{key}/{row['name']}" if key in picture.keys else key,

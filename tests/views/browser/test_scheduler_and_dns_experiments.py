@@ -147,10 +147,10 @@ def test_compare_a_headless_service_with_a_normal_one_while_a_pod_is_unready(loo
 
 def test_scale_coredns_to_zero_and_then_block_it(look_up):
     bench = look_up("www.example.com")
-    bench.use("coredns", 0).finish()
+    bench.select("Deployment", "kube-system/coredns").use("selected-replicas", 0).finish()
     assert "coredns" not in bench.python("str(c.kubectl('get pods -A'))")
     assert "connection refused" in bench.drawn
-    bench.use("coredns", 1)
+    bench.select("Deployment", "kube-system/coredns").use("selected-replicas", 1)
     assert get_lookup(bench, "result") == "NOERROR"
     bench.use("deny-egress").finish()
     assert get_lookup(bench, "result") == "TIMEOUT"

@@ -23,7 +23,7 @@ checks:
   says: service/kubernetes
 hints:
 - Look up web from the client. Does any server answer? Once one does, read which names the resolver tries.
-- In the ⋯ menu, raise CoreDNS pods to 2. Then choose Client > Search domains, enter shop.svc.cluster.local, and press Preview and Apply.
+- Click CoreDNS, and raise its replicas to 2. Then choose ⋯ > Client > Search domains, enter shop.svc.cluster.local, and press Preview and Apply.
 solution: |
   kubectl scale deployment coredns -n kube-system --replicas=2
   kubectl delete pod client

@@ -215,7 +215,7 @@ def _decode_or_reuse(cache: WatchCache | None, kv: Any) -> Obj:
         return cached
     obj = etcd_keys.decode(kv)
     if obj is None:
-        raise errors.internal_error("the value stored in etcd is not a JSON object")
+        raise errors.internal_error("the value stored in etcd cannot be decoded")
     return obj
 
 

@@ -13,9 +13,10 @@ import json
 from functools import lru_cache
 from typing import Any
 
-from kubelab.api.kinds import Kind
+from kubelab.api.kinds import ALL, Kind
 from kubelab.api.objects import Obj, freeze, get, merge_fields, name_of, namespace_of
 from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite
+from kubelab.control_plane.apiserver.schemas.strict import decode_strict
 from kubelab.control_plane.etcd import records
 from kubelab.sim.kernel import new_tuple
 from kubelab.sim.tree import memoize_by_identity
@@ -85,9 +86,18 @@ def decode(kv: Any) -> Obj | None:
             value = freeze(json.loads(value))
         except (ValueError, RecursionError):
             return None
+        if isinstance(value, Obj) and _has_type_error(decode_key(kv.key), value):
+            return None
     if not isinstance(value, Obj) or not isinstance(value.get("metadata"), dict):
         return None
     return with_revision(value, kv.mod_revision)
+
+
+def _has_type_error(key: str, value: Obj) -> bool:
+    """Check whether a value does not fit the built-in kind that is stored under its key."""
+    matches = (kind for kind in ALL if kind.prefix.strip("/") and key.startswith(kind.prefix))
+    kind = max(matches, key=lambda one: len(one.prefix), default=None)
+    return kind is not None and decode_strict(kind, value)[2] is not None
 
 
 def decode_single(result: Any) -> tuple[Obj, int] | None:

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from kubelab import Cluster, views
+from kubelab import Cluster, learn, views
 from kubelab.control_plane.etcd import EtcdCluster
 from tests.views.test_scheduler import drawn_text
 from tests.views.truth import find_problems
@@ -281,3 +281,10 @@ def test_a_bad_link_is_a_step_and_a_request_needs_a_running_member() -> None:
     assert view.chapters[-1].label == "Bad link"
     view.use("stop-etcd-1").use("stop-etcd-2").use("stop-etcd-3")
     assert "no member is running" in view.use("put").alert
+
+
+def test_the_cluster_does_not_run_ahead_of_an_overwritten_write() -> None:
+    view = learn.what_if("etcd/isolated-leader", tabs=False)
+    start_ns = view.cluster.world.now
+    assert any("overwrites it" in view.step().told for _ in range(10))
+    assert view.cluster.world.now - start_ns < 10**10

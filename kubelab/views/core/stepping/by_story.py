@@ -91,9 +91,21 @@ def step(view: View, cursor: Cursor) -> Stepping:
     if view.player.has_reached_ending:
         return stay_at_end(view.cursor, view.player.shared)
     following = None if view.is_present else find_following(view, cursor)
+    if not following and view.kind.retell and search.can_run_ahead(view.cluster):
+        yield from search.finish_wave(view.cluster)
+        following = _find_own_chapter(view, cursor)
     if following:
         return arrive(view, *following)
     return (yield from _step_into_future(view, cursor))
+
+
+def _find_own_chapter(view: View, cursor: Cursor) -> tuple[Story, int] | None:
+    """Find a next chapter that has no milestones, so that a search would run past it."""
+    following = find_following(view, cursor)
+    if following is None:
+        return None
+    chapter = projection.retell(view, following[0])[following[1]]
+    return None if chapter.milestones or chapter.kind in (WAIT, ENDING) else following
 
 
 def _step_into_future(view: View, cursor: Cursor) -> Stepping:

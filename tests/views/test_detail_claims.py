@@ -47,7 +47,7 @@ def test_an_alpine_lookup_without_a_server_waits_for_no_other_query(alpine):
 def test_a_label_with_dots_stays_whole_in_the_diff(alpine):
     c = alpine.fork()
     c.kubectl("label pod web a.io/tier=x")
-    assert "+ a.io/tier: x" in views.etcd(c).picture().svg()
+    assert "+     a.io/tier: x" in views.etcd(c).picture().svg()
 
 
 def test_the_load_view_lists_the_current_failure_first():

@@ -7,6 +7,7 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.views.core.controls.journal import get_journal
 from tests.views.request_stories import build_namespaces
+from tests.views.test_controls import Page
 from tests.views.test_request_truth import check_meaning, read
 from tests.views.truth import Audit
 
@@ -153,3 +154,10 @@ def test_a_cluster_ip_answers_without_coredns(view):
     view.use("request-ip")
     assert "gets HTTP 200" in view.told and "needed no DNS" in view.told
     assert view.picture().piece("rules").name == "default/api"
+
+
+def test_the_tab_follows_a_typed_lookup_of_another_name(view):
+    bench = view.cluster.show().select("tab", "dns").use("name", "api").end()
+    Page(bench).ask("type", kind="feed", text="kubectl exec client -- nslookup example.com.")
+    assert bench.end().innermost.frame["current"] == "example.com."
+    assert len(bench.innermost.state()["head"]["controls"]["more"]) <= 8

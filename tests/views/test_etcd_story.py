@@ -1,5 +1,6 @@
 """The etcd tab opens on a story's objects, marks them, and shows their changes as YAML."""
 
+import json
 from functools import cache
 
 import pytest
@@ -83,7 +84,6 @@ def read_fields(bench):
             "− size: 1 + size: 2",
         ),
         ("create configmap a", ["ConfigMap refused"], ""),
-        ("create configmap b --as=alice", ["ConfigMap refused"], ""),
     ],
 )
 def test_the_last_picture_sums_up_the_story(command, marks, diff):
@@ -140,3 +140,19 @@ def test_every_event_of_a_watch_is_drawn(revision, events):
     assert drawn_text(view, "watcher/") == f"Your watch · {events}"
     arrows = [one for one in view.picture().pieces if one.ends or one.key.startswith("wakes/")]
     assert len(arrows) == int(events[0]) and audit_of(view) == []
+
+
+def test_a_refused_request_shows_no_older_write():
+    view = play("create configmap b --as=alice").innermost
+    assert "refused" in drawn_text(view, "verdict") and not read_fields(view)
+
+
+@pytest.mark.parametrize("spec", [{"containers": 3}, {"containers": [3]}, {"tolerations": "a"}])
+def test_a_value_of_the_wrong_type_reaches_no_component(spec):
+    cluster = build_scene().fork()
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "odd", "namespace": "default"}}
+    pod["spec"] = {"schedulerName": "default-scheduler", **spec}
+    cluster.terminal(f"etcdctl put /registry/pods/default/odd '{json.dumps(pod)}'")
+    assert "odd" in drawn_text(views.etcd(cluster).end(), "key/")
+    with pytest.raises(Exception, match="InternalError"):
+        cluster.kubectl("get pods")

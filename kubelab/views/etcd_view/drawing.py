@@ -66,8 +66,10 @@ class Grid:
         self.count = max(int((self.end - self.left) // MIN_COLUMN_WIDTH), 1)
         self.pitch = (self.end - self.left) / self.count
         self.outcome, self.rows = data["outcome"], data["rows"]
-        # An ending has no watchers to draw, unless the user is one of them.
-        self.has_watchers = not self.outcome or data["received"] is not None
+        # The watchers are those of the latest write, which may be to another key than the panel's.
+        latest = data["current"] and data["current"]["key"]
+        self.is_latest = not self.outcome or self.outcome["key"] == latest
+        self.has_watchers = self.is_latest or data["received"] is not None
         self.height = 240 if self.has_watchers else 268
         if self.is_stacked:
             self.height = min(self.height, max(len(self.rows), 2) * ROW_HEIGHT + 8)
@@ -149,9 +151,8 @@ def draw(data: dict[str, Any], width: float) -> Picture:
         add_row=partial(_add_key, picture, grid),
     )
     if not grid.rows:
-        picture.add(
-            "empty", 0, grid.top + 60, draw_text(0, 0, "There are no keys here yet.", fill="muted")
-        )
+        words = "No key has changed." if grid.outcome else "There are no keys here yet."
+        picture.add("empty", 0, grid.top + 60, draw_text(0, 0, words, fill="muted"))
     if compacted := data["compacted"]:
         body = draw_label(0, 17, f"compacted at {compacted['value']}", grid.left, fill="muted")
         picture.add("compacted", 0, grid.top, body, facts=(compacted,))
@@ -221,7 +222,7 @@ def _add_name(picture: Picture, grid: Grid, index: int, y: float) -> None:
     if lease := row["lease"]:
         title = f"lease: {lease['left']['value']:.0f} s left"
         facts += lease.values()
-    name, x = clip_text(row["name"], room, 12), measure_text(f"{title} ", 12)
+    name, x = clip_text(row["name"], room, 12), measure_text(title, 12) + 4 * bool(row["kind"])
     if row["kind"] == "Pod":
         name = shorten_name(row["name"], room - x * (title == "Pod"), 12)
     is_inline = x + measure_text(name, 12) <= room and not lease
@@ -332,7 +333,7 @@ def _add_watchers(picture: Picture, grid: Grid, data: dict[str, Any]) -> None:
         for row in data["readers"]
         if row["woken"] or row["missed"] or row["expiry"] or row["actor"] == "you"
     ]
-    if grid.outcome:
+    if not grid.is_latest:
         rows = [row for row in rows if row["name"] == USER_CLIENT]
     if not rows:
         return

@@ -292,7 +292,7 @@ def _choose_rows(
         keys = keys if outcome["key"] in keys else [outcome["key"], *keys]
         refused = outcome["key"] if outcome["is_refused"] else ""
     rows = []
-    for key in dict.fromkeys(keys):
+    for key in dict.fromkeys(filter(None, keys)):
         kv, kind = kvs.get(key), story.journal.find_kind(key)
         mark = story.get_mark(key, kv.create_revision if kv else 0)
         lease = describe_lease(story.cluster, event, kv.lease) if kv and kv.lease else None

@@ -22,6 +22,7 @@ CONTROLS_HEIGHT = 40
 MAX_TITLE_LINES = 3
 COMPARISON = re.compile(r'(\w+)\(".*?"\) (\S+) "(.*?)"(?: and |$)', re.S)
 TARGETS = {"mod": "mod_revision", "create": "create_revision"}
+NOT_STORED = "Your request was refused, so nothing was stored"
 SIGNS = {"created": "+", "changed": "~", "deleted": "−"}
 
 
@@ -140,6 +141,8 @@ def _describe(data: dict[str, Any]) -> Content:
 
 
 def _describe_outcome(outcome: Outcome) -> Content:
+    if not outcome["key"]:
+        return Content("No write", verdict=NOT_STORED, passed=False)
     writes, first = outcome["writes"], outcome["first_revision"]
     caption = "not changed in this story" if outcome["exists"] else "This key does not exist."
     if first:
@@ -149,7 +152,7 @@ def _describe_outcome(outcome: Outcome) -> Content:
         outcome["key"],
         caption,
         [writes, first] if first else [],
-        verdict="Refused, so nothing was stored" if outcome["is_refused"] else "",
+        verdict=NOT_STORED if outcome["is_refused"] else "",
         passed=False,
         fields=outcome["fields"],
         field_count=outcome["field_count"],

@@ -35,7 +35,10 @@ class Opened(NamedTuple):
 
 
 class Outcome(TypedDict):
-    """A key compared with the start of the story. Without `writes`, the fields are its value."""
+    """A key compared with the start of the story. Without `writes`, the fields are its value.
+
+    The key is empty for a refused request whose object is not known.
+    """
 
     key: str
     exists: bool
@@ -103,7 +106,8 @@ class StoryKeys:
         if is_refused and change.subject:
             key = self.journal.find_key(*change.subject)
         key = str(self.options.get("owner") or key)
-        if not (self.journal.find_kind(key) and is_visible(key, self.options)):
+        is_shown = self.journal.find_kind(key) and is_visible(key, self.options)
+        if not (is_shown or (is_refused and not key and self.options["prefix"] == "/registry/")):
             return None
         outcome = self.describe_key(key, revision)
         outcome["is_refused"] = is_refused and not self.options.get("owner")

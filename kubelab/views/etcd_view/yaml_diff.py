@@ -135,7 +135,8 @@ def _wrap_value(block: Sequence[str], columns: int) -> list[str]:
     limit = MAX_VALUE_LINES + 1
     lines = [part for line in block[:limit] for part in wrap_code(line[: limit * columns], columns)]
     if len(lines) > MAX_VALUE_LINES:
-        lines[MAX_VALUE_LINES - 1 :] = [f"{lines[MAX_VALUE_LINES - 1][: columns - 2]} …"]
+        # The end of a value often matters most, such as the tag of an image.
+        lines[MAX_VALUE_LINES - 1 :] = [f"…{block[-1][1 - columns :]}"]
     return lines
 
 
@@ -151,10 +152,10 @@ def _diff_lines(old: str, new: str) -> dict[str, list[str]]:
 
 def _drop_common_words(old: str, new: str) -> tuple[str, str]:
     """Leave out the words with which two texts begin and end, so that their difference shows."""
-    one, other = old.split(" "), new.split(" ")
+    one, other = re.split(r"(?<=[ /])", old), re.split(r"(?<=[ /])", new)
     start = end = ""
     while one[1:] and other[1:] and one[0] == other[0]:
-        one, other, start = one[1:], other[1:], "… "
+        one, other, start = one[1:], other[1:], f"…{one[0][-1]}"
     while one[1:] and other[1:] and one[-1] == other[-1]:
-        one, other, end = one[:-1], other[:-1], " …"
-    return start + " ".join(one) + end, start + " ".join(other) + end
+        one, other, end = one[:-1], other[:-1], "…"
+    return start + "".join(one) + end, start + "".join(other) + end

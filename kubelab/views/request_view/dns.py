@@ -56,6 +56,7 @@ from kubelab.views.request_view.lookups import (
     find_client,
     find_root,
     group_earlier_lookups,
+    is_followed,
     new_query,
     start_lookup,
 )
@@ -145,6 +146,8 @@ class StepFilter(traffic.RequestStepFilter):
         options, detail = self.options, event.detail
         if not options.get("requests") or not detail.get("pod") or event.actor == "load":
             return False
+        if is_followed(self.is_lookup_step.cluster, event, options):
+            return True
         host = detail.get("host") or traffic.parse_host_port(detail.get("url", ""))[0]
         is_named = host == options.get("name") or is_address(host)
         return not options.get("name") or (detail["pod"] == options["pod"] and is_named)

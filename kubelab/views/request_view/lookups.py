@@ -6,12 +6,13 @@ up to `resolved`.
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from itertools import islice
 from typing import Any, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, get
+from kubelab.explain.actions import is_action
 from kubelab.explain.index import index_of
 from kubelab.network.payloads import describe_reply
 from kubelab.sim.kernel import Event
@@ -62,7 +63,7 @@ class LookupStepFilter:
     """Selects the steps of one pod's lookups. It must be called with the events in order."""
 
     def __init__(self, cluster: ClusterLike, by: str, options: dict[str, Any]) -> None:
-        self.trace = cluster.trace
+        self.cluster, self.trace = cluster, cluster.trace
         self.by = by
         self.options = options
         # For each event of a lookup, the event that started the lookup.
@@ -104,10 +105,18 @@ class LookupStepFilter:
         # A load's own client is not a pod.
         if not client and event.cause and self.trace[event.cause - 1].actor == "load":
             return False
-        if options.get("name") is None:
+        if event.detail.get("name") == options.get("name") and client in (options["pod"], ""):
+            return True
+        cause = self.trace[(event.cause or event.id) - 1]
+        if options.get("name") is None or is_followed(self.cluster, cause, options):
             # A search that goes on after it has found the name would end on a failure.
-            return not (event.cause and "has_answer" in self.trace[event.cause - 1].detail)
-        return event.detail.get("name") == options["name"] and client in (options["pod"], "")
+            return "has_answer" not in cause.detail
+        return False
+
+
+def is_followed(cluster: ClusterLike, start: Event, options: Mapping[str, object]) -> bool:
+    """Check for a request of the user's, which a view that opened without a name always shows."""
+    return bool(options.get("requests")) and not options.get("hide") and is_action(cluster, start)
 
 
 def start_lookup(cluster: ClusterLike, options: dict[str, Any]) -> int:

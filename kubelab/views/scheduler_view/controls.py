@@ -13,7 +13,7 @@ from kubelab.explain.past import find_object
 from kubelab.explain.scheduling import format_amount
 from kubelab.views import pod_edits, sweeps
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
-from kubelab.views.core.controls.control import Control, apply_manifest, make_choice
+from kubelab.views.core.controls.control import Control, apply_manifest, make_choice, make_menu
 from kubelab.views.core.controls.dispatch import show_action
 from kubelab.views.core.controls.objects import add_prefix
 from kubelab.views.core.fonts import get_workload_name
@@ -50,7 +50,9 @@ def build_controls(view: View, data: Frame) -> list[Control]:
     )
     if isinstance(scheduler, Scheduler) and view.game is None:
         pods = [key_of(pod) for pod in view.cursor.read_store(view.cluster).list("Pod")]
-        controls += [_build_pod_choice(data, pods), *_list_additions(view, data, pods)]
+        additions = _list_additions(view, data, pods)
+        menu = make_menu("try", "Try more", *(one for one in additions if one.at is None))
+        controls += [_build_pod_choice(data, pods), menu, *(one for one in additions if one.at)]
         if scene is not None and scene.pod is not None:
             card = [*_build_sliders(data, scene), _build_rule_menu(scene, scene.pod)]
             # Priority only matters once no node fits, so until then its slider waits in the menu.

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster, learn, views
+from kubelab.node.runtime.resource_usage import get_memory_bytes
 from kubelab.views.core.picture import HEIGHT
 from tests.views.browser.cast import pod
 from tests.views.test_controls import Page
@@ -333,3 +334,22 @@ def test_the_gone_container_shows_the_memory_limit_that_killed_it():
     assert (new["mark"], new["memory"], new["share"]) == ("new", "memory 10Mi of 64Mi", 10 / 64)
     view = page.live.view
     assert list(find_problems(view.cluster, view.state()["picture"], view.cursor.event)) == []
+
+
+def test_memory_follows_a_leak(cluster):
+    leak = {"command": ["tail", "/dev/zero"], "resources": {"limits": {"memory": "4Gi"}}}
+    cluster.apply(pod("app", image="busybox", container=leak))
+    cluster.run(8)
+    containers = cluster.world.components["runtime/node-1"].containers.values()
+    used = next(get_memory_bytes(one) for one in containers if one.pod == "default/app") >> 20
+    (drawn,) = views.kubelet(cluster, "app").frame["interior"]["containers"]
+    assert used > 10 and drawn["memory"] == f"memory {used}Mi of 4Gi"
+
+
+def test_a_hollow_node_says_that_it_has_no_steps():
+    c = Cluster(nodes=53, dns=False)
+    c.kubectl("run web --image=nginx")
+    c.run(8)
+    view = views.kubelet(c, "web")
+    assert read_parts(view)[0] == "container web, running"
+    assert "simulates only the status" in view.picture().piece("note").body

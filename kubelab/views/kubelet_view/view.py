@@ -61,6 +61,7 @@ MAX_CALLS, MAX_REPORTS = 8, 7
 # The number of events within which the kubelet's status update reaches the API server.
 MAX_REPORT_EVENTS = 100
 NODE_ROLES = ("kernel", "kubelet", "runtime")
+HOLLOW_NOTE = "A large cluster simulates only the status of a simple pod, not the kubelet's steps"
 MISSING_SOURCE = re.compile(r'(secret|configmap) "([^"]+)" not found')
 
 Message = dict[str, Any]
@@ -232,6 +233,8 @@ def _describe_life(
         elif obj and (obstacle := find_obstacle(cluster, cursor.event, obj)):
             data["obstacle"] = obstacle
     runtime = cluster.world.components.get(f"runtime/{life['node']}")
+    if life["node"] and runtime is None and "kubelets" in cluster.world.components:
+        life["interior"]["note"] = life["interior"]["note"] or HOLLOW_NOTE
     if name := get_stand_in_name(cluster, "kubelet", cursor.event):
         data["stand_in"] = name
     data["flavour"] = getattr(runtime, "flavour", "")
@@ -364,7 +367,7 @@ def _replay_lifecycle(
     if obj is None and experiment and experiment.subject.get("pod") == pod:
         obj = experiment.announced_pod
     earlier = find_object(cluster.at(event=marked_from - 1), "Pod", pod)
-    if get(earlier, "metadata", "uid") != get(obj, "metadata", "uid"):
+    if obj and get(earlier, "metadata", "uid") != get(obj, "metadata", "uid"):
         earlier = None
     holds = list_holds(cluster, until, Subject("Pod", pod))
     return {

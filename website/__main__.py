@@ -2,9 +2,10 @@
 
     python -m website OUT [--part NAME ...]
 
-The parts are the front page and the gallery (`front`), the playground's Python (`cluster`) and its
-page (`play`), the manual (`pages`), the manual's slides (`slides`, after `pages`), and the course
-in JupyterLite (`course`). All are built by default. The build downloads packages from npm and PyPI.
+The parts are the front page, the gallery and the lessons' pages (`front`), the playground's Python
+(`cluster`) and its page (`play`), the manual (`pages`), the manual's slides (`slides`, after
+`pages`), and the course in JupyterLite (`course`). All are built by default. The build downloads
+packages from npm and PyPI.
 The finished site contacts no other host and works under any URL path.
 
 After a change to a script or a style, rebuilding `play` is enough, which takes a few seconds.
@@ -23,12 +24,24 @@ from collections.abc import Callable
 from pathlib import Path
 
 from kubelab.learn import slides
+from kubelab.learn.packs.course import CORE_LESSONS
 from kubelab.learn.packs.lesson_choice import choose_lesson
 from kubelab.learn.packs.lesson_file import read_lesson_file
 from kubelab.learn.playground import practice
 from kubelab.views.core import page
 from kubelab.views.terminal_view import view as terminal_view
-from website import course, downloads, frame, gallery, later, manual, memory, reference
+from website import (
+    course,
+    downloads,
+    frame,
+    gallery,
+    later,
+    lessons,
+    manual,
+    memory,
+    recordings,
+    reference,
+)
 from website import front as front_page
 
 HERE = Path(__file__).resolve().parent
@@ -96,7 +109,7 @@ def is_playground_data(name: str) -> bool:
 
 def write_archive(path: Path, folder: Path, files: list[Path]) -> None:
     """Write some of a folder's files into a zip file."""
-    with zipfile.ZipFile(path, "w", zipfile.ZIP_DEFLATED, compresslevel=9) as archive:
+    with zipfile.ZipFile(path, "w", zipfile.ZIP_DEFLATED) as archive:
         for file in files:
             archive.write(file, file.relative_to(folder))
 
@@ -109,6 +122,7 @@ PRECACHED = (
     "play/index.html",
     "logo.svg",
     "pyodide/pyodide*",
+    *front_page.RECORDING_FILES,
 )
 
 
@@ -124,7 +138,8 @@ def write_service_worker(site: Path) -> None:
     names = ["./", *(path.relative_to(site).as_posix() for path in kept)]
     # Browsers request an index page by the name of its folder.
     names = [name.removesuffix("index.html") for name in names]
-    shared, query = frame.build_shared_files(), frame.compute_version_query()
+    shared = {*frame.build_shared_files(), *front_page.RECORDING_FILES}
+    query = frame.compute_version_query()
     names = [name + query if name in shared else name for name in names]
     text = (HERE / "web/sw.js").read_text("utf-8")
     text = text.replace("{{version}}", total.hexdigest()[:16])
@@ -132,9 +147,13 @@ def write_service_worker(site: Path) -> None:
 
 
 def front(site: Path, work: Path) -> None:
-    """Build the front page and the gallery."""
+    """Build the front page, the gallery and the lessons' pages, which share their recordings."""
     write_assets(site)
-    front_page.build(site, gallery.build(site))
+    names = set(gallery.QUESTIONS).union(*map(lessons.list_experiments, CORE_LESSONS))
+    recorded = {name: recordings.publish(site, name) for name in sorted(names)}
+    gallery.build(site, recorded)
+    lessons.build(site, recorded)
+    front_page.build(site, recorded)
     write_service_worker(site)
 
 
@@ -175,7 +194,7 @@ def decks(site: Path, work: Path) -> None:
         (folder / f"{name}-plan.html").write_text(pages["plan"], "utf-8")
 
 
-def lessons(site: Path, work: Path) -> None:
+def notebooks(site: Path, work: Path) -> None:
     """Build the course in JupyterLite."""
     course.build(site, work, ROOT)
 
@@ -186,7 +205,7 @@ PARTS: dict[str, Callable[[Path, Path], None]] = {
     "play": play,
     "pages": pages,
     "slides": decks,
-    "course": lessons,
+    "course": notebooks,
 }
 
 

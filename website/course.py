@@ -66,6 +66,11 @@ UNUSED_FILES = [
     "labextension",
     "nbextension",
 ]
+IMPORTS_MATPLOTLIB = re.compile(r"^(import|from) matplotlib\b", re.MULTILINE)
+PLOT_NOTE = (
+    "*This code needs matplotlib, which the website does not have, so it is shown with its result. "
+    "It runs in `kubelab lab` on your own computer, on Binder and in Colab.*"
+)
 THEMES = "@jupyterlab/apputils-extension:themes"
 SETTINGS = "@jupyterlite/pyodide-kernel-extension:kernel"
 
@@ -139,6 +144,27 @@ def kernel(site: Path, here: Path, root: Path) -> None:
     memory.snapshot(site, libraries, "begin_kernel.py", to / "lock.json", "kernel/memory.zst")
 
 
+def adapt_notebook(text: str) -> str:
+    """Return a notebook for the site's kernel. A cell that plots becomes its code and figure."""
+    notebook = json.loads(text)
+    # With any other kernel name, JupyterLab would ask the learner to select a kernel.
+    notebook["metadata"]["kernelspec"]["name"] = "python"
+    for cell in notebook["cells"]:
+        code = "".join(cell["source"])
+        if cell["cell_type"] != "code" or not IMPORTS_MATPLOTLIB.search(code):
+            continue
+        blocks, attachments = [PLOT_NOTE, f"```python\n{code}\n```"], {}
+        for index, output in enumerate(cell.pop("outputs")):
+            if image := output.get("data", {}).get("image/png"):
+                attachments[f"{index}.png"] = {"image/png": image}
+                blocks.append(f"![The figure that this code draws](attachment:{index}.png)")
+            elif "text" in output:
+                blocks.append(f"```text\n{''.join(output['text']).rstrip()}\n```")
+        del cell["execution_count"]
+        cell.update(cell_type="markdown", source="\n\n".join(blocks), attachments=attachments)
+    return json.dumps(notebook, ensure_ascii=False, indent=1)
+
+
 def build(site: Path, work: Path, root: Path) -> None:
     """Build the course into the site's `course` folder."""
     here, course = work / "course", site / "course"
@@ -149,10 +175,7 @@ def build(site: Path, work: Path, root: Path) -> None:
     skip = shutil.ignore_patterns(".*", "kubelab-progress.json", "__pycache__")
     shutil.copytree(root / "notebooks", contents, ignore=skip)
     for path in contents.rglob("*.ipynb"):
-        # With any other kernel name, JupyterLab would ask the learner to select a kernel.
-        notebook = json.loads(path.read_text("utf-8"))
-        notebook["metadata"]["kernelspec"]["name"] = "python"
-        path.write_text(json.dumps(notebook, ensure_ascii=False, indent=1), "utf-8")
+        path.write_text(adapt_notebook(path.read_text("utf-8")), "utf-8")
     for path in contents.rglob("*"):
         os.utime(path, (WEBSITE_FILE_TIME, WEBSITE_FILE_TIME))
     # By default, JupyterLite leaves out any folder named `build`, which is where the labs are.
@@ -191,7 +214,7 @@ def build(site: Path, work: Path, root: Path) -> None:
     for page in course.glob("*/index.html"):
         text = page.read_text("utf-8")
         page.write_text(text.replace("</head>", more + "</head>", 1), "utf-8")
-    worker, total = course / "service-worker.js", hashlib.sha256()
+    worker, total = course / "service-worker.js", hashlib.sha256(more.encode())
     files = sorted(path for path in contents.rglob("*") if path.is_file())
     for path in [file, *files, *sorted((site / "kernel").iterdir())]:
         total.update(path.read_bytes())

@@ -9,7 +9,6 @@ from html import escape
 from pathlib import Path
 from zlib import crc32
 
-from kubelab.learn.packs.course import START_PAGE
 from kubelab.views.core import images
 from kubelab.views.core.bundling import bundle_module
 from kubelab.views.core.fonts import FAMILY, measure_text
@@ -19,7 +18,7 @@ from kubelab.views.core.picture import Picture
 
 NAVIGATION = {
     "gallery/": "Gallery",
-    f"course/lab/index.html?path={START_PAGE}": "Course",
+    "lessons/": "Course",
     "play/": "Playground",
     "play/#practice": "Practice",
     "course/lab/index.html?path=sandbox.ipynb": "Sandbox",
@@ -114,7 +113,7 @@ def page(
         title: The title of the page.
         body: The contents of its `<main>` element.
         root: The relative path from the page to the front page.
-        layout: `text` adds a heading, `front` and `question` do not, and `app` fills the window.
+        layout: The class of its body. Only `text` adds a heading, and `app` fills the window.
         here: The link in the navigation that leads to this page.
         description: The text of a link's preview.
         preview: The path of its image, from the front page.

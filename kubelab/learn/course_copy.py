@@ -78,7 +78,14 @@ def copy_course() -> None:
     if folder in (course_files.SOURCE, NOTEBOOKS):
         sys.stdout.write("This folder holds the original course, so nothing was copied.\n")
         return
-    changes = update_copy(folder, course_files.read_course())
+    course = course_files.read_course()
+    if not course:
+        sys.stdout.write(
+            "This installation does not include the course, so nothing was copied. "
+            "On the website, a kernel can read the course's files only over HTTPS.\n"
+        )
+        return
+    changes = update_copy(folder, course)
     sys.stdout.write("\n  ".join([f"The course is in {folder}", *changes.describe()]) + "\n")
 
 

@@ -122,11 +122,12 @@ function render({ model, el }) {
   const button = (label, action, style = "") =>
     element("button", { class: style, onclick: () => perform(action) }, label);
 
-  const save = async (name = fileName, next = "") => {
+  const save = async (name = fileName, isHandIn = false) => {
     const warning = await saveNotebooks();
-    const reply = await request(model, { do: "save", name });
+    const reply = await request(model, { do: "save", name, isHandIn });
     if (reply.file) download(reply.file, name);
-    return reply.text + (reply.file ? next : "") + warning;
+    const next = isHandIn && reply.file ? " Now send that file to your teacher." : "";
+    return reply.text + next + warning;
   };
   // `kubelab grade` takes the student's name from the name of the file.
   const student = element("input", { type: "text", required: true, autocomplete: "name" });
@@ -141,7 +142,7 @@ function render({ model, el }) {
     const name = student.value.replace(/[\s\\/:*?"<>|]+/g, " ").replace(/^[ .]+| +$/g, "");
     if (!name) return student.select();
     handIn.hidden = true;
-    perform(() => save(`${name}.zip`, " Now send that file to your teacher."));
+    perform(() => save(`${name}.zip`, true));
   });
   const seedForm = element(
     "form",

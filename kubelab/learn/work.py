@@ -180,6 +180,13 @@ def _summarize(work: Work) -> str:
     return f"{pluralize(files, 'file')} and your progress on {pluralize(items, 'item')}"
 
 
+def _require_contents(work: Work) -> None:
+    if not work.files and work.entries.keys() <= {student.SEED_ENTRY}:
+        raise ValueError(
+            "there is nothing to hand in, because this kernel finds no edited file and no progress"
+        )
+
+
 def _shorten(lines: list[str]) -> list[str]:
     rest = len(lines) - MAX_LISTED_FILES
     return sorted(lines)[:MAX_LISTED_FILES] + ([f"… and {rest} more."] if rest > 0 else [])
@@ -235,6 +242,8 @@ class WorkConnection:
             if action == "save":
                 folder = course.find_work_folder()
                 work = work_file.collect_work(folder)
+                if request.get("isHandIn"):
+                    _require_contents(work)
                 data = work_file.format_work(work)
                 reply["digest"] = _digest(data)
                 reply["summary"] = "" if work_file.is_empty(work, folder) else _summarize(work)

@@ -28,7 +28,9 @@ async function registerServiceWorker() {
 }
 
 export class Cluster {
-  constructor() {
+  // `onProgress` receives `loaded` and `total` while Python downloads, and neither once it starts.
+  constructor(onProgress) {
+    this.onProgress = onProgress;
     this.asked = new Map();
     this.models = {};
     this.ready = new Promise((resolve, reject) => {
@@ -51,6 +53,7 @@ export class Cluster {
       resolve();
       own?.controller?.postMessage(data.ready);
     } else if (data.failed) reject(new Error(data.failed));
+    else if (data.progress) this.onProgress(data.progress);
     else if ("answer" in data) {
       this.asked.get(data.answer)(data.value);
       this.asked.delete(data.answer);
@@ -83,8 +86,8 @@ export class Cluster {
     });
   }
 
-  async open(values) {
-    const { id, whole, error } = await this.ask("open", values);
+  async open(what, values) {
+    const { id, whole, error } = await this.ask(what, values);
     if (error) throw new Error(error);
     return this.model(id, whole);
   }

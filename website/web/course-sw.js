@@ -2,7 +2,7 @@
 // appends to this file, still handles its API requests.
 importScripts("../keep.js");
 {
-  const { kept, alone } = keeper("course", "{{version}}"),
+  const { respond, alone } = keeper("course", "{{version}}"),
     OWN = /\/api\/(service-worker-heartbeat|drive|stdin)/;
   self.addEventListener("activate", (event) => event.waitUntil(alone()));
   self.addEventListener("fetch", (event) => {
@@ -10,6 +10,6 @@ importScripts("../keep.js");
     if (event.request.method !== "GET" || url.origin !== location.origin || OWN.test(url.pathname))
       return;
     event.stopImmediatePropagation();
-    event.respondWith(kept(event.request));
+    respond(event);
   });
 }

@@ -29,10 +29,12 @@ export function load(key, fallback) {
   }
 }
 
+// Returns false if the value lasts only as long as the page.
 export function save(key, value) {
   try {
     localStorage.setItem(key, JSON.stringify(value));
+    return true;
   } catch {
-    /* The value lasts only as long as the page. */
+    return false;
   }
 }

@@ -4,12 +4,28 @@ import { Clock, showClock } from "./clock.mjs";
 import { Cluster, renderView } from "./cluster.mjs";
 import { byId, element, formatDuration } from "./dom.mjs";
 import { showGuides } from "./guides.mjs";
+import { LastVisit } from "./last_visit.mjs";
 import { decodeLink, encodeLink } from "./links.mjs";
 import { Packs } from "./packs.mjs";
 import { TaskPanel } from "./practice.mjs";
 
+function showProgress(stage, { loaded, total } = {}) {
+  const megabytes = (bytes) => (bytes / 1e6).toFixed(1);
+  byId("loading").hidden = !stage;
+  if (byId("loading-stage").textContent !== stage) byId("loading-stage").textContent = stage;
+  if (total) byId("progress").value = loaded / total;
+  else byId("progress").removeAttribute("value");
+  const amounts = [loaded, total].filter(Boolean).map(megabytes).join(" of ");
+  byId("loaded").textContent = amounts && `${amounts} MB`;
+  const isQuestion = location.hash.startsWith("#question=");
+  document.body.classList.toggle("awaits-question", Boolean(stage) && isQuestion);
+}
+
+showProgress("Downloading Python…");
 // Start the cluster before the terminal's and the editor's libraries have been downloaded.
-const cluster = new Cluster();
+const cluster = new Cluster((progress) =>
+  showProgress(progress.loaded ? "Downloading Python…" : "Starting Python…", progress),
+);
 const [{ Console }, { Editor }] = await Promise.all([
   import("./console.mjs"),
   import("./editor.mjs"),
@@ -19,6 +35,9 @@ const [{ Console }, { Editor }] = await Promise.all([
 const WELCOME = `Everything here is simulated in your browser.
 Try kubectl (or k), docker, minikube, vi and curl.
 Tab completes, and help lists the commands.
+`;
+const FAILURE = `Python could not be downloaded, or this browser cannot run it.
+Reload the page to try again. The lessons and the gallery work without it.
 `;
 // These tabs show a running cluster. The others examine one moment, so their controls pause time.
 const RUNNING_TABS = ["map", "traffic"];
@@ -35,6 +54,8 @@ let practiced = "";
 // A link that is waiting for the visitor to open its practice pack.
 let pendingLink = null;
 let prompt = null;
+// Whether the Python apps of this session may run. Those from a link need consent.
+let isTrusted = true;
 
 const say = (text) => {
   byId("state").textContent = byId("state").title = text;
@@ -43,12 +64,15 @@ const say = (text) => {
 const send = async (kind, ...values) => {
   const isCommand = !["write_file", "resize"].includes(kind);
   if (isCommand && !clock.running) clock.set(true);
-  await show(await cluster.ask("terminal", { kind, arguments: values }), isCommand);
+  const update = await cluster.ask("terminal", { kind, arguments: values });
+  if (kind !== "resize") await lastVisit.keep();
+  await show(update, isCommand);
 };
 
 const clock = new Clock(
   async (seconds) => {
     await show(await cluster.ask("tick", { seconds: seconds * Number(byId("speed").value) }));
+    lastVisit.onTick();
   },
   (running) => showClock(byId("clock"), running),
 );
@@ -79,6 +103,15 @@ const panel = new TaskPanel({
     leave: () => start(""),
     solved: (name) => catalog.markSolved(name ? `${practiced}/${name}` : practiced),
   },
+});
+const lastVisit = new LastVisit({
+  describe: async () => (panel.isInExam ? null : { link: await describeSession(), isTrusted }),
+  async restore(record) {
+    if (panel.isInExam) throw new Error("finish the exam first");
+    if (await restore(record.link, record.isTrusted === true, "your last visit"))
+      history.replaceState(null, "", location.pathname + location.search);
+  },
+  say,
 });
 
 const quote = (word) => `'${word.replaceAll("'", "'\\''")}'`;
@@ -129,19 +162,50 @@ function onViewCommand(message) {
   if (command === "control" && !RUNNING_TABS.includes(tab)) clock.set(false);
   clock.onViewCommand(message);
   if (phase) return;
-  if (["control", "undo", "redo", "stroke", "rewind"].includes(command)) panel.scheduleChecks();
+  if (["control", "undo", "redo", "stroke", "rewind"].includes(command)) {
+    panel.scheduleChecks();
+    queueMicrotask(() => lastVisit.keep());
+  }
   // The command has not been sent yet. Afterward, the time and the terminal may have changed.
   if (!clock.running) queueMicrotask(async () => show(await cluster.ask("tick")));
 }
 
+async function openView(what, values) {
+  const model = await cluster.open(what, { ...values, width: byId("view").clientWidth });
+  const next = renderView(model, onViewCommand);
+  view?.close();
+  view = next;
+  byId("view").replaceChildren(next.el);
+  showClock(byId("clock"), clock.running);
+}
+
+// Continue a recorded question at its reader's step.
+async function openQuestion({ question, step, choice = "" }) {
+  const wasRunning = clock.running;
+  clock.set(false);
+  showPane("view");
+  showProgress(step ? "Running the cluster to your step…" : "Setting up the question…");
+  try {
+    await openView("question", { name: question, step: Number.parseInt(step, 10) || 0, choice });
+  } catch (error) {
+    say(`This question cannot be opened: ${error.message}`);
+    clock.set(wasRunning);
+    return;
+  } finally {
+    showProgress("");
+  }
+  // The answer to any request comes after the picture for the view's real width.
+  await new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)));
+  await cluster.ask("tick");
+  view.el.querySelector(".kl").focus({ preventScroll: true });
+  // The suggestion is at the bottom of the view, next to the command line.
+  if (view.el.querySelector("[data-shows=verdict]:not([hidden])"))
+    view.el.scrollIntoView({ block: "end" });
+}
+
 async function openWorkbench() {
   try {
-    const model = await cluster.open({ name: firstTab, width: byId("view").clientWidth });
-    const next = renderView(model, onViewCommand);
-    view?.close();
-    view = next;
-    byId("view").replaceChildren(next.el);
-    showClock(byId("clock"), clock.running);
+    await openView("open", { name: firstTab });
   } catch (error) {
     say(`The workbench cannot be opened: ${error.message}`);
     firstTab = "map";
@@ -187,6 +251,7 @@ function showPage(page) {
 
 async function beginSession(update, name, tab = "map") {
   practiced = name;
+  lastVisit.onNewSession();
   byId("catalog").close();
   terminal.clear();
   terminal.history = update.history ?? [];
@@ -212,6 +277,7 @@ async function replaceSession(what, values, name) {
   say(update.error ?? "Live");
   catalog.tell(update.error ?? "");
   if (update.error) return false;
+  isTrusted = true;
   panel.deadline = Date.now() + (values.minutes ?? 0) * 60_000;
   history.replaceState(null, "", location.pathname + location.search);
   await beginSession(update, name);
@@ -238,7 +304,6 @@ function runGuideStep(command) {
 // Links.
 
 async function describeSession() {
-  await editor.save();
   return {
     ...(await cluster.ask("state")),
     tab: pane,
@@ -248,6 +313,7 @@ async function describeSession() {
 }
 
 async function share() {
+  await editor.save();
   const state = await describeSession();
   if (state.error) {
     say(`Cannot make a link: ${state.error}.`);
@@ -267,9 +333,10 @@ async function share() {
   }
 }
 
-async function restore(link, trusted = false) {
+// Returns false if the link has to wait for its practice pack.
+async function restore(link, trusted = false, source = "the link") {
   pendingLink = null;
-  say("Replaying the link…");
+  say(`Replaying ${source}…`);
   const item = String(link.start?.item ?? link.item ?? "");
   if (link.pack) await packs.ready(item);
   const wasRunning = clock.running;
@@ -284,8 +351,9 @@ async function restore(link, trusted = false) {
     say(message);
     catalog.tell(message);
     catalog.open();
-    return;
+    return false;
   }
+  isTrusted = trusted;
   // The link names the pane to show, even if one of its commands opened the preview.
   update.page = null;
   await beginSession(update, item, link.view?.scene ?? link.scene);
@@ -295,8 +363,9 @@ async function restore(link, trusted = false) {
   say(
     update.differs
       ? "Replayed, but this release may differ in detail."
-      : "Paused at the link's step.",
+      : `Paused at ${source}'s step.`,
   );
+  return true;
 }
 
 async function followFragment() {
@@ -305,10 +374,7 @@ async function followFragment() {
     history.replaceState(null, "", location.pathname + location.search);
     catalog.open();
   } else if (fragment.startsWith("question=")) {
-    showPane("view");
-    const name = new URLSearchParams(fragment).get("question");
-    view.model.send({ command: "select", kind: "question", name });
-    view.el.scrollIntoView({ block: "nearest" });
+    await openQuestion(Object.fromEntries(new URLSearchParams(fragment)));
   } else if (fragment)
     await decodeLink(fragment)
       .then(restore)
@@ -319,9 +385,14 @@ editor.onClose = closeEditorRequest;
 for (const each of panes) each.onclick = () => selectPane(each.dataset.pane);
 byId("clock").onclick = () => clock.set(!clock.running);
 byId("share").onclick = share;
-byId("reset").onclick = () => confirm("Delete this cluster and its files?") && start("");
+byId("reset").onclick = async () => {
+  if (confirm("Delete this cluster and its files?") && (await start(""))) lastVisit.forget();
+};
 byId("open-catalog").onclick = () => catalog.open();
-byId("allow").onclick = async () => restore(await describeSession(), true);
+byId("allow").onclick = async () => {
+  await editor.save();
+  await restore(await describeSession(), true);
+};
 byId("browse").onsubmit = (event) => {
   event.preventDefault();
   preview(byId("address").value.trim());
@@ -336,17 +407,21 @@ terminal.enqueue(async () => {
     await cluster.ready;
   } catch (error) {
     console.warn(error);
-    say("This browser cannot run the cluster, but the recordings in the gallery still work.");
+    showProgress("");
+    say("The cluster could not start.");
+    terminal.note(FAILURE);
     return;
   }
   terminal.note(WELCOME);
   await send("resize", terminal.columns);
+  showProgress("");
   say("Live");
   clock.start();
   const pack = new URLSearchParams(location.search).get("pack");
   const first = pack && (await catalog.addLink(pack));
   if (location.hash.length > 1) await followFragment();
   else if (first) await start(first);
+  lastVisit.offer();
   document.documentElement.dataset.kubelab = "live";
   const isBusyElsewhere = byId("catalog").open || location.hash.startsWith("#question=");
   if (!isBusyElsewhere && matchMedia("(pointer: fine)").matches) terminal.focus();

@@ -8,16 +8,26 @@ const PAGE = 65536;
 const home = new URL("./pyodide/", import.meta.url);
 const indexURL = home.protocol === "file:" ? decodeURIComponent(home.pathname) : home.href;
 
-// Download a file from the site.
-export async function bytes(name) {
+// Download a file from the site. `onProgress` receives the bytes so far, and the total or 0.
+export async function bytes(name, onProgress) {
   const got = await fetch(new URL(name, import.meta.url));
   if (!got.ok) throw new Error(`${name}: ${got.status}`);
-  return new Uint8Array(await got.arrayBuffer());
+  if (!onProgress) return new Uint8Array(await got.arrayBuffer());
+  const total = Number(got.headers.get("content-length"));
+  let loaded = 0;
+  const counter = new TransformStream({
+    transform(chunk, output) {
+      loaded += chunk.length;
+      onProgress({ loaded, total });
+      output.enqueue(chunk);
+    },
+  });
+  return new Uint8Array(await new Response(got.body.pipeThrough(counter)).arrayBuffer());
 }
 
-export async function unpacked(name) {
+export async function unpacked(name, onProgress) {
   const decoder = new ZSTDDecoder();
-  const [packed] = await Promise.all([bytes(name), decoder.init()]);
+  const [packed] = await Promise.all([bytes(name, onProgress), decoder.init()]);
   return decoder.decode(packed);
 }
 

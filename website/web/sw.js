@@ -1,13 +1,12 @@
 // Cache the front page and the playground for offline use. The build fills in the file list and the
 // version. A new version replaces the whole cache.
 importScripts("./keep.js");
-const { kept, alone } = keeper("kubelab", "{{version}}"),
+const { store, respond, alone } = keeper("kubelab", "{{version}}"),
   FILES = "{{files}}";
 // These are large, and not every visitor needs them, so they are cached on first use.
 const LATER = ["playground.zst", "data.zip", "libraries.zip", "pyodide/python_stdlib.zip"];
 const known = new Set([...FILES, ...LATER].map((name) => new URL(name, location).href));
-const cacheAll = (names) =>
-  Promise.all(names.map((name) => kept(new Request(name, { cache: "no-cache" }))));
+const cacheAll = (names) => Promise.all(names.map(store));
 
 // Download the new version of every file that the visitor has.
 async function update() {
@@ -25,6 +24,5 @@ self.addEventListener("message", (event) =>
   event.waitUntil(cacheAll([...FILES, ...LATER.filter((name) => event.data.includes(name))])),
 );
 self.addEventListener("fetch", (event) => {
-  if (event.request.method === "GET" && known.has(event.request.url.split("#")[0]))
-    event.respondWith(kept(event.request));
+  if (event.request.method === "GET" && known.has(event.request.url.split("#")[0])) respond(event);
 });

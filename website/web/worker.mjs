@@ -17,7 +17,9 @@ const needsData = ({ what, with: values, content }) =>
 
 async function quick() {
   const data = bytes("data.zip");
-  const python = await restored(await unpacked(SNAPSHOT), { stdLibURL: EMPTY });
+  const snapshot = await unpacked(SNAPSHOT, (progress) => postMessage({ progress }));
+  postMessage({ progress: {} });
+  const python = await restored(snapshot, { stdLibURL: EMPTY });
   const later = python.pyimport("website.later");
   python.FS.writeFile("/tmp/data.zip", await data);
   unpackData = () => {

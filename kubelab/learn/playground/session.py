@@ -34,12 +34,14 @@ from kubelab.learn.playground.old_links import MAX_SECONDS, LinkRefusedError
 from kubelab.learn.playground.recording import RecordingJournal, get_plain_options
 from kubelab.node.programs.pyapp import compiler
 from kubelab.node.runtime.custom_images.store import SHOP_MANIFEST
+from kubelab.sim.gc_pause import pause_gc
 from kubelab.sim.history import EventLimitReached
 from kubelab.sim.kernel import EPOCH_NS, SECOND
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core import widget as live
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.export import MAX_QUESTION_STEPS
 from kubelab.views.core.stepping import moves
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view.tabs import MAP, TABS
@@ -383,6 +385,24 @@ class Playground(worker.Page):
             except (ValueError, TypeError, LookupError, AttributeError):
                 views.dashboard(self.cluster).select("", "").now()
         return self.display(views.dashboard(self.cluster).select("tab", tab), width)
+
+    def on_question(
+        self, name: str, step: int = 0, choice: str = "", width: float = 0
+    ) -> dict[str, object]:
+        """Open the workbench on a question, at the step that a reader of its recording reached."""
+        bench = views.dashboard(self.cluster).select("question", name)
+        view = bench.innermost
+        experiment = view.desk.experiment
+        assert experiment is not None
+        with pause_gc():
+            if step > 0:
+                view.guess(choice)
+            for _ in range(1, min(step, MAX_QUESTION_STEPS)):
+                # The story may be shorter than in the release that made the link.
+                if "answer" in experiment.describe(view):
+                    break
+                view.step()
+        return self.display(bench, width)
 
     def compile_app_source(self, source: Any, path: str) -> Any:
         """Compile a file of a Python app, unless it may come from a link that is not trusted."""

@@ -158,6 +158,13 @@ def what_if(question: str | os.PathLike[str], *, tabs: bool = True, seed: int = 
     return open_question(load_question(question, seed), seed, tabs=tabs)
 
 
+def is_core_item(id: str) -> bool:
+    """Check whether an ID names a file of a core lesson, whether or not the menu lists it."""
+    from kubelab.learn.packs.course import CORE_FOLDER
+
+    return any(id == f"{path.parent.name}/{path.stem}" for path in CORE_FOLDER.glob("*/*.yaml"))
+
+
 def open_listed(id: str) -> View:
     """Open a question of the menu, even if a teacher's lesson has the ID of its core lesson."""
     from kubelab.learn.packs.course import CORE_FOLDER

@@ -51,6 +51,8 @@ def is_untouched(view: View) -> bool:
 
 
 def open_question(id: str) -> View:
-    """Open a question of the menu. A page cannot name any other file or URL."""
+    """Open a question of the menu or a core lesson. A page cannot name any other file or URL."""
     known = [one for group in list_groups() for one in group.questions]
-    return menu.open_listed(require_one_of(id, known, "a question"))
+    if not menu.is_core_item(id):
+        require_one_of(id, known, "a question")
+    return menu.open_listed(id)

@@ -1,0 +1,175 @@
+"""Build a plain page for each core lesson from its notebook, and an index of them.
+
+An experiment becomes a recording, a task becomes a link to the notebook, and other code is shown
+with its stored output. Cells with the tag `no-page` are left out.
+"""
+
+from __future__ import annotations
+
+import json
+import posixpath
+import re
+import shutil
+from base64 import b64decode
+from collections.abc import Mapping
+from html import escape, unescape
+from pathlib import Path
+from typing import NamedTuple
+
+from markdown_it import MarkdownIt
+
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.course import CORE_LESSONS, NOTEBOOK_FILES, NOTEBOOKS, START_PAGE
+from website import frame
+from website.recordings import Recording, render_file, render_listing, render_player
+
+MARKDOWN = MarkdownIt("commonmark").enable("table")
+EXPERIMENT = re.compile(r"%%experiment +(\S+)")
+TASK = re.compile(r'challenge\("(.+?)"')
+# The setup cell and the progress report have no meaning without a kernel.
+KERNEL_ONLY = re.compile(r"^(%load_ext |report\()", re.MULTILINE)
+HEADING = re.compile(r"<h([23])>(.*?)</h\1>")
+LOCAL_LINK = re.compile(r'(<a href|<img src)="(?![a-z]+:)([^"#]+)(#[^"]*)?"')
+# The page that stands for a file of the course, from the front page.
+PAGES = {
+    START_PAGE: "lessons/",
+    "glossary.md": "manual/glossary.html",
+    **{NOTEBOOK_FILES[name]: f"lessons/{name}/" for name in CORE_LESSONS},
+}
+ABOUT = "Nine short lessons on how Kubernetes works, with experiments that you step through."
+
+
+class Cell(NamedTuple):
+    """A notebook's cell, with the text and the PNG images that it has stored."""
+
+    is_code: bool
+    source: str
+    printed: str
+    images: list[bytes]
+
+
+def read_cells(file: str) -> list[Cell]:
+    """Return the cells of one of the course's notebooks that belong on a page."""
+    cells = []
+    for cell in json.loads((NOTEBOOKS / file).read_text("utf-8"))["cells"]:
+        if "no-page" in cell["metadata"].get("tags", ()):
+            continue
+        outputs = cell.get("outputs", ())
+        printed = "".join("".join(one.get("text", "")) for one in outputs)
+        encoded = ("".join(one.get("data", {}).get("image/png", "")) for one in outputs)
+        images = [b64decode(one) for one in encoded if one]
+        cells.append(Cell(cell["cell_type"] == "code", "".join(cell["source"]), printed, images))
+    return cells
+
+
+def list_experiments(lesson: str) -> list[str]:
+    """Return the IDs of a core lesson's experiments, in order."""
+    matches = (EXPERIMENT.match(cell.source) for cell in read_cells(NOTEBOOK_FILES[lesson]))
+    return [match[1] for match in matches if match]
+
+
+def build(site: Path, recordings: Mapping[str, Recording]) -> None:
+    """Write the lessons' pages and their index."""
+    start = "\n".join(cell.source for cell in read_cells(START_PAGE))
+    summaries = dict(re.findall(r"^\d+\. \[.+?\]\((.+?)\): (.+)", start, re.MULTILINE))
+    cards = ""
+    for number, lesson in enumerate(CORE_LESSONS, 1):
+        page = LessonPage(site / "lessons" / lesson, NOTEBOOK_FILES[lesson], recordings)
+        summary = summaries[page.file][0].upper() + summaries[page.file][1:]
+        page.write(number, summary)
+        cards += f'<a href="{lesson}/"><b>{number}. {escape(page.title)}</b> {escape(summary)}</a>'
+    body = frame.fill_template(
+        "lessons.html", {"about": ABOUT, "cards": cards, "start": START_PAGE}
+    )
+    index = frame.page("The course", body, root="../", here="lessons/", description=ABOUT)
+    frame.write(site / "lessons/index.html", index)
+
+
+def _locate_notebook(file: str) -> str:
+    return f"{{{{root}}}}course/lab/index.html?path={file}"
+
+
+class LessonPage:
+    """Writes one lesson's page and its images into a folder."""
+
+    def __init__(self, folder: Path, file: str, recordings: Mapping[str, Recording]) -> None:
+        self.folder, self.file, self.recordings = folder, file, recordings
+        first, *rest = read_cells(file)
+        heading, _, introduction = first.source.partition("\n")
+        self.title = heading.removeprefix("# ")
+        self.cells = [first._replace(source=introduction), *rest]
+        # The anchor of the latest heading, which is the same as in Jupyter.
+        self.anchor = ""
+        # Each file is shown once, after the first cell that names it.
+        self.shown_files: set[str] = set()
+
+    def write(self, number: int, summary: str) -> None:
+        self.folder.mkdir(parents=True, exist_ok=True)
+        values = {
+            "position": f"Lesson {number} of {len(CORE_LESSONS)}",
+            "title": escape(self.title),
+            "notebook": _locate_notebook(self.file),
+            "cells": "\n".join(self._render_cell(cell, at) for at, cell in enumerate(self.cells)),
+        }
+        body = frame.fill_template("lesson.html", values)
+        page = frame.page(
+            self.title, body, root="../../", layout="lesson", here="lessons/", description=summary
+        )
+        frame.write(self.folder / "index.html", page)
+
+    def _render_cell(self, cell: Cell, index: int) -> str:
+        if not cell.is_code:
+            return self._render_markdown(cell.source)
+        if experiment := EXPERIMENT.match(cell.source):
+            recording = self.recordings[experiment[1]]
+            return self._render_new_files(recording.files) + render_player(recording)
+        if task := TASK.match(cell.source):
+            return self._render_task(task[1])
+        if KERNEL_ONLY.search(cell.source):
+            return ""
+        html = render_listing(cell.source) + (cell.printed and render_listing(cell.printed))
+        for at, image in enumerate(cell.images):
+            name = f"plot-{index}-{at}.png"
+            (self.folder / name).write_bytes(image)
+            html += f'<p><img src="{name}" alt="The plot that this code draws" loading="lazy"></p>'
+        return f"<details><summary>The code and its result</summary>{html}</details>"
+
+    def _render_task(self, name: str) -> str:
+        item = packs.load_item(*packs.resolve_location(name), 0)
+        return (
+            f'<aside class="task"><h3>{escape(item.title)}</h3>{MARKDOWN.render(item.text)}'
+            f'<a class="button primary" href="{_locate_notebook(self.file)}#{self.anchor}">'
+            "Do the task in Jupyter</a> "
+            "<small>It runs in your browser, after a large download.</small></aside>"
+        )
+
+    def _render_markdown(self, text: str) -> str:
+        html = MARKDOWN.render(text).replace("<pre>", '<pre tabindex="0">')
+        files = {
+            posixpath.basename(path): (NOTEBOOKS / path).read_text("utf-8")
+            for _, path, _ in LOCAL_LINK.findall(html)
+            if path.startswith("manifests/")
+        }
+        html = HEADING.sub(self._add_anchor, LOCAL_LINK.sub(self._translate_link, html))
+        return html + self._render_new_files(files)
+
+    def _render_new_files(self, files: Mapping[str, str]) -> str:
+        new = [name for name in files if name not in self.shown_files]
+        self.shown_files.update(new)
+        return "".join(render_file(name, files[name]) for name in new)
+
+    def _add_anchor(self, heading: re.Match[str]) -> str:
+        level, html = heading.groups()
+        self.anchor = escape(unescape(re.sub("<.*?>", "", html)).replace(" ", "-"))
+        return f'<h{level} id="{self.anchor}">{html}</h{level}>'
+
+    def _translate_link(self, link: re.Match[str]) -> str:
+        start, path, fragment = link.groups("")
+        name = posixpath.basename(path)
+        if start == "<img src":
+            shutil.copy(NOTEBOOKS / path, self.folder)
+            return f'<img src="{name}"'
+        if path.startswith("manifests/"):
+            return f'<a href="#{name}"'
+        page = "{{root}}" + PAGES[path] if path in PAGES else _locate_notebook(path)
+        return f'<a href="{page}{fragment}"'

@@ -27,7 +27,7 @@ class Change(NamedTuple):
 
 def diff_fields(before: Any, after: Any) -> list[Change]:
     """Return the fields that differ between two values of a key, most significant first."""
-    old, new = flatten_value(before), flatten_value(after)
+    old, new = map(_flatten, _drop_shared(decode_value(before), decode_value(after)))
     paths = [
         path for path in [*new, *(p for p in old if p not in new)] if old.get(path) != new.get(path)
     ]
@@ -91,7 +91,21 @@ def decode_value(kv: object) -> object:
 
 def flatten_value(kv: Any) -> dict[str, str]:
     """Flatten a stored value into a mapping from field paths to strings."""
-    value = decode_value(kv)
+    return _flatten(decode_value(kv))
+
+
+def _drop_shared(old: object, new: object) -> tuple[object, object]:
+    """Leave out the parts that two versions share, which is most of an object."""
+    if not (isinstance(old, dict) and isinstance(new, dict)):
+        return old, new
+    before, after = {}, {}
+    for name in {**old, **new}:
+        if old.get(name) is not new.get(name):
+            before[name], after[name] = _drop_shared(old.get(name), new.get(name))
+    return before, after
+
+
+def _flatten(value: object) -> dict[str, str]:
     if isinstance(value, bytes):
         return {"value": value.decode("utf-8", "replace")}
     out: dict[str, str] = {}

@@ -71,8 +71,6 @@ class Grid:
         self.is_latest = not self.outcome or self.outcome["key"] == latest
         self.has_watchers = self.is_latest or data["received"] is not None
         self.height = 240 if self.has_watchers else 268
-        if self.is_stacked:
-            self.height = min(self.height, max(len(self.rows), 2) * ROW_HEIGHT + 8)
         self.bottom = self.top + HEADER_HEIGHT - 2 + self.height
         self.writes = [column for column in data["ribbon"] if column["verb"] != "compact"]
         self.current = None if self.outcome else _find_highlighted(data, self.writes)

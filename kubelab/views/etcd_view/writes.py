@@ -146,7 +146,10 @@ def describe_value(
     before = after
     if entry.type == "write":
         before = read_key_at(cluster, revision - 1, key) if revision > 1 else None
-    changes = diff_fields(before, after) if before is not after else []
+    changes = []
+    if before is not after:
+        known = get_journal(cluster).updates.get((key, revision))
+        changes = known[1] if known else diff_fields(before, after)
     changes = rank_changes(changes, is_whole=not (before and after))
     fields = describe_fields(key, Version(before, revision - 1), Version(after, revision), changes)
     kv = after or before

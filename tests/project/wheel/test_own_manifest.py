@@ -5,7 +5,6 @@ Set KUBELAB_MANIFEST to try another app too, and KUBELAB_SCREENSHOTS to a folder
 
 import json
 import os
-import re
 from pathlib import Path
 
 import pytest
@@ -94,9 +93,8 @@ def test_an_app_beside_the_sandbox_is_scheduled_stored_and_found_by_name(user, c
         assert {pod["status"]["phase"] for pod in pods.values()} == {"Running"}
         (placed,) = (name for name in pods if name in decision)
         node = pods[placed]["spec"]["nodeName"]
-        assert f"picks {node}" in decision and f"+ nodeName: {node}" in keys
-        # The picture shortens the middle of a pod's name.
-        assert re.search(f"/registry/pods/default/.*{placed[-5:]}", keys)
+        assert f"picks {node}" in decision and f"+   nodeName: {node}" in keys
+        assert f"/registry/pods/default/{placed}" in "".join(keys.split())
 
         address = read_objects(page, "Service")[service]["spec"]["clusterIP"]
         bench.tab("DNS").type(f"kubectl exec deploy/{client} -- nslookup {service}")

@@ -108,7 +108,7 @@ views.etcd(c, "/registry/configmaps/default/notes")
     assert view.get_attribute("data-mode") == "past"
     assert view.get_attribute("data-revision") == revision
     words = notebook.drawn(view)
-    assert "data:\n− number: 1\n+ number: 2" in words
+    assert 'data:\n−   number: "1"\n+   number: "2"' in words
     then = notebook.python(
         f'c.at(revision={revision}).get("ConfigMap", "notes", "default")["data"]["number"]'
     )

@@ -75,12 +75,14 @@ export class FileEditor {
   // Each error is a line, or 0, and a message. Returns false if the text has changed meanwhile.
   showErrors({ text, errors }) {
     if (text !== this.text) return false;
+    const height = this.input.clientHeight;
     this.errors = errors;
     this.problems.replaceChildren();
     for (const [line, message] of errors) {
       const label = line ? `Line ${line}: ${message}` : message;
       addPart(this.problems, "button", "ke-problem", label).dataset.line = line;
     }
+    if (this.input.clientHeight < height) this.revealCaret();
     this.draw();
     return true;
   }
@@ -144,10 +146,12 @@ export class FileEditor {
     const { selectionStart: start, selectionEnd: end } = this.input;
     const lineStart = this.text.slice(0, start).lastIndexOf("\n") + 1;
     const before = this.text.slice(lineStart, start);
-    if (event.ctrlKey || event.metaKey || event.altKey) {
-      // In a notebook, Ctrl+Enter would run the cell again, and lose the text.
-      if (key !== "Enter" && (key !== "s" || event.altKey)) return;
-      this.onSave();
+    if (event.altKey && key !== "Enter") return;
+    if (event.ctrlKey || event.metaKey) {
+      // A notebook would take these keys, and running the cell again would lose the text.
+      if (key === "Enter" || key === "s") this.onSave();
+      else if (key.toLowerCase() === "z") document.execCommand(shiftKey ? "redo" : "undo");
+      else return;
     } else if (key === "Tab" && (shiftKey || start < end)) this.shiftLines(lineStart, shiftKey);
     else if (key === "Tab") this.replace(start, end, INDENT);
     else if (key === "Enter")

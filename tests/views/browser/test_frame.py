@@ -16,6 +16,8 @@ pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
 TABS = ("map", "scheduler", "etcd", "dns", "node")
 MAX_HEIGHT, MAX_CONTROLS = 560, 20
+MAX_MENU_ENTRIES = 14
+MENU_ENTRIES = ".kl-own > .kl-entries > *, .kl-menu > :is(details, button)"
 SHOP = ("frontend", "cart", "checkout", "product-catalog", "recommendations", "payment", "email")
 SHOP += ("shipping", "currency", "ads", "redis-cart", "load-generator")
 END = "Skip to the end of the story"
@@ -63,6 +65,8 @@ def test_every_tab_fits_with_few_controls_and_no_small_text(stage, nodes, apps, 
             if (height := stage.root.locator(".kl-drawing").bounding_box()["height"]) != HEIGHT:
                 faults.append(f"the picture is {height} px high")
             problems += [f"{tab}, after {button}: {fault}" for fault in faults]
+        if len(entries := stage.root.locator(MENU_ENTRIES).all()) > MAX_MENU_ENTRIES:
+            problems.append(f"{tab}: {len(entries)} entries in the menu")
     assert problems == []
 
 

@@ -35,6 +35,9 @@ def test_a_task_is_solved_on_the_page(notebook: Notebook) -> None:
     line.fill("vi notes.txt")
     line.press("Enter")
     cell.get_by_label("File contents").fill("wrong port")
+    for key in ("Home", "x", "Control+z"):
+        notebook.page.keyboard.press(key)
+    assert cell.get_by_label("File contents").input_value() == "wrong port"
     cell.get_by_role("button", name="Save and close").click()
     line.fill("tr a-z A-Z < not")
     line.press("Tab")

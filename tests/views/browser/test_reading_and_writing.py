@@ -112,3 +112,13 @@ def test_a_question_is_next_to_its_options_and_its_verdict_leaves_the_track(stag
     assert root.locator(".kl-evidence").inner_text().count("10.244.") >= 3
     assert find_overlaps(root) == []
     assert find_out_of_sight(root, ".kl-drawing, .kl-track, .kl-evidence, .kl-answer") == []
+
+
+def test_a_phone_shows_the_headline_the_pods_and_step_together(stage):
+    stage.show(learn.what_if("tour/power-cut"), "phone")
+    stage.page.set_viewport_size({"width": 390, "height": 664})
+    assert find_out_of_sight(stage.root, ".kl-headline, .kl-option") == []
+    bench = Bench(stage.root).press("Skip")
+    for _ in range(4):
+        assert find_out_of_sight(stage.root, ".kl-headline, g[data-kind=Pod], .kl-main") == []
+        bench.press("Step")

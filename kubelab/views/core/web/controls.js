@@ -195,10 +195,8 @@ export function createControls({ root, send, toggle, sizing }, svg, connection) 
       const piece = svg.querySelector(".kl-selected");
       menus.open(selectionMenu, piece ?? root.querySelector(".kl-more > summary"));
     }
-    // An action from a menu or a form begins a story, so the next key is for Step.
-    const isDone = document.activeElement.matches("g[data-name], .kl-form *");
-    if (message.shows_output === false && isDone && root.contains(document.activeElement))
-      focusStep(root);
+    const active = document.activeElement;
+    const isOnObject = root.contains(active) && active.matches("g[data-name], .kl-form *");
     if (message.checked) panel.showErrors(message.checked);
     if (message.used && panel.isOpen(message.used)) panel.close();
     if (message.form?.fields[0]?.type === "area") editManifest(message.form);
@@ -209,6 +207,8 @@ export function createControls({ root, send, toggle, sizing }, svg, connection) 
         onCancel: closeForm,
       });
     if (message.used && message.used === form.box.dataset.form) form.close();
+    // An action from a menu or a form begins a story, so the next key is for Step.
+    if (message.shows_output === false && isOnObject) focusStep(root);
     if (message.used || message.hint !== undefined) commandLine.setHint(message.hint);
     if (message.cell) showCell(message.cell);
     if (message.refusal) showRefusal(message.refusal);

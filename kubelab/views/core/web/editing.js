@@ -36,12 +36,15 @@ export function createEditorPanel(root, send, onResize) {
   editor.input.dataset.type = "area";
   const isChanged = () => current && editor.text !== original;
   function close() {
-    if (box.contains(document.activeElement)) focusStep(root);
+    const hadFocus = box.contains(document.activeElement);
     current = onChecked = null;
     editor.open("", false);
     buttons.replaceChildren();
     box.hidden = true;
     onResize();
+    if (!hadFocus) return;
+    focusStep(root);
+    root.scrollIntoView({ block: "nearest" });
   }
   // `actions` has a function of the text for each button. Ctrl+S uses the first.
   function open(file, actions) {

@@ -117,7 +117,7 @@ export function createExperiment(root, send) {
   const box = group("kl-experiment", "Your prediction", "options");
   const evidence = group("kl-evidence", "Evidence");
   const verdict = group("kl-verdict", "Verdict", "verdict");
-  const result = make("div", { class: "kl-result", "aria-live": "polite" }, evidence, verdict);
+  const result = make("div", { class: "kl-result", role: "status" }, evidence, verdict);
   evidence.tabIndex = 0;
   let drawn = "";
   const guess = (value) => () => send({ command: "guess", value });

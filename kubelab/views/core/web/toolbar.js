@@ -131,6 +131,7 @@ export function controls(send, toggle, playback) {
       live(command("Compare with this moment", "Compare from here", "compare", { on: true })),
       live(command("Fork the cluster from here", "Fork: what if", "fork")),
       versus,
+      help,
     ),
     live(
       group(
@@ -143,7 +144,6 @@ export function controls(send, toggle, playback) {
       ),
     ),
     projector,
-    help,
   );
   const summary = make("summary", { text: "⋯", "aria-label": "More", title: "More" });
   const more = make("details", { class: "kl-more" }, summary, list);

@@ -29,7 +29,7 @@ def read_manifests(session: TerminalSession, folder: str) -> dict[str, str]:
 
 def apply_manifests(runner: Runner, files: Mapping[str, str]) -> None:
     """Make these the runner's files, and apply their folder. Raises CommandFailedError."""
-    runner.read_manifests = lambda: files
+    runner.read_manifests = dict(files).copy
     session = TerminalSession(runner.cluster)
     session.copy_files(files)
     step = ScriptCommand(0, "kubectl", f"apply -f {runner.item.manifests}/")

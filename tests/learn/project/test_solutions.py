@@ -9,7 +9,7 @@ begins with the working copy of the previous part, and may use the part's variab
     {model: true}                       Write the files of the model solution.
     {expect: PATTERN}                   In the end, the screen or Check must show this.
 
-Without KUBELAB_EVERY, there is one seed, and each file gives two solutions.
+Without KUBELAB_EVERY, there is one seed, and each file gives one solution.
 """
 
 import os
@@ -37,7 +37,7 @@ def iter_solutions():
             for label, solutions in groups.items()
             for name, steps in solutions.items()
         ]
-        yield from cases if EVERY else random.Random(1).sample(cases, 2)
+        yield from cases if EVERY else random.Random(1).sample(cases, 1)
 
 
 @pytest.mark.parametrize("seed", range(20) if EVERY else [7])

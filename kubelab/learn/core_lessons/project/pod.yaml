@@ -18,6 +18,7 @@ checks:
     and{{range .ports}} port {{.containerPort}}{{else}} no port{{end}}{{end}}'
   matches: app=$app,.* (docker.io/)?(library/)?nginx:1\.27 and.* port $port\b
 - that: the pod is Ready
+  after: skip 2m
   kubectl: >-
     get pod $app -o go-template='{{range .status.containerStatuses}}{{if .ready}}Ready{{else}}a container that is not ready
     {{- with .state.waiting}} ({{.reason}}){{end}}{{end}}{{else}}a Pending pod{{end}}'
@@ -25,6 +26,7 @@ checks:
 - that: the ConfigMap from shop/config.yaml has been applied too
   kubectl: get configmap $app
 - that: the shop greets its customers on port $port
+  after: skip 2m
   curl: http://localhost:$port/
   from: $app
   gives: Welcome to the $app shop

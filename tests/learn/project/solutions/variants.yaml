@@ -1,4 +1,11 @@
 # Right solutions that differ from the model. The marks are model-labelled.
+project/pod:
+  right:
+    the ConfigMap comes much later:
+    - model: true
+    - kubectl apply -f shop/pod.yaml
+    - skip 270s
+    - kubectl apply -f shop/
 project/probes:
   right:
     patient probes and a generated Secret:

@@ -6,7 +6,8 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import get, name_of, namespace_of
+from kubelab.api.objects import get, labels_of, name_of, namespace_of
+from kubelab.api.status_conditions import is_ready
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.packets import Failure, list_consequences, name_root_cause, shorten
 from kubelab.explain.problems import Problem, Problems, blame_setting
@@ -210,7 +211,13 @@ class LookupRecord:
             why = join_sentences(setting, f"The cause is that {cause.title}." if cause else "")
             return Caption(f"the name server {server} does not respond", why)
         if failure.lacks_endpoints:
-            return Caption("CoreDNS is down", cause.text)
+            pods = self.cluster.at(event=packets[0].id).list("Pod", "kube-system")
+            is_up = any(
+                is_ready(one) and labels_of(one).get("k8s-app") == "kube-dns" for one in pods
+            )
+            return Caption(
+                "its query cannot reach CoreDNS" if is_up else "CoreDNS is down", cause.text
+            )
         return cause
 
     def _explain_missing(self, problems: Problems) -> Caption:

@@ -161,3 +161,12 @@ def test_the_tab_follows_a_typed_lookup_of_another_name(view):
     Page(bench).ask("type", kind="feed", text="kubectl exec client -- nslookup example.com.")
     assert bench.end().innermost.frame["current"] == "example.com."
     assert len(bench.innermost.state()["head"]["controls"]["more"]) <= 8
+
+
+def test_a_wrong_selector_is_not_blamed_on_coredns(view):
+    view.select("Service", "kube-system/kube-dns").use("selected-selector", {"labels": "a=b"})
+    assert "cannot reach CoreDNS" in view.settle().use("look-up").told
+    assert [one.key for one in view.picture().pieces if one.state == "failed"] == [
+        "query/1",
+        "network",
+    ]

@@ -146,7 +146,7 @@ def test_every_frame_of_a_story_is_true(kind, name):
         ("many-records", ["12 records", "12 of 12 ready", "more"]),
         ("many-domains", ["10 queries sent, all NXDOMAIN", "8 more"]),
         ("stale-rules", ["Stale rule on"]),
-        ("node-resolver", ["CoreDNS is not involved"]),
+        ("node-resolver", ["CoreDNS is not involved", "A 192.0.2.80"]),
         ("hosts-file", ["No query is needed", "0 queries sent"]),
     ],
 )

@@ -219,8 +219,11 @@ def describe_stored(cluster: ClusterLike, options: Mapping[str, object]) -> str:
                 # A key that the story has created is new, however often it is updated.
                 if is_shown and (key not in changes or change != "update"):
                     changes[key] = f"{change}d"
+    # Routine reports during the story are not its doing, and the picture leaves them out.
+    told = StoryKeys(cluster, len(trace), options).keys
+    changes = {key: changes[key] for key in told if key in changes} or changes
     is_fault = bool(changes) and trace[story.start - 1].target == "faults"
-    if not changes or (is_fault and not _has_written_objects(cluster, options)):
+    if not changes or (is_fault and not any(map(get_kind_of_key, told))):
         return describe_etcd(cluster)
     groups = {
         verb: [key for key in changes if changes[key] == verb] for verb in PAST_TENSE.values()
@@ -230,10 +233,6 @@ def describe_stored(cluster: ClusterLike, options: Mapping[str, object]) -> str:
         for verb, keys in groups.items()
         if keys
     )
-
-
-def _has_written_objects(cluster: ClusterLike, options: Mapping[str, object]) -> bool:
-    return any(map(get_kind_of_key, StoryKeys(cluster, len(cluster.trace), options).keys))
 
 
 def get_title(data: dict[str, Any]) -> str:

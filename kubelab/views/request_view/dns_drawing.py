@@ -294,9 +294,17 @@ def _add_response(picture: Picture, data: Frame, x: float, y: float, w: float, h
     body, top = draw_paragraph(2, 15, note, w - 4, max_lines=capacity)
     state, sources = recorded.get("rcode", ""), tuple(filter(None, facts))
     picture.put("response", x, y, w, h, body, state=state, facts=sources)
-    answers = list(zip(recorded.get("answers", ()), recorded.get("ttls", ()), strict=True))
+    ttls = (f"TTL {ttl}" for ttl in recorded.get("ttls", ()))
+    answers = list(zip(recorded.get("answers", ()), ttls, strict=True))
+    rest = recorded.get("records", 0) - len(answers)
+    # Only the resolver has those of another record type, or of a server outside the cluster.
+    others = [
+        one for one in dict.fromkeys(data["answers"]) if one not in recorded.get("answers", ())
+    ]
+    answers += [(one, "") for one in others]
+    sources += tuple(map(constant, others))
     rows = _arrange_answers(answers, w - 84, int((h - top) // 17))
-    if rest := recorded.get("records", 0) - len(answers):
+    if rest:
         rows.append((f"and {rest} more", ""))
 
     def add_row(index: int, row_y: float) -> None:
@@ -310,7 +318,7 @@ def _add_response(picture: Picture, data: Frame, x: float, y: float, w: float, h
 
 
 def _arrange_answers(
-    answers: list[tuple[str, int]], room: float, capacity: int
+    answers: list[tuple[str, str]], room: float, capacity: int
 ) -> list[tuple[str, str]]:
     """Return the text and the TTL of each line. Records share lines if they would not all fit."""
     rows = []
@@ -321,7 +329,7 @@ def _arrange_answers(
         for start in range(0, len(records), count):
             text = "".join(one.ljust(longest) for one in records[start : start + count])
             *lines, last = wrap_name(text.rstrip(), room)
-            rows += [*((line, "") for line in lines), (last, f"TTL {ttl}")]
+            rows += [*((line, "") for line in lines), (last, ttl)]
     return rows
 
 

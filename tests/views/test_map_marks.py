@@ -132,8 +132,8 @@ def test_a_secret_shows_its_key_and_never_its_value(scene):
 
 
 def test_a_question_opens_without_the_marks_and_arrows_of_its_setup():
-    view = learn.what_if("scheduler/drain", tabs=False)
-    frame = views.architecture(view.cluster).frame
+    view = learn.what_if("controllers/delete-pod", tabs=False)
+    frame = Page(view).live.view.owner.frame
     assert frame["cards"] and not frame["hops"]
     assert not any(card["mark"] for card in frame["cards"])
 

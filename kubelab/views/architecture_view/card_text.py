@@ -86,6 +86,11 @@ def name_images(obj: Obj) -> str:
     return ", ".join(image.rpartition("/")[2] for image in list_images(obj))
 
 
+def _summarize_pod(obj: Obj) -> str:
+    priority = get(obj, "spec", "priority")
+    return f"priority {priority}" if priority else name_images(obj)
+
+
 def _summarize_service(obj: Obj) -> str:
     if alias := _read(obj, "spec", "externalName"):
         return f"alias for {alias}"
@@ -163,7 +168,7 @@ SUMMARIES: dict[str, Callable[[Obj], str]] = {
     **dict.fromkeys(("PersistentVolumeClaim", "PersistentVolume"), _summarize_storage),
     **dict.fromkeys(("Role", "ClusterRole"), _summarize_role),
     **dict.fromkeys(("RoleBinding", "ClusterRoleBinding"), _summarize_binding),
-    "Pod": name_images,
+    "Pod": _summarize_pod,
     "Node": lambda obj: f"{_read(obj, 'status', 'capacity', 'cpu') or '?'} CPUs",
     "DaemonSet": lambda obj: f"{name_images(obj)}, one per node",
     "CronJob": lambda obj: f"schedule {_read(obj, 'spec', 'schedule')}",

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from enum import IntEnum, auto
+from functools import lru_cache
 from typing import TypedDict
 
 from kubelab.api.objects import Obj, get, uid_of
 from kubelab.explain.field_changes import FieldChange, list_changed_fields
 from kubelab.explain.inference import get_subject, is_active, is_deleted
 from kubelab.sim.reasons import Subject
+from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.architecture_view import card_text, store
 from kubelab.views.architecture_view.story_state import Objects, StoryState, read_kind, read_subject
 from kubelab.views.core.evidence import Fact, cite_object, compute, constant
@@ -20,6 +22,7 @@ EXTRA_KINDS = (
     *("Secret", "Ingress", "NetworkPolicy", "LimitRange", "RoleBinding"),
     *("HorizontalPodAutoscaler", "PodDisruptionBudget"),
 )
+LISTED_KINDS = (*store.KINDS, *store.SUPPORTING_KINDS, *EXTRA_KINDS)
 SYSTEM_NAMESPACES = ("kube-system", "kube-public", "kube-node-lease")
 # No column has room for more cards than this.
 MAX_CARDS = 8
@@ -71,6 +74,14 @@ def get_card_key(subject: Subject) -> str:
     return f"card/{subject.kind}/{subject.key}"
 
 
+_get_subject = memoize_by_identity(get_subject, VIEW_CACHE_LIMIT)
+
+
+def _is_owned_pod(obj: Obj) -> bool:
+    return obj["kind"] == "Pod" and bool(obj["metadata"].get("ownerReferences"))
+
+
+@lru_cache(maxsize=4096)
 def _is_users_own(subject: Subject) -> bool:
     return not (
         subject.key.partition("/")[0] in SYSTEM_NAMESPACES
@@ -88,14 +99,16 @@ class Cards:
         self.story, self.tree, self.selected, self.causes = story, tree, selected, causes
         self.subject = story.ending.subject if story.ending else None
         self.now: Objects = {
-            get_subject(obj): obj
+            _get_subject(obj): obj
             for identity, obj in tree.objects.items()
-            if identity[0] != "Pod" and identity not in (tree.deleted, tree.visitor)
+            if not _is_owned_pod(obj) and identity not in (tree.deleted, tree.visitor)
         }
         for kind in EXTRA_KINDS:
             self.now |= read_kind(story.snapshot, kind)
-        kinds = (*store.KINDS, *store.SUPPORTING_KINDS, *EXTRA_KINDS)
-        originals = (one for kind in kinds for one in story.list_originals(kind))
+        originals = [one for kind in LISTED_KINDS for one in story.list_originals(kind)]
+        originals += [
+            one for one, pod in story.list_originals("Pod").items() if not _is_owned_pod(pod)
+        ]
         # These have a card whether or not the story mentions them.
         self.residents = dict.fromkeys(filter(_is_users_own, (*self.now, *originals)))
         self.marks = {one: self._find_mark(one) for one in self._collect_subjects()}
@@ -106,10 +119,11 @@ class Cards:
         story = self.story
         named = [one for one in story.mentioned if one.kind != "Pod" or one in story.written]
         named += [one for one in (self.subject, *self.causes) if one and one.kind[:1].isupper()]
-        for subject in named:
+        subjects = list(dict.fromkeys([*self.residents, *named]))
+        for subject in subjects:
             if subject not in self.now and (obj := read_subject(story.snapshot, subject)):
                 self.now[subject] = obj
-        return list(dict.fromkeys([*self.residents, *named]))
+        return subjects
 
     def _find_latest(self, subject: Subject) -> Obj | None:
         return self.now.get(subject) or self.story.find_original(subject)
@@ -120,6 +134,8 @@ class Cards:
         old, new = self.story.find_original(subject), self.now.get(subject)
         if new is None:
             return GONE if old or subject in self.story.written else ""
+        if old is new:
+            return ""
         if old is None or uid_of(old) != uid_of(new):
             return NEW
         is_changed = is_deleted(old) != is_deleted(new) or self._list_changes(subject, old, new)
@@ -135,8 +151,6 @@ class Cards:
         return ""
 
     def _list_changes(self, subject: Subject, old: Obj, new: Obj) -> list[FieldChange]:
-        if old is new:
-            return []
         ignored = COUNTERS if subject in self.story.written else ("annotations", "finalizers")
         return [one for one in list_changed_fields(old, new) if not one.path.startswith(ignored)]
 
@@ -151,7 +165,9 @@ class Cards:
             return True
         if subject.kind == "Pod":
             is_edited = mark == CHANGED and not is_deleted(self.now[subject])
-            return subject in self.story.written and (is_edited or not is_owned)
+            return subject in self.residents or (
+                subject in self.story.written and (is_edited or not is_owned)
+            )
         if subject in self.causes or subject in self.story.written or mark:
             return True
         is_retired = is_owned and get(obj, "spec", "replicas") == 0
@@ -190,8 +206,10 @@ class Cards:
         for one in self.lineages[subject]:
             is_new = self.story.has_begun and self.story.find_original(one) is None
             arrival = self.story.mentioned.get(one, self.story.cut.end + 1)
-            is_late = one.kind in store.WORKLOAD_KINDS or (is_new and one not in self.story.written)
             is_guest = is_new or one not in self.residents
+            is_late = one.kind in store.WORKLOAD_KINDS or (
+                is_guest and one not in self.story.written
+            )
             places.append((is_guest, is_late, arrival if is_guest else 0, one))
         return places
 

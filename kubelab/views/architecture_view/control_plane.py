@@ -63,7 +63,6 @@ def draw_control_plane(picture: Picture, layout: Layout, data: Frame) -> None:
     _draw_scheduler(picture, layout.cards["scheduler"], data)
     if "add-ons" in layout.cards:
         _draw_add_ons(picture, layout.cards["add-ons"], data)
-    _draw_etcd(picture, layout.cards["etcd"], data)
     _draw_api_server(picture, layout.bar, data)
 
 
@@ -270,7 +269,7 @@ def _draw_add_ons(picture: Picture, box: Box, data: Frame) -> None:
     add_component(picture, data, box, name, body, also=others, facts=[constant(note)])
 
 
-def _draw_etcd(picture: Picture, box: Box, data: Frame) -> None:
+def draw_etcd(picture: Picture, box: Box, data: Frame) -> None:
     """Draw etcd with its cards. Its menu lists the objects that have no room."""
     is_tall = box.h > column.ROOMY_HEIGHT
     top, bottom = (27, 22) if is_tall else (23, 4)
@@ -281,6 +280,8 @@ def _draw_etcd(picture: Picture, box: Box, data: Frame) -> None:
     revision, replicas = data["last_write"], _describe_replicas(data, "etcd")
     note, facts = (f"revision {revision['value']}", [revision]) if revision else ("empty", [])
     extra, footer = "", replicas or more
+    if is_tall and not (footer or placed) and data["nodes"]:
+        footer = "Your objects will appear here."
     if footer and is_tall:
         extra = draw_label(10, box.h - 8, footer, box.w - 20, size=12, fill="muted")
     elif footer:

@@ -46,6 +46,7 @@ def draw(data: Frame, width: float) -> Picture:
         draw_fleet(picture, layout.fleet, data)
     if network.has_network(data):
         network.draw_network(picture, layout, data)
+    control_plane.draw_etcd(picture, layout.column, data)
     _draw_waits(picture, layout, data)
     _draw_messages(picture, layout, data)
     if not data["hops"]:
@@ -122,12 +123,11 @@ def _draw_obstacles(picture: Picture, layout: Layout, data: Frame) -> None:
         picture.add("refused", 0, 0, line + draw_verdict(*points[-1], passed=False, r=7))
         if lanes and words:
             _add_caption(picture, layout, "refusal", (x + 6, lanes.pop(0)), words)
-    if data["stuck_pod"] and lanes:
-        x = min(
-            layout.cards["scheduler"].x + 44, layout.bar.w - measure_text(data["stuck_pod"], 12) - 8
-        )
-        y = lanes[0] if data["tray"] else lanes[-1]
-        _add_caption(picture, layout, "stuck-pod", (max(x, 0), y), data["stuck_pod"])
+    if (trouble := data["pod_trouble"]) and lanes:
+        host = _find_host(picture, trouble["place"])
+        y = lanes[0] if host and host.y < layout.bar.y else lanes[-1]
+        x = min(host.x + 40 if host else 0, layout.bar.w - measure_text(trouble["text"], 12) - 8)
+        _add_caption(picture, layout, "trouble", (max(x, 0), y), trouble["text"])
 
 
 def _add_caption(

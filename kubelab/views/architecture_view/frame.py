@@ -255,7 +255,7 @@ def _describe_story(
         "card_names": [list(one) for one in stored.marks],
         "refusal": refusal,
         "is_unanswered": obstacles.is_unanswered(story),
-        "stuck_pod": obstacles.describe_stuck_pod(story, waiting),
+        "pod_trouble": obstacles.describe_pod_trouble(story, waiting),
         "machine_change": obstacles.describe_machine_change(story),
     }
 

@@ -10,8 +10,10 @@ from kubelab.api.status_conditions import get_condition
 from kubelab.explain.endings.record import Fate
 from kubelab.explain.inference import get_subject
 from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.milestones import Milestone
 from kubelab.explain.problems import IN_PROGRAM
 from kubelab.explain.settings import Settings, describe_setting, name_setting
+from kubelab.explain.titles import describe_reason
 from kubelab.explain.writers import get_request
 from kubelab.sim.differences import CONTENTS, DATA, EMPTY_DATA, Difference
 from kubelab.sim.kernel import SECOND, Event
@@ -27,9 +29,10 @@ REFUSERS = {
 }
 # The details in which admission names the object that it enforces.
 RULE_KINDS = {"quota": "ResourceQuota", "budget": "PodDisruptionBudget"}
-# The parts of the API server's messages that name the object again, or give advice.
+# The parts of the API server's messages that repeat the object, or give advice.
 MESSAGE_FRAME = re.compile(
     r'^.*? is (forbidden|invalid): |^Operation cannot .*?": | in API group ".*?"|; please .*'
+    r"|Invalid value: \{.*\}: "
 )
 # The faults that change the look of no component.
 INVISIBLE_FAULTS = ("impaired", "expired")
@@ -43,6 +46,13 @@ class Refusal(TypedDict):
     refuser: str
     rule: list[str]
     message: str
+
+
+class PodTrouble(TypedDict):
+    """What is wrong with a pod, and the pod or the component to write that beside."""
+
+    place: str
+    text: str
 
 
 def find_refusal(story: StoryState) -> Refusal | None:
@@ -111,16 +121,32 @@ def is_unanswered(story: StoryState) -> bool:
     return bool(change and change.fate is Fate.REFUSED and change.problem)
 
 
-def describe_stuck_pod(story: StoryState, waiting: list[Obj]) -> str:
-    """Say why one of the story's pods fits no node, or else why the ending's pod fails."""
+def describe_pod_trouble(story: StoryState, waiting: list[Obj]) -> PodTrouble | None:
+    """Say why one of the story's pods fits no node, or else why the ending's pod has failed."""
     for pod in waiting:
         condition = get_condition(pod, "PodScheduled")
         if condition.get("reason") == "Unschedulable" and get_subject(pod) in story.mentioned:
-            return str(condition.get("message")).split(". ")[0].split("available: ")[-1]
-    problem = story.ending.headline.problem if story.ending else None
-    if problem and problem.root.subject.kind == "Pod" and problem.root.reason in IN_PROGRAM:
-        return problem.root.brief.partition(", so ")[0]
-    return ""
+            reasons = str(condition.get("message")).split(". ")[0].split("available: ")[-1]
+            return {"place": "scheduler", "text": reasons}
+    if story.ending is None:
+        return None
+    if problem := story.ending.headline.problem:
+        root = problem.root
+        is_pods_own = root.subject.kind == "Pod" and root.reason in IN_PROGRAM
+        return (
+            {"place": root.subject.key, "text": root.brief.partition(", so ")[0]}
+            if is_pods_own
+            else None
+        )
+    for fact in (fact for effect in story.ending.effects for fact in effect.facts):
+        cause = fact.values.get("reason")
+        if isinstance(cause, Milestone) and cause.kind in (
+            MilestoneKind.KILLED,
+            MilestoneKind.EXITED,
+        ):
+            text = describe_reason(cause).partition(". ")[0].rstrip(".")
+            return {"place": cause.subject.key, "text": text} if text else None
+    return None
 
 
 def describe_machine_change(story: StoryState) -> str:

@@ -25,6 +25,7 @@ def mark_pods(rows: list[PodRow], story: StoryState, tree: ObjectTree, index: In
     originals = story.list_originals("Pod")
     bindings = (one for one in story.milestones if one.kind is MilestoneKind.SCHEDULED)
     arrivals = story.mentioned | {one.subject: one.event for one in bindings}
+    restarted = {one.subject for one in story.milestones if one.kind is MilestoneKind.RESTARTED}
     settings = [one for one in story.mentioned if one.kind in REFERENCES]
     pods: list[tuple[PodRow, Obj]] = []
     for row in rows:
@@ -45,6 +46,9 @@ def mark_pods(rows: list[PodRow], story: StoryState, tree: ObjectTree, index: In
             is_told = not is_new and subject in story.mentioned
             if old and is_told and (note := _describe_update(old, pod)):
                 row["mark"], row["note"] = CHANGED, note
+            elif is_told and subject in restarted and row["state"] != GONE:
+                # The kubelet has not been able to report it.
+                row["mark"], row["note"] = CHANGED, ["restarted", "restart"]
             elif row["state"] == "ready":
                 seen = (note for one in settings for note in _iter_seen(pod, one, story, index))
                 row["note"] = next(seen, [])

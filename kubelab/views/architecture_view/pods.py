@@ -25,7 +25,7 @@ from kubelab.views.core.shapes import draw_pod, get_pod_symbol
 
 LARGE_RADIUS, SYSTEM_RADIUS = 20, 8
 # The range of widths of a large pod with its captions, and the height of a pod in a list.
-MIN_CELL, MAX_CELL, ROW = 54, 120, 15.4
+MIN_CELL, MAX_CELL, ROW = 55, 120, 15.4
 # A large pod gets this much room for a long name. Otherwise a list shows more of it.
 NAMED_CELL = 80
 # The height of a large pod's badge and captions.
@@ -35,7 +35,7 @@ MIN_WAITING_PITCH = 12
 # Shorter alternatives for statuses that do not fit, longest first.
 SHORT_STATUSES = {
     "ContainerCreating": ("creating",), "CrashLoopBackOff": ("crash loop", "crashes"),
-    "ImagePullBackOff": ("no image",), "ErrImagePull": ("no image",),
+    "ImagePullBackOff": ("no image", "no pull"), "ErrImagePull": ("no image", "no pull"),
     "PodInitializing": ("starting",), "Terminating": ("stopping",),
     "CreateContainerConfigError": ("config error", "bad config", "config"), "Completed": ("done",),
     "InvalidImageName": ("bad image name", "bad name"), "not ready": ("unready",),
@@ -176,7 +176,7 @@ def _fit_pitch(count: int, area: Box) -> float:
 
 
 def _draw_large_pod(picture: Picture, data: Frame, pod: Frame, cell: Box) -> None:
-    r, room, mark = LARGE_RADIUS, cell.w - 2, pod["mark"]
+    r, room, mark = LARGE_RADIUS, cell.w - 1, pod["mark"]
     symbol = get_pod_symbol(pod["state"], pod["word"])
     is_inside = fits_heptagon(pod["caption"], r) and symbol in ("ready", "made", "unreported", GONE)
     name = (
@@ -189,7 +189,7 @@ def _draw_large_pod(picture: Picture, data: Frame, pod: Frame, cell: Box) -> Non
         for row, (words, ink) in enumerate(lines)
     )
     if measure_badge(mark) <= cell.w:
-        text += draw_badge(min(cell.w / 2, 40), 1 - r, mark)
+        text += draw_badge(min(cell.w / 2, measure_badge(mark) + 3), 1 - r, mark)
     else:
         text += draw_small_mark(r, mark)
     _add_pod(

@@ -13,6 +13,7 @@ from kubelab.explain.endings.comparison import find_action
 from kubelab.explain.endings.record import Ending
 from kubelab.explain.holds import find_subject
 from kubelab.explain.inference import get_subject
+from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Milestone, is_well_formed
 from kubelab.explain.story import Story, get_story
 from kubelab.sim.reasons import Subject
@@ -95,7 +96,8 @@ class StoryState:
         self.mentioned: dict[Subject, int] = {}
         self.written: dict[Subject, Milestone] = {}
         for one in self.milestones:
-            if one.subject.kind[:1].isupper():
+            # The subject of a pull is its node, which it does not change.
+            if one.subject.kind[:1].isupper() and one.kind is not MilestoneKind.IMAGE_PULL:
                 self.mentioned.setdefault(one.subject, one.event)
                 if one.is_user:
                     self.written[one.subject] = one

@@ -161,7 +161,7 @@ def _summarize_requests(requests: list[Event]) -> Clients:
         note = f"{detail['errors']} of {detail['requests']} fail" if failed else note
         working = [name for name, one in latest.items() if name and not one.detail["errors"]]
         if failed and working and latest[working[0]].detail["requests"]:
-            title, note = f"{working[0]}: OK", f"{detail['load']}: failing"
+            title, note = f"{detail['load']} fails", f"{working[0]} works"
     else:
         title, failed = str(detail.get("pod") or "Client").rpartition("/")[2], _has_failed(event)
         facts = [cite(event, "status")]

@@ -49,11 +49,13 @@ def measure_text(words: str, size: float = 14, bold: bool = False, mono: bool = 
     return sum(map(table.get, words, repeat(_FALLBACK_WIDTH))) * size / 100
 
 
+@lru_cache(maxsize=4096)
 def get_workload_name(pod: str) -> str:
     """Remove the generated part of a pod's name. A StatefulSet's pod keeps its ordinal."""
     return GENERATED_SUFFIX.sub("", pod)
 
 
+@lru_cache(maxsize=1024)
 def clip_end(
     words: str, room: float, size: float = 14, bold: bool = False, *, tail: str = ""
 ) -> str:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import lru_cache
+
 from kubelab.views.core import diagram
 from kubelab.views.core.palette import get_color_var
 from kubelab.views.core.picture import (
@@ -39,6 +41,7 @@ def get_pod_symbol(state: str, status: str) -> str:
     return "made" if state == "working" and status not in ("Running", "NotReady") else state
 
 
+@lru_cache(maxsize=1024)
 def draw_pod(state: str, r: float = 16, tone: str = "api", name: str = "") -> str:
     """Draw a pod as a heptagon around the origin, with its `name` or a mark for its state."""
     tones = {"failed": "alarm", "leaving": "muted", "unknown": "muted", "stopped": "muted"}

@@ -177,5 +177,5 @@ def test_the_workbench_responds_in_firefox(tmp_path):
         lab.find('.kubelab-live .kl g[data-kind="Pod"][data-name$="fox"]')
         lab.wait_for(IDLE)
         lab.find(".kl").send_keys("u")
-        lab.wait_for("""() => !document.querySelector('.kl g[data-name$="fox"]')""")
+        lab.wait_for("""() => !document.querySelector('[data-key="pod/default/fox"]')""")
         assert lab.evaluate(FAILED) == []

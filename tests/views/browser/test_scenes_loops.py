@@ -22,8 +22,8 @@ c.settle()
 # Finds the node cards that each pod is drawn inside.
 PLACES = """drawing => {
   const box = one => one.getBoundingClientRect();
-  const nodes = [...drawing.querySelectorAll("g[data-kind=Node]")];
-  const pods = [...drawing.querySelectorAll("g[data-kind=Pod]")];
+  const nodes = [...drawing.querySelectorAll("g[data-key^='node/']")];
+  const pods = [...drawing.querySelectorAll("g[data-kind=Pod][data-key^='pod/']")];
   return pods.map(pod => {
     const of = box(pod), x = of.x + of.width / 2, y = of.y + of.height / 2;
     const inside = ({left, right, top, bottom}) => left < x && x < right && top < y && y < bottom;

@@ -19,7 +19,7 @@ from kubelab.views.architecture_view.pieces import (
 from kubelab.views.core import diagram
 from kubelab.views.core.diagram import draw_card, draw_label, draw_verdict, get_deep_shade
 from kubelab.views.core.evidence import Fact, compute, constant
-from kubelab.views.core.fonts import clip_end, clip_text, measure_text
+from kubelab.views.core.fonts import clip_end, measure_text
 from kubelab.views.core.marks import REFUSED, draw_badge, measure_badge
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.picture import GROUND, Picture, draw_rect, draw_text
@@ -205,7 +205,7 @@ def _add_workload(picture: Picture, row: Box, data: Frame, *, is_acting: bool) -
     name = clip_end(
         workload["name"].partition("/")[2], max(row.w - measure_text(text, 13) - 16, 30), 13
     )
-    words = clip_text(f"{name}: {text}", row.w - 8, 13)
+    words = choose_wording([f"{name}: {text}", text, text.rpartition(", ")[2]], row.w - 8, 13)
     w, dots = measure_text(words, 13) + 8, workload["dots"]
     body = f'<rect width="{w:.0f}" height="18" fill="transparent"/>'
     body += draw_text(4, 13, words, fill="ink" if is_acting else "muted")

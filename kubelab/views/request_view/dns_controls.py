@@ -33,9 +33,7 @@ from kubelab.network.addresses import is_address, join_host_port
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
 from kubelab.views.core.controls.control import Control, apply_manifest, join_command, make_field
 from kubelab.views.core.controls.dispatch import show_action
-from kubelab.views.core.fonts import get_workload_name, measure_text
-from kubelab.views.core.view import View
-from kubelab.views.pod_edits import (
+from kubelab.views.core.controls.pod_edits import (
     Patch,
     build_edit_command,
     build_patch_pipeline,
@@ -44,6 +42,8 @@ from kubelab.views.pod_edits import (
     format_kubectl,
     format_patch,
 )
+from kubelab.views.core.fonts import get_workload_name, measure_text
+from kubelab.views.core.view import View
 from kubelab.views.request_view.lookups import TYPES, start_lookup
 from kubelab.views.request_view.query_path import get_recorded
 from kubelab.views.request_view.records import list_remedies

@@ -11,8 +11,9 @@ from kubelab.control_plane.scheduler.config.configuration import SCORING_STRATEG
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.explain.past import find_object
 from kubelab.explain.scheduling import format_amount
-from kubelab.views import pod_edits, sweeps
+from kubelab.views import sweeps
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
+from kubelab.views.core.controls import pod_edits
 from kubelab.views.core.controls.control import Control, apply_manifest, make_choice, make_menu
 from kubelab.views.core.controls.dispatch import show_action
 from kubelab.views.core.controls.objects import add_prefix

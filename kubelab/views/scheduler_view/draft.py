@@ -15,7 +15,7 @@ from kubelab.api.objects import EMPTY, Obj, freeze, get
 from kubelab.api.patch import merge_patch
 from kubelab.api.podresources import get_pod_requests, to_node_units
 from kubelab.api.strategic import create_three_way_merge_patch
-from kubelab.views.pod_edits import build_edit_command
+from kubelab.views.core.controls.pod_edits import build_edit_command
 
 Changes = dict[str, Any]
 POD_OPTIONS, SCORING_OPTIONS = ("cpu", "memory", "spec"), ("weights", "strategy")

@@ -4,7 +4,6 @@ import pytest
 
 from kubelab import Cluster, views
 from tests.views.browser.cast import deployment, pod, service
-from tests.views.browser.stage import SCREENS, find_layout_problems
 
 OPENERS = {
     "cluster": views.cluster,
@@ -47,9 +46,7 @@ def test_a_quiz_fits_before_and_after_the_answer(stage, busy_cluster, name):
     stage.press("Submit")
     stage.press("Step")
     assert stage.root.locator(".kl-quiz-verdict").is_visible()
-    # The result is added below the track.
-    added = stage.root.locator(".kl-result").bounding_box()["height"]
-    assert find_layout_problems(stage.root, SCREENS["cell"][1] + added) == []
+    assert stage.layout_problems() == []
     stage.press("Next question")
     assert stage.root.get_by_role("button", name="Submit").is_visible()
     assert stage.layout_problems() == []

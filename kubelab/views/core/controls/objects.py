@@ -25,10 +25,10 @@ from kubelab.views.core.controls.control import (
     parse_labels,
     parse_word,
 )
+from kubelab.views.core.controls.pod_edits import build_patch_pipeline
 from kubelab.views.core.controls.target import Target
 from kubelab.views.core.controls.traffic import list_running_loads, list_traffic_controls
 from kubelab.views.core.facts import HEAL, format_taint, format_yaml
-from kubelab.views.pod_edits import build_patch_pipeline
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View

@@ -40,6 +40,6 @@ export function revealView(root, model) {
 // Scroll to a verdict that the user has just reached, and keep as much of the picture as fits.
 export function revealResult(root, result, picture) {
   if (!result.offsetHeight || !root.contains(document.activeElement)) return;
-  const answer = result.querySelector(".kl-answer") ?? result;
+  const answer = [...result.querySelectorAll("p:not(.kl-suggestion)")].at(-1) ?? result;
   for (const part of [result, picture, answer]) part.scrollIntoView({ block: "nearest" });
 }

@@ -19,7 +19,7 @@ export function buildSections({ root, parts, open, send, toggle, redraw }) {
   parts.header = make("div", { class: "kl-header", hidden: "" });
   parts.header.append(parts.tabs.box, parts.questions.opener, shared);
   parts.since = make("div", { class: "kl-since", role: "status", hidden: "" });
-  parts.experiment.result.append(parts.quiz.note);
+  parts.tools.bar.append(parts.quiz.note);
   listen(parts.tools.output, "click", parts.controls.showOutput);
   parts.tools.own.append(more);
   parts.sentence = make("div", { class: "kl-sentence", "aria-live": "polite", role: "status" });
@@ -83,7 +83,7 @@ function refill(box, data, build) {
 // `asked` is true if the user has just clicked an item in this view.
 export function showSections({ root, parts, open, send, toggle, sizing }, head, asked) {
   const { large, scale } = sizing;
-  const hadResult = !parts.experiment.verdict.hidden || !parts.quiz.note.hidden;
+  const hadResult = !parts.experiment.verdict.hidden;
   parts.controls.show(head);
   parts.quiz.show({ ...head, projector: large() }, open.revealed);
   parts.tabs.show(head);

@@ -617,7 +617,12 @@ def test_a_menu_starts_with_the_likeliest_question_and_its_answer_is_drawn(c, pa
     page.select("tab", page.head["tabs"][-1]["target"])
     assert (page.head["tab"], len(page.head["tabs"])) == ("map", 5)
     assert page.use(f"power-{node}") == page.use("skip-6m") == ""
-    assert list_menu(page) == ["Why is it still here?", "Force delete", "More"]
+    assert list_menu(page) == [
+        "Why is it still here?",
+        "Force delete",
+        "Show its key in etcd",
+        "More",
+    ]
     page.use("why")
     assert f"{node} is powered off" in page.head["sentence"]["text"]
 

@@ -43,7 +43,9 @@ def test_every_tab_offers_the_same_menu(scene, kind):
         page.select("tab", tab)
         page.select(kind, name)
         labels = [one["label"] for one in page.head["controls"]["selection"]]
-        # A tab does not link to itself.
+        # In its own tab, the link to etcd only selects the key.
+        if tab == "etcd":
+            labels.remove("Select its key")
         assert labels == [label for target, label in on_map.items() if target != tab]
     text = page.ask("control", name="selected-yaml", phase="open")["form"]["fields"][0]["value"]
     assert page.ask("check", name="selected-yaml", text=text)["checked"]["errors"] == []

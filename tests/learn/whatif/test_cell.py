@@ -81,7 +81,7 @@ def test_the_same_commands_and_files_get_the_verdict_however_they_are_saved(fold
     page = Page(open_cell("scheduler/too-big", text))
     assert "mine.yaml" in page.head["console"]["preview"]
     tell(page)
-    assert "Pending" in page.head["experiment"]["answer"]
+    assert "It waits" in page.head["experiment"]["answer"]
     page.ask("type", kind="feed", text="cat manifests/mine.yaml")
     assert "kind: Pod" in get_journal(page.live.view.cluster).last_output
 

@@ -26,7 +26,7 @@ start:
     ssh control-plane kubeadm init phase addon kube-proxy --pod-network-cidr=10.244.0.0/16
     skip 30s
     load http://web/ 20
-    skip 3s
+    skip 15s
 then: |
   ssh control-plane kubeadm init phase addon coredns
   skip 30s

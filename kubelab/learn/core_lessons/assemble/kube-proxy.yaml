@@ -26,7 +26,7 @@ start:
     skip 30s
     load http://web/ 10 by-name
     load http://10.96.0.80/ 10 by-address
-    skip 3s
+    skip 15s
 then: |
   ssh control-plane kubeadm init phase addon kube-proxy --pod-network-cidr=10.244.0.0/16
   skip 20s

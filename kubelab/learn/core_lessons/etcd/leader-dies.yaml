@@ -12,7 +12,7 @@ then: |
   stop $leader
   skip 5s
 evidence:
-- etcdctl --endpoints=etcd-1:2379,etcd-2:2379,etcd-3:2379 endpoint health
+- etcdctl --endpoints=$leader:2379 endpoint health
 - etcdctl get /demo/color --print-value-only
 options:
 - say: Both reads and writes work.

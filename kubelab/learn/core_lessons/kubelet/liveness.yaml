@@ -14,7 +14,7 @@ evidence:
 - kubectl events --for pod/web | grep -i liveness
 - kubectl logs web --previous --tail=1
 options:
-- say: It marks the pod as not Ready.
+- say: It only marks the pod as not Ready.
   when: {shows: '0/1 +Running +0\s'}
   because: That is what a failed readiness probe does. A liveness probe decides whether to restart.
 - say: It restarts the container.

@@ -13,17 +13,17 @@ then: |
   kill_container web web
   kubectl get pods
 evidence:
-- 3
+- kubectl get pods
 - ssh node-1 crictl ps -a --name web
 options:
 - say: Running, with 0 restarts.
-  when: {result: 3, matches: "Running +0 "}
+  when: {shows: "Running +0 "}
   because: kubectl shows the kubelet's last report. Without the kubelet, nothing reports the crash or repairs it.
 - say: Error, with 0 restarts.
-  when: {result: 3, matches: Error}
+  when: {shows: Error}
   because: The container is dead, but only the kubelet would report that. kubectl asks the API server, not the node.
 - say: Running, with 1 restart.
-  when: {result: 3, matches: "Running +1 "}
+  when: {shows: "Running +1 "}
   because: The runtime does not restart a pod's containers by itself. It waits for the kubelet to ask.
 conclusion: A pod's status is the kubelet's last report, so it can be out of date.
 try: Type `start kubelet/node-1`, and press End. What does the kubelet find?

@@ -311,9 +311,9 @@ def _draw_api_server(picture: Picture, box: Box, data: Frame) -> None:
     elif data["is_whole"]:
         stages = stages if "failed" in outcomes.values() else []
     x, extra = box.w - 12 - (len(names) > 1) * len(names) * (REPLICA_SIZE + 3), ""
-    is_free = not stages or (data["is_whole"] and "failed" in outcomes.values())
-    if data["refusal"] and is_free and not _find_trouble(data, "apiserver"):
-        stages, extra = [], _draw_refusal(data["refusal"], x)
+    # The step of a refusal shows how far the request got, and later pictures keep its mark.
+    if data["refusal"] and not stages and not _find_trouble(data, "apiserver"):
+        extra = _draw_refusal(data["refusal"], x)
     for stage in reversed(stages if not _find_trouble(data, "apiserver") else []):
         outcome = outcomes.get(stage)
         x -= measure_text(stage, 12) + (28 if outcome else 14)

@@ -34,9 +34,9 @@ MIN_LIST_WIDTH = 72
 MIN_WAITING_PITCH = 12
 # Shorter alternatives for statuses that do not fit, longest first.
 SHORT_STATUSES = {
-    "ContainerCreating": ("creating",), "CrashLoopBackOff": ("crash loop", "crashes"),
+    "ContainerCreating": ("creating", "starts"), "CrashLoopBackOff": ("crash loop", "crashes"),
     "ImagePullBackOff": ("no image", "no pull"), "ErrImagePull": ("no image", "no pull"),
-    "PodInitializing": ("starting",), "Terminating": ("stopping",),
+    "PodInitializing": ("starting",), "Terminating": ("stopping", "stops"),
     "CreateContainerConfigError": ("config error", "bad config", "config"), "Completed": ("done",),
     "InvalidImageName": ("bad image name", "bad name"), "not ready": ("unready",),
     "Init:CrashLoopBackOff": ("init crashes", "init fails"), "Init:Error": ("init fails",),

@@ -178,6 +178,9 @@ def _add_rules(picture: Picture, scene: Scene, x: float, y: float, w: float) -> 
 
 def _add_proxy(picture: Picture, scene: Scene, x: float, y: float, w: float) -> None:
     is_outdated, node = scene["is_outdated"], scene["node"]
+    if not (is_outdated or scene["address"]):
+        # Before the request, this label would answer a lesson's question.
+        return
     words = f"{scene['proxy']} {'cannot update' if is_outdated else 'only writes'} these rules"
     ink = "deep-alarm" if is_outdated else "muted"
     picture.put(

@@ -60,6 +60,7 @@ def test_only_a_new_container_has_the_variables_of_a_new_service():
 
 def test_the_rules_outlive_kube_proxy_until_the_pods_change():
     page = run_cell("kube-proxy/stopped")
+    assert "only writes" not in page.live.view.picture().svg()
     assert "gets HTTP 200" in tell(page)[-1]
     follow_suggestion(page)
     assert page.use("hundred") == ""

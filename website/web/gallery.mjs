@@ -54,13 +54,13 @@ async function startPlayer(player) {
     el = player.querySelector(".view"),
     place = places[player.id];
   followReader(player, model);
+  el.replaceChildren();
+  render({ model, el, signal: new AbortController().signal });
   if (player.matches(".story")) playStory(player);
   else if (place?.step) {
     model.send({ command: "guess", value: place.choice });
     model.send({ command: "scrub", position: place.step + 1 });
   }
-  el.replaceChildren();
-  render({ model, el, signal: new AbortController().signal });
 }
 
 // A recording is downloaded shortly before the reader reaches it.

@@ -64,9 +64,9 @@ const say = (text) => {
 const send = async (kind, ...values) => {
   const isCommand = !["write_file", "resize"].includes(kind);
   if (isCommand && !clock.running) clock.set(true);
-  const update = await cluster.ask("terminal", { kind, arguments: values });
-  if (kind !== "resize") await lastVisit.keep();
-  await show(update, isCommand);
+  const update = cluster.ask("terminal", { kind, arguments: values });
+  if (kind !== "resize") lastVisit.keep();
+  await show(await update, isCommand);
 };
 
 const clock = new Clock(

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import functools
+import gzip
 import http.server
 import os
 import shutil
 import subprocess
 import sys
 import threading
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, ClassVar
 
@@ -20,6 +22,21 @@ from tests.support.tidy import ROOT
 
 BELOW = "some/where"
 LAPTOP = {"width": 1280, "height": 720}
+PHONE = {"width": 390, "height": 664}
+# The browser takes this name for the tests' own server, but does not trust it as it does localhost.
+CLASSROOM = "classroom.test"
+
+
+def count_bytes(files: Iterable[Path]) -> int:
+    """Return the size of some files as a web server compresses them."""
+    return sum(len(gzip.compress(file.read_bytes(), 6)) for file in set(map(Path.resolve, files)))
+
+
+def is_in_sight(locator: Any) -> bool:
+    return locator.evaluate("""element => {
+      const {top, bottom, height} = element.getBoundingClientRect();
+      return height > 0 && top > -1 && bottom < innerHeight + 1;
+    }""")
 
 
 def find_outside_window(page: Any, selector: str) -> list[str]:
@@ -36,7 +53,7 @@ def find_outside_window(page: Any, selector: str) -> list[str]:
 class Files(http.server.SimpleHTTPRequestHandler):
     """A static file handler that records which files it sends in full."""
 
-    sent: ClassVar[list[str]] = []
+    sent: ClassVar[list[Path]] = []
 
     extensions_map = {
         **http.server.SimpleHTTPRequestHandler.extensions_map,
@@ -47,7 +64,8 @@ class Files(http.server.SimpleHTTPRequestHandler):
     def log_request(self, code: Any = "-", size: Any = "-") -> None:
         """Record only 200 responses, so that files in the browser's cache are not counted."""
         if code == http.HTTPStatus.OK:
-            self.sent.append(self.path.rpartition("/")[2])
+            path = Path(self.translate_path(self.path))
+            self.sent.append(path / "index.html" if path.is_dir() else path)
 
     def log_message(self, *args: Any) -> None:
         """Suppress logging."""
@@ -59,6 +77,7 @@ def built(folder: Path, *parts: str) -> None:
     result = subprocess.run(
         [*command, *(word for part in parts for word in ("--part", part))],
         cwd=ROOT,
+        env={**os.environ, "KUBELAB_SITE_DRAFT": "1"},
         capture_output=True,
         text=True,
         check=False,
@@ -80,17 +99,25 @@ def site(tmp_path_factory: pytest.TempPathFactory, node: str, npm: str, fetched:
     return top
 
 
+@contextmanager
+def serve(folder: Path, handler: type[Files] = Files) -> Iterator[str]:
+    """Serve a folder, and yield its URL."""
+    files = functools.partial(handler, directory=str(folder))
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), files) as server:
+        thread = threading.Thread(target=server.serve_forever)
+        thread.start()
+        try:
+            yield f"http://127.0.0.1:{server.server_port}/"
+        finally:
+            server.shutdown()
+            thread.join()
+
+
 @pytest.fixture(scope="package")
 def served(site: Path) -> Iterator[str]:
     """The URL of the site."""
-    handler = functools.partial(Files, directory=str(site))
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
-    thread = threading.Thread(target=server.serve_forever)
-    thread.start()
-    yield f"http://127.0.0.1:{server.server_port}/{BELOW}/"
-    server.shutdown()
-    thread.join()
-    server.server_close()
+    with serve(site) as address:
+        yield f"{address}{BELOW}/"
 
 
 @pytest.fixture(scope="package")
@@ -99,7 +126,8 @@ def browser(chromium: str) -> Iterator[Any]:
     from playwright.sync_api import sync_playwright
 
     with sync_playwright() as playwright:
-        made = playwright.chromium.launch(executable_path=chromium, args=["--disable-gpu"])
+        args = ["--disable-gpu", f"--host-resolver-rules=MAP {CLASSROOM} 127.0.0.1"]
+        made = playwright.chromium.launch(executable_path=chromium, args=args)
         yield made
         made.close()
 
@@ -115,7 +143,7 @@ class Visit:
         self.wrong: list[str] = []
         self.served = served
         # The URL prefixes that the page may request.
-        self.allowed = [served, "data:", "blob:"]
+        self.allowed = [served, "data:", "blob:", "attachment:"]
         self.context.on("request", lambda request: self.asked.append(request.url))
         self.page.on("pageerror", lambda error: self.wrong.append(str(error)))
 

@@ -8,7 +8,8 @@ from typing import Any
 import pytest
 
 from kubelab.learn import work_file
-from tests.project.site.conftest import built
+from kubelab.learn.packs.course import CORE_LESSONS, NOTEBOOK_FILES
+from tests.project.site.conftest import CLASSROOM, built, is_in_sight
 from tests.support.tidy import ROOT
 from tests.views.browser.bench import Bench
 from tests.views.browser.lab import POLL_MS
@@ -34,6 +35,7 @@ OPEN = """async path => {
   await Promise.race([context.ready, new Promise(done => setTimeout(done, 60_000))]);
   return context.model.toString();
 }"""
+READ = "path => jupyterapp.serviceManager.contents.get(path, {content: true})"
 CELL_STATE = """() => {
   const {content, context} = jupyterapp.shell.currentWidget, {model} = content.activeCell;
   const outputs = model.toJSON().outputs?.map(one => one.evalue ?? Object.keys(one.data ?? one));
@@ -77,6 +79,7 @@ def save_by_keyboard(page):
     pytest.fail("Ctrl+S did not save the notebook")
 
 
+@pytest.mark.sweep
 def test_the_site_links_to_a_working_sandbox(visit):
     visitor = visit(reduced_motion="reduce")
     page = visitor.page
@@ -119,16 +122,71 @@ def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any) -> None:
     assert page.locator("text=Loading widget").count() == 0
 
 
-def test_a_lesson_with_a_graph_and_a_challenge_runs_to_its_end(visit):
-    visitor, name = visit(reduced_motion="reduce"), "more/architecture.ipynb"
-    page = visitor.page
-    page.goto(f"{visitor.served}course/lab/index.html?path={name}", wait_until="commit")
-    page.wait_for_function(READY, arg=name, polling=POLL_MS)
+def run_all(page):
+    """Run every cell, none of which may fail, and return the outputs."""
     page.evaluate("jupyterapp.commands.execute('notebook:clear-all-cell-outputs')")
     page.evaluate("jupyterapp.commands.execute('notebook:run-all-cells')")
     cells = page.evaluate("jupyterapp.shell.currentWidget.context.model.toJSON().cells")
     outputs = [output for cell in cells for output in cell.get("outputs", ())]
     assert not [one for one in outputs if one["output_type"] == "error"]
+    assert all(one["execution_count"] for one in cells if "outputs" in one and one["source"])
+    return outputs
+
+
+@pytest.mark.parametrize(
+    "lesson",
+    [
+        pytest.param(one, marks=() if one == "scheduler" else pytest.mark.sweep)
+        for one in (*CORE_LESSONS, "project")
+    ],
+)
+def test_run_all_ends_without_an_error(visit, lesson):
+    """The notebook is opened from a lesson's page, at the heading that the link names."""
+    visitor, name = visit(reduced_motion="reduce"), NOTEBOOK_FILES[lesson]
+    page = visitor.page
+    page.goto(f"{visitor.served}lessons/{'dns' if lesson == 'project' else lesson}/")
+    link = page.locator(f"a[href*='path={name}#']").first
+    heading = link.get_attribute("href").partition("#")[2].replace("-", " ")
+    link.click()
+    page.wait_for_function(READY, arg=name, polling=POLL_MS)
+    assert is_in_sight(page.locator(".jp-Cell.jp-mod-active h2", has_text=heading))
+    assert not page.is_visible("#kubelab-warning")
+    assert not [one for one in run_all(page) if one.get("name") == "stderr"]
+    if "import matplotlib" in (ROOT / "notebooks" / name).read_text("utf-8"):
+        figure = page.locator(".jp-MarkdownOutput", has_text="needs matplotlib").locator("img")
+        assert figure.evaluate("image => image.decode().then(() => image.naturalWidth)")
+    for path, target in {
+        "more/python-tour.ipynb": "views.html",
+        "build/README.md": "reference/build-your-own.html",
+    }.items():
+        model = page.evaluate(READ, path)
+        assert f"]({visitor.served}manual/{target})" in str(model)
+
+
+def test_without_https_the_page_says_so_before_jupyter_loads(visit):
+    visitor = visit()
+    address = visitor.served.replace("127.0.0.1", CLASSROOM)
+    visitor.allowed.append(address)
+    page = visitor.page
+    page.route(
+        re.compile(r"/course/.*\.js"),
+        lambda route: route.fulfill(body="", content_type="text/javascript"),
+    )
+    page.goto(f"{address}course/lab/index.html?path=1-tour.ipynb")
+    assert "need HTTPS" in page.inner_text("#kubelab-warning")
+    page.get_by_role("link", name="lessons as web pages").click()
+    page.click("a[href='tour/']")
+    page.locator(".player").first.scroll_into_view_if_needed()
+    page.wait_for_selector(".kl-option")
+
+
+@pytest.mark.sweep
+def test_a_lesson_with_a_graph_and_a_challenge_runs_to_its_end(visit):
+    visitor, name = visit(reduced_motion="reduce"), "more/architecture.ipynb"
+    page = visitor.page
+    page.goto(f"{visitor.served}course/lab/index.html?path={name}", wait_until="commit")
+    page.wait_for_function(READY, arg=name, polling=POLL_MS)
+    outputs = run_all(page)
     for text in ("Who talks to whom", "Make a prediction first", "Reproduce an outage"):
         assert text in str(outputs)
     solve = """
@@ -141,6 +199,7 @@ print(task.check().plain(), predict("07.a").plain())
     assert "Solved" in result and "3 CPUs" in result
 
 
+@pytest.mark.sweep
 def test_work_moves_to_another_browser(visit: Any) -> None:
     def show_buttons(code: str) -> Any:
         visitor = visit(reduced_motion="reduce")
@@ -168,6 +227,7 @@ def test_work_moves_to_another_browser(visit: Any) -> None:
     assert "write_text('mine')" in page.evaluate(OPEN, "0-start.restored.ipynb")
 
 
+@pytest.mark.sweep
 def test_an_old_address_opens_the_renamed_lesson(visit: Any) -> None:
     """Its figures load, and a cell from an old copy still finds its manifest."""
     visitor = visit(reduced_motion="reduce")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gzip
 import re
 import struct
 from html import unescape
@@ -14,11 +13,18 @@ from kubelab.learn.packs import packs
 from kubelab.learn.packs.course import NOTEBOOKS
 from kubelab.learn.whatif.menu import GROUPS
 from tests.learn.whatif.test_questions import QUESTIONS
-from tests.project.site.conftest import BELOW, LAPTOP, find_outside_window
+from tests.project.site.conftest import (
+    BELOW,
+    LAPTOP,
+    Files,
+    count_bytes,
+    find_outside_window,
+    is_in_sight,
+)
 
 pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
 
-VERDICT = ".shown [data-shows=verdict]:not([hidden])"
+VERDICT = "[data-shows=verdict]:visible"
 SMALLEST_TEXT = """texts => Math.min(...texts.map(
   text => parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a))"""
 
@@ -34,21 +40,33 @@ def predict(page, option):
     return page.locator(VERDICT).inner_text()
 
 
-def test_the_front_page_plays_three_questions_on_its_first_screen(visit, site):
+def test_the_front_page_opens_on_the_map_in_motion(visit):
+    visitor = visit(viewport=LAPTOP)
+    page = visitor.page
+    page.goto(visitor.served)
+    page.wait_for_selector(".shown a[href*='tour/deploy&step=2']")
+    assert find_outside_window(page, ".shown, .further") == []
+    page.get_by_role("button", name="Skip to the end of the story").click()
+    page.wait_for_selector(".shown .kl[data-view=architecture][data-mode=now]")
+    page.wait_for_selector(".shown [data-name^='default/web-']")
+    assert not page.is_visible(VERDICT)
+
+
+def test_the_front_page_asks_three_questions_on_its_first_screen(visit):
+    Files.sent.clear()
     visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
     page = visitor.page
     page.goto(visitor.served)
     for link, view in zip(
-        page.locator(".leads a").all(), ("scheduler", "raft", "dns"), strict=True
+        page.locator(".leads a").all()[1:], ("scheduler", "raft", "dns"), strict=True
     ):
         link.click()
         page.wait_for_selector(f".shown .kl[data-view={view}]")
+        assert find_outside_window(page, ".shown, .further") == []
         name = link.get_attribute("href").removeprefix("gallery/").rstrip("/")
         assert "You were right" in predict(page, load(name).lettered[QUESTIONS[name]])
-        assert find_outside_window(page, ".shown, .further") == []
-    files = [site / urlsplit(url).path.strip("/") for url in visitor.asked]
-    contents = [(file / "index.html" if file.is_dir() else file).read_bytes() for file in files]
-    assert sum(len(gzip.compress(content, 6)) for content in contents) <= 200e3
+        assert is_in_sight(page.locator(VERDICT))
+    assert count_bytes(Files.sent) <= 200e3
     page.set_viewport_size({"width": 360, "height": 640})
     page.wait_for_function("document.documentElement.scrollWidth === 360")
     page.evaluate("scrollTo(0, 0)")
@@ -62,13 +80,17 @@ def test_the_front_page_plays_three_questions_on_its_first_screen(visit, site):
 def test_each_page_has_its_own_preview_and_no_broken_link(site):
     top = site / BELOW
     pages = [top / "index.html", *top.glob("gallery/**/index.html"), *top.glob("views/*.html")]
-    for path in pages:
+    for path in [*pages, *top.glob("lessons/**/index.html")]:
         markup = re.sub("<script.*?</script>", "", path.read_text("utf-8"), flags=re.S)
-        for link in re.findall(r'(?:href="|src="|url=|og:image" content=")([^"]+)', markup):
+        for link in re.findall(
+            r'(?:href="|src="|data-steps="|url=|og:image" content=")([^"]+)', markup
+        ):
             url = urlsplit(link)
             if url.query.startswith("path="):
                 assert (NOTEBOOKS / url.query.removeprefix("path=")).exists(), link
-            elif not url.scheme and not url.path.endswith("manual/"):
+            elif not url.path and url.fragment:
+                assert f'id="{url.fragment}"' in markup, f"{path}: {link}"
+            elif not url.scheme and "manual/" not in url.path:
                 assert (path.parent / url.path).exists(), f"{path}: {link}"
     index = (top / "gallery/index.html").read_text("utf-8")
     previews = [top / "preview.png"]
@@ -78,10 +100,19 @@ def test_each_page_has_its_own_preview_and_no_broken_link(site):
         tags = dict(re.findall(r'property="og:(\w+)" content="(.*?)"', markup))
         assert unescape(tags["title"]) == f"{item.title} · kubelab"
         assert unescape(tags["description"]).split() == item.text.split()
+        answer = unescape(markup.partition('<details class="answer">')[2])
+        assert item.lettered[QUESTIONS[name]].says in answer
+        for file in re.findall(r"-f (\S+\.yaml)", " ".join(one.shown for one in item.broken.steps)):
+            assert (item.folder / file).read_text("utf-8").rstrip() in unescape(markup)
         previews.append(top / "gallery" / name / tags["image"])
     images = {path.read_bytes() for path in previews}
     assert len(images) == len(previews)
     assert {struct.unpack(">II", image[16:24]) for image in images} == {(1200, 630)}
+
+
+def test_a_thumbnail_shows_the_cluster_before_the_commands(site):
+    assert "NotReady" in (site / BELOW / "views/lost-node.svg").read_text("utf-8")
+    assert "NotReady" not in (site / BELOW / "gallery/tour/power-cut/light.svg").read_text("utf-8")
 
 
 def test_the_pictures_of_earlier_releases_keep_their_addresses(site):
@@ -116,7 +147,9 @@ def test_a_question_steps_to_its_verdict_and_opens_live(visit):
     assert "You chose" not in page.inner_text(VERDICT)
     assert not [url for url in visitor.asked if "pyodide" in url]
 
-    page.get_by_role("link", name="Try it live").click()
+    # Before the prediction, the link is the one that earlier releases made.
+    page.locator(".kl").press("Home")
+    page.click(f"a[href$='play/#question={name}']")
     page.wait_for_selector('html[data-kubelab="live"]')
     page.get_by_role("button", name=right.says).click()
     page.wait_for_selector(".kl-option", state="detached")
@@ -128,7 +161,7 @@ def test_a_question_steps_to_its_verdict_and_opens_live(visit):
 
 @pytest.mark.parametrize("width", [900, 680, 360])
 def test_the_snippet_plays_in_a_page_of_another_origin(visit, site, width):
-    name = "etcd/leader-dies"
+    name = "tour/power-cut"
     visitor = visit(viewport={"width": width, "height": 720}, reduced_motion="reduce")
     page = visitor.page
     page.goto(f"{visitor.served}gallery/{name}/")
@@ -143,5 +176,10 @@ def test_the_snippet_plays_in_a_page_of_another_origin(visit, site, width):
     embedded = page.frames[1]
     assert find_outside_window(embedded, "h1, .kl-option") == []
     assert "You were right" in predict(embedded, load(name).lettered[QUESTIONS[name]])
+    assert is_in_sight(embedded.locator(".kl-answer"))
     assert not embedded.is_visible("body > header")
     assert embedded.get_attribute("figcaption a", "target") == "_blank"
+    embedded.locator(".kl").press("ArrowLeft")
+    embedded.locator(VERDICT).wait_for(state="detached")
+    embedded.evaluate("scrollTo(0, 0)")
+    assert find_outside_window(embedded, ".kl-headline, .kl-drawing, [aria-label=Step]") == []

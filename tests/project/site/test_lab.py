@@ -9,10 +9,12 @@ import shutil
 import zlib
 from base64 import b64decode, b64encode, urlsafe_b64decode
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from kubelab import Cluster
+from kubelab.learn import work
 from kubelab.learn.packs import progress
 from kubelab.learn.playground import practice, worker
 from kubelab.learn.playground import session as playground
@@ -311,6 +313,33 @@ def test_a_question_leaves_the_link_and_the_visitors_cluster_alone():
     assert (browser.events, browser.ask("state")["actions"]) == (events, [])
     assert not browser.ask("tick", seconds=1)["stale_view"]
     browser.share().ask("open")
+
+
+def test_the_address_of_a_question_may_be_wrong():
+    browser = Browser()
+    for name in ("", "scheduler/none", "scheduler/gpu", "scheduler/big", "tour/../etcd/race"):
+        assert browser.ask("question", name=name)["error"]
+    ask = functools.partial(browser.ask, "question", name="scheduler/affinity")
+    assert "the answer" in ask(step=1, choice="z")["error"]
+    assert ask(step=-1)["whole"]["head"]["experiment"]["options"]
+    assert ask(step=10**9)["whole"]["head"]["experiment"]["suggestion"]
+    browser.reply("leave")
+    assert browser.ask("state")["actions"] == []
+
+
+def test_an_empty_hand_in_is_refused():
+    """Without HTTPS, the kernel's folder is empty."""
+    connection = work.WorkConnection(Mock, work.WorkReport())
+
+    def hand_in():
+        connection.on_message(None, {"do": "save", "isHandIn": True}, [])
+        return connection.widget.send.call_args.args
+
+    reply, files = hand_in()
+    assert "nothing to hand in" in reply["text"] and not reply["succeeded"] and not files
+    Path("mine.yaml").write_text("kind: Pod", "utf-8")
+    reply, files = hand_in()
+    assert reply["succeeded"] and files
 
 
 def test_a_link_of_version_2_opens():

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-import functools
-import http.server
 import io
+import os
+import shutil
 import textwrap
-import threading
 import time
 import zipfile
 
 import pytest
 
-from tests.project.site.conftest import BELOW, LAPTOP, Files, find_outside_window
+from tests.project.site.conftest import BELOW, LAPTOP, Files, find_outside_window, serve
 from tests.project.site.test_lab import OLD_LINKS
+from tests.support.tidy import ROOT
 
 pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
 
@@ -66,6 +66,12 @@ DROP = """([name, text]) => {
   dataTransfer.items.add(new File([text], name));
   document.body.dispatchEvent(new DragEvent("drop", {dataTransfer, bubbles: true}));
 }"""
+UPDATE_AND_READ = """async () => {
+  const taken = new Promise(done => { navigator.serviceWorker.oncontrollerchange = done; });
+  await (await navigator.serviceWorker.register("sw.js")).update();
+  await taken;
+  return (await fetch("lesson")).json();
+}"""
 EVIL = "<img src=x onerror=\"document.title='ran'\">"
 
 
@@ -106,6 +112,7 @@ def copy_link(page):
     return page.evaluate("location.search + location.hash")
 
 
+@pytest.mark.sweep
 def test_an_image_is_built_deployed_and_shown_without_a_server(visit):
     visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
     page = visitor.live("play/")
@@ -201,6 +208,7 @@ def test_the_terminal_the_editor_and_a_link_to_a_past_step(visit):
     assert other.locator("#editor img").count() == 0
 
 
+@pytest.mark.sweep
 def test_links_from_b8b38ae_open(visit):
     page = visit(reduced_motion="reduce").live("play/" + OLD_LINKS["deployment"])
     assert page.inner_text(".kl-tabs [aria-pressed=true]") == "Scheduler"
@@ -212,6 +220,7 @@ def test_links_from_b8b38ae_open(visit):
     page.wait_for_selector("text=This link cannot be read: it is truncated or damaged.")
 
 
+@pytest.mark.sweep
 def test_checks_tick_off_and_progress_is_kept(visit, site):
     with zipfile.ZipFile(site / BELOW / "week3.zip", "w") as archive:
         archive.writestr("week3/more.yaml", TASK)
@@ -233,6 +242,7 @@ def test_checks_tick_off_and_progress_is_kept(visit, site):
     visit(reduced_motion="reduce").live("play/" + link).wait_for_selector("#solved")
 
 
+@pytest.mark.sweep
 def test_an_exam_ends_when_its_time_is_up(visit):
     visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
     with zipfile.ZipFile(archive := io.BytesIO(), "w") as files:
@@ -256,6 +266,7 @@ def test_an_exam_ends_when_its_time_is_up(visit):
     assert page.inner_text("#total").startswith("1/")
 
 
+@pytest.mark.sweep
 def test_a_pack_stays_in_the_browser(visit, site):
     visitor = visit(reduced_motion="reduce")
     page = visitor.live("play/")
@@ -270,38 +281,67 @@ def test_a_pack_stays_in_the_browser(visit, site):
     page.click("[data-item='packs/mine/more']")
     page.wait_for_selector("text=Let there be three.")
     # This is another origin, and it sends no CORS headers.
-    handler = functools.partial(Files, directory=str(site))
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
-        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-        far = f"http://127.0.0.1:{server.server_port}/"
+    with serve(site) as far:
         visitor.allowed.append(far)
         page.click("#open-catalog")
         page.click("#own summary")
         page.fill("[name=link]", f"{far}{BELOW}/index.yaml")
         page.press("[name=link]", "Enter")
         page.wait_for_selector("text=does not allow cross-origin requests (CORS)")
-        server.shutdown()
 
 
-def test_the_second_visit_needs_no_network(visit):
+def test_the_second_visit_needs_no_network_and_offers_the_last_ones_work(visit):
     """The service worker caches the files as they load, so nothing is downloaded twice."""
     Files.sent.clear()
     visitor = visit()
     page = visitor.live("play/")
     deadline = time.monotonic() + 60
     is_cached = "async url => Boolean(await caches.match(url))"
-    for name in ("", "play/", "gallery.mjs"):
+    for name in ("", "play/", "gallery.mjs", "gallery/tour/deploy/story.json"):
         while not page.evaluate(is_cached, visitor.served + name):
             assert time.monotonic() < deadline, f"{name} is not cached"
             page.wait_for_timeout(100)
-    assert [name for name in Files.sent if name.endswith(".zst")] == ["playground.zst"]
-    assert Files.sent.count("pyodide.asm.wasm") == 1
+    sent = [path.name for path in Files.sent]
+    assert [name for name in sent if name.endswith(".zst")] == ["playground.zst"]
+    assert sent.count("pyodide.asm.wasm") == 1
     # A query string is part of a module's address, because the module may read it.
     url = f"{visitor.served}worker.mjs?plain"
     assert page.evaluate("url => fetch(url).then(response => response.url)", url) == url
+    assert not page.is_visible("#last-visit")
+    enter(page, "echo mine > note; k create deployment kept --image=nginx", "kept created")
     visitor.context.set_offline(True)
     page.reload(wait_until="commit")
     page.wait_for_selector('html[data-kubelab="live"]')
     assert "Live" in page.inner_text("#state")
+    page.click("#resume")
+    page.wait_for_selector("text=Paused at your last visit's step.")
+    enter(page, "echo $(cat note) $(k get deploy -o name)", "mine deployment.apps/kept")
+    page.on("dialog", lambda dialog: dialog.accept())
+    page.click("#reset")
+    page.wait_for_function("!JSON.stringify(localStorage).includes('kept')")
     page.click("a.home")
-    page.wait_for_selector(".player .kl-option")
+    page.wait_for_selector(".player .kl")
+
+
+def test_a_new_version_does_not_take_old_files_from_the_http_cache(visit, tmp_path):
+    class Cached(Files):
+        def end_headers(self):
+            self.send_header("Cache-Control", "max-age=600")
+            super().end_headers()
+
+    (tmp_path / "course").mkdir()
+    shutil.copy(ROOT / "website/web/keep.js", tmp_path)
+    (tmp_path / "course/index.html").write_text("", "utf-8")
+    worker = (ROOT / "website/web/course-sw.js").read_text("utf-8")
+    # JupyterLite's part of the worker does this.
+    worker += "oninstall = () => skipWaiting(); onactivate = () => clients.claim();"
+    visitor = visit()
+    with serve(tmp_path, Cached) as address:
+        visitor.allowed.append(address)
+        visitor.page.goto(f"{address}course/")
+        for version in (1, 2):
+            texts = {"sw.js": worker.replace("{{version}}", str(version)), "lesson": str(version)}
+            for name, text in texts.items():
+                (tmp_path / "course" / name).write_text(text, "utf-8")
+                os.utime(tmp_path / "course" / name, (version * 1e8,) * 2)
+            assert visitor.page.evaluate(UPDATE_AND_READ) == version

@@ -25,6 +25,7 @@ NODE_PARTS = ("kubelet", "runtime", "kube-proxy")
 # The other names in the trace that a node stands for.
 HIDDEN_PARTS = ("kernel", "tools", "resolver", "kube-network-policies")
 PARTS_TOP, PART_HEIGHT, FOOTER_HEIGHT = 29, 20, 20
+PARTS_INSET, PARTS_GAP = 6, 3
 SWITCH_WIDTH = 30
 
 
@@ -173,7 +174,7 @@ def _draw_switch(picture: Picture, node: Box, name: str, *, is_on: bool) -> None
 def _draw_parts(picture: Picture, node: Box, data: Frame, name: str, runtime: str) -> None:
     """Draw a node's components in a row. If that is narrow, only one of them has its name."""
     names = [f"{role}/{name}" for role in NODE_PARTS]
-    stand_ins, room = data.get("stand_ins", {}), node.w - 20 - 8
+    stand_ins, room = data.get("stand_ins", {}), node.w - 2 * (PARTS_INSET + PARTS_GAP)
     full = [stand_ins.get(role, runtime if role == "runtime" else role) for role in NODE_PARTS]
     ranks = [
         (not is_lit(data, [one]), one not in data["stopped"], one != data["selection"][1])
@@ -181,11 +182,11 @@ def _draw_parts(picture: Picture, node: Box, data: Frame, name: str, runtime: st
     ]
     single = [title * (at == ranks.index(min(ranks))) for at, title in enumerate(full)]
     short = [stand_ins.get(role, role.removeprefix("kube-")) for role in NODE_PARTS]
-    for titles in (full, short, single):
-        widths = [measure_text(title, 12) + 6 for title in titles]
+    for titles in (full, [*full[:2], short[2]], short, single):
+        widths = [measure_text(title, 12) + 5 for title in titles]
         if sum(widths) <= room:
             break
-    x, spare = node.x + 10, min((room - sum(widths)) / 3, 12)
+    x, spare = node.x + PARTS_INSET, min((room - sum(widths)) / 3, 12)
     for one, title, width in zip(names, titles, widths, strict=True):
         box = Box(x, node.y + PARTS_TOP, max(width + spare, 6), PART_HEIGHT)
         state = get_state(data, one)
@@ -202,4 +203,4 @@ def _draw_parts(picture: Picture, node: Box, data: Frame, name: str, runtime: st
         if title:
             body += draw_label(box.w / 2, 14, title, box.w - 2, size=12, fill=ink, anchor="middle")
         add_component(picture, data, box, one, body)
-        x = box.right + 4
+        x = box.right + PARTS_GAP

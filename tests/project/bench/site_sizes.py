@@ -38,7 +38,7 @@ def measure(page, address, path):
         first = first or count_bytes(Files.sent)
     first = first or count_bytes(Files.sent)
     page.evaluate("for (const one of document.querySelectorAll('main > details')) one.open = true")
-    for image in page.locator("img[loading=lazy]:visible").all():
+    for image in page.locator("img[loading=lazy]:visible").element_handles():
         image.evaluate("image => { image.loading = 'eager'; return image.decode(); }")
     return first, count_bytes(Files.sent)
 

@@ -98,7 +98,9 @@ def test_the_live_cluster_shows_the_recorded_step(site, lesson):
         heads = [after["head"] for _, after in json.loads(file.read_bytes())[-1]["steps"]]
         for step in (len(heads) // 2, len(heads) - 1):
             live = browser.ask("question", name=name, step=step, choice="b")["whole"]["head"]
-            for key in ("sentence", "clock", "event"):
+            # The workbench adds the state of the traffic to the rest of the sentence.
+            assert live["sentence"]["what"] == heads[step]["sentence"]["what"], (name, step)
+            for key in ("clock", "event", "focus"):
                 assert live[key] == heads[step][key], (name, step)
         suggestion = {"suggestion": load(name).suggestion}
         assert live["experiment"] == heads[-1]["verdicts"]["b"] | suggestion

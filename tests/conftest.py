@@ -6,6 +6,7 @@ the test and explain how to install it.
 
 from __future__ import annotations
 
+import gc
 import os
 import shutil
 import sys
@@ -63,9 +64,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--update-golden", action="store_true", help="rewrite the golden files")
     parser.addoption(
         "--tier",
-        choices=("default", "rest", "all"),
+        choices=("default", "rest", "sweep", "all"),
         default="all",
-        help="run the default tier (see tests/support/tiers.py), the remaining tests, or both",
+        help="run one tier of the tests (see tests/support/tiers.py), or all of them",
     )
     parser.addoption(
         "--quick",
@@ -97,7 +98,7 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     if (tier := config.getoption("tier")) != "all":
-        dropped = {item for item in items if tiers.is_default(item) != (tier == "default")}
+        dropped = set(items) - tiers.split(items)[tier]
         config.hook.pytest_deselected(items=list(dropped))
         items[:] = [item for item in items if item not in dropped]
     if sys.platform == "emscripten":
@@ -106,6 +107,12 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
                 item.add_marker(pytest.mark.skip(reason="no processes or sockets in a browser"))
     if config.pluginmanager.hasplugin("xdist"):
         group_for_xdist(items)
+
+
+def pytest_collection_finish() -> None:
+    """Keep the garbage collector from scanning every test and module over and over."""
+    gc.collect()
+    gc.freeze()
 
 
 def group_for_xdist(items: list[pytest.Item]) -> None:

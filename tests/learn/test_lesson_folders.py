@@ -294,6 +294,7 @@ def run_lesson_test():
 
 
 @pytest.mark.native
+@pytest.mark.sweep
 def test_lesson_test_passes_a_copy_that_borrows_code_from_another_lesson(tmp_path, monkeypatch):
     assert "nb19_exercises.py" in scaffold.create_lesson(tmp_path / "jobs", "29")
     monkeypatch.chdir(tmp_path / "jobs")

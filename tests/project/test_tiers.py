@@ -10,7 +10,7 @@ import pytest
 import kubelab
 from kubelab import diy, views
 from kubelab.learn import catalog
-from tests.support import tiers
+from tests.support import samples, tiers
 from tests.support.make_outputs import list_notebooks
 from tests.support.tidy import ROOT
 
@@ -43,6 +43,12 @@ def collected():
 def test_every_entry_selects_a_test(collected):
     entries = (*tiers.FILES, *tiers.TESTS)
     assert [each for each in entries if f"tests/{each.rstrip('*')}" not in collected] == []
+
+
+def test_every_sample_names_a_test():
+    for file, starts in samples.SAMPLES.items():
+        source = (ROOT / "tests" / file).read_text("utf-8")
+        assert [start for start in starts if f"def test_{start}" not in source] == [], file
 
 
 def test_every_package_is_tested(collected):

@@ -39,6 +39,7 @@ def future(story: Cluster) -> Cluster:
 
 @settings(max_examples=25)
 @given(data=st.data())
+@pytest.mark.sweep
 def test_forks_at_any_event_produce_identical_traces(story: Cluster, data: st.DataObject) -> None:
     full = list(story.trace)
     at = data.draw(st.integers(1, len(full)))

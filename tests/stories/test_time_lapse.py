@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from kubelab import Cluster
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import SECOND
@@ -74,6 +76,7 @@ def seen(cluster: Cluster) -> list[Any]:
     return [plain(obj) for kind in kinds for obj in cluster.list(kind, namespace=None)]
 
 
+@pytest.mark.sweep
 def test_skipped_and_full_runs_produce_the_same_objects() -> None:
     quick, played = ran(7300, quick=True), ran(7300, quick=False)
     passed = [event for event in quick.trace if event.verb == "lapse"]

@@ -1,12 +1,15 @@
 """Define the default tier: a fixed set of tests that needs only the `test` extra.
 
-`--tier=default` runs these tests, and `--tier=rest` runs all the others. `test_tiers.py` checks
-that the tier touches every package, view, lesson and lab. Paths are relative to `tests`.
+`--tier=default` runs these tests, and `--tier=rest` runs the others, except for the long
+variations in `--tier=sweep` (see `samples.py`). `test_tiers.py` checks that the default tier
+touches every package, view, lesson and lab. Paths are relative to `tests`.
 """
 
 from __future__ import annotations
 
 from fnmatch import fnmatchcase
+
+from tests.support import samples
 
 # The tier includes the tests in these files, unless they have one of the markers below.
 FILES = """
@@ -61,7 +64,7 @@ views/test_frames.py
 views/test_picture.py
 views/test_view.py
 """.split()  # noqa: SIM905
-EXCLUDED_MARKERS = {"browser", "native", "pyodide", "skipif", "slow"}
+EXCLUDED_MARKERS = {"browser", "native", "pyodide", "skipif", "slow", "sweep"}
 # It also includes the tests whose names match these patterns, whatever their markers are.
 TESTS = {
     "explain/laws/test_laws.py": "test_a_quick_sample*",
@@ -98,3 +101,11 @@ def is_default(item) -> bool:
         return True
     markers = {marker.name for marker in item.iter_markers()}
     return not markers & EXCLUDED_MARKERS and any(fnmatchcase(file, each) for each in FILES)
+
+
+def split(items) -> dict[str, set]:
+    """Return the tests of each tier."""
+    default = {item for item in items if is_default(item)}
+    others = [item for item in items if item not in default]
+    sweep = samples.find_left_out(others)
+    return {"default": default, "rest": set(others) - sweep, "sweep": sweep}

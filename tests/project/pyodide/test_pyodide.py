@@ -1,7 +1,7 @@
 """The test suite passes in Pyodide, so that kubelab can run in a browser kernel.
 
-Pyodide is twice as slow, and every test already runs on native Python. A fixed third of the test
-files therefore runs in Pyodide, and a twelfth of the files that run long cluster simulations. A
+Pyodide is twice as slow, and every test already runs on native Python. A fixed ninth of the test
+files therefore runs in Pyodide, and fewer of the files that run long cluster simulations. A
 cluster behaves the same on every Python, which `test_trace_hash.py` verifies. `.ci/sweep` runs
 all files.
 """
@@ -18,7 +18,7 @@ import pytest
 from tests.project.pyodide import prepare
 from tests.support.tidy import ROOT
 
-EVERY = int(os.environ.get("KUBELAB_EVERY", "3"))
+EVERY = int(os.environ.get("KUBELAB_EVERY", "9"))
 
 
 @pytest.mark.pyodide

@@ -42,6 +42,7 @@ def test_planted_difference_is_detected() -> None:
 
 @pytest.mark.slow
 @pytest.mark.native
+@pytest.mark.sweep
 def test_responses_match_a_live_control_plane() -> None:
     if lacking := control_plane.missing():
         pytest.skip(lacking)

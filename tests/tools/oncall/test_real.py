@@ -15,6 +15,7 @@ FEW = ["selector-and-cpu"]
 
 @pytest.mark.slow
 @pytest.mark.native
+@pytest.mark.sweep
 def test_answers_hold_on_a_real_control_plane() -> None:
     if lacking := control_plane.missing():
         pytest.skip(lacking)

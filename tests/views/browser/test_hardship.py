@@ -150,6 +150,7 @@ def restored(page: Any, count: int) -> None:
     pytest.fail("the widgets of the notebook are not found")
 
 
+@pytest.mark.sweep
 def test_two_browsers_see_one_cluster(notebook: Notebook) -> None:
     """A step in either browser updates every view in the other."""
     # A page restores all of its kernel's widgets, including those from earlier tests.

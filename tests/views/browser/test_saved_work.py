@@ -112,6 +112,7 @@ def test_work_comes_back_from_the_browser_and_from_the_download(lab, tmp_path):
     wait_for_text(page, ".kubelab-still", "✎ your answer")
 
 
+@pytest.mark.sweep
 def test_the_copy_is_updated_without_the_notice_and_in_a_new_page(lab):
     page = launch(lab, "wednesday")
     wait_for_text(page, "[data-work]", "This Binder session is temporary")

@@ -111,7 +111,7 @@ class InspectionMixin(Timeline):
             'etcd updates key /registry/pods/default/client at revision ...'
         """
         resolved_event = self.event(event)
-        return describe_event(resolved_event, self.world.components.get(resolved_event.target))
+        return describe_event(resolved_event, self.world.components.peek(resolved_event.target))
 
     def logs(self, component: str, tail: int | None = None) -> str:
         """Return the log of a component, whether or not it runs in a pod.

@@ -115,6 +115,11 @@ class ComponentMap(dict[str, "Component"]):
         share.holders.pop(self.token, None)
         return part
 
+    def peek(self, name: str) -> Component | None:
+        """Return a component without copying it. Do not modify or keep it."""
+        part: Component | SharedComponent | None = dict.get(self, name)
+        return part.part if isinstance(part, SharedComponent) else part
+
     def peek_items(self) -> Iterator[tuple[str, Component]]:
         """Yield each name and component without copying. Do not modify or keep the components."""
         part: Any

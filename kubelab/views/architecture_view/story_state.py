@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import weakref
+from functools import cached_property
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.errors import ApiError
@@ -102,13 +103,17 @@ class StoryState:
                 if one.is_user:
                     self.written[one.subject] = one
 
+    @cached_property
+    def _first_snapshot(self) -> SnapshotLike:
+        return self.cluster.at(event=self.origin)
+
     def list_originals(self, kind: str) -> Objects:
         """Return the objects of a kind as they were before the story."""
         if self.has_begun and kind not in self._originals:
-            self._originals[kind] = read_kind(self.cluster.at(event=self.origin), kind)
+            self._originals[kind] = read_kind(self._first_snapshot, kind)
         return self._originals.get(kind, {})
 
     def find_original(self, subject: Subject) -> Obj | None:
         if subject.kind == "Key":
-            return read_subject(self.cluster.at(event=self.origin), subject)
+            return read_subject(self._first_snapshot, subject)
         return self.list_originals(subject.kind).get(subject)

@@ -7,6 +7,7 @@ the actor, its color and the time.
 from __future__ import annotations
 
 import re
+from itertools import islice
 from typing import Any
 
 from kubelab.api.client.reasons import IDLE
@@ -132,7 +133,7 @@ def describe_event(cluster: ClusterLike, focus: int, sentence: str = "") -> dict
         "move-daemon-pods",
     ):
         namespace = str(event.detail.get("key")).partition("/")[0]
-        later = cluster.trace[focus : focus + MAX_REQUEST_EVENTS]
+        later = islice(cluster.trace.iter_from(focus), MAX_REQUEST_EVENTS)
         is_refused = any(one.cause == focus and is_refusal(one) for one in later)
         # With a quota, admission has yet to decide whether the pods fit.
         if is_refused or cluster.at(event=focus).list("ResourceQuota", namespace):

@@ -6,6 +6,10 @@ import { renderTask } from "./markup.js";
 
 const ENDED = "Another action has ended this edit. Open the file again to go on with your text.";
 
+// `kubectl edit` invents a new file name each time, so its draft belongs to the object's UID.
+const getDraftKey = ({ title, text }) =>
+  (title.includes("/kubectl-edit-") && text.match(/^ {2}uid: .*/m)?.[0]) || title;
+
 export function createEditorPanel(root, send, onResize) {
   const title = make("b");
   const buttons = make("span", { class: "kl-controls" });
@@ -19,7 +23,7 @@ export function createEditorPanel(root, send, onResize) {
     hidden: "",
   });
   box.append(make("div", { class: "kl-editor-bar" }, title, buttons), note, body);
-  // The unsaved texts that had to make way for another one, by their title.
+  // The unsaved texts that had to make way for another one.
   const drafts = new Map();
   let current = null,
     original = "",
@@ -48,8 +52,9 @@ export function createEditorPanel(root, send, onResize) {
   }
   // `actions` has a function of the text for each button. Ctrl+S uses the first.
   function open(file, actions) {
-    if (isChanged()) drafts.set(current.title, editor.text);
+    if (isChanged()) drafts.set(getDraftKey(current), editor.text);
     current = file;
+    onChecked = null;
     original = file.text.replace(/\r\n?/g, "\n");
     title.textContent = file.title;
     note.replaceChildren();
@@ -64,8 +69,8 @@ export function createEditorPanel(root, send, onResize) {
     buttons.replaceChildren(button("Cancel", cancel), ...own);
     box.hidden = false;
     editor.input.dataset.input = "text";
-    editor.open(drafts.get(file.title) ?? file.text, file.isYaml);
-    drafts.delete(file.title);
+    editor.open(drafts.get(getDraftKey(file)) ?? file.text, file.isYaml);
+    drafts.delete(getDraftKey(file));
     onResize();
     editor.focus();
     // A stored object begins with many lines that are rarely edited.

@@ -362,6 +362,7 @@ class MilestoneKind(Enum):
         "Exit",
         {
             "is_found": "{actor} find{v} {who} dead, with {note}",
+            "is_sidecar": "The sidecar exits with {note} in {who}",
             "is_init": "The init container exits with {note} in {who}",
             "": "The container exits with {note} in {who}",
         },

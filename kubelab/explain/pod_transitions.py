@@ -19,6 +19,7 @@ from kubelab.explain.transitions import (
     get_container,
     list_container_statuses,
 )
+from kubelab.node.kubelet.pod.container_actions import is_sidecar
 from kubelab.sim.tree import EMPTY
 
 # The fields of a pod that can cause these errors of the operating system.
@@ -133,15 +134,17 @@ def _get_end(status: Obj) -> Obj:
 def _read_exit(old: Obj, new: Obj, status: Obj) -> Transition:
     ended, stored = _get_end(status), old.get("status")
     is_init = status in (get(new, "status", "initContainerStatuses") or ())
-    if is_init and not ended.get("exitCode"):
+    container = get_container(new, status["name"])
+    if is_init and not is_sidecar(container) and not ended.get("exitCode"):
         return Transition(MilestoneKind.INIT_DONE, status["name"])
     # The node controller clears only Ready when a kubelet falls silent.
     was_silent = is_true(stored, "ContainersReady") and not is_true(stored, "Ready")
     is_oom = ended.get("reason") == "OOMKilled"
-    limit = get(get_container(new, status["name"]), "resources", "limits", "memory")
+    limit = get(container, "resources", "limits", "memory")
     values = Obj(
         container=status["name"],
         is_init=is_init,
+        is_sidecar=is_init and is_sidecar(container),
         is_found=was_silent or ended.get("reason") == "Unknown",
         is_oom=is_oom,
         memory_limit=limit if is_oom else None,

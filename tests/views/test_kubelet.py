@@ -235,6 +235,34 @@ def test_a_changed_configmap_reaches_the_files_but_not_the_variables(cluster):
     assert str(cluster.kubectl("exec app -- sh -c 'cat /a/A /b; echo $A'")).strip() == "211"
 
 
+def test_a_label_outdates_no_variables_and_a_missing_source_gives_none(cluster):
+    cluster.kubectl("create configmap app --from-literal=A=1")
+    sources = [{"configMapRef": {"name": name, "optional": True}} for name in ("app", "absent")]
+    cluster.apply(pod("app", image="nginx", container={"envFrom": sources}))
+    cluster.run(8)
+    cluster.kubectl("label configmap app team=a")
+    volumes = views.kubelet(cluster, "app").run(1).frame["interior"]["volumes"]
+    assert [one["text"] for one in volumes[:2]] == ["as variables", "does not exist"]
+
+
+def test_a_restart_that_cannot_pull_its_image_is_not_called_a_crash(cluster):
+    cluster.kubectl("run app --image=nginx")
+    cluster.run(20)
+    cluster.kubectl("set image pod/app app=nginx:nope")
+    view = views.kubelet(cluster, "app")
+    for _ in range(4):
+        assert "nginx:nope cannot be pulled" in view.run(15).frame["interior"]["note"]
+
+
+def test_a_killed_sidecar_is_called_a_sidecar(cluster):
+    sidecar = {"name": "proxy", "image": "redis", "restartPolicy": "Always"}
+    cluster.apply(pod("app", image="nginx", initContainers=[sidecar]))
+    cluster.run(20)
+    cluster.faults.kill_container("default/app", "proxy")
+    titles = [one.title for one in views.kubelet(cluster, "app").run(5).chapters]
+    assert "The sidecar exits with code 137 in pod app" in titles
+
+
 @pytest.mark.parametrize("width", [340, 720, 1240])
 def test_a_failing_container_is_never_among_those_that_are_folded(cluster, width):
     manifest = pod("app", restartPolicy="Never")

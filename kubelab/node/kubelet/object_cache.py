@@ -10,13 +10,16 @@ Upstream: pkg/kubelet/util/manager, which watches each referenced object, and pk
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
+from zlib import crc32
 
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of
 from kubelab.api.origins import find_write_after
 from kubelab.api.rest import Response, build_url, resolve_kind
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.tree import memoize_by_identity
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.kubelet import Kubelet
@@ -207,9 +210,16 @@ class ObjectCache:
             return
         uid, _, reply = waiter
         if worker := self.kubelet.workers.get(uid):
-            use = [PURPOSES.get(reply, "container"), f"{kind} {name}", get_resource_version(obj)]
+            use = [PURPOSES.get(reply, "container"), f"{kind} {name}", hash_contents(obj)]
             pods = self.kubelet.world.detail.get("fetched_for", {})
             self.kubelet.note(fetched_for={**pods, worker.key: [*pods.get(worker.key, ()), use]})
+
+
+@memoize_by_identity
+def hash_contents(obj: Obj) -> str:
+    """Identify the data of a Secret or a ConfigMap, which a change to its labels leaves alone."""
+    contents = [obj.get(field) or {} for field in ("data", "binaryData")]
+    return f"{crc32(json.dumps(contents, sort_keys=True).encode()):08x}"
 
 
 def get_resource_version(obj: Obj | None) -> str:

@@ -57,7 +57,7 @@ def describe_change(change: FieldChange) -> str:
         old, new = old.splitlines(), new.splitlines()
     if isinstance(old, list) and isinstance(new, list):
         old, new = [one for one in old if one not in new], [one for one in new if one not in old]
-    before, after = format_value(old), format_value(new)
+    before, after = ('""' if one == "" else format_value(one) for one in (old, new))
     if name == "image":
         before, after = _shorten_images(before, after)
     if before and after:

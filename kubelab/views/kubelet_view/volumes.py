@@ -8,7 +8,7 @@ from typing import TypedDict
 from kubelab.api.clusterlike import SnapshotLike
 from kubelab.api.objects import Obj, namespace_of
 from kubelab.explain.past import find_object
-from kubelab.node.kubelet.object_cache import get_resource_version
+from kubelab.node.kubelet.object_cache import hash_contents
 from kubelab.node.kubelet.pod import env
 from kubelab.node.kubelet.volume.contents import get_volume_type, get_volumes
 from kubelab.sim.reasons import Hold, Subject
@@ -129,11 +129,14 @@ class VolumeReader:
         row["source"] = list(source) if stored else []
         if row["state"] == "failed" and not stored:
             row["text"] = "does not exist"
+        elif row["state"] == "ready" and not (stored or copy or self.life.is_restored):
+            # The reference is optional.
+            row["state"], row["text"] = "absent", "does not exist"
         elif row["state"] != "ready" or copy is None:
             return row
         elif stored is None:
             row["text"], row["mark"] = f"deleted, {noun} stay", CHANGED
-        elif get_resource_version(stored) != copy.version:
+        elif hash_contents(stored) != copy.version:
             row["text"], row["mark"] = f"{noun} not updated", CHANGED
         elif copy.updated >= self.start:
             row["text"], row["mark"] = f"{noun} updated", CHANGED

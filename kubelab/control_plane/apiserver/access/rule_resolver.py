@@ -197,7 +197,9 @@ def get_role_key(reference: Obj, namespace: str) -> str:
 def _iter_binding_grants(key: str, binding: Obj) -> Iterator[tuple[tuple[Subject, str], Grant]]:
     """Yield a binding's grant to each of its subjects."""
     namespace = namespace_of(binding)
-    role, kind = binding["roleRef"], "RoleBinding" if namespace else "ClusterRoleBinding"
+    # A direct write to etcd skips validation.
+    role = binding.get("roleRef") or Obj()
+    kind = "RoleBinding" if namespace else "ClusterRoleBinding"
     binding_name = f"{namespace}/{name_of(binding)}".lstrip("/")
     for subject in binding.get("subjects") or NOTHING:
         name, who = subject.get("name", ""), f'{subject.get("kind")} "{subject.get("name")}"'

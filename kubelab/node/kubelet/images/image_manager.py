@@ -254,19 +254,25 @@ class ImagePuller:
         worker = self.kubelet.workers.get(request.uid)
         if worker is not None:
             self.kubelet.note(pod=worker.key)
+            if answer.ok:
+                worker.restarting.pull_failures.pop(request.container, None)
             worker.dispatch_response(request.epoch, request.reply, answer)
 
     def _fail_pull(
         self, request: ImageRequest, reason: str, message: str, retry_ns: int = 10 * SECOND
     ) -> None:
         key, now = self._get_backoff_key(request), self.kubelet.now
+        error = self.errors.get(key, message)
+        if worker := self.kubelet.workers.get(request.uid):
+            failure = Obj(image=request.image, state=reason, message=error)
+            worker.restarting.pull_failures[request.container] = failure
         self._hold(
             request,
             "pull failed",
             f"start/{request.container}",
             until_ns=now + (self.backoff.get_remaining_ns_since_update(key, now) or retry_ns),
             state=reason,
-            message=self.errors.get(key, message),
+            message=error,
         )
         self._reply(request, CallResult(False, PullFailure(reason, message, retry_ns), message))
 

@@ -14,7 +14,7 @@ import json
 from typing import TYPE_CHECKING
 
 from kubelab.api import durations
-from kubelab.api.objects import EMPTY, NOTHING, get, name_of, namespace_of
+from kubelab.api.objects import EMPTY, NOTHING, Obj, get, name_of, namespace_of
 from kubelab.node.kubelet.pod import container_actions
 from kubelab.node.runtime.cri.api import EXITED, ContainerStatus
 from kubelab.sim.kernel import SECOND
@@ -34,6 +34,8 @@ class ContainerRestarter:
         self.ended: dict[str, ContainerStatus] = {}
         # For each name, the ID of the exited container in backoff and the time of the last Event.
         self.told: dict[str, tuple[str, int]] = {}
+        # The values of the hold for each container whose last start has failed to get its image.
+        self.pull_failures: dict[str, Obj] = {}
 
     @property
     def bounded(self) -> bool:
@@ -71,6 +73,25 @@ class ContainerRestarter:
         size = json.dumps(container.get("resources") or {}, sort_keys=True)
         return f"{self.worker.uid}/{name}/{container.get('image', '')}/{size}"
 
+    def _hold(self, name: str, before: ContainerStatus, seconds: float, until_ns: int) -> None:
+        """Record what the backoff is for. A restart that cannot pull its image also counts."""
+        worker, slot = self.worker, f"start/{name}"
+        entry = container_actions.find_container(worker.pod, name)
+        failure = self.pull_failures.get(name)
+        if entry and failure and failure["image"] == entry[0].get("image"):
+            worker.hold("pull failed", slot, until_ns=until_ns, container=name, **failure)
+            return
+        worker.hold(
+            "crash back-off",
+            slot,
+            until_ns=until_ns,
+            container=name,
+            exit_code=before.exit_code,
+            exit_reason=before.reason,
+            seconds=seconds,
+            **worker.stopping.get_kill_values(name),
+        )
+
     def _back_off(self, name: str, before: ContainerStatus, left_ns: int) -> None:
         """Delay a restart, record an Event, and report CrashLoopBackOff from the next pass on."""
         worker, now = self.worker, self.worker.kubelet.now
@@ -89,16 +110,7 @@ class ContainerRestarter:
         was_killed = worker.get_latest_containers().get(name, before).id != before.id
         left_seconds = wait if was_killed else left_ns / SECOND
         worker.kubelet.note(container=name, waits_seconds=wait, left_seconds=left_seconds)
-        worker.hold(
-            "crash back-off",
-            f"start/{name}",
-            until_ns=now + round(left_seconds * SECOND),
-            container=name,
-            exit_code=before.exit_code,
-            exit_reason=before.reason,
-            seconds=wait,
-            **worker.stopping.get_kill_values(name),
-        )
+        self._hold(name, before, wait, now + round(left_seconds * SECOND))
         if worker.waiting.get(name) != ("CrashLoopBackOff", text):
             worker.waiting[name] = ("CrashLoopBackOff", text)
             left_ns = min(left_ns, SECOND)

@@ -53,7 +53,7 @@ def _reconcile_object(session: Session, target: Target) -> None:
     extra: list[Any] = []
     if live is None:
         operation, result, missing = "create", desired, wanted
-    elif field == "subjects" and live["roleRef"] != desired["roleRef"]:
+    elif field == "subjects" and live.get("roleRef") != desired.get("roleRef"):
         operation, result, missing = "recreate", desired, []
     else:
         missing, extra = (

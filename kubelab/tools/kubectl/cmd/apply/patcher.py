@@ -53,7 +53,7 @@ def check_kind(call: Call, obj: Obj, objects: list[Obj]) -> None:
         return
     for other in objects:
         spec = other.get("spec") or {}
-        if spec.get("group") == group and get(spec, "names", "kind") == kind:
+        if get(spec, "group") == group and get(spec, "names", "kind") == kind:
             return
     kind_for(call, obj)
 

@@ -37,7 +37,6 @@ export class Catalog {
       event.preventDefault();
       this.addLink(event.target.link.value.trim());
     };
-    // A file that is dropped on the editor is text for it, not a pack.
     const isPack = (event) => event.dataTransfer?.types.includes("Files");
     addEventListener("dragover", (event) => isPack(event) && event.preventDefault());
     addEventListener("drop", (event) => {

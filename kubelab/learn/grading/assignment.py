@@ -47,7 +47,7 @@ class GradedItem(NamedTuple):
 
     @property
     def is_personal(self) -> bool:
-        """Whether only an attempt with the roster's seed earns a mark."""
+        """Whether only a replayed attempt with the roster's seed earns a mark."""
         return Path(self.location).parent == course.CORE_FOLDER / course.PROJECT
 
 

@@ -23,7 +23,7 @@ from kubelab.learn.packs.verdicts import (
 NOT_ATTEMPTED = "Not attempted."
 UNCHECKABLE = "The answer could not be checked."
 INVALID = "The answer is not valid."
-NOT_RUN = "To run it, grade again with --run-code, in a container."
+NOT_RUN = "To run it, grade again without --replay-only, in a container."
 USED_SOLUTION = "The sample solution was opened."
 # Code that worked for the student can raise these here, for example because it needs a file that
 # was not handed in, or because they ran the cells in another order.

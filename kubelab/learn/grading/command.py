@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
-from kubelab.learn.grading import feedback, handins, lms, reports, submissions
+from kubelab.learn.grading import feedback, lms, reports, submissions
 from kubelab.learn.grading.assignment import (
     EXAMPLES,
     Assignment,
@@ -33,7 +33,7 @@ from kubelab.sim.plurals import format_count
 
 WARNING = (
     "Notebooks, Python files and links contain code, which grading runs with your permissions. "
-    "Grade them in a container."
+    "Grade them in a container, or pass --replay-only."
 )
 GRADEBOOK = "gradebook.csv"
 REPORTS = {
@@ -89,10 +89,10 @@ def build_parser() -> argparse.ArgumentParser:
         help="only show how the files match the students and their seeds",
     )
     parser.add_argument(
-        "--run-code",
-        action=argparse.BooleanOptionalAction,
-        help="run the students' Python with your permissions, or only replay their commands "
-        "(default: run it, unless the assignment has only core lessons and the project)",
+        "--replay-only",
+        action="store_true",
+        help="never run the students' Python, which otherwise runs with your permissions if an "
+        "answer needs it; such answers go to review",
     )
     parser.add_argument(
         "--time-limit",
@@ -302,15 +302,13 @@ def _grade_class(
     # This module needs POSIX, so it is imported only after that has been checked.
     from kubelab.learn.grading.process import Grader
 
-    runs_code = arguments.run_code
-    if runs_code is None:
-        runs_code = not all(item.is_core for item in assignment.items)
-    files = [
-        file for student in students for one in student.submissions for file in one.files.items()
-    ]
-    if runs_code and any(handins.may_run_code(*file) for file in files):
-        _warn(WARNING)
-    grader = Grader(assignment.items, arguments.time_limit, arguments.memory_limit << 20, runs_code)
+    grader = Grader(
+        assignment.items,
+        arguments.time_limit,
+        arguments.memory_limit << 20,
+        runs_code=not arguments.replay_only,
+        on_first_code=partial(_warn, WARNING),
+    )
     possible = reports.format_points(sum(item.points for item in assignment.items))
     width, results = max(_count_columns(student.name) for student in students), []
     with ThreadPoolExecutor(arguments.jobs) as pool:

@@ -17,7 +17,7 @@ from kubelab.learn.grading.assignment import GradedItem, is_mentioned
 from kubelab.learn.grading.results import Mark, Outcome, flag_item
 from kubelab.learn.grading.roster import fold_name
 from kubelab.learn.grading.submissions import Files
-from kubelab.learn.packs import attempts, packs, progress
+from kubelab.learn.packs import attempts, course, packs, progress
 from kubelab.learn.packs.attempts import Attempt
 from kubelab.sim.storage import NewerVersionError
 
@@ -59,6 +59,12 @@ class HandIn(NamedTuple):
     def is_code(self) -> bool:
         return self.format in ("notebook", "script")
 
+    def keep_items(self, items: Sequence[GradedItem]) -> HandIn:
+        """Return the hand-in with only these items, and only their work in views."""
+        ids = {item.id for item in items}
+        work = tuple(attempt for attempt in self.attempts if attempt.item in ids)
+        return self._replace(items=tuple(items), attempts=work)
+
 
 def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandIn], Outcome]:
     """Return what to grade, and the flags and notes for the files that cannot be graded."""
@@ -85,7 +91,7 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
         if not text.strip():
             unplanned["empty"].append(name)
         elif format_ == "notebook" or format_ == "script":
-            if _is_other_lesson(name, text, items):
+            if is_other_lesson(name, text, items):
                 unplanned["other lesson"].append(name)
             else:
                 hand_ins.append(HandIn(format_, (name,), tuple(items)))
@@ -169,13 +175,6 @@ def detect_format(name: str, text: str) -> Format | None:
     return FORMATS.get(suffix)
 
 
-def may_run_code(name: str, path: Path) -> bool:
-    """Check whether grading a file could run Python, as a link does that builds an app."""
-    text = manifests.decode_text(path.read_bytes())
-    format_ = detect_format(name, text)
-    return format_ in ("notebook", "script") or (format_ == "links" and "://" in text)
-
-
 def _is_note(name: str, text: str) -> bool:
     """Recognize prose, such as a message to the teacher."""
     return name.lower().endswith(NOTE_SUFFIXES) and not (
@@ -221,9 +220,12 @@ def _list_course_fingerprints() -> dict[str, list[str]]:
     return course_files.list_fingerprints(course)
 
 
-def _is_other_lesson(name: str, text: str, items: Sequence[GradedItem]) -> bool:
+def is_other_lesson(name: str, text: str, items: Sequence[GradedItem]) -> bool:
     """Recognize a complete notebook of the course that has nothing to do with this assignment."""
     file = PurePosixPath(name).name
+    if file == course.NOTEBOOK_FILES[course.PROJECT] and f'"{course.PROJECT}/' not in text:
+        # Students also give this name to notebooks of their own.
+        return False
     # Most lessons contain some word of a challenge's ID, such as 07 or pending.
     candidates = [item for item in items if item.id in text or not _is_in_course(item)]
     shipped = (*COURSE.rglob("*.ipynb"), *map(PurePosixPath, _list_course_fingerprints()))

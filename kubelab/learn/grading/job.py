@@ -112,6 +112,10 @@ class Job:
         )
         return flag_item(item, reason, is_fallback=mark.share < 1)
 
+    def record_refused_code(self) -> None:
+        """Record that the hand-in has Python that this job may not run."""
+        self._append("needs code")
+
     def record_end(self) -> None:
         """Record that the whole hand-in was graded."""
         self._append("end")
@@ -131,6 +135,7 @@ class Job:
     def read_outcome(self, failure: str) -> Outcome:
         """Read the log, skipping damaged lines. If it has no end, flag the items with `failure`."""
         marks, notes, seed, has_ended = [], [], None, False
+        needs_code = False
         with suppress(OSError):
             for line in Path(self.log).read_bytes().splitlines():
                 with suppress(ValueError, RecursionError):
@@ -151,10 +156,12 @@ class Job:
                             notes.append(text[:MAX_TEXT_LENGTH])
                         case ["seed", int(number)]:
                             seed = number
+                        case ["needs code"]:
+                            needs_code = True
                         case ["end"]:
                             has_ended = True
         if not has_ended:
             notes.insert(0, self.describe(failure))
             marks += [flag_item(item, notes[0]) for item in self.items]
         # The latest attempt comes first, so that its reason is shown if all of them fail.
-        return Outcome(marks[::-1], notes[:MAX_NOTES], seed)
+        return Outcome(marks[::-1], notes[:MAX_NOTES], seed, needs_code)

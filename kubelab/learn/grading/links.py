@@ -7,6 +7,7 @@ import json
 import re
 import zlib
 from functools import partial
+from typing import NoReturn
 
 from kubelab.cluster import Cluster
 from kubelab.learn.grading import checks
@@ -15,6 +16,7 @@ from kubelab.learn.grading.job import Job
 from kubelab.learn.grading.results import Mark, flag_item
 from kubelab.learn.grading.tasks import AssignedTasks
 from kubelab.learn.playground.session import Playground
+from kubelab.node.programs.pyapp import compiler
 
 # The address itself is never opened. Everything that a replay needs is in its fragment.
 FRAGMENT = re.compile(r"://[^\s#]*#([\w-]{8,})", re.ASCII)
@@ -54,7 +56,8 @@ def grade_links(job: Job, text: str) -> None:
         # The task comes from the assignment, never from a path or a pack that the link names.
         start["item"] = item.location
         link.pop("pack", None)
-        job.grade(item, partial(_grade_link, item, link, job.runs_code), seed=0)
+        check = _grade_link if job.runs_code else partial(_grade_without_apps, job)
+        job.grade(item, partial(check, item, link))
 
 
 def _decode(fragment: str) -> tuple[dict[str, object], dict[str, object]]:
@@ -71,18 +74,36 @@ def _decode(fragment: str) -> tuple[dict[str, object], dict[str, object]]:
     return link, start
 
 
-def _grade_link(item: GradedItem, link: dict[str, object], runs_code: bool) -> Mark:
+def _grade_without_apps(job: Job, item: GradedItem, link: dict[str, object]) -> Mark:
+    """Grade a link, but keep its Python apps from starting, in the replay and in the checks."""
+    refused: list[str] = []
+
+    def refuse(source: object, path: str) -> NoReturn:
+        if not refused:
+            job.record_refused_code()
+        refused.append(path)
+        raise PermissionError("a replay does not run Python")
+
+    original, vars(compiler)["compile_source"] = compiler.compile_source, refuse
+    try:
+        mark = _grade_link(item, link)
+    finally:
+        vars(compiler)["compile_source"] = original
+    if refused:
+        return checks.doubt_failure(item, mark, f"The link builds a Python app. {checks.NOT_RUN}")
+    return mark
+
+
+def _grade_link(item: GradedItem, link: dict[str, object]) -> Mark:
     playground = Playground(Cluster(1))
     try:
-        replay = playground.on_restore(link, trusted=runs_code)
+        replay = playground.on_restore(link, trusted=True)
     except ValueError as error:
         return flag_item(item, f"The link could not be replayed: {error}.")
     assert playground.session is not None
     if playground.session.entry.shown:
         return Mark(item.id, 0, checks.USED_SOLUTION, checks.USED_SOLUTION)
     mark = checks.grade_task(item, playground.session.stage)
-    if playground.blocked_python:
-        return checks.doubt_failure(item, mark, f"The link builds a Python app. {checks.NOT_RUN}")
     if replay["differs"]:
         doubt = "The link replays differently, so it may be from another release or pack."
         return checks.doubt_failure(item, mark, doubt)

@@ -37,7 +37,14 @@ from kubelab.learn.packs.stage import Stage
 
 WIDGET_MIME_TYPE = "application/vnd.jupyter.widget-view+json"
 OPENS_TASK = re.compile(r"""(?:practice|challenge)\(\s*["']?([^"',)]*)""")
-SHOWS_TASK = re.compile(r"^(?:learn\.)?(?:practice|challenge)\([^()]*\)(?!\.)", re.M)
+# A statement that only displays a task, so that no other code can reach it.
+SHOWS_TASK = re.compile(r"^(?:\w+\.)*(?:practice|challenge)\([^()]*\)[ \t;\r]*(?:#.*)?$", re.M)
+# A call or an alias of a function that opens a task, with the task's ID if that is written out.
+KEEPS_TASK = re.compile(
+    r"""\b(?:practice|challenge)(?:\(\s*["']([^"']+/[^"']+)["']\s*[,)]|\s*\(| +as\b)"""
+    r"|= *(?:\w+\.)*(?:practice|challenge)\s*$",
+    re.M,
+)
 REPLACES_CLUSTER = re.compile(r"^c = |\bexperiment\(|--experiment\b", re.M)
 # Code that says which exercise, task or lab it is for.
 STATES_PURPOSE = re.compile(r"\b(?:check|practice|challenge)\(|\bdiy\b")
@@ -115,9 +122,9 @@ class CodeGrader:
             # The student may have run a cell twice, or removed one, before this work.
             if work.pending and self._repeat(work, to_end=True) and work.item.id in self.answers:
                 answer = self.answers[work.item.id]
-                self._submit(work.item, answer)
+                self.job.grade(work.item, partial(self._grade_answer, work.item, answer))
         for stage, item in self.stages.items():
-            self.job.grade(item, partial(self._grade_final_state, item, stage), stage.seed)
+            self.job.grade(item, partial(self._grade_final_state, item, stage))
         for item in self.job.items:
             if item.kind == "lab" and (program := self._find_component(item.location)):
                 self.job.grade(
@@ -211,7 +218,7 @@ class CodeGrader:
         if item := self.stages.get(stage):
             if work := self.view_work.get(item.id):
                 self._repeat(work)
-            self.job.grade(item, partial(checks.grade_task, item, stage), stage.seed)
+            self.job.grade(item, partial(checks.grade_task, item, stage))
 
     def _grade_final_state(self, item: GradedItem, stage: Stage) -> Mark:
         if len(stage.cluster.trace) != stage.since or stage.runner.answer:
@@ -226,13 +233,8 @@ class CodeGrader:
             if (work := self.view_work.get(item.id)) and not isinstance(thing, int):
                 self.answers[item.id] = thing
                 self._repeat(work, thing[0] if isinstance(thing, tuple) and thing else thing)
-            self._submit(item, thing)
+            self.job.grade(item, partial(self._grade_answer, item, thing))
         return _Submitted("submitted for grading")
-
-    def _submit(self, item: GradedItem, answer: object) -> None:
-        task = practice_widget.find_session(item.id)
-        seed = None if task is None else task.sitting.seed
-        self.job.grade(item, partial(self._grade_answer, item, answer), seed)
 
     def _grade_answer(self, item: GradedItem, answer: object) -> Mark:
         if item.kind == "incident":
@@ -287,24 +289,42 @@ def _uses_current_cluster(item: GradedItem, cells: list[Cell]) -> bool:
     return False
 
 
+def _read_cells(hand_in: HandIn, files: Files) -> list[Cell]:
+    text = decode_text(files[hand_in.files[0]].read_bytes())
+    return parse_cells(text) if hand_in.format == "notebook" else [Cell(text)]
+
+
+def list_python_tasks(hand_in: HandIn, files: Files) -> list[GradedItem]:
+    """Return the tasks that a notebook or a script could solve from Python."""
+    try:
+        code = "\n".join(cell.source for cell in _read_cells(hand_in, files))
+    except ValueError:
+        return []
+    tasks = AssignedTasks(hand_in.items)
+    locations = KEEPS_TASK.findall(SHOWS_TASK.sub("", re.sub(r"(?m)^ *#.*", "", code)))
+    if "" in locations:
+        # The code computes the ID, which could be that of any task.
+        return list(tasks.items.values())
+    return list(filter(None, map(tasks.find_item, locations)))
+
+
 def read_without_running(hand_in: HandIn, files: Files) -> list[Mark]:
     """Return what code says about the items that no replay has settled. It earns no points."""
     name, is_notebook = hand_in.files[0], hand_in.format == "notebook"
-    text = decode_text(files[name].read_bytes())
     try:
-        cells = parse_cells(text) if is_notebook else [Cell(text)]
+        cells = _read_cells(hand_in, files)
     except ValueError as error:
         return [flag_item(item, f"{name}: {error}.") for item in hand_in.items]
     code = "\n".join(cell.source for cell in cells)
-    # A task that is only displayed cannot be reached from Python.
     tasks = AssignedTasks(hand_in.items)
     opened = [tasks.find_item(one) for one in OPENS_TASK.findall(code)]
-    kept = [tasks.find_item(one) for one in OPENS_TASK.findall(SHOWS_TASK.sub("", code))]
+    kept = list_python_tasks(hand_in, files)
     has_progress = any(file.endswith(progress.FILE) for file in files)
     marks = []
     for item in hand_in.items:
-        if item in kept or (item.kind != "task" and is_mentioned(item, code)):
-            marks.append(flag_item(item, f"{name} may have an answer in Python. {checks.NOT_RUN}"))
+        if (item in kept or item.kind != "task") and is_mentioned(item, code):
+            advice = "The project is graded only by replay." if item.is_personal else checks.NOT_RUN
+            marks.append(flag_item(item, f"{name} may have an answer in Python. {advice}"))
         elif item in opened:
             needs_outputs = is_notebook and not has_progress
             marks.append(_grade_untouched(item, cells, needs_outputs=needs_outputs))

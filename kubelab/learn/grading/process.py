@@ -8,17 +8,25 @@ import signal
 import subprocess
 import sys
 import tempfile
-from collections.abc import Sequence
+import threading
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
 
+from kubelab.api.manifests import decode_text
 from kubelab.learn.grading import lessons
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.claims import flag_lower_marks
-from kubelab.learn.grading.handins import COURSE, HandIn, is_as_shipped, plan_hand_ins
+from kubelab.learn.grading.handins import (
+    COURSE,
+    HandIn,
+    is_as_shipped,
+    is_other_lesson,
+    plan_hand_ins,
+)
 from kubelab.learn.grading.job import Job
 from kubelab.learn.grading.lessons import copy_files
-from kubelab.learn.grading.notebooks import read_without_running
+from kubelab.learn.grading.notebooks import list_python_tasks, read_without_running
 from kubelab.learn.grading.predictions import read_predictions
 from kubelab.learn.grading.results import Outcome, StudentResult, choose_best_marks, flag_item
 from kubelab.learn.grading.students import Student
@@ -43,9 +51,15 @@ class Grader:
     """Grades students, possibly from several threads at once."""
 
     def __init__(
-        self, items: Sequence[GradedItem], seconds: float, memory_bytes: int, runs_code: bool = True
+        self,
+        items: Sequence[GradedItem],
+        seconds: float,
+        memory_bytes: int,
+        runs_code: bool = True,
+        on_first_code: Callable[[], None] = lambda: None,
     ) -> None:
-        self.runs_code = runs_code
+        self.runs_code, self.on_first_code = runs_code, on_first_code
+        self.has_run_code, self.lock = False, threading.Lock()
         self.items, self.seconds, self.memory_bytes = items, seconds, memory_bytes
         self.running: list[subprocess.Popen[bytes]] = []
         self.is_cancelled = False
@@ -66,7 +80,7 @@ class Grader:
             if not lessons.is_lesson_material(name, path, self.lesson_files, self.lesson_folders)
             and not is_as_shipped(name, path, shipped)
         }
-        hand_ins, (marks, notes, _) = plan_hand_ins(own, self.items)
+        hand_ins, (marks, notes, *_) = plan_hand_ins(own, self.items)
         problems = [problem for one in student.submissions for problem in one.problems]
         if not own and not problems:
             notes.append(ONLY_MATERIAL if files else "Nothing was handed in.")
@@ -74,13 +88,20 @@ class Grader:
             problems.append("A hand-in that matches no name could belong to this student.")
         marks += [flag_item(item, problem) for problem in problems[:1] for item in self.items]
         seed = student.seed
-        for hand_in in hand_ins:
-            passed = [mark.item for mark in marks if mark.share >= hand_in.enough]
-            if hand_in.is_code and not self.runs_code:
+        # One file can open a task that another one solves.
+        in_python = {
+            item for one in hand_ins if one.is_code for item in list_python_tasks(one, own)
+        }
+        for planned in hand_ins:
+            passed = [mark.item for mark in marks if mark.share >= planned.enough]
+            hand_in = planned.keep_items(self._choose_items(planned, files, in_python))
+            if skipped := [item for item in planned.items if item not in hand_in.items]:
                 # Its advice comes before a replay's flag for the same work.
-                marks[:0] = read_without_running(hand_in, files)
-            elif any(item.id not in passed for item in hand_in.items):
-                outcome = self._grade_hand_in(student, files, hand_in, passed)
+                marks[:0] = read_without_running(planned.keep_items(skipped), files)
+            if any(item.id not in passed for item in hand_in.items):
+                outcome = self._grade_hand_in(student, files, hand_in, passed, hand_in.is_code)
+                if outcome.needs_code and self.runs_code:
+                    outcome = self._grade_hand_in(student, files, hand_in, passed, runs_code=True)
                 marks += outcome.marks
                 notes += outcome.notes
                 seed = outcome.seed if seed is None else seed
@@ -102,9 +123,31 @@ class Grader:
         for process in list(self.running):
             _kill_group(process)
 
+    def _choose_items(
+        self, hand_in: HandIn, files: Files, in_python: set[GradedItem]
+    ) -> Sequence[GradedItem]:
+        """Return the items for which a hand-in is replayed or run, rather than only read."""
+        if not hand_in.is_code:
+            return hand_in.items
+        if not self.runs_code:
+            return ()
+        candidates = [item for item in hand_in.items if not item.is_personal]
+        items = [item for item in candidates if not item.is_core or item in in_python]
+        name = hand_in.files[0]
+        return () if is_other_lesson(name, decode_text(files[name].read_bytes()), items) else items
+
     def _grade_hand_in(
-        self, student: Student, all_files: Files, hand_in: HandIn, passed: list[str]
+        self,
+        student: Student,
+        all_files: Files,
+        hand_in: HandIn,
+        passed: list[str],
+        runs_code: bool,
     ) -> Outcome:
+        with self.lock:
+            if runs_code and not self.has_run_code:
+                self.has_run_code = True
+                self.on_first_code()
         names = list(hand_in.files)
         with tempfile.TemporaryDirectory(
             prefix="kubelab-grade-", ignore_cleanup_errors=True
@@ -128,7 +171,7 @@ class Grader:
                 passed,
                 [attempt.to_json() for attempt in hand_in.attempts],
                 student.is_seed_assigned,
-                self.runs_code,
+                runs_code,
             )
             try:
                 if is_code:

@@ -44,6 +44,8 @@ class Outcome(NamedTuple):
     marks: list[Mark]
     notes: list[str]
     seed: int | None = None
+    # Whether a link builds a Python app, which was not allowed to run.
+    needs_code: bool = False
 
 
 class StudentResult(NamedTuple):

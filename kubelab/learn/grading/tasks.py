@@ -22,6 +22,13 @@ def locate_task(item: GradedItem) -> tuple[Pack, str]:
     return replace(pack, name=item.id.rpartition("/")[0]), name
 
 
+def _is_in_course(folder: str, name: str) -> bool:
+    if folder == course.PROJECT:
+        # A student may also keep a teacher's pack in a folder with this name.
+        return name in packs.read_pack(course.CORE_FOLDER / folder).files
+    return folder in course.NOTEBOOK_FILES
+
+
 class AssignedTasks:
     """The practice tasks among some items."""
 
@@ -39,7 +46,7 @@ class AssignedTasks:
             candidates = [self.packs[parent]]
         elif last in self.packs and not path.endswith((".yaml", ".yml")):
             return self.packs[last], ""
-        elif parent in (*installed, *course.NOTEBOOK_FILES) or path in installed:
+        elif parent in installed or path in installed or _is_in_course(parent, last):
             return None
         else:
             # Downloading or uploading a pack often renames its folder.

@@ -2,14 +2,17 @@
 
 import json
 import re
+from unittest.mock import Mock
 
 import pytest
 
 from kubelab import learn
 from kubelab.learn.grading.assignment import load_assignment
+from kubelab.learn.grading.tasks import AssignedTasks
 from kubelab.learn.packs import attempts, course, progress
 from kubelab.learn.whatif.menu import load_question
-from tests.learn.grading.hand_ins import grade, make_notebook
+from kubelab.node.programs.pyapp import compiler
+from tests.learn.grading.hand_ins import grade, make_link, make_notebook
 from tests.learn.grading.student import open_notebook
 from tests.learn.project import student as project
 
@@ -43,19 +46,57 @@ def test_no_cell_runs_even_if_a_task_was_not_attempted(tmp_path, capsys):
     assert not trace.exists() and "warning" not in capsys.readouterr().err
 
 
-def test_an_answer_in_python_is_flagged_until_the_teacher_lets_it_run(tmp_path, capsys):
-    code = f"from kubelab import learn\nt = learn.challenge({TASK!r})\n"
-    files = {"ada.py": code + "t.cluster.terminal(t.item.solution.text)", "bob.ipynb": "{"}
-    rows = grade(tmp_path, TASK, files)
+@pytest.mark.parametrize(
+    "opening",
+    [
+        f"t = learn.challenge({TASK!r})",
+        f"name = {TASK!r}\nt = learn.challenge(name)",
+        f"from kubelab.learn import challenge as begin\nt = begin({TASK!r})",
+    ],
+)
+def test_an_answer_in_python_earns_its_mark_unless_only_replayed(tmp_path, capsys, opening):
+    code = f"from kubelab import learn\n{opening}\nt.cluster.terminal(t.item.solution.text)"
+    files = {"ada.py": code, "bob.ipynb": "{"}
+    rows = grade(tmp_path, TASK, files, "--replay-only")
     assert [row["points"] for row in rows.values()] == [FLAGGED, FLAGGED]
-    assert "--run-code" in rows["ada"]["comments"]
-    assert grade(tmp_path, TASK, files, "--run-code")["ada"]["points"] == "1"
-    assert "contain code" in capsys.readouterr().err
+    assert "without --replay-only" in rows["ada"]["comments"]
+    assert "warning" not in capsys.readouterr().err
+    assert [row["points"] for row in grade(tmp_path, TASK, files).values()] == ["1", FLAGGED]
+    assert capsys.readouterr().err.count("contain code") == 1
+
+
+def test_no_code_runs_for_the_project(tmp_path):
+    trace = tmp_path / "ran"
+    code = f"open({str(trace)!r}, 'w').close()\nt = challenge('project/pod')"
+    assert grade(tmp_path, "core,project", {"ada.py": code})["ada"]["review"] == "project/pod"
+    assert not trace.exists()
+
+
+def test_the_app_of_a_link_runs_only_with_a_warning(tmp_path, capsys, monkeypatch):
+    link = make_link(
+        TASK,
+        "echo 'print(1)' > app.py",
+        r"""printf 'FROM python:3.12\nCOPY app.py .\nCMD ["python", "app.py"]\n' > Dockerfile""",
+        "docker build -t app . && minikube image load app",
+        "kubectl run app --image=app --image-pull-policy=Never; sleep 10",
+    )
+    compile_app = Mock(wraps=compiler.compile_source)
+    monkeypatch.setattr(compiler, "compile_source", compile_app)
+    assert grade(tmp_path / "plain", TASK, {"bob.txt": make_link(TASK)})["bob"]["points"] == "0"
+    assert grade(tmp_path, TASK, {"ada.txt": link}, "--replay-only")["ada"]["review"] == TASK
+    assert not compile_app.called and "warning" not in capsys.readouterr().err
+    assert grade(tmp_path, TASK, {"ada.txt": link})["ada"]["points"] == "0"
+    assert compile_app.called and "contain code" in capsys.readouterr().err
+
+
+def test_a_student_may_keep_another_pack_in_a_folder_named_project():
+    (item,) = load_assignment("ckad/cron-job").items
+    assert AssignedTasks([item]).find_item("project/cron-job") == item
 
 
 def test_an_exercise_is_flagged_if_its_code_may_not_run(tmp_path):
     files = {"ada.ipynb": make_notebook('check("07.1", c)', data={})}
-    assert grade(tmp_path, "07.1", files, "--no-run-code")["ada"]["review"] == "07.1"
+    assert grade(tmp_path, "07.1", files, "--replay-only")["ada"]["review"] == "07.1"
 
 
 def test_a_shipped_notebook_with_one_more_cell_is_a_plain_zero(tmp_path):

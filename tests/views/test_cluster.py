@@ -153,6 +153,6 @@ def test_a_failing_pod_is_drawn_on_a_full_node(wrong: str) -> None:
     cluster.kubectl(f"run web {wrong}")
     cluster.run(100)
     cluster.kubectl("create configmap elsewhere")
-    pods = [one for one in views.cluster(cluster).picture().pieces if one.kind == "Pod"]
+    pods = [one for one in views.cluster(cluster).picture().pieces if one.key.startswith("pod/")]
     assert len(pods) == 9
     assert [one.name for one in pods if "deep-alarm" in one.body] == ["default/web"]

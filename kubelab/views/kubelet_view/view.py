@@ -301,7 +301,7 @@ def _describe_outage(
     reachable = outages.list_reachable(f"kubelet/{node}", outages.servers)
     server = next(iter(reachable), "apiserver-1")
     stopped = sorted(outages.stopped & {server, *(f"{role}/{node}" for role in NODE_ROLES)})
-    data = {"server": server, "stopped": stopped, "outage": "", "real_state": ""}
+    data: dict[str, object] = {"server": server, "stopped": stopped, "outage": "", "real_state": ""}
     data["can_report"] = not (node and outages.members) or outages.can_write(f"kubelet/{node}")
     stored = get_pod_state(obj) if obj else ("leaving", "that it is deleted")
     state, word = outages.correct_pod(pod, node, *stored)

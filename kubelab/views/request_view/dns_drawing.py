@@ -364,7 +364,8 @@ def _add_coredns(picture: Picture, data: Frame, x: float, y: float, w: float, h:
         stands_for=(f"*/{path['server'].partition('/')[2]}", *get_packet_patterns(path["address"])),
         acts=actor,
     )
-    chosen = [one for one in servers if one is dns_way.find_chosen_pod(path, servers)]
+    chosen_pod = dns_way.find_chosen_pod(path, servers)
+    chosen = [chosen_pod] if chosen_pod else []
     others = [one for one in servers if one not in chosen]
     limit = min(MAX_SERVERS, int(w - 160) // 20)
     for index, pod in enumerate(sorted([*chosen, *others][:limit], key=lambda one: one["name"])):

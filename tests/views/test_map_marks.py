@@ -30,6 +30,7 @@ DENY = apply(
     "spec: {podSelector: {}}}"
 )
 SET_COLOR = """kubectl patch configmap settings -p '{"data":{"COLOR":"%s"}}'"""
+PAUSE = "kubectl rollout pause deployment/web"
 SCALE = "kubectl scale deployment web --replicas=4"
 
 
@@ -79,6 +80,9 @@ def read(picture, prefix=""):
         ("", "kubectl delete configmap settings", "ConfigMap settings COLOR=red gone"),
         ("", "kubectl create role r --verb=get --resource=pods", "Role r get pods new"),
         ("", "etcdctl put /greeting hello", "Key /greeting value=hello new"),
+        (PAUSE, "kubectl set image deployment/web nginx=nginx:1.28", "1.28 still paused"),
+        (PAUSE, "kubectl cordon node-1", "Deployment web paused, 3 ×"),
+        ("", "kubectl set serviceaccount deployment web bot", '| serviceaccount "bot" not found'),
         ("", DENY, "Service web blocked by deny"),
         ("", "kubectl delete deployment web --as=ann", "refused by RBAC: delete Deployment web"),
         ("kubectl create quota q --hard=pods=3", SCALE, "refused by ResourceQuota q: create Pod"),
@@ -96,6 +100,13 @@ def test_the_last_picture_says_what_happened(scene, setup, command, words):
         view.select(card["kind"], card["name"]).state()
         is_object = card["mark"] != "gone" and card["kind"] != "Key"
         assert ("selected-yaml" in view.drawn_controls) == is_object
+
+
+def test_a_deleted_namespace_leaves_no_refusal(scene):
+    setup = "kubectl create ns test\nkubectl -n test create deployment api --image=nginx\nsettle"
+    view, pictures = play(scene, "kubectl delete namespace test", setup)
+    assert read(pictures[-1], "card/Namespace") == ["Namespace test was Active gone"]
+    assert view.frame["refusal"] is None
 
 
 def test_a_rollout_marks_its_pods_and_moves_nothing(scene):

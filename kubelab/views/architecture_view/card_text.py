@@ -16,6 +16,8 @@ MAX_LENGTH = 120
 NAMED_KEY = re.compile(r"(?:^|\.)(data|binaryData|labels|annotations|hard)\.(.+)")
 # These fields mean little without the name of the block that they are in.
 QUALIFIERS = ("requests", "limits", "selector", "nodeSelector", "matchLabels", "env", "strategy")
+# The fields of a spec that keep a controller from acting on the rest of it.
+SWITCH_WORDS = {"paused": "paused", "suspend": "suspended"}
 
 
 def format_value(value: object) -> str:
@@ -63,6 +65,19 @@ def describe_change(change: FieldChange) -> str:
     if before and after:
         return f"{name}: {before} → {after}"
     return f"{'−' if before or new is None else '+'} {name}: {before or after}".removesuffix(": ")
+
+
+def describe_changes(obj: Obj, changes: list[FieldChange]) -> str:
+    """Write one line for each change, and one for a switch that was already on."""
+    paths = [one.path for one in changes]
+    switches = [
+        f"still {word}"
+        for field, word in SWITCH_WORDS.items()
+        if changes and get(obj, "spec", field) is True and f"spec.{field}" not in paths
+    ]
+    lines = list(map(describe_change, changes))
+    # A card may have no room for its last lines.
+    return "\n".join([*lines[:1], *switches, *lines[1:]])
 
 
 def _shorten_images(old: str, new: str) -> tuple[str, str]:
@@ -185,4 +200,9 @@ SUMMARIES: dict[str, Callable[[Obj], str]] = {
 
 def summarize(obj: Obj) -> str:
     """Say in a few words what an object asks for."""
-    return SUMMARIES.get(obj["kind"], _summarize_fields)(obj)[:MAX_LENGTH]
+    text = SUMMARIES.get(obj["kind"], _summarize_fields)(obj)
+    if obj["kind"] == "Job":
+        # Its summary already has the condition Suspended.
+        return text
+    switches = [word for field, word in SWITCH_WORDS.items() if get(obj, "spec", field) is True]
+    return ", ".join([*switches, text])[:MAX_LENGTH]

@@ -23,6 +23,8 @@ EXTRA_KINDS = (
     *("HorizontalPodAutoscaler", "PodDisruptionBudget"),
 )
 LISTED_KINDS = (*store.KINDS, *store.SUPPORTING_KINDS, *EXTRA_KINDS)
+# The kinds whose summary begins with their phase.
+PHASED_KINDS = ("Namespace", "PersistentVolumeClaim", "PersistentVolume")
 SYSTEM_NAMESPACES = ("kube-system", "kube-public", "kube-node-lease")
 # No column has room for more cards than this.
 MAX_CARDS = 8
@@ -152,7 +154,11 @@ class Cards:
 
     def _list_changes(self, subject: Subject, old: Obj, new: Obj) -> list[FieldChange]:
         ignored = COUNTERS if subject in self.story.written else ("annotations", "finalizers")
-        return [one for one in list_changed_fields(old, new) if not one.path.startswith(ignored)]
+        changes = [one for one in list_changed_fields(old, new) if not one.path.startswith(ignored)]
+        # The API server copies serviceAccountName to this deprecated field.
+        changes = [one for one in changes if one.path != "serviceAccount"]
+        # A replaced value comes before the defaults that come or go with it.
+        return sorted(changes, key=lambda one: None in (one.before, one.after))
 
     def _has_card(self, subject: Subject, mark: str) -> bool:
         """Leave out what the nodes already show, and the ReplicaSets of earlier rollouts."""
@@ -263,7 +269,7 @@ class Cards:
             if subject.kind == "ReplicaSet" and [one.path for one in changes] == ["spec.replicas"]:
                 has = self._count_pods(new, facts)
                 return f"wants {changes[0].before} → {changes[0].after}, has {has}"
-            text = "\n".join(map(card_text.describe_change, changes))
+            text = card_text.describe_changes(new, changes)
             return text or self._describe_reversal(subject, old, facts)
         return self._summarize(new, facts)
 
@@ -273,6 +279,8 @@ class Cards:
             if get_subject(obj) not in self.now:
                 return f"wanted {wanted}"
             return f"wants {wanted}, has {self._count_pods(obj, facts)}"
+        if obj["kind"] in PHASED_KINDS and get_subject(obj) not in self.now:
+            return f"was {card_text.summarize(obj)}"
         if obj["kind"] == "Job":
             # The API omits a count that is zero.
             facts.append(constant(0))

@@ -95,7 +95,9 @@ def draw_cards(picture: Picture, placed: list[tuple[Card, Box]]) -> None:
 def _draw_card(card: Card, box: Box) -> str:
     mark = card["mark"]
     ink = MARK_INKS[mark] if mark in (CHANGED, GONE) else "ink"
-    ink = "deep-alarm" if card["is_cause"] and not mark else ink
+    # A pod's summary is its image, which need not be what is wrong with it.
+    if card["is_cause"] and not mark and card["kind"] != "Pod":
+        ink = "deep-alarm"
     body = draw_marked_box(0, 0, box.w, box.h, mark)
     body += _draw_title(
         card["kind"], card["title"], box.w - 2 * INSET - 12 * card["is_cause"], mark

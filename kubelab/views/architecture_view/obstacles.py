@@ -18,7 +18,7 @@ from kubelab.explain.writers import get_request
 from kubelab.sim.differences import CONTENTS, DATA, EMPTY_DATA, Difference
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.reasons import Subject
-from kubelab.views.architecture_view.story_state import StoryState
+from kubelab.views.architecture_view.story_state import StoryState, read_subject
 
 # The check that answers with each reason, unless admission has recorded a refuser.
 REFUSERS = {
@@ -32,7 +32,8 @@ RULE_KINDS = {"quota": "ResourceQuota", "budget": "PodDisruptionBudget"}
 # The parts of the API server's messages that repeat the object, or give advice.
 MESSAGE_FRAME = re.compile(
     r'^.*? is (forbidden|invalid): |^Operation cannot .*?": | in API group ".*?"|; please .*'
-    r"|Invalid value: \{.*\}: "
+    r"|Invalid value: \{.*\}: |error looking up service account \S+ "
+    r'| \((pod or )?containers? ".*?\)'
 )
 # The faults that change the look of no component.
 INVISIBLE_FAULTS = ("impaired", "expired")
@@ -68,6 +69,11 @@ def find_refusal(story: StoryState) -> Refusal | None:
     if request is None:
         return None
     asked = request.detail
+    namespace = Subject("Namespace", asked.get("namespace") or "")
+    is_gone = namespace in story.written and not read_subject(story.snapshot, namespace)
+    if is_gone and last.actor != story.written[namespace].actor:
+        # The workload that wanted the object has gone with its namespace.
+        return None
     retries = (one for one in story.milestones if one.ns > last.ns + SECOND // 2)
     for one in retries:
         if (one.actor, one.source, one.subject.kind) == (

@@ -156,3 +156,17 @@ def test_a_value_of_the_wrong_type_reaches_no_component(spec):
     assert "odd" in drawn_text(views.etcd(cluster).end(), "key/")
     with pytest.raises(Exception, match="InternalError"):
         cluster.kubectl("get pods")
+
+
+def test_a_stored_binding_without_a_role_grants_nothing():
+    cluster = build_scene().fork()
+    binding = {
+        "apiVersion": "rbac.authorization.k8s.io/v1",
+        "kind": "RoleBinding",
+        "metadata": {"name": "odd", "namespace": "default"},
+        "subjects": [{"kind": "User", "name": "alice"}],
+    }
+    cluster.terminal(f"etcdctl put /registry/rolebindings/default/odd '{json.dumps(binding)}'")
+    assert "odd" in str(cluster.kubectl("get rolebindings"))
+    with pytest.raises(Exception, match="Forbidden"):
+        cluster.kubectl("get pods --as=alice")

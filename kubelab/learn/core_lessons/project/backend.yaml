@@ -14,8 +14,10 @@ text: |
 start:
   apply: [client.yaml]
 checks:
-- that: the Service $backend has port 80
-  kubectl: get service $backend -n $namespace -o go-template='{{range $i, $one := .spec.ports}}{{if $i}} and {{end}}port {{.port}}{{else}}no port{{end}}'
+- that: the Service $backend is in the namespace $namespace, and has port 80
+  kubectl: >-
+    get service $backend -n $namespace -o go-template='{{if eq (or .spec.clusterIP "") "None"}}a headless Service (`clusterIP: None`), which cannot translate ports
+    {{- else}}{{range $i, $one := .spec.ports}}{{if $i}} and {{end}}port {{.port}}{{else}}no port{{end}}{{end}}'
   matches: port 80\b
 - that: it selects the backend, and forwards to port $backend_port
   after: settle
@@ -35,7 +37,7 @@ checks:
     skip 20s
   kubectl: logs deployment/$app
   lacks: emerg
-- that: the running shop passes /stock on to the backend (nginx reads its configuration only when it starts)
+- that: the running shop passes /stock on to port 80 of the Service $backend (nginx reads its configuration only when it starts)
   after: settle
   curl: http://$app:$service_port/stock
   from: app=client

@@ -17,7 +17,8 @@ checks:
     {{- range .status.containerStatuses}}{{if not .ready}}{{$found = true}}{{$pod.metadata.name}}
     {{with .state.waiting}}in {{.reason}}{{with .message}} ({{.}}){{end}}
     {{- else}}not Ready{{with (index $pod.spec.containers 0).readinessProbe}}{{with .httpGet}}
-    (its readiness probe asks for {{.path}} on port {{.port}}){{end}}{{end}}{{end}}{{end}}
+    (its readiness probe asks for {{.path}} on port {{.port}}{{range (index $pod.spec.containers 0).ports}},
+    and the container declares port {{.containerPort}} {{with .name}}as {{.}}{{else}}without a name{{end}}{{end}}){{end}}{{end}}{{end}}{{end}}
     {{- else}}{{$found = true}}a Pending pod{{range .status.conditions}}{{with .message}} ({{.}}){{end}}{{end}}{{end}}{{end}}{{else}}no such pod{{end}}'
   count: 0
 - that: the Deployment $app has 2 Ready pods of its latest version

@@ -17,7 +17,7 @@ checks:
   curl: http://$app:$service_port/stock
   from: app=client
   gives: 'Hostname: $backend-'
-- that: a node can be drained without a failed request, not even one to a pod that has just stopped
+- that: a node can be drained without a failed request, not even one to a pod of $app or $backend that has just stopped
   story: Watch the drain
   after: |
     settle
@@ -45,6 +45,14 @@ checks:
     skip 110s
   failed_requests: 0%
   last: 20s
+- that: the backend needs no `sleep`, `curl` or shell, which the real image of whoami lacks
+  kubectl: >-
+    get deployment $backend -n $namespace -o go-template='{{range .spec.template.spec.containers}}
+    {{- with .lifecycle}}{{with .preStop}}{{if .exec}}a hook with `exec` (use `preStop.sleep.seconds`) {{end}}{{end}}{{end}}
+    {{- with .readinessProbe}}{{if .exec}}a readiness probe with `exec` (use `httpGet`) {{end}}{{end}}
+    {{- with .livenessProbe}}{{if .exec}}a liveness probe with `exec` (use `httpGet`) {{end}}{{end}}
+    {{- with .startupProbe}}{{if .exec}}a startup probe with `exec` (use `httpGet`){{end}}{{end}}{{end}}'
+  count: 0
 - that: only the backend answers /stock
   after: |
     settle

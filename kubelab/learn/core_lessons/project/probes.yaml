@@ -20,10 +20,11 @@ checks:
     {{- range .status.containerStatuses}}{{if not .ready}}{{$found = true}}{{$pod.metadata.name}}
     {{with .state.waiting}}in {{.reason}}{{with .message}} ({{.}}){{end}}
     {{- else}}not Ready{{with (index $pod.spec.containers 0).readinessProbe}}{{with .httpGet}}
-    (its readiness probe asks for {{.path}} on port {{.port}}){{end}}{{end}}{{end}}{{end}}
+    (its readiness probe asks for {{.path}} on port {{.port}}{{range (index $pod.spec.containers 0).ports}},
+    and the container declares port {{.containerPort}} {{with .name}}as {{.}}{{else}}without a name{{end}}{{end}}){{end}}{{end}}{{end}}{{end}}
     {{- else}}{{$found = true}}a Pending pod{{range .status.conditions}}{{with .message}} ({{.}}){{end}}{{end}}{{end}}{{end}}{{else}}no such pod{{end}}'
   count: 0
-- that: PAYMENT_KEY follows the key $key of the Secret $secret
+- that: PAYMENT_KEY comes from the key $key of the Secret $secret, even if the Secret is replaced and has only that key
   after: |
     kubectl delete secret $secret
     kubectl create secret generic $secret --from-literal=$key=rotated
@@ -38,14 +39,18 @@ checks:
     skip 2m
   kubectl: >-
     get pods -l app=$app -o go-template='pods that are{{range $i, $pod := .items}}{{if $i}},{{end}}{{range .status.containerStatuses}}
-    {{if .restartCount}}restarted{{else if .ready}}Ready{{else}}not Ready{{end}}{{end}}{{end}}'
-  matches: ^pods that are not Ready(, Ready)+$
-- that: a container that does not answer on port $port is restarted
+    {{if .restartCount}}restarted{{else if .ready}}Ready{{else}}not Ready{{end}}{{end}}{{end}}
+    {{- with index (index .items 0).spec.containers 0}}, with
+    {{with .readinessProbe}}a readiness probe{{with .httpGet}} for {{.path}}{{end}}{{else}}no readiness probe{{end}} and
+    {{with .livenessProbe}}a liveness probe{{with .httpGet}} for {{.path}} on port {{.port}}{{end}}{{else}}no liveness probe{{end}}{{end}}'
+  matches: ^pods that are not Ready(, Ready)+, with
+- that: a container that does not answer on port $port is restarted within 6 minutes
   after: |
     kubectl set image deployment/$app '*=httpd:2.4'
-    skip 3m
+    skip 6m
   kubectl: >-
-    get pods -l app=$app -o go-template='these restart counts:{{range .items}}{{range .status.containerStatuses}} {{.restartCount}}{{end}}{{end}}'
+    get pods -l app=$app -o go-template='{{$probed := false}}{{range .items}}{{range .spec.containers}}{{if .livenessProbe}}{{$probed = true}}{{end}}{{end}}{{end}}
+    {{- if $probed}}these restart counts:{{range .items}}{{range .status.containerStatuses}} {{.restartCount}}{{end}}{{end}}{{else}}no liveness probe{{end}}'
   matches: '[1-9]'
 - that: the files in shop/ build all this on a new cluster
   rebuild: shop

@@ -12,7 +12,9 @@ start:
   apply: [client.yaml]
 checks:
 - that: the Service $app has port $service_port
-  kubectl: get service $app -o go-template='{{range $i, $one := .spec.ports}}{{if $i}} and {{end}}port {{.port}}{{else}}no port{{end}}'
+  kubectl: >-
+    get service $app -o go-template='{{if eq (or .spec.clusterIP "") "None"}}a headless Service (`clusterIP: None`), which cannot translate ports
+    {{- else}}{{range $i, $one := .spec.ports}}{{if $i}} and {{end}}port {{.port}}{{else}}no port{{end}}{{end}}'
   matches: port $service_port\b
 - that: it selects the $replicas pods of the shop, and forwards to port $port
   after: settle

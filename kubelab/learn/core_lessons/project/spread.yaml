@@ -20,7 +20,8 @@ checks:
     {{- range .status.containerStatuses}}{{if not .ready}}{{$found = true}}{{$pod.metadata.name}}
     {{with .state.waiting}}in {{.reason}}{{with .message}} ({{.}}){{end}}
     {{- else}}not Ready{{with (index $pod.spec.containers 0).readinessProbe}}{{with .httpGet}}
-    (its readiness probe asks for {{.path}} on port {{.port}}){{end}}{{end}}{{end}}{{end}}
+    (its readiness probe asks for {{.path}} on port {{.port}}{{range (index $pod.spec.containers 0).ports}},
+    and the container declares port {{.containerPort}} {{with .name}}as {{.}}{{else}}without a name{{end}}{{end}}){{end}}{{end}}{{end}}{{end}}
     {{- else}}{{$found = true}}a Pending pod{{range .status.conditions}}{{with .message}} ({{.}}){{end}}{{end}}{{end}}{{end}}{{else}}no such pod{{end}}'
   count: 0
 - that: the Deployment $app has $replicas Ready pods of its latest version
@@ -45,8 +46,11 @@ checks:
     kubectl uncordon node-2 node-3
     skip 1m
   kubectl: >-
-    get pods -l app=$app --sort-by=.spec.nodeName -o go-template='pods on{{range .items}} {{or .spec.nodeName "(Pending)"}}{{else}} no node{{end}}'
-  matches: ^pods on( node-1){1,2}( node-2){1,2}( node-3){1,2}$
+    get pods -l app=$app --sort-by=.spec.nodeName -o go-template='pods on{{range .items}} {{or .spec.nodeName "(Pending)"}}{{else}} no node{{end}}
+    {{- range $i, $pod := .items}}{{if not $i}}{{range .spec.topologySpreadConstraints}}, and a {{.whenUnsatisfiable}} constraint on {{.topologyKey}}
+    {{- with .labelSelector}}{{with .matchLabels}} that counts pods with{{range $k, $v := .}} {{$k}}={{$v}}{{end}}{{end}}
+    {{- else}} without a labelSelector{{end}} (maxSkew {{.maxSkew}}){{else}}, and no spread constraint{{end}}{{end}}{{end}}'
+  matches: ^pods on( node-1){1,2}( node-2){1,2}( node-3){1,2},
 - that: the files in shop/ build all this on a new cluster
   rebuild: shop
 hints:

@@ -43,6 +43,7 @@ class Page:
 def time_commands(view, commands):
     page = Page()
     view.live = LiveView(view, page)
+    gc.collect()
     start = process_time()
     for command in commands:
         page.handler(page, command, [])

@@ -26,10 +26,10 @@ then: |
   skip 30s
 evidence:
 - kubectl get nodes
-- kubectl get pods -o wide
+- kubectl get pods -A | grep -E 'pod-network|web'
 options:
 - say: Its pods start, and so do web's.
-  when: {shows: '(Running.*){2}'}
+  when: {shows: '(Running.*){4}'}
   because: The plugin's pods use their node's own network, and they tolerate its taints.
 - say: Its pods wait, and so do web's.
   when: {shows: NotReady}

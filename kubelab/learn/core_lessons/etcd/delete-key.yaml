@@ -13,6 +13,7 @@ then: |
   etcdctl del /registry/pods/default/my-pod
 evidence:
 - kubectl get pod my-pod
+- ssh node-1 crictl ps --name my-pod
 options:
 - say: The API server restores it.
   when: {shows: Running}

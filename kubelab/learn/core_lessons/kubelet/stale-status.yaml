@@ -14,11 +14,12 @@ then: |
   kubectl get pods
 evidence:
 - kubectl get pods
+- kubectl describe pod web | grep -E '^  (Containers)?Ready '
 - ssh node-1 crictl ps -a --name web
 options:
 - say: Running, with 0 restarts.
   when: {shows: "Running +0 "}
-  because: kubectl shows the kubelet's last report. Without the kubelet, nothing reports the crash or repairs it.
+  because: Running and 1/1 are the kubelet's last report. A controller later sets Ready to False, but nothing reports the crash.
 - say: Error, with 0 restarts.
   when: {shows: Error}
   because: The container is dead, but only the kubelet would report that. kubectl asks the API server, not the node.

@@ -18,7 +18,7 @@ CAUSES = {
     "OnDelete": "the OnDelete strategy gives a pod the new template only when you delete it",
     "partition": "the partition keeps the old template in pods with an ordinal below {partition}",
     "paused": "a paused Deployment replaces no pods",
-    "open ports": "They listen on {open_ports}, so check its targetPort",
+    "open ports": "They listen on {open_ports}, so connections are refused. Check the targetPort",
 }
 TURNOVER = "It lost {lost:pod}{old_place} and got {gained:new pod}{new_place}"
 ETCD_LEADER = "{size:member} at revision {revision}, and {leader} leads term {term}"

@@ -76,9 +76,11 @@ Sentence = tuple[Need, str]
 
 def write_label(ending: Ending, *, is_waiting: bool) -> str:
     """Return the name on the time track. `is_waiting` tells whether a timer is still running."""
-    if ending.is_failure:
+    is_unfinished = is_waiting or ending.has_problems
+    # A refusal that leaves nothing wrong or waiting is over.
+    if ending.is_failure and (is_unfinished or ending.change.fate is not Fate.REFUSED):
         return STUCK
-    return SETTLED if is_waiting or ending.has_problems else DONE
+    return SETTLED if is_unfinished else DONE
 
 
 def write_ending(ending: Ending) -> Caption:

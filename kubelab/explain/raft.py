@@ -176,9 +176,11 @@ def _describe_failure(cluster: ClusterLike, event: Event) -> Caption:
         )
     if error and "timed out" not in error:
         return Caption(f"Your {noun} fails", f"{event.actor} answers: {error}.", is_failure=True)
-    why = f"{call.detail.get('member', event.actor)} gets no confirmation from a majority in time."
+    member = call.detail.get("member", event.actor)
+    why = f"{member} gets no confirmation from a majority in time."
     may_commit = " The write may still be committed later." * (noun == "write")
-    return Caption(f"Your {noun} times out, without a result", why + may_commit, is_failure=True)
+    title = f"Your {noun} times out on {member}, without a result"
+    return Caption(title, why + may_commit, is_failure=True)
 
 
 def conclude(cluster: ClusterLike) -> Caption:

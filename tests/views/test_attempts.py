@@ -44,7 +44,7 @@ def test_stopped_coredns_pods_are_not_ready_and_refuse_no_connection():
 
 def test_stale_rules_are_not_drawn_as_the_state_of_the_api():
     cluster = stories.shop().fork()
-    assert "cannot update these rules" in read(stories.stale_rules(cluster).picture(), "proxy")
+    assert "kube-proxy is stopped" in read(stories.stale_rules(cluster).picture(), "proxy")
 
 
 def test_an_earlier_step_names_the_fault_that_followed_it():

@@ -167,7 +167,7 @@ def test_the_last_dns_picture_explains_the_lookup(name, expected):
         ("egress-policy", ["NetworkPolicy no-egress", "timed out"]),
         ("dns-blocked", ["NetworkPolicy no-egress drops the DNS query"]),
         ("allowed", ["NetworkPolicy allow-all", "HTTP 200"]),
-        ("stale", ["picked · stale rule", "cannot update these rules"]),
+        ("stale", ["picked · stale rule", "kube-proxy is stopped"]),
     ],
 )
 def test_the_last_traffic_picture_explains_the_request(name, expected):

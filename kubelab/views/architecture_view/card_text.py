@@ -187,7 +187,10 @@ SUMMARIES: dict[str, Callable[[Obj], str]] = {
     "Node": lambda obj: f"{_read(obj, 'status', 'capacity', 'cpu') or '?'} CPUs",
     "DaemonSet": lambda obj: f"{name_images(obj)}, one per node",
     "CronJob": lambda obj: f"schedule {_read(obj, 'spec', 'schedule')}",
-    "ConfigMap": lambda obj: _read(obj, "data"),
+    "ConfigMap": lambda obj: (
+        _read(obj, "data") or format_value(_list(obj, "binaryData")) or "no data"
+    ),
+    "LimitRange": lambda obj: _read(obj, "spec", "limits"),
     "Secret": lambda obj: f"keys: {format_value(_list(obj, 'data')) or 'none'}",
     "CustomResourceDefinition": lambda obj: f"defines {_read(obj, 'spec', 'names', 'kind')}",
     "Service": _summarize_service,
@@ -205,4 +208,6 @@ def summarize(obj: Obj) -> str:
         # Its summary already has the condition Suspended.
         return text
     switches = [word for field, word in SWITCH_WORDS.items() if get(obj, "spec", field) is True]
+    if obj.get("immutable") is True and obj["kind"] in ("ConfigMap", "Secret"):
+        switches.append("immutable")
     return ", ".join([*switches, text])[:MAX_LENGTH]

@@ -263,7 +263,7 @@ class Cards:
             return self._summarize(old, facts) if old else absence
         if is_deleted(new):
             finalizers = card_text.format_value(get(new, "metadata", "finalizers"))
-            return f"deletion waits for {finalizers}" if finalizers else "being deleted"
+            return f"deletion waits for finalizer {finalizers}" if finalizers else "being deleted"
         if old and mark == CHANGED:
             changes = self._list_changes(subject, old, new)[:MAX_FIELDS]
             if subject.kind == "ReplicaSet" and [one.path for one in changes] == ["spec.replicas"]:

@@ -93,6 +93,7 @@ class Scene(TypedDict):
     proxy: str
     # Whether that program is stopped or cut off, so that the rules may differ from the API.
     is_outdated: bool
+    is_proxy_stopped: bool
     # The workload color of each pod.
     tones: dict[str, str]
 
@@ -226,6 +227,7 @@ def build_scene(
         rules_written=0,
         proxy="kube-proxy",
         is_outdated=False,
+        is_proxy_stopped=False,
         tones={},
     )
     if first and not first["rule"] and events[0].detail.get("kind") != "request":
@@ -233,7 +235,8 @@ def build_scene(
         scene["client"] = parse_packet_hosts(first["before"])[1]
     outages = Outages(cluster, focus)
     stopped = outages.stopped
-    scene["is_outdated"] = f"kube-proxy/{node}" in stopped or outages.is_cut_off(node)
+    scene["is_proxy_stopped"] = f"kube-proxy/{node}" in stopped
+    scene["is_outdated"] = scene["is_proxy_stopped"] or outages.is_cut_off(node)
     for row in endpoints:
         if row["ready"] and not row["name"].endswith("/"):
             if find_object(moment, "Pod", row["name"]) is None:

@@ -182,6 +182,8 @@ def _add_proxy(picture: Picture, scene: Scene, x: float, y: float, w: float) -> 
         # Before the request, this label would answer a lesson's question.
         return
     words = f"{scene['proxy']} {'cannot update' if is_outdated else 'only writes'} these rules"
+    if scene["is_proxy_stopped"] and scene["proxy"] == "kube-proxy":
+        words = "kube-proxy is stopped: no rule updates"
     ink = "deep-alarm" if is_outdated else "muted"
     picture.put(
         "proxy",

@@ -110,6 +110,8 @@ def _split_messages(output: str) -> list[str]:
 
 def _advise(message: str) -> str:
     """Return a sentence to append to the errors that beginners find hard to read."""
+    if message in ('unknown field "spec.containers"', 'unknown field "spec.volumes"'):
+        return ". This field of a pod belongs under template.spec, so check its indentation."
     if message.startswith("unknown field"):
         parent = message.split('"')[1].rpartition(".")[0]
         place = f"under {parent}" if parent else "at the top level"
@@ -119,6 +121,8 @@ def _advise(message: str) -> str:
     if not (match := WRONG_TYPE.search(message)):
         return ""
     given, _, wanted = match.groups()
+    if given == "object" and "ServiceSpec.spec.selector" in message:
+        return ". A Service lists its labels directly under selector, without matchLabels."
     if wanted.startswith("[]"):
         return ". This field is a list, so each item begins with a dash and a space."
     if given == "array":

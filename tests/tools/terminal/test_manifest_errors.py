@@ -111,3 +111,16 @@ def test_kubectl_edit_is_checked_as_a_change_to_an_object_that_has_moved_on():
     assert session.check_manifest(text) == []
     ((line, message),) = session.check_manifest(text.replace("app: web", "app: other"))
     assert "immutable" in message and text.split("\n")[line - 1] == "  selector:"
+
+
+@pytest.mark.parametrize(
+    ("version", "kind", "spec", "advice"),
+    [
+        ("v1", "Service", "selector: {matchLabels: {app: a}}", "without matchLabels"),
+        ("apps/v1", "Deployment", "containers: []", "under template.spec"),
+    ],
+)
+def test_lines_copied_from_another_kind_get_advice(session, version, kind, spec, advice):
+    text = f"apiVersion: {version}\nkind: {kind}\nmetadata:\n  name: a\nspec:\n  {spec}\n"
+    ((line, message),) = session.check_manifest(text)
+    assert line == 6 and advice in message

@@ -22,4 +22,4 @@ options:
   when: {shows: No resources}
   because: The garbage collector goes by owners, not by labels, and my-pod has no owner.
 conclusion: Deleting an object also deletes everything that it owns.
-try: Type `kubectl delete pod my-pod`. Does any controller miss it?
+try: Type `kubectl delete pod my-pod`, and press End. Does any controller miss it?

@@ -21,4 +21,4 @@ options:
   when: {shows: '(app=web.*){2}', count: 3}
   because: New pods are created, but the old ones are only released. They keep running without an owner.
 conclusion: A ReplicaSet counts only the pods that match its selector.
-try: Type `kubectl label pods -l app=old app=web --overwrite`. Now there are too many.
+try: Type `kubectl label pods -l app=old app=web --overwrite`, and press End. Which pods stay?

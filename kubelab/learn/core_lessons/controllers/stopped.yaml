@@ -23,4 +23,4 @@ options:
   when: {shows: '^', lacks: Running}
   because: Kubelets keep pods running. Controllers are needed only when something has to change.
 conclusion: Without the controller manager, running pods carry on, but nothing closes a gap.
-try: Type `start controller-manager`. It missed your command, so will it notice?
+try: Type `start controller-manager`, and press End. It missed your command, so will it notice?

@@ -22,4 +22,4 @@ options:
   when: {shows: 'web-\w+ +3 +3 .*from 1 to 3'}
   because: The Deployment controller sees a ReplicaSet that differs from the Deployment, and scales it back.
 conclusion: One controller's output is the next controller's desired state.
-try: Type `kubectl scale deployment web --replicas=1`. Does that change last?
+try: Type `kubectl scale deployment web --replicas=1`, and press End. Does that change last?

@@ -22,4 +22,4 @@ options:
   when: {shows: '(Running.*){5}'}
   because: A kubelet watches only the pods that are already bound to its own node.
 conclusion: Without the scheduler, running pods carry on, and new pods stay Pending.
-try: Type `start scheduler`. Do you have to scale again?
+try: Type `start scheduler`, and press End. Do you have to scale again?

@@ -28,7 +28,7 @@ class TaskJournal(Journal):
     def __init__(self, stage: Stage) -> None:
         super().__init__(stage.cluster)
         self.stage, self.is_task = stage, True
-        self.task_text = stage.item.text
+        self.task_text, self.task_folder = stage.item.text, stage.item.manifests
         self.session = self._open_terminal()
         self._task_start = self.mark()
         stage.runner.read_manifests = self.read_manifests

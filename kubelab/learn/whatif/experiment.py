@@ -212,7 +212,9 @@ class QuestionExperiment:
         journal = get_journal(view.cluster)
         if journal.has_changes(self.end or self.start):
             # After the verdict, changes are what the question suggests. An edited cell has none.
-            if self.has_given_verdict or (self.end is not None and not self.decided_ns):
+            if self.has_given_verdict:
+                return {"suggestion": self.item.suggestion}
+            if self.end is not None and not self.decided_ns:
                 return {}
             remedy = "Press Undo" if journal.done else "Open it again"
             return {"no_verdict": f"{CHANGED_NOTE} {remedy} to get it back."}

@@ -161,7 +161,7 @@ def test_a_changed_cluster_gets_no_question_and_no_verdict_until_undo():
     verdict = page.head["experiment"]
     page.ask("type", kind="feed", text="start scheduler")
     page.ask("finish")
-    assert page.head["experiment"] == {}
+    assert page.head["experiment"] == {"suggestion": verdict["suggestion"]}
     page.ask("undo")
     assert page.head["experiment"] == verdict != {}
 

@@ -76,6 +76,30 @@ def test_a_manifest_is_indented_corrected_and_applied(stage, view):
     assert view.cluster.get("pod/a") and get_focus(stage) == "Command line"
 
 
+def test_save_and_apply_applies_the_whole_folder_of_a_task(stage, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path))
+    monkeypatch.setattr("kubelab.learn.packs.progress._OPEN", {})
+    monkeypatch.setattr("kubelab.learn.practice_widget._SESSIONS", {})
+    task = learn.challenge("project/pod", resume=False)
+    bench = Bench(stage.show(task.view, "bench").root)
+    for path, target in [("other.yaml", "~/other.yaml"), ("shop/pod.yaml", "~/shop/")]:
+        bench.type(f"nano {path}")
+        stage.root.get_by_label("File contents").fill(task.item.solution_files["shop/pod.yaml"])
+        assert bench.press("Save and apply").command == f"kubectl apply -f {target}"
+    task.check()
+    assert task.get_state()["solved"], task.results
+
+
+def test_the_suggestion_stays_while_it_is_followed(stage):
+    bench = Bench(stage.show(learn.what_if("scheduler/stopped"), "bench").root)
+    bench.press("Skip").finish()
+    suggestion = stage.root.locator(".kl-suggestion").inner_text()
+    bench.type("start scheduler")
+    assert stage.root.locator(".kl-result").inner_text().strip() == suggestion
+    assert find_overlaps(stage.root) == []
+
+
 def test_a_refused_edit_keeps_its_text_and_its_object(stage, view):
     bench = Bench(stage.show(view.select("Deployment", "default/web"), "bench").root)
     field = bench.press("Edit YAML…").root.get_by_label("File contents")

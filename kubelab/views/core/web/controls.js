@@ -144,14 +144,17 @@ export function createControls({ root, send, toggle, sizing }, svg, connection) 
       edited = "";
       send({ command: "type", kind: "close_editor", text: saved });
     }
+    const { task, folder } = latest.console;
+    // A task's manifests depend on each other, as a pod does on its ConfigMap.
+    const parent = title.replace(/[^/]+$/, "");
+    const target = parent === `~/${folder}/` ? parent : title;
     const actions = { "Save and close": finish };
     if (OWN_MANIFEST.test(title) && !title.includes("kustomization"))
       actions["Save and apply"] = (saved) =>
         panel.ifValid(() => {
           finish(saved);
-          send({ command: "type", kind: "feed", text: `kubectl apply -f ${title}` });
+          send({ command: "type", kind: "feed", text: `kubectl apply -f ${target}` });
         });
-    const { task } = latest.console;
     commandLine.collapse();
     panel.open(
       { name: "file", title, text, task, isYaml: isYamlFile(path), onCancel: finish },

@@ -135,16 +135,18 @@ export function createExperiment(root, send) {
     return make("pre", {}, make("b", { text: `$ ${command}\n` }), ...rows);
   }
   function buildVerdict({ answer, choice, because, conclusion, suggestion, no_verdict: reason }) {
-    if (!answer) return reason ? [make("p", { text: reason })] : [];
+    const paragraph = (name, text, ...first) =>
+      make("p", { class: name }, ...first, ...renderInlineCode(text));
+    const next =
+      suggestion && paragraph("kl-suggestion", suggestion, make("b", { text: "Now try: " }));
+    if (!answer) return [reason && make("p", { text: reason }), next].filter(Boolean);
     const lead = choice === answer ? "✓ You were right: " : "The answer: ";
     const title = make("b", { text: lead + answer, "data-right": String(choice === answer) });
     const mistake = choice && choice !== answer ? `You chose “${choice}” ` : "";
-    const paragraph = (name, text, ...first) =>
-      make("p", { class: name }, ...first, ...renderInlineCode(text));
     return [
       paragraph("kl-answer", `${because} `, title, " ", mistake),
       conclusion && paragraph("kl-conclusion", conclusion),
-      suggestion && paragraph("kl-suggestion", suggestion, make("b", { text: "Now try: " })),
+      next,
     ].filter(Boolean);
   }
   function fill(part, children) {

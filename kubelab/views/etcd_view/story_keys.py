@@ -71,6 +71,7 @@ class StoryKeys:
             bisect_right(entries, at, key=lambda one: one.event) for at in (start - 1, event)
         )
         told = {one.event for wave in self.story.waves for one in wave.milestones}
+        self.has_begun = any(number <= event for number in told)
         self.writes: dict[str, list[Entry]] = {}
         is_own: dict[str, bool] = {}
         for entry in entries[first:last]:
@@ -90,7 +91,7 @@ class StoryKeys:
 
     def get_mark(self, key: str, create_revision: int) -> str:
         """Return a key's mark. Its `create_revision` is 0 if it does not exist."""
-        if key not in self.writes or not self.story.waves:
+        if key not in self.writes or not self.has_begun:
             return ""
         if not create_revision:
             return GONE

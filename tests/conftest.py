@@ -6,7 +6,6 @@ the test and explain how to install it.
 
 from __future__ import annotations
 
-import gc
 import os
 import shutil
 import sys
@@ -107,12 +106,6 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
                 item.add_marker(pytest.mark.skip(reason="no processes or sockets in a browser"))
     if config.pluginmanager.hasplugin("xdist"):
         group_for_xdist(items)
-
-
-def pytest_collection_finish() -> None:
-    """Keep the garbage collector from scanning every test and module over and over."""
-    gc.collect()
-    gc.freeze()
 
 
 def group_for_xdist(items: list[pytest.Item]) -> None:

@@ -17,6 +17,9 @@ from tests.views.browser.notebook import SETUP, Notebook
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
 RELOADS = 5
+CLOSE_PANELS = """() => {
+  for (const panel of [...jupyterapp.shell.widgets("main")]) if (!panel.context) panel.dispose();
+}"""
 SMALL = """
 c = Cluster(nodes=2, seed=0, dns=False)
 c.settle()
@@ -124,14 +127,22 @@ def test_a_panel_beside_the_notebook(notebook: Notebook) -> None:
     """A docked view opens in its own panel and stays in sync with the view in the notebook."""
     pytest.importorskip("sidecar", reason="no sidecar: pip install sidecar")
     view = notebook.play(SMALL + "views.cluster(c)")
+    width = view.evaluate("root => root.offsetWidth")
     notebook.press(view, "Dock this view beside the notebook")
     docked = notebook.page.locator(".kl").nth(1)
     docked.wait_for()
     notebook.press(view, "Back", 2)
     assert docked.get_attribute("data-event") == view.get_attribute("data-event")
     assert docked.locator("xpath=ancestor::*[contains(@class, 'jp-Notebook')]").count() == 0
-    notebook.python("from kubelab.views.core.desk import get_desk")
-    notebook.python("get_desk(c).docked.pop().live.close()")
+    # An open panel would leave the following tests only half of the notebook's width.
+    notebook.cell(
+        "from kubelab.views.core.desk import get_desk\nget_desk(c).docked.pop().live.close()"
+    )
+    notebook.page.evaluate(CLOSE_PANELS)
+    docked.wait_for(state="detached")
+    notebook.page.wait_for_function(
+        f"root => root.offsetWidth >= {width}", arg=view.element_handle()
+    )
 
 
 def restored(page: Any, count: int) -> None:

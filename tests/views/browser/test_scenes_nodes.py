@@ -105,7 +105,7 @@ shown
     notebook.python("c.run(330)")
     line = notebook.play("views.timeline(c)")
     view = notebook.play("views.cluster(c)")
-    node = notebook.thing(view, kind="Node", name="node-2")
+    node = notebook.thing(view, key="node/node-2")
     assert node.get_attribute("data-state") == "powered off, API says NotReady"
     assert "Terminating" in notebook.thing(view, kind="Pod", name=old).text_content()
     assert notebook.thing(view, kind="Pod", state="ready").count() == 3

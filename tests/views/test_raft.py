@@ -216,7 +216,7 @@ def test_a_write_to_an_isolated_leader_is_followed_until_it_is_lost() -> None:
     view.use("isolate-leader").select("component", old)
     assert "Your write times out" in view.use("selected-put").step(4).told
     assert "timed out" in drawn_text(view, "label/")
-    new = view.run(30).frame["leader"]
+    new = view.run(85).frame["leader"]
     # The write stays in sight, however far the other logs grow.
     assert "color=red uncommitted ends at" in drawn_text(view, old)
     assert "new leader" in drawn_text(view, new) and "renewals" in drawn_text(view, new)

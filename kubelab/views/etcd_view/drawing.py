@@ -80,7 +80,8 @@ class Grid:
         subject = self.outcome or data.get("read") or self.current or {"key": ""}
         visible = self._reveal([subject["key"], *(one["key"] for one in chain if self.current)])
         candidates = [*reversed(chain), *reversed(self.writes)]
-        if self.outcome and data["openings"]:
+        # A single key has room for its history, including the writes before the story.
+        if self.outcome and data["openings"] and len(self.rows) > 1:
             openings = (one for one in self.writes if one["revision"] in data["openings"])
             candidates = [one for one in openings if one["source"] and one["key"] in visible]
             candidates = candidates[: max(self.count - 1, 1)]

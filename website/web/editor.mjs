@@ -42,6 +42,8 @@ export class Editor {
 
   // Show a file, or the default one if it does not exist. This also picks up changes by commands.
   async open(wanted = this.path) {
+    // Until the file has arrived, Apply would apply the previous one, or none.
+    if (!wanted || wanted !== this.path) byId("apply").disabled = true;
     await this.save();
     const { files, path, text, error } = await this.cluster.ask("files", { path: wanted });
     if (this.request || this.unsaved) return;

@@ -48,6 +48,7 @@ def test_a_notebook_a_work_file_and_a_link_keep_their_marks(tmp_path):
 
 
 @pytest.mark.parametrize(("name", "id"), [(n, task) for n in CLUSTERS for task in CLUSTERS[n]])
+@pytest.mark.slow
 def test_an_attempt_reopens_with_the_same_pods_at_the_same_time(folder, name, id):
     if name == "ada":
         shutil.copy(RECORDED / "progress.json", folder / "kubelab-progress.json")

@@ -10,6 +10,7 @@ import pytest
 import kubelab
 from kubelab import diy, views
 from kubelab.learn import catalog
+from kubelab.learn.packs.course import CORE_LESSONS
 from tests.support import samples, tiers
 from tests.support.make_outputs import list_notebooks
 from tests.support.tidy import ROOT
@@ -69,9 +70,16 @@ def test_every_view_lab_and_notebook_is_tested(collected):
 
 
 def test_a_question_or_a_solution_of_every_lesson_runs(collected):
-    tested = re.findall(r"(?:read_from_the_trace|repeated_and_played_with)\[(\w+)[.-]", collected)
+    tested = re.findall(r"(?:read_from_the_trace|every_solution_passes)\[(\w+)[.-]", collected)
     lessons = {unit.number for unit in catalog.load_units() if unit.moments or unit.exercises}
     assert lessons <= set(tested)
+
+
+def test_the_explanations_main_views_and_core_lessons_are_tested(collected):
+    expected = ["test_a_story_matches_its_transcript[", "explain/laws/"]
+    expected += [f"tests/views/test_{view}.py" for view in ("scheduler", "etcd", "dns")]
+    expected += [f"test_the_task_accepts_only_its_solutions[{name}]" for name in CORE_LESSONS]
+    assert [name for name in expected if name not in collected] == []
 
 
 def test_ci_runs_the_command_in_the_readme():

@@ -22,6 +22,8 @@ control_plane/apiserver/*
 control_plane/controllers/*
 control_plane/etcd/*
 control_plane/scheduler/*
+explain/test_decisions.py
+explain/test_endings.py
 learn/packs/test_checks.py
 learn/packs/test_lesson_choice.py
 learn/packs/test_reading.py
@@ -41,7 +43,6 @@ node/proxy/*
 node/runtime/test_service.py
 project/public_api/test_declared.py
 project/public_api/test_docstrings.py
-project/site/test_lab.py
 project/test_docs.py
 project/test_installed.py
 project/test_notebooks.py
@@ -60,8 +61,11 @@ tools/kubeconfig/test_writing.py
 tools/oncall/test_why.py
 tools/standins/test_docker.py
 tools/terminal/test_session.py
+views/test_dns.py
+views/test_etcd.py
 views/test_frames.py
 views/test_picture.py
+views/test_scheduler.py
 views/test_view.py
 """.split()  # noqa: SIM905
 EXCLUDED_MARKERS = {"browser", "native", "pyodide", "skipif", "slow", "sweep"}
@@ -71,14 +75,15 @@ TESTS = {
     "compat/test_grading_files.py": "*",
     "explain/test_menu.py": "*",
     "explain/test_told.py": "*[[]deployment*",
+    "learn/core/test_lessons.py": "test_the_*",
     "learn/diy/test_finale.py": "test_a_single_reference_solution*",
-    "learn/test_challenges.py": "test_reopening_*",
-    "learn/test_lesson_folders.py": "test_a_*",
+    "learn/test_lesson_folders.py": "test_a_mistake_*",
     "learn/test_experiments.py": "*",
-    "learn/test_replay.py": "*0[345]-*",
+    "learn/test_exercises.py": "test_every_solution_passes?0[345].2-*",
     "learn/test_moments.py": "test_the_answer_is_read_from_the_trace?*.a]",
     "learn/whatif/test_questions.py": "test_the_menu_*",
     "project/public_api/test_declared.py": "*",
+    "project/site/test_lab.py": "test_a_link_from_*",
     "tools/serve/test_access.py": "*",
     "cli/test_demo.py": "*",
     "project/test_lazy_loading.py": "*",

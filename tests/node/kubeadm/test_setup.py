@@ -72,6 +72,7 @@ def test_joined_node_gets_kube_proxy_from_the_daemon_set():
     assert c.world.components["kube-proxy/node-2"].in_pod
 
 
+@pytest.mark.slow
 def test_three_control_plane_nodes_survive_the_loss_of_one():
     c = Cluster(nodes=1, control_plane="kubeadm", etcd=3, dns=False)
     names = c.kubectl("get pods -n kube-system -o name")

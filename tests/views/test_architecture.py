@@ -60,6 +60,7 @@ def check_step(view, frame, picture):
         yield "etcd shows a different revision than its objects"
 
 
+@pytest.mark.sweep
 def test_random_worlds_agree_with_the_trace():
     audit = Audit(classify)
     for seed in seeds():

@@ -77,6 +77,7 @@ def wanted(chance: Random, start: int) -> dict[str, Any]:
     }
 
 
+@pytest.mark.sweep
 def test_watch_responses_match_real_etcd() -> None:
     with real_etcd() as address:
         real, etcd = Connection(address), EtcdCluster()

@@ -148,6 +148,7 @@ def test_an_image_is_built_deployed_and_shown_without_a_server(visit):
     assert page.get_attribute("#page", "sandbox") == ""
 
 
+@pytest.mark.sweep
 def test_a_flask_app_runs_and_a_link_to_it_asks_first(visit):
     page = visit(reduced_motion="reduce").live("play/")
     paste(page, FLASK_APP)

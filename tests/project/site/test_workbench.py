@@ -27,6 +27,7 @@ def read(page, command):
     return page.evaluate(SCREEN).partition("got-42")[2].partition("\n")[0].strip()
 
 
+@pytest.mark.sweep
 def test_a_question_leads_to_its_verdict(bench):
     for question in ("What if a pod fits on no node?", "What if the etcd leader dies?"):
         bench.press(question).press("Skip").finish()

@@ -119,6 +119,7 @@ def solve_by_mouse(lab, page):
     assert lab.failures(page) == []
 
 
+@pytest.mark.sweep
 def test_the_mark_the_pictures_and_the_progress_are_there_on_the_second_day(user, chromium):
     folder = user.home / "kubelab-notebooks"
     with InstalledLab(user, chromium) as lab:

@@ -114,6 +114,7 @@ def test_the_notebook_behind_the_colab_link_runs_as_it_is(colab, wheel, tmp_path
 
 
 @pytest.mark.parametrize("name", LESSONS)
+@pytest.mark.sweep
 def test_a_lesson_runs_alone_with_colabs_versions(name, colab, wheel, tmp_path):
     colab.run_alone(name, wheel, tmp_path)
     assert set(COLAB) <= set(colab.run(colab.uv, "pip", "freeze").split())

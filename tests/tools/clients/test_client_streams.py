@@ -209,6 +209,7 @@ def test_interactive_run_works_on_a_pseudo_terminal(server: Any, home: Path) -> 
     assert b'pod "t" deleted from default namespace' in shown
 
 
+@pytest.mark.sweep
 def test_official_client_exec_port_forward_logs_and_proxy(server: Any) -> None:
     kubernetes = pytest.importorskip("kubernetes")
     from kubernetes.stream import portforward, stream

@@ -19,6 +19,7 @@ MISSING = 'pods "none" not found'
 TWICE = 'deployments.apps "js" already exists'
 
 
+@pytest.mark.sweep
 def test_javascript_client_behaves_as_with_a_real_server(node: str, npm: str, fetched: Any) -> None:
     package = fetched(prepare.package, npm, CLIENT)
     cluster = Cluster(nodes=2)

@@ -35,6 +35,7 @@ class Watches:
         return found
 
 
+@pytest.mark.sweep
 def test_oldest_changes_are_discarded(monkeypatch):
     monkeypatch.setattr(follower, "MIN_RETAINED_CHANGES", 100)
     read = state.from_dump(files.load(example.dump()))

@@ -32,6 +32,7 @@ def assert_the_role_is_enough(real: Any, folder: Path, capsys: Any) -> None:
     assert capsys.readouterr().err == ""
 
 
+@pytest.mark.sweep
 def test_a_real_control_plane_is_read_and_followed(tmp_path, capsys):
     """Changes show their author, scheduling decisions are reconstructed, and a copy runs."""
     if lacking := control_plane.missing():

@@ -89,6 +89,7 @@ def test_half_the_cpu_lets_four_pods_start(real: Cluster) -> None:
     assert len(changes.simulate_change(real, "requests", ["cpu=50%"]).numbers["started"]) == 4
 
 
+@pytest.mark.sweep
 def test_cheapest_remedy_of_each_pod_works_and_is_minimal(real: Cluster) -> None:
     def is_placed(remedy, key: str) -> bool:
         twin, (space, name) = real.fork(), key.split("/")

@@ -18,6 +18,7 @@ def cluster():
     return random_world(1, []).cluster
 
 
+@pytest.mark.sweep
 def test_random_steps_fit_every_screen(stage):
     for seed in seeds(4):
         world = random_world(seed)

@@ -128,6 +128,7 @@ def test_the_copy_is_updated_without_the_notice_and_in_a_new_page(lab):
     page.evaluate("() => { indexedDB.deleteDatabase('kubelab-work'); }")
 
 
+@pytest.mark.sweep
 def test_jupyters_dialog_offers_the_copy_when_the_server_is_gone(lab):
     page = launch(lab, "thursday")
     page.locator("[data-question] input[value=kubelet]").check()

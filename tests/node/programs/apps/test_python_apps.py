@@ -158,6 +158,7 @@ def index():
     assert " None " in lab.get("app:5000").body
 
 
+@pytest.mark.sweep
 def test_a_worker_runs_indefinitely_and_handles_sigterm(lab):
     source = """
         import signal, sys, threading, time
@@ -274,6 +275,7 @@ def test_an_entrypoint_script_runs_several_programs(lab):
     assert lab.get("app:5000").body == "v2live"
 
 
+@pytest.mark.sweep
 def test_cpu_heavy_routes_cost_cpu_under_load(lab):
     body = "@app.get('/')\ndef index():\n    return str(sum(n * n for n in range(100_000)))"
     lab.run("app", flask_app(body), resources={"limits": {"cpu": "500m"}})

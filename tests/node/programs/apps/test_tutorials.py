@@ -173,6 +173,7 @@ def test_rest_api_with_a_factory_blueprints_and_gunicorn(lab):
     assert "todo" not in lab.c.kubectl("get pods")
 
 
+@pytest.mark.sweep
 def test_front_end_that_calls_two_services(lab):
     prices = """
         from flask import Flask, request

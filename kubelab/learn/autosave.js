@@ -36,7 +36,7 @@ async function offerCopyInDialog(model, context) {
   );
 }
 
-function initialize({ model }) {
+function initialize({ model, connected }) {
   const context = model.widget_manager?.context;
   const lifetime = new AbortController();
   const { signal } = lifetime;
@@ -46,6 +46,7 @@ function initialize({ model }) {
   const showProblem = (message) =>
     window.dispatchEvent(new CustomEvent(PROBLEM_EVENT, { detail: { context, message } }));
   const update = async () => {
+    await connected;
     if (signal.aborted || context?.isDisposed) return lifetime.abort();
     timer = null;
     if (!isStale && !context?.model.dirty) return;

@@ -13,7 +13,6 @@ from typing import Any
 
 from kubelab.learn.packs.progress import get_progress_store
 from kubelab.learn.rendering import format_widget_states
-from kubelab.sim import optional
 from kubelab.views.core.bundling import bundle_module
 from kubelab.views.core.palette import build_theme_css
 from kubelab.views.core.saved_output import WIDGET_MIME_TYPE as WIDGET_MIME_TYPE
@@ -115,13 +114,5 @@ def register_widget(widget: Any, name: str, is_permanent: bool = False) -> None:
 
 def load_autosave_class() -> type | None:
     """Return the class of the widget that runs `autosave.js`, or None without anywidget."""
-    if not optional.can_import("anywidget", "automatic saving"):
-        return None
-    import anywidget
-    import traitlets
-
-    class Autosave(anywidget.AnyWidget):
-        _esm = bundle_module(HERE / "autosave.js")
-        whole = traitlets.Dict().tag(sync=True)
-
-    return Autosave
+    widget_class: type | None = define_widget(bundle_module(HERE / "autosave.js"), "")
+    return widget_class

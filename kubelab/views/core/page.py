@@ -36,8 +36,9 @@ def build_loader(module: str = "") -> str:
     text = b64encode(compress((module or load_module()).encode())).decode()
     return f"""\
 {(HERE / "saved_output.js").read_text("utf-8")}
+{(HERE / "jupyter_model.js").read_text("utf-8")}
 const shared = await (globalThis["kubelab-{crc32(text.encode()):08x}"] ??= importPacked("{text}"));
-export default addStill(shared.default);
+export default () => guardModel(addStill(shared.default));
 """
 
 

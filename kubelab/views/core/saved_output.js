@@ -28,6 +28,8 @@ async function importPacked(text) {
 }
 
 function addStill(widget) {
+  // A widget that is never displayed has no still.
+  if (!widget.render) return widget;
   return {
     initialize({ model }) {
       let timer = null;

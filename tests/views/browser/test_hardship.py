@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from tests.views.browser.lab import IDLE, READY, START_SECONDS
-from tests.views.browser.notebook import SETUP, Notebook
+from tests.views.browser.notebook import ADD, SETUP, Notebook
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
@@ -73,6 +73,34 @@ def test_an_empty_cluster_says_what_to_do(notebook: Notebook) -> None:
         assert int(view.get_attribute("data-event")) > 0, kind
 
 
+# anywidget imports each module from a blob, and waits two seconds for it.
+DELAY_MODULES = """() => {
+  const create = URL.createObjectURL;
+  const delay = "await new Promise((resolve) => setTimeout(resolve, 2100));";
+  URL.createObjectURL = (blob) => create(new Blob([delay, blob], { type: blob.type }));
+  window.stopDelaying = () => { URL.createObjectURL = create; };
+}"""
+
+
+def test_widgets_that_load_slowly_still_hear_the_kernel(notebook: Notebook) -> None:
+    from playwright.sync_api import expect
+
+    page, timeout = notebook.page, 30_000
+    page.evaluate(DELAY_MODULES)
+    try:
+        page.evaluate(ADD, "from kubelab.learn import challenge\nchallenge('scheduler/gpu')")
+        page.locator(".kl[data-event]").wait_for(timeout=timeout)
+        page.locator("[data-do=hint]").click(timeout=timeout)
+    finally:
+        page.evaluate("() => stopDelaying()")
+    expect(page.locator(".klq-card")).to_contain_text("Hint 1", timeout=timeout)
+    page.locator(".kl:not([aria-busy])").wait_for()
+    assert "not responding" not in page.locator(".kl").inner_text()
+    # Jupyter logs each message that anywidget has dropped.
+    trouble = notebook.lab.trouble
+    trouble[:] = [text for text in trouble if "Failed to initialize model" not in text]
+
+
 LEFT = """__import__('json').dumps({
   "widgets": sum(isinstance(w, __import__("anywidget").AnyWidget) for w in
                  __import__("ipywidgets").widgets.widget._instances.values()),
@@ -120,7 +148,7 @@ def test_a_cell_run_twenty_times_leaves_nothing_behind(notebook: Notebook) -> No
     for name in ("widgets", "comms", "views"):
         assert after[name] == before[name], name
     assert after["listeners"] <= before["listeners"] + 20
-    assert after["heap"] <= before["heap"] + 4_000_000
+    assert after["heap"] <= before["heap"] + 3_000_000
 
 
 def test_a_panel_beside_the_notebook(notebook: Notebook) -> None:

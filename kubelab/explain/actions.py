@@ -100,7 +100,7 @@ class ActionLog:
         if event.verb not in CARRIER_VERBS:
             _add(self.changes, event.id)
         # A setting from Python, such as a new image or plugin, has no story until it is used.
-        is_told = event.target == "load" or event.verb in ("join", "operate")
+        is_told = event.target == "load" or event.verb in ("join", "offer", "operate")
         if is_told or is_user_action(event):
             _add(self.actions, event.id)
 

@@ -112,6 +112,7 @@ class MilestoneKind(Enum):
             "curl": "Request",
             "resolve": "Lookup",
             "write_file": "Edit",
+            "offer": "Node group",
             "": "{verb}",
         },
         {"join": "You enlarge the cluster", "": "{narration}"},

@@ -109,6 +109,13 @@ def test_a_late_effect_moves_its_consequences_out_of_the_earlier_story(scene):
     assert get_story(c, earlier).seen < story.start
 
 
+def test_a_new_node_group_begins_a_story():
+    c = Cluster(nodes=1, dns=False)
+    c.settle()
+    c.terminal("add_node_group pool 0 2; sleep 1")
+    assert "node group pool" in get_story(c, len(c.trace)).list_chapters(c)[0].title
+
+
 def test_waking_a_hollow_node_is_no_change():
     c = Cluster(nodes=60)
     c.terminal("kubectl run web --image=nginx; sleep 10")

@@ -215,7 +215,8 @@ def _decode_or_reuse(cache: WatchCache | None, kv: Any) -> Obj:
         return cached
     obj = etcd_keys.decode(kv)
     if obj is None:
-        raise errors.internal_error("the value stored in etcd cannot be decoded")
+        _, reason = etcd_keys.parse_value(etcd_keys.decode_key(kv.key), records.encode(kv.value))
+        raise errors.internal_error(reason)
     return obj
 
 

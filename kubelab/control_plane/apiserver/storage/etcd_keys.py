@@ -2,7 +2,7 @@
 
 A key such as `/registry/pods/shop/web` holds the pod without its resourceVersion, which is filled
 in from the key's mod_revision on every read. The embedded store holds the Python object itself.
-Values that other clients wrote as bytes are parsed as JSON.
+Values that other clients wrote as bytes are parsed as JSON and get their defaults.
 
 Upstream: k8s.io/apiserver/pkg/storage/etcd3, which stores built-in kinds as protobuf.
 """
@@ -11,17 +11,26 @@ from __future__ import annotations
 
 import json
 from functools import lru_cache
+from hashlib import sha256
 from typing import Any
 
 from kubelab.api.kinds import ALL, Kind
 from kubelab.api.objects import Obj, freeze, get, merge_fields, name_of, namespace_of
+from kubelab.control_plane.apiserver.defaults.defaults import apply_defaults
+from kubelab.control_plane.apiserver.defaults.helpers import fill_unset
 from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite
+from kubelab.control_plane.apiserver.handlers.versioning import get_stored_kind
 from kubelab.control_plane.apiserver.schemas.strict import decode_strict
+from kubelab.control_plane.apiserver.validation.validation import validate_create
 from kubelab.control_plane.etcd import records
 from kubelab.sim.kernel import new_tuple
+from kubelab.sim.times import EPOCH_NS, format_timestamp
 from kubelab.sim.tree import memoize_by_identity
 
 COMPACT_KEY = b"compact_rev_key"
+UNDECODABLE = "the value stored in etcd cannot be decoded"
+# Validation calls these fields invalid, and not required, when they are missing.
+ESSENTIAL_FIELDS = ("spec.template.metadata.labels", "spec.versions")
 
 
 def build_key_path(kind: Kind, namespace: str, name: str) -> str:
@@ -82,22 +91,52 @@ def decode(kv: Any) -> Obj | None:
     """Decode a stored object and set its resourceVersion. Return None if it is not an object."""
     value = kv.value
     if isinstance(value, bytes):
-        try:
-            value = freeze(json.loads(value))
-        except (ValueError, RecursionError):
-            return None
-        if isinstance(value, Obj) and _has_type_error(decode_key(kv.key), value):
-            return None
+        value, _ = parse_value(decode_key(kv.key), value)
     if not isinstance(value, Obj) or not isinstance(value.get("metadata"), dict):
         return None
     return with_revision(value, kv.mod_revision)
 
 
-def _has_type_error(key: str, value: Obj) -> bool:
-    """Check whether a value does not fit the built-in kind that is stored under its key."""
+def parse_value(key: str, data: bytes) -> tuple[Obj | None, str]:
+    """Parse a stored value and apply its defaults. Return the object, or None and the reason."""
+    try:
+        value = freeze(json.loads(data))
+    except (ValueError, RecursionError):
+        return None, UNDECODABLE
+    if not isinstance(value, Obj) or not isinstance(value.get("metadata"), dict):
+        return None, UNDECODABLE
     matches = (kind for kind in ALL if kind.prefix.strip("/") and key.startswith(kind.prefix))
     kind = max(matches, key=lambda one: len(one.prefix), default=None)
-    return kind is not None and decode_strict(kind, value)[2] is not None
+    if kind is None:
+        return value, ""
+    kind = get_stored_kind(kind)
+    decoded, _, type_error = decode_strict(kind, value)
+    if type_error is not None:
+        return None, UNDECODABLE
+    obj = fill_unset(decoded, {"apiVersion": kind.api_version, "kind": kind.kind})
+    # Upstream leaves these empty, but the components identify and sort objects by them.
+    uid = sha256(key.encode()).hexdigest()[:32]
+    identity = {"uid": uid, "creationTimestamp": format_timestamp(EPOCH_NS)}
+    metadata = fill_unset(obj.get("metadata") or Obj(), identity)
+    obj = apply_defaults(kind, Obj(obj, metadata=metadata))
+    if field := _find_missing_field(kind, obj):
+        subject = f"a stored {kind.kind} without a valid {field}"
+        return None, f"kubelab does not simulate {subject}; correct or delete the etcd key {key}"
+    # Keep a complete object, such as one from a snapshot, exactly as it was stored.
+    return (value if obj == decoded else obj), ""
+
+
+def _find_missing_field(kind: Kind, obj: Obj) -> str:
+    """Return a field that the components rely on, where upstream would read a zero value.
+
+    Other validation errors do not count, because a rule can be newer than a stored object.
+    """
+    for error in validate_create(kind, obj):
+        if error.reason == "FieldValueRequired" and error.field.startswith(("metadata", "spec")):
+            return error.field
+        if error.field in ESSENTIAL_FIELDS:
+            return error.field
+    return ""
 
 
 def decode_single(result: Any) -> tuple[Obj, int] | None:

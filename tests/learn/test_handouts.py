@@ -52,6 +52,14 @@ def test_an_experiment_in_a_copy_reaches_its_verdict(lesson, monkeypatch):
     assert record_experiment(open_cell(name, commands), name)["correct"] == 2
 
 
+def test_an_older_release_asks_for_an_upgrade_to_open_a_copied_core_lesson(monkeypatch):
+    scaffold.create_lesson(Path("mine"), "scheduler")
+    assert main(["lesson", "handout", "mine", "copy"]) == 0
+    monkeypatch.setattr(packs, "FORMAT", 2)
+    with pytest.raises(packs.PackError, match="try upgrading kubelab"):
+        packs.read_pack(Path("copy"))
+
+
 def test_a_copy_of_your_own_lesson_has_only_what_students_need(capsys):
     scaffold.create_lesson(Path("mine"))
     task = Path("mine/three-pods.yaml").read_text("utf-8")

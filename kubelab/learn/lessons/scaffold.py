@@ -69,6 +69,8 @@ def _copy_lesson(example: str, name: str) -> dict[str, str]:
     own = _read(lesson.folder) | _copy_code(lesson.folder) if lesson.folder else {}
     if lesson.folder and lesson.id in course.CORE_LESSONS:
         own = _select_used_files(own, lesson.folder, json.dumps(book))
+        # An older kubelab then asks to be upgraded, instead of rejecting a question's fields.
+        own[packs.HEAD] = f"format: {packs.FORMAT}\n"
         # A question and its cell share one copy of each manifest.
         files = {file.removeprefix(f"manifests/{lesson.id}/"): text for file, text in files.items()}
     files |= {file: _rename_ids(lesson.id, name, text) for file, text in own.items()}

@@ -25,8 +25,9 @@ def record_experiment(view: View, id: str) -> Answer:
     experiment = get_open_experiment(view)
     if not isinstance(experiment, QuestionExperiment):
         raise ValueError(
-            f"the cell differs from `then` in {id}; it must have the same commands without the "
-            "waits, and its files must have the same contents"
+            f"the cell differs from `then` in the question {id}, so its story has no vote or "
+            "verdict. Both need the same commands, apart from waits, and the same files. To edit "
+            "a question of the course, copy it with `kubelab lesson new FOLDER --from LESSON`"
         )
     # The starting picture still has the label of the setup's last chapter.
     story: list[Frame] = [{**_capture(view), "label": ""}]

@@ -10,7 +10,8 @@ function renderParagraph(text) {
 }
 
 function render({ model, el, signal }) {
-  const { id, title, text, labels, answer } = model.get("whole");
+  // JupyterLite's kernel sends None as undefined.
+  const { id, title, text, labels, answer = null } = model.get("whole");
   const field = element("input", { type: "text", size: 12 });
   let lastClick = "";
   const send = (what) => {
@@ -56,7 +57,7 @@ function render({ model, el, signal }) {
   let submitted = null;
   const draw = () => {
     const state = model.get("whole");
-    if (state.answer !== submitted) field.value = submitted = state.answer;
+    if (answer !== null && state.answer !== submitted) field.value = submitted = state.answer;
     hint.disabled = !state.has_more_hints;
     toggle.textContent = state.solved ? `✓ ${state.solved} ${title}` : title;
     toggle.dataset.solved = String(Boolean(state.solved));

@@ -129,7 +129,7 @@ export class Terminal {
       this.lineEditor.history = [...reply.history];
     }
     this.lineEditor.show(reply);
-    this.isBusy = reply.prompt === null && !reply.editor;
+    this.isBusy = typeof reply.prompt !== "string" && !reply.editor;
     this.find("stop").hidden = !this.isBusy;
     this.find("clock").textContent = reply.clock;
     if (reply.to === "complete") this.onCompleted?.(reply);

@@ -140,7 +140,8 @@ class LessonPage:
             f'<aside class="task"><h3>{escape(item.title)}</h3>{MARKDOWN.render(item.text)}'
             f'<a class="button primary" href="{_locate_notebook(self.file)}#{self.anchor}">'
             "Do the task in Jupyter</a> "
-            "<small>It runs in your browser, after a large download.</small></aside>"
+            "<small>It runs in your browser, after a large download. "
+            "To start it there, click its code and press Shift+Enter or ▶.</small></aside>"
         )
 
     def _render_markdown(self, text: str) -> str:

@@ -152,7 +152,11 @@ def test_run_all_ends_without_an_error(visit, lesson):
     page.wait_for_function(READY, arg=name, polling=POLL_MS)
     assert is_in_sight(page.locator(".jp-Cell.jp-mod-active h2", has_text=heading))
     assert not page.is_visible("#kubelab-warning")
+    assert "\n," not in "".join(page.locator(".jp-RenderedHTML").all_text_contents())
     assert not [one for one in run_all(page) if one.get("name") == "stderr"]
+    if lesson == "scheduler":
+        page.wait_for_selector(".klq-challenge", state="attached")
+        assert page.locator(".klq-challenge input").count() == 0
     if "import matplotlib" in (ROOT / "notebooks" / name).read_text("utf-8"):
         figure = page.locator(".jp-MarkdownOutput", has_text="needs matplotlib").locator("img")
         assert figure.evaluate("image => image.decode().then(() => image.naturalWidth)")

@@ -2,11 +2,12 @@
 import { recorded } from "../../kubelab/views/core/web/player.js";
 import { render } from "../../kubelab/views/core/web/view.js";
 
-const EMBED_HEIGHT = 680;
+// A frame cannot grow with its page, so this leaves room for the verdict.
+const EMBED_HEIGHT = 900;
 // How long the first picture of a story stays before it plays.
 const OPENING_MS = 1200;
 const players = [...document.querySelectorAll(".player")];
-// The step and the prediction of each player. They are kept for a return from the live cluster.
+// The step and the prediction of each player. They are kept for a return from another page.
 const places = history.state ?? {};
 
 // Keep a player's link to the live cluster at the reader's step.
@@ -23,7 +24,6 @@ function followReader(player, model) {
     places[player.id] = { step, choice };
     link.hash = `question=${player.id}${step ? `&step=${step}&choice=${choice}` : ""}`;
   };
-  link.onclick = () => history.replaceState(places, "");
 }
 
 function playStory(player) {
@@ -119,6 +119,7 @@ function unfoldTarget({ target }) {
 }
 
 for (const player of players) approach.observe(player);
+addEventListener("click", ({ target }) => target.closest("a") && history.replaceState(places, ""));
 if (document.body.matches(".front")) offerLeads([...document.querySelectorAll(".leads a")]);
 else if (document.body.matches(".lesson")) addEventListener("click", unfoldTarget);
 else if (document.body.matches(".embedded"))

@@ -177,6 +177,8 @@ def test_the_snippet_plays_in_a_page_of_another_origin(visit, site, width):
     assert find_outside_window(embedded, "h1, .kl-option") == []
     assert "You were right" in predict(embedded, load(name).lettered[QUESTIONS[name]])
     assert is_in_sight(embedded.locator(".kl-answer"))
+    if width == 900:
+        assert find_outside_window(embedded, ".player") == []
     assert not embedded.is_visible("body > header")
     assert embedded.get_attribute("figcaption a", "target") == "_blank"
     embedded.locator(".kl").press("ArrowLeft")

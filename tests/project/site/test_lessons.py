@@ -116,6 +116,10 @@ def test_try_it_live_continues_from_the_readers_step(visit):
     player.locator(".kl-option").first.click()
     player.get_by_role("button", name="Skip to the end of the story").click()
     verdict = player.locator(".kl-answer").inner_text()
+    page.get_by_role("link", name="Course", exact=True).click()
+    page.go_back()
+    player.scroll_into_view_if_needed()
+    assert player.locator(".kl-answer").inner_text() == verdict
     player.get_by_role("link", name="Try it live").click()
     page.wait_for_selector('html[data-kubelab="live"]')
     assert sum(" MB" in (text or "") for text in page.evaluate("[...amounts]")) > 1

@@ -40,7 +40,8 @@ export class Catalog {
     const isPack = (event) => event.dataTransfer?.types.includes("Files");
     addEventListener("dragover", (event) => isPack(event) && event.preventDefault());
     addEventListener("drop", (event) => {
-      if (!isPack(event)) return;
+      // The editor takes the files that are dropped on it.
+      if (!isPack(event) || event.defaultPrevented) return;
       event.preventDefault();
       this.open();
       this.add(dropped(event.dataTransfer).then((files) => packs.open(files)));

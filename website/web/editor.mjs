@@ -5,6 +5,15 @@ import { FileEditor, isYamlFile } from "./file_editor.mjs";
 
 export const HOME = "/home/learner/";
 const SAVE_DELAY_MS = 500;
+const MAX_DROPPED_BYTES = 1e6;
+
+async function readText(file) {
+  if (file.size > MAX_DROPPED_BYTES) throw new RangeError("the file is too large");
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const encoding = { "255,254": "utf-16le", "254,255": "utf-16be" }[bytes.slice(0, 2).join()];
+  const text = new TextDecoder(encoding ?? "utf-8", { fatal: true }).decode(bytes);
+  return text.replaceAll("\r\n", "\n");
+}
 
 export class Editor {
   constructor({ cluster, send, apply }) {
@@ -28,6 +37,22 @@ export class Editor {
       event.target.reset();
     };
     byId("editor").addEventListener("focusout", () => this.save());
+    byId("editor").addEventListener("drop", (event) => this.onDrop(event));
+  }
+
+  // Insert the text of dropped files at the cursor.
+  async onDrop(event) {
+    const files = [...event.dataTransfer.files];
+    if (!files.length) return;
+    event.preventDefault();
+    const { input, isYaml } = this.view;
+    if (input.readOnly) return;
+    const texts = await Promise.all(files.map(readText)).catch(() => null);
+    byId("problem").textContent = texts ? "" : "Drop a UTF-8 or UTF-16 text file of at most 1 MB.";
+    if (!texts) return;
+    const text = texts.join(isYaml ? "\n---\n" : "\n");
+    this.view.focus();
+    this.view.replace(input.selectionStart, input.selectionEnd, text);
   }
 
   get text() {

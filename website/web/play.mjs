@@ -56,8 +56,11 @@ let pendingLink = null;
 let prompt = null;
 // Whether the Python apps of this session may run. Those from a link need consent.
 let isTrusted = true;
+// Whether the status says that time is paused, which is no longer true once the clock runs.
+let isPauseShown = false;
 
 const say = (text) => {
+  isPauseShown = false;
   byId("state").textContent = byId("state").title = text;
 };
 
@@ -74,7 +77,10 @@ const clock = new Clock(
     await show(await cluster.ask("tick", { seconds: seconds * Number(byId("speed").value) }));
     lastVisit.onTick();
   },
-  (running) => showClock(byId("clock"), running),
+  (running) => {
+    showClock(byId("clock"), running);
+    if (running && isPauseShown) say("Live");
+  },
 );
 const terminal = new Console(byId("terminal"), {
   send,
@@ -365,6 +371,7 @@ async function restore(link, trusted = false, source = "the link") {
       ? "Replayed, but this release may differ in detail."
       : `Paused at ${source}'s step.`,
   );
+  isPauseShown = !update.differs;
   return true;
 }
 

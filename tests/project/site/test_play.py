@@ -66,6 +66,11 @@ DROP = """([name, text]) => {
   dataTransfer.items.add(new File([text], name));
   document.body.dispatchEvent(new DragEvent("drop", {dataTransfer, bubbles: true}));
 }"""
+DROP_BYTES = """(target, bytes) => {
+  const dataTransfer = new DataTransfer();
+  dataTransfer.items.add(new File([new Uint8Array(bytes)], "dropped.yaml"));
+  target.dispatchEvent(new DragEvent("drop", {dataTransfer, bubbles: true, cancelable: true}));
+}"""
 UPDATE_AND_READ = """async () => {
   const taken = new Promise(done => { navigator.serviceWorker.oncontrollerchange = done; });
   await (await navigator.serviceWorker.register("sw.js")).update();
@@ -187,6 +192,15 @@ def test_the_terminal_the_editor_and_a_link_to_a_past_step(visit):
     enter(page, "echo in $HOSTNAME", "in web-")
     enter(page, "exit")
     enter(page, "k edit deployment web")
+    editor = page.locator("#editor textarea")
+    editor.wait_for()
+    for encoding in ("utf-8-sig", "utf-16"):
+        editor.evaluate(DROP_BYTES, list(f"# é {encoding}\r\n".encode(encoding)))
+        page.locator("#editor .ke-comment", has_text=encoding).wait_for()
+    editor.evaluate(DROP_BYTES, list(b"\x89PNG"))
+    page.locator("#problem", has_text="text file").wait_for()
+    assert editor.input_value().startswith("# é utf-8-sig\n# é utf-16\n")
+    assert not page.is_visible("#catalog")
     page.click("#cancel")
     wait_for_text(page, "Edit cancelled")
 
@@ -317,6 +331,7 @@ def test_the_second_visit_needs_no_network_and_offers_the_last_ones_work(visit):
     page.click("#resume")
     page.wait_for_selector("text=Paused at your last visit's step.")
     enter(page, "echo $(cat note) $(k get deploy -o name)", "mine deployment.apps/kept")
+    assert page.inner_text("#state") == "Live"
     page.on("dialog", lambda dialog: dialog.accept())
     page.click("#reset")
     page.wait_for_function("!JSON.stringify(localStorage).includes('kept')")

@@ -20,6 +20,7 @@ import {
 const CHUNK_BYTES = 1_000_000;
 const SLOW_REPLY_MS = 5000;
 const MAX_UNFOLDED_QUESTIONS = 7;
+const RESTORED_EVENT = "kubelab-work-restored";
 
 // Save the open notebooks that have these buttons, and return a warning if anything is still unsaved.
 async function saveNotebooks() {
@@ -46,7 +47,10 @@ async function restore(model, file, name) {
     const chunk = await file.slice(offset, offset + CHUNK_BYTES).arrayBuffer();
     await request(model, { do: "upload", offset }, [chunk]);
   }
-  return request(model, { do: "restore", name });
+  const reply = await request(model, { do: "restore", name });
+  // On Binder, the button may be the notice's, while the progress is in the report below it.
+  window.dispatchEvent(new Event(RESTORED_EVENT));
+  return reply;
 }
 
 function render({ model, el }) {
@@ -95,6 +99,7 @@ function render({ model, el }) {
   if (model.get("whole").html) {
     sight.observe(heading);
     el.addEventListener("pointerenter", refresh, { signal: lifetime.signal });
+    window.addEventListener(RESTORED_EVENT, refresh, { signal: lifetime.signal });
   }
 
   // Binder may have ended the session already, in which case the browser's copy is all that is left.

@@ -330,6 +330,9 @@ def _infer_container(stored: Stored, pod: Obj, status: Obj) -> Inference | None:
     values = {"container": status["name"], "state": state, "message": get_message(waiting)}
     if "Image" in state or state == "RegistryUnavailable":
         image = transitions.get_container(pod, status["name"]).get("image", "")
+        if not status.get("containerID"):
+            # The status names the image that failed, even if the spec has been corrected since.
+            image = status.get("image") or image
         return Inference("pull failed", {**values, "image": image})
     if state not in ("", "CrashLoopBackOff", *transitions.STARTING_REASONS):
         return Inference("cannot start", values)

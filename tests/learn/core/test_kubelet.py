@@ -93,3 +93,14 @@ def test_the_task_shows_its_second_problem_only_after_the_first():
     type_command(page, task.item.solution.steps[1].shown)
     task.check()
     assert task.results[-1] == "Solved."
+
+
+def test_a_resumed_task_does_not_blame_the_corrected_image(tmp_path, monkeypatch):
+    monkeypatch.setenv("KUBELAB_PROGRESS", str(tmp_path / "progress.json"))
+    task = learn.challenge("kubelet/stuck", tab="node", resume=False)
+    page = Page(task.view)
+    type_command(page, task.item.solution.steps[0].shown)
+    press_end(page)
+    type_command(page, task.item.solution.steps[1].shown)
+    resumed = Page(learn.challenge("kubelet/stuck", tab="node").view)
+    assert "nginx:1.277 cannot be pulled" in resumed.head["sentence"]["text"]

@@ -5,6 +5,7 @@ import {
   describeCopy,
   download,
   PROBLEM_EVENT,
+  queueSaves,
   SAVE_EVENT,
   saveNotebook,
   updateCopy,
@@ -81,6 +82,7 @@ function initialize({ model, connected }) {
   for (const type of ["click", "keyup"])
     document.addEventListener(type, onInput, { capture: true, signal });
   if (context) {
+    queueSaves(context);
     window.addEventListener(SAVE_EVENT, (event) => event.detail.add(context), { signal });
     const dialogs = new MutationObserver(() =>
       offerCopyInDialog(model, context).catch(console.warn),

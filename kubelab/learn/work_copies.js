@@ -11,11 +11,24 @@ export const PROBLEM_EVENT = "kubelab-copy-problem";
 // Each widget has its own copy of this module, so they share the last save through the notebook.
 const LAST_SAVE = Symbol.for("kubelab-last-save");
 
-// Save a notebook if it has changed. If two saves overlap, Jupyter reports a conflict on disk.
-export function saveNotebook(context) {
-  const save = () => (!context.isDisposed && context.model.dirty ? context.save() : null);
-  context[LAST_SAVE] = Promise.resolve(context[LAST_SAVE]).then(save, save);
-  return context[LAST_SAVE];
+// If two saves overlap, Jupyter reports a conflict on disk. This makes each save of a notebook wait
+// for the previous one, including those that Ctrl+S and Jupyter's autosave start.
+export function queueSaves(context) {
+  if (context[LAST_SAVE]) return;
+  const save = context.save.bind(context);
+  context[LAST_SAVE] = Promise.resolve();
+  context.save = (...args) => {
+    const saving = context[LAST_SAVE].then(() => save(...args));
+    context[LAST_SAVE] = Promise.allSettled([saving]);
+    return saving;
+  };
+}
+
+// Save a notebook if it has changed.
+export async function saveNotebook(context) {
+  queueSaves(context);
+  await context[LAST_SAVE];
+  if (!context.isDisposed && context.model.dirty) await context.save();
 }
 
 export function request(model, message, buffers = []) {

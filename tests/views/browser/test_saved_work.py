@@ -157,6 +157,7 @@ def test_a_slow_save_does_not_conflict_with_the_save_for_the_copy(lab):
     page.locator(".jp-Cell .cm-content").nth(1).click()
     page.keyboard.press("End")
     page.keyboard.type("  # mine")
+    page.keyboard.press("Control+s")
     with page.expect_download():
         page.get_by_role("button", name="Save my work").click()
     assert page.locator(".jp-Dialog").all_inner_texts() == []

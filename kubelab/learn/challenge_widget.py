@@ -29,6 +29,7 @@ from kubelab.learn.packs.workbench import TaskJournal
 from kubelab.views.core.controls.dispatch import open_journal, remember_place, show_action
 from kubelab.views.core.controls.journal import Action
 from kubelab.views.core.saved_output import Still
+from kubelab.views.core.stepping import moves
 from kubelab.views.core.view import View
 
 
@@ -342,7 +343,9 @@ class Challenge(Renderable):
                     self.sitting.stage.runner.answer = str(command.get("answer") or "").strip()
                     if self.view.innermost.cluster is not self.cluster:
                         self.alert = self.labels["in_fork"]
-                    self.check()
+                    is_solved = self.check()
+                    if is_solved and not self.alert and not moves.is_over(self.view.innermost):
+                        self.alert = self.labels["ran_ahead"]
                 elif action == "test":
                     self._open_fork(self.cluster.fork())
                 elif action == "hint":

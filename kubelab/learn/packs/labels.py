@@ -74,6 +74,7 @@ DEFAULT_LABELS = {
     "restored": "Your work from last time was restored.",
     "restored_partly": "Your commands from last time were restored, but no changes from Python.",
     "in_fork": "You are looking at a preview or a fork, which is not checked. Apply or leave it.",
+    "ran_ahead": "Check looks ahead in time. End takes the picture to the result.",
     "rewound": "The cluster was rewound to a moment before the challenge. Press Start over.",
     "bring": "Bring my files from “{title}”",
     "bring_first": "This part continues “{title}”, so bring your files first.",

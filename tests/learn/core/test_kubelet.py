@@ -93,6 +93,11 @@ def test_the_task_shows_its_second_problem_only_after_the_first():
     type_command(page, task.item.solution.steps[1].shown)
     task.check()
     assert task.results[-1] == "Solved."
+    task.on_command({"do": "check"})
+    assert task.alert.startswith("Check looks ahead")
+    press_end(page)
+    task.on_command({"do": "check"})
+    assert not task.alert
 
 
 def test_a_resumed_task_does_not_blame_the_corrected_image(tmp_path, monkeypatch):

@@ -141,7 +141,7 @@ class LessonPage:
             f'<a class="button primary" href="{_locate_notebook(self.file)}#{self.anchor}">'
             "Do the task in Jupyter</a> "
             "<small>It runs in your browser, after a large download. "
-            "To start it there, click its code and press Shift+Enter or ▶.</small></aside>"
+            "To start it there, select its code cell and press ▶ in the toolbar.</small></aside>"
         )
 
     def _render_markdown(self, text: str) -> str:

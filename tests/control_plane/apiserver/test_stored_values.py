@@ -62,3 +62,18 @@ def test_objects_from_a_snapshot_are_unchanged():
     assert c.moment().list("StatefulSet")
     for kv in c.moment().keys("/registry/"):
         assert etcd_keys.decode(kv._replace(value=encode(kv.value))) == etcd_keys.decode(kv)
+
+
+def test_an_object_that_is_older_than_a_rule_or_a_default_is_unchanged():
+    spec = {"containers": [{"name": "a", "image": "a"}], "dnsConfig": {"options": [{"value": "x"}]}}
+    identity = {"uid": "1", "creationTimestamp": "2026-01-01T00:00:00Z"}
+    pod = freeze({"metadata": {"name": "a", "namespace": "default", **identity}, "spec": spec})
+    assert etcd_keys.parse_value("/registry/pods/default/a", encode(pod)) == (pod, "")
+
+
+def test_a_definition_whose_version_has_no_name_is_refused(scene):
+    kind = STORED["CustomResourceDefinition"]
+    body = json.loads(json.dumps(SAMPLES[kind.api_version, kind.kind]))
+    del body["spec"]["versions"][0]["name"]
+    assert "does not simulate" in put(scene.fork(), kind, body)
+    assert scene.fork().request("POST", build_url(kind, ""), body).status == 422

@@ -130,7 +130,7 @@ def set_defaults_crd(obj: Obj) -> Obj:
     """Apply CRD defaults, including the initial `status.storedVersions`."""
     obj = map_field(obj, "spec", _set_defaults_crd_spec)
     versions = (obj.get("spec") or EMPTY).get("versions") or ()
-    stored = Arr([version["name"] for version in versions if version.get("storage")])
+    stored = Arr([version.get("name", "") for version in versions if version.get("storage")])
     status = fill_unset(
         obj.get("status") or EMPTY,
         freeze({"conditions": None, "acceptedNames": {"plural": "", "kind": ""}}),

@@ -331,14 +331,16 @@ def _create_attributes_class(obj: Obj, who: Obj) -> Obj:
 
 
 def _create_definition(obj: Obj, who: Obj) -> Obj:
-    stored = [v["name"] for v in get(obj, "spec", "versions", default=()) if v.get("storage")]
+    versions = get(obj, "spec", "versions", default=())
+    stored = [v.get("name", "") for v in versions if v.get("storage")]
     return with_(obj, ("status", "storedVersions"), stored[:1])  # type: ignore[no-any-return]
 
 
 def _update_definition(old: Obj, new: Obj) -> Obj:
     """Add a new storage version to `status.storedVersions`."""
     finalizers = list(get(new, "status", "storedVersions", default=NOTHING))
-    fresh = [v["name"] for v in get(new, "spec", "versions", default=()) if v.get("storage")]
+    versions = get(new, "spec", "versions", default=())
+    fresh = [v.get("name", "") for v in versions if v.get("storage")]
     more = [name for name in fresh if name not in finalizers]
     if not more:
         return new

@@ -2,7 +2,7 @@
 
 A key such as `/registry/pods/shop/web` holds the pod without its resourceVersion, which is filled
 in from the key's mod_revision on every read. The embedded store holds the Python object itself.
-Values that other clients wrote as bytes are parsed as JSON and get their defaults.
+Values that other clients wrote as bytes are parsed as JSON. Handwritten ones get defaults.
 
 Upstream: k8s.io/apiserver/pkg/storage/etcd3, which stores built-in kinds as protobuf.
 """
@@ -98,7 +98,7 @@ def decode(kv: Any) -> Obj | None:
 
 
 def parse_value(key: str, data: bytes) -> tuple[Obj | None, str]:
-    """Parse a stored value and apply its defaults. Return the object, or None and the reason."""
+    """Parse a stored value. Return the object, or None and the reason."""
     try:
         value = freeze(json.loads(data))
     except (ValueError, RecursionError):
@@ -113,6 +113,9 @@ def parse_value(key: str, data: bytes) -> tuple[Obj | None, str]:
     decoded, _, type_error = decode_strict(kind, value)
     if type_error is not None:
         return None, UNDECODABLE
+    if value["metadata"].get("uid") and value["metadata"].get("creationTimestamp"):
+        # An API server has stored this object, perhaps before a rule or a default existed.
+        return value, ""
     obj = fill_unset(decoded, {"apiVersion": kind.api_version, "kind": kind.kind})
     # Upstream leaves these empty, but the components identify and sort objects by them.
     uid = sha256(key.encode()).hexdigest()[:32]
@@ -122,19 +125,18 @@ def parse_value(key: str, data: bytes) -> tuple[Obj | None, str]:
     if field := _find_missing_field(kind, obj):
         subject = f"a stored {kind.kind} without a valid {field}"
         return None, f"kubelab does not simulate {subject}; correct or delete the etcd key {key}"
-    # Keep a complete object, such as one from a snapshot, exactly as it was stored.
-    return (value if obj == decoded else obj), ""
+    return obj, ""
 
 
 def _find_missing_field(kind: Kind, obj: Obj) -> str:
     """Return a field that the components rely on, where upstream would read a zero value.
 
-    Other validation errors do not count, because a rule can be newer than a stored object.
+    Other validation errors do not count, because upstream does not validate what it reads.
     """
     for error in validate_create(kind, obj):
         if error.reason == "FieldValueRequired" and error.field.startswith(("metadata", "spec")):
             return error.field
-        if error.field in ESSENTIAL_FIELDS:
+        if error.field.partition("[")[0] in ESSENTIAL_FIELDS:
             return error.field
     return ""
 

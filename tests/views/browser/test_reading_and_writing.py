@@ -4,7 +4,7 @@ from itertools import combinations
 
 import pytest
 
-from kubelab import Cluster, learn
+from kubelab import Cluster, learn, views
 from tests.views.browser.bench import Bench
 
 pytestmark = pytest.mark.browser
@@ -146,3 +146,10 @@ def test_a_phone_shows_the_headline_the_pods_and_step_together(stage):
     for _ in range(4):
         assert find_out_of_sight(stage.root, ".kl-headline, g[data-kind=Pod], .kl-main") == []
         bench.press("Step")
+
+
+def test_a_short_output_opens_during_a_preview(stage, view):
+    preview = views.scheduler(view.cluster).use("cpu", "3000")
+    Bench(stage.show(preview, "bench").root).type("kubectl get node node-1 -o name")
+    output = stage.root.get_by_role("log")
+    assert output.is_visible() and "node/node-1" in output.inner_text()

@@ -78,6 +78,7 @@ def on_type(live: LiveView, content: Content) -> None:
     live.show_result(view)
     output = journal.last_output.strip()
     is_long = has_note or "\n" in output or len(journal.last_command + output) > LINE_LENGTH
+    live.reply["has_output"] = bool(output)
     if is_long or has_effect:
         live.reply["shows_output"] = is_long
 

@@ -113,7 +113,9 @@ export function createConsole(send, onResize) {
       editor.output.scrollTop = editor.output.scrollHeight;
       if (state?.command) editor.remember(state.command);
     }
-    if (message.shows_output !== undefined) (message.shows_output ? expand : collapse)();
+    // A preview's command takes up the row, so even a short output has to open.
+    if (message.has_output && state?.preview) expand();
+    else if (message.shows_output !== undefined) (message.shows_output ? expand : collapse)();
     if (message.completion) onCompleted?.(message.completion);
   }
   // The editor's own handlers would keep a closed view alive.

@@ -12,7 +12,14 @@ from kubelab.api.client import verbs
 from kubelab.api.command_line import Syntax
 from kubelab.api.errors import ApiError
 from kubelab.node.programs.shell import dispatch
-from kubelab.node.programs.shell.commands import builtins, flow, nodecommands, processes
+from kubelab.node.programs.shell.commands import (
+    builtins,
+    flow,
+    iptables,
+    nodecommands,
+    processes,
+    sockets,
+)
 from kubelab.node.programs.shell.language import control, invocation
 from kubelab.node.programs.shell.language.script import Script
 from kubelab.tools.nodetools import shared_commands
@@ -38,6 +45,8 @@ This is a simulated bash. Its files exist only in this session, and it has no in
 Tab completes, the arrow keys recall commands, Ctrl-C interrupts, and & runs in the background.
 """
 REAL_SHELL = "Use `kubelab shell` on your own computer"
+# These read a node's network stack, which the learner's computer does not have.
+KERNEL_COMMANDS = (*nodecommands.COMMANDS, *iptables.COMMANDS, *sockets.COMMANDS)
 # The programs that lab sheets use but that this terminal cannot offer, with advice for each group.
 UNAVAILABLE = {
     "helm": f"{REAL_SHELL}, where the real Helm works with the simulated cluster.",
@@ -54,7 +63,7 @@ UNAVAILABLE = {
     ),
     "bc": "Calculate with $((…)) or awk.",
     "kubeadm crictl systemctl journalctl": "Run it on a node, after `ssh NODE`.",
-    " ".join([*nodecommands.COMMANDS, "nslookup dig host hey ab stress stress-ng"]): (
+    " ".join([*KERNEL_COMMANDS, "nslookup dig host hey ab stress stress-ng"]): (
         "Run it in a pod with `kubectl exec`, or on a node after `ssh NODE`."
     ),
 }

@@ -132,3 +132,9 @@ def test_the_files_have_a_total_size_limit(c):
     )
     assert output.count("No space left on device") == 1
     assert c.terminal("rm 1 2; cp big copy && ls copy") == "copy\n"
+
+
+@pytest.mark.parametrize("line", ["iptables-save", "iptables -t nat -L", "ss -tln", "netstat -tln"])
+def test_a_command_that_reads_the_network_stack_points_to_a_node(c, line):
+    assert "on a node after `ssh NODE`" in c.terminal(f"sudo {line}")
+    assert c.terminal(f"ssh node-1 sudo {line} > /dev/null; echo $?") == "0\n"

@@ -61,6 +61,7 @@ def test_a_lesson_is_completed_by_keyboard_at_a_phones_size(visit, lesson):
     for at, player in enumerate(page.locator(".player").all()):
         tab_to(player.locator("> pre"))
         option = player.locator(".kl-option").first
+        option.wait_for()
         tab_to(option)
         if at == 0:
             assert count_bytes(Files.sent) <= FIRST_BYTES

@@ -49,6 +49,7 @@ def test_notebooks_links_work_files_and_progress_files_keep_their_marks(tmp_path
 
 
 @pytest.mark.parametrize("id", ["week3/outage", "quotas/three-pods", "02/symptom"])
+@pytest.mark.slow
 def test_a_solved_challenge_reopens_solved_at_the_same_time(folder, id):
     file = shutil.copy(HAND_INS / "fay.json", folder / "kubelab-progress.json")
     attempts = json.loads(file.read_text())["entries"][id]["attempts"]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from enum import Enum
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -40,6 +41,7 @@ PLAIN = [event(number) for number in range(1, OLD + 1)]
 
 
 @given(st.lists(Details, min_size=1, max_size=8))
+@pytest.mark.slow
 def test_packing_preserves_types_and_key_order(details: list[object]) -> None:
     trace, first = Trace(), [event(number, detail) for number, detail in enumerate(details, 1)]
     for item in first + PLAIN[len(first) :]:

@@ -14,7 +14,6 @@ from tests.support import samples
 # The tier includes the tests in these files, unless they have one of the markers below.
 FILES = """
 addons/ingress/test_routes.py
-addons/load/test_client.py
 api/*
 cluster/saving/test_file.py
 compat/*
@@ -73,7 +72,8 @@ EXCLUDED_MARKERS = {"browser", "native", "pyodide", "skipif", "slow", "sweep"}
 TESTS = {
     "explain/laws/test_laws.py": "test_a_quick_sample*",
     "compat/test_grading_files.py": "*",
-    "explain/test_menu.py": "*",
+    # The stories of the lessons on the scheduler and on DNS.
+    "explain/test_menu.py": "*[[][sd]*/*",
     "explain/test_told.py": "*[[]deployment*",
     "learn/core/test_lessons.py": "test_the_*",
     "learn/diy/test_finale.py": "test_a_single_reference_solution*",

@@ -46,6 +46,7 @@ def held(c: Cluster) -> dict[str, Any]:
     [(), WORKLOADS, ("Node", "Pod"), ("Node", "Pod", "Deployment", "StatefulSet", "DaemonSet")],
     ids=["all", "workloads", "pods", "no ReplicaSets"],
 )
+@pytest.mark.slow
 def test_controllers_change_nothing_after_an_import(kinds):
     c = Cluster.from_dump(example.dump(*kinds))
     before = held(c)

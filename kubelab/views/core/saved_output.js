@@ -34,6 +34,8 @@ function addStill(widget) {
     initialize({ model }) {
       let timer = null;
       const reportPause = () => {
+        // The notebook may have been closed during the pause.
+        if (model.widget_manager?.isDisposed) return;
         model.set("pauses", model.get("pauses") + 1);
         model.save_changes();
       };

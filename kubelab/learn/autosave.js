@@ -16,6 +16,8 @@ import {
 
 const COPY_DELAY_MS = 5000;
 const START_EVENT = "kubelab-start-autosave";
+const COPY_MAY_LAG =
+  "This browser's copy may lack your latest changes. Before you leave, choose File > Save All, and then Save my work.";
 
 // Once the server is gone, Jupyter keeps opening dialogs that block the page, so offer the copy in them.
 async function offerCopyInDialog(model, context) {
@@ -41,6 +43,9 @@ async function offerCopyInDialog(model, context) {
 
 function initialize({ model, connected }) {
   const context = model.widget_manager?.context;
+  // A widget has no public way to reach Jupyter's file service.
+  const anyFileChanged = context?._manager?.contents?.fileChanged;
+  const canFollowJupyter = Boolean(anyFileChanged && model.widget_manager.kernel);
   const lifetime = new AbortController();
   const { signal } = lifetime;
   const { request } = connectToWork(model, { signal });
@@ -55,10 +60,15 @@ function initialize({ model, connected }) {
     timer = null;
     if (!isStale && !context?.model.dirty) return;
     isStale = false;
+    let warning = canFollowJupyter ? "" : COPY_MAY_LAG;
     // The copy is made from the files, and Jupyter saves a notebook only every two minutes.
-    if (context) await saveDocument(context).catch(console.warn);
+    try {
+      if (context) await saveDocument(context);
+    } catch {
+      warning = COPY_MAY_LAG;
+    }
     updateCopy(model, request).then(
-      () => showProblem(""),
+      () => showProblem(warning),
       (error) =>
         showProblem(
           `This notebook could not update the browser's copy completely. ${error.message}`,
@@ -99,8 +109,7 @@ function initialize({ model, connected }) {
     dialogs.observe(document.body, { childList: true });
     signal.addEventListener("abort", () => dialogs.disconnect());
     listenToJupyter(context.fileChanged, markStale, signal);
-    // A widget has no public way to reach Jupyter's file service.
-    listenToJupyter(context._manager?.contents?.fileChanged, onFileChanged, signal);
+    listenToJupyter(anyFileChanged, onFileChanged, signal);
   }
   watchWork(context, (source) => source === context && markStale(), signal);
   markStale();

@@ -2,15 +2,22 @@
 
 import { saveDocument } from "./work_copies.js";
 
-// Return the contexts of the open documents. A lesson that has not been run has no widget that
-// could announce it, so this goes up to the panel that holds the tabs.
-async function listDocuments(jupyterModel) {
-  const contexts = new Set([jupyterModel?.widget_manager?.context]);
+// Return the page's tabs, or none if they are out of reach. A lesson that has not been run has no
+// widget that could announce it, so this goes up to the panel that holds the tabs.
+async function listTabs(jupyterModel) {
+  const tabs = [];
   for (const view of await Promise.all(Object.values(jupyterModel?.views ?? {}))) {
     let panel = view.luminoWidget;
     while (panel && !panel.context) panel = panel.parent;
-    for (const tab of Array.from(panel?.parent?.children() ?? [])) contexts.add(tab.context);
+    tabs.push(...Array.from(panel?.parent?.children?.() ?? []));
   }
+  return tabs;
+}
+
+// Return the contexts of the open documents.
+async function listDocuments(jupyterModel) {
+  const owners = [jupyterModel?.widget_manager, ...(await listTabs(jupyterModel))];
+  const contexts = new Set(owners.map((owner) => owner?.context));
   return [...contexts].filter((context) => context?.isReady && !context.isDisposed);
 }
 
@@ -29,9 +36,13 @@ export async function saveDocuments(jupyterModel) {
 }
 
 // Reload the documents with these paths in the course folder, unless they have unsaved changes.
+// Return a warning if there is no way to tell which of them are open.
 export async function reloadDocuments(jupyterModel, names) {
   const isNamed = ({ localPath }) => names.some((name) => `/${localPath}`.endsWith(`/${name}`));
   const contexts = (await listDocuments(jupyterModel)).filter(isNamed);
   const unchanged = contexts.filter((context) => !context.model.dirty);
   await Promise.allSettled(unchanged.map((context) => context.revert()));
+  return names.length && !(await listTabs(jupyterModel)).length
+    ? "\nIf a restored file is open, close it without saving and open it again."
+    : "";
 }

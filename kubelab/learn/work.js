@@ -174,8 +174,8 @@ function render({ model, el, jupyterModel }) {
     }
     const reply = await request({ do: "restore", name });
     // Otherwise, an open notebook would later be saved over its restored version.
-    await reloadDocuments(jupyterModel, reply.replaced ?? []);
-    return reply;
+    const advice = await reloadDocuments(jupyterModel, reply.replaced ?? []);
+    return { ...reply, text: reply.text + advice };
   };
   const restoreCopy = async (copy) => {
     const reply = await restore(copy.file, "this browser's copy");

@@ -17,12 +17,13 @@ const LAST_SAVE = Symbol.for("kubelab-last-save");
 export function queueSaves(context) {
   if (context[LAST_SAVE]) return;
   const save = context.save.bind(context);
-  context[LAST_SAVE] = Promise.resolve();
-  context.save = (...args) => {
+  const saveInTurn = (...args) => {
     const saving = context[LAST_SAVE].then(() => save(...args));
     context[LAST_SAVE] = Promise.allSettled([saving]);
     return saving;
   };
+  // Jupyter does not promise that the method can be replaced.
+  if (Reflect.set(context, "save", saveInTurn)) context[LAST_SAVE] = Promise.resolve();
 }
 
 // Save a notebook or another open file if it has changed.

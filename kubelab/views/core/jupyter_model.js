@@ -1,9 +1,17 @@
 // Works around two problems of the Jupyter model behind the `model` that anywidget gives a widget.
+// Both workarounds use private interfaces, so the widget must render even if they fail.
 
 // Return Jupyter's own model, or null in another host. Backbone's `set` returns it.
 function findJupyterModel(model) {
   const inner = model.set("still_key", model.get("still_key"));
-  return inner?._handle_comm_msg ? inner : null;
+  return inner?.once ? inner : null;
+}
+
+// Return the message handler that anywidget overrides, however many classes lie between the two.
+function findBaseHandler(inner) {
+  let base = inner;
+  while (base?._handle_comm_msg === inner._handle_comm_msg) base = Object.getPrototypeOf(base);
+  return base?._handle_comm_msg;
 }
 
 // If a widget takes more than two seconds to load, anywidget drops all of the kernel's messages to
@@ -12,15 +20,16 @@ function findJupyterModel(model) {
 async function ensureConnected(inner) {
   try {
     // A working model ignores a message without a method.
-    await inner._handle_comm_msg({ content: { data: {} } });
+    await inner._handle_comm_msg?.({ content: { data: {} } });
   } catch {
-    if (!inner.comm) return;
-    const base = Object.getPrototypeOf(Object.getPrototypeOf(inner));
-    await new Promise((resolve) => {
-      inner.comm.on_msg(async (message) => {
-        await base._handle_comm_msg.call(inner, message);
+    const handle = findBaseHandler(inner);
+    if (!inner.comm || !handle) return;
+    await new Promise((resolve, reject) => {
+      const receive = async (message) => {
+        await handle.call(inner, message);
         if (message.content.data.state?.whole) resolve();
-      });
+      };
+      inner.comm.on_msg((message) => receive(message).catch(reject));
       inner.comm.send({ method: "request_state" }, {});
     });
   }
@@ -40,7 +49,7 @@ function guardModel(widget) {
     initialize(context) {
       inner = findJupyterModel(context.model);
       inner?.once("destroy", () => releaseSources(inner));
-      connected = inner && ensureConnected(inner);
+      connected = inner && ensureConnected(inner).catch(console.warn);
       return widget.initialize({ ...context, connected });
     },
     async render(context) {

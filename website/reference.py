@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import inspect
 import io
-import re
 from collections.abc import Callable, Iterable
 from contextlib import redirect_stdout, suppress
 from pathlib import Path
@@ -14,6 +13,7 @@ from kubelab import learn, views
 from kubelab.addons.autoscaler import node_groups
 from kubelab.addons.metrics import series
 from kubelab.cli.main import main
+from kubelab.cli.overview import COMMANDS
 from kubelab.learn import diy
 from kubelab.learn.decks import execution
 from kubelab.learn.packs import course
@@ -75,10 +75,8 @@ def _help(*command: str) -> str:
 
 def cli() -> str:
     """Show the help of `kubelab` and of each of its commands."""
-    overview = _help()
-    commands = re.findall(r"^ {4}([a-z][\w-]*)", overview, re.MULTILINE)
-    parts = [f"```text\n{overview}```\n"]
-    parts += [f"## kubelab {name}\n\n```text\n{_help(name).rstrip()}\n```\n" for name in commands]
+    parts = [f"```text\n{_help()}```\n"]
+    parts += [f"## kubelab {name}\n\n```text\n{_help(name).rstrip()}\n```\n" for name in COMMANDS]
     return "\n".join(parts)
 
 

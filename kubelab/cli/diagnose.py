@@ -43,7 +43,6 @@ def add_commands(commands: Any) -> None:
     """Register the subcommands. Each one sets `run` to its handler."""
     why = commands.add_parser(
         "why",
-        help="explain why something is not running and suggest the smallest fix",
         epilog="Examples of names: web, shop/web, deploy/web, node/n1.",
     )
     why.add_argument("what", metavar="[NAMESPACE/]POD | KIND/NAME", help="the object to explain")
@@ -57,7 +56,6 @@ def add_commands(commands: Any) -> None:
     _add_common_options(why, _run_why)
     what_if = commands.add_parser(
         "what-if",
-        help="simulate a change on a copy of the cluster (read-only)",
         epilog=EXAMPLES,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )

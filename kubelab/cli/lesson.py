@@ -17,9 +17,7 @@ MAX_SEEDS = 100
 
 def add_commands(commands: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
     """Add `lesson` and its subcommands to the command line."""
-    parser = commands.add_parser(
-        "lesson", help="prepare a lesson for your class, or write your own"
-    )
+    parser = commands.add_parser("lesson")
     parser.set_defaults(run=_run)
     actions = parser.add_subparsers(dest="action", required=True)
     new = actions.add_parser("new", help="create a working lesson to edit")

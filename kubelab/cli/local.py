@@ -14,9 +14,7 @@ NAME_HELP = "a cluster as `kubelab status` lists it"
 
 def add_commands(commands: Any) -> None:
     """Register the subcommands."""
-    start = commands.add_parser(
-        "start", help="start a cluster in the background and add it to your kubeconfig"
-    )
+    start = commands.add_parser("start")
     start.add_argument("name", nargs="?", metavar="NAME", help=f"{NAME_HELP} (default: kubelab)")
     start.add_argument("--nodes", help="number of nodes of a new cluster (default: 3)")
     start.add_argument(
@@ -27,23 +25,23 @@ def add_commands(commands: Any) -> None:
         "--kubeconfig",
         help="the file to add the context to (default: $KUBECONFIG or ~/.kube/config)",
     )
-    status = commands.add_parser("status", help="list the clusters and their open ports")
-    stop = commands.add_parser("stop", help="stop the background clusters and keep their state")
+    status = commands.add_parser("status")
+    stop = commands.add_parser("stop")
     stop.add_argument("name", nargs="?", metavar="NAME", help=f"{NAME_HELP} (default: all)")
-    delete = commands.add_parser("delete", help="delete a background cluster and its state")
+    delete = commands.add_parser("delete")
     which = delete.add_mutually_exclusive_group()
     which.add_argument("name", nargs="?", metavar="NAME", help=f"{NAME_HELP} (default: kubelab)")
     which.add_argument(
         "--all", action="store_true", help="delete all clusters and all images of `kubelab shell`"
     )
-    service = commands.add_parser("service", help="open a Service in your browser")
+    service = commands.add_parser("service")
     service.add_argument("name", metavar="NAME", help="the name of the Service")
     service.add_argument("--url", action="store_true", help="only print the URL")
     service.add_argument("--https", action="store_true", help="use HTTPS instead of HTTP")
     service.add_argument(
         "-n", "--namespace", help="the namespace (default: that of the current context)"
     )
-    dashboard = commands.add_parser("dashboard", help="open the workbench for a running cluster")
+    dashboard = commands.add_parser("dashboard")
     dashboard.add_argument("--url", action="store_true", help="only print the URL")
     dashboard.add_argument("--port", help="the port on 127.0.0.1 (default: a free port)")
     for parser in (service, dashboard):

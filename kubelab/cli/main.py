@@ -13,7 +13,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from kubelab.cli import diagnose, lesson, local, output, shell, snapshot, ssh
+from kubelab.cli import diagnose, lesson, local, output, overview, shell, snapshot, ssh
 
 # The `kubelab` package is always imported before any of its modules.
 VERSION = sys.modules["kubelab"].__version__
@@ -47,6 +47,8 @@ def _run(argv: list[str]) -> int:
         arguments, options = parser.parse_known_args(lab.join_option_values(argv))
         return lab.run_lab(arguments.folder, options)
     arguments = parser.parse_args(argv)
+    if arguments.command is None:
+        parser.exit(2, parser.format_help())
     if hasattr(arguments, "run"):
         status: int = arguments.run(arguments)
         return status
@@ -59,13 +61,17 @@ def _run(argv: list[str]) -> int:
 
 def _build_parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
-        prog="kubelab", description="A Kubernetes simulator for learning how a cluster works."
+        prog="kubelab",
+        usage="%(prog)s [-h] [--version] COMMAND ...",
+        description=overview.format_overview(),
+        epilog="Run `kubelab COMMAND --help` for a command's options.",
+        formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("--version", action="version", version=f"kubelab {VERSION}")
-    commands = parser.add_subparsers(dest="command", required=True)
+    # argparse cannot group commands, so the description lists them instead.
+    commands = parser.add_subparsers(dest="command", prog="kubelab", help=argparse.SUPPRESS)
     lab = commands.add_parser(
         "lab",
-        help="open the course notebooks in JupyterLab",
         epilog="Any other options are passed to JupyterLab.",
     )
     lab.add_argument(
@@ -77,13 +83,11 @@ def _build_parser() -> argparse.ArgumentParser:
             "notebooks in a clone that already holds your work)"
         ),
     )
-    demo = commands.add_parser(
-        "demo", help="follow a Deployment from kubectl apply to its first HTTP response"
-    )
+    demo = commands.add_parser("demo")
     demo.add_argument("--seed", type=int, default=0, help="random seed (default: 0)")
     local.add_commands(commands)
     shell.add_commands(commands)
-    serve = commands.add_parser("serve", help="serve a simulated cluster's API on 127.0.0.1")
+    serve = commands.add_parser("serve")
     serve.add_argument("--nodes", type=_count, default=3, help="number of nodes (default: 3)")
     serve.add_argument("--seed", type=int, default=0, help="random seed (default: 0)")
     serve.add_argument(
@@ -118,10 +122,8 @@ def _build_parser() -> argparse.ArgumentParser:
         ),
     )
     serve.add_argument("files", nargs="*", metavar="FILE", help="manifests to apply at startup")
-    commands.add_parser(
-        "kubectl", help="run the built-in kubectl against the cluster in your kubeconfig"
-    )
-    operator = commands.add_parser("operator", help="run your own controllers against any cluster")
+    commands.add_parser("kubectl")
+    operator = commands.add_parser("operator")
     operator.add_argument(
         "file", metavar="FILE", help="a Python file that defines controller classes"
     )
@@ -142,8 +144,8 @@ def _build_parser() -> argparse.ArgumentParser:
     diagnose.add_commands(commands)
     ssh.add_commands(commands)
     lesson.add_commands(commands)
-    commands.add_parser("grade", help="grade a class's notebooks, manifests, links and components")
-    commands.add_parser("practice", help="solve graded Kubernetes tasks in your own shell")
+    commands.add_parser("grade")
+    commands.add_parser("practice")
     return parser
 
 

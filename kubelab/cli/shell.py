@@ -83,7 +83,6 @@ def add_commands(commands: Any) -> None:
     """Register the `shell` subcommand."""
     shell = commands.add_parser(
         "shell",
-        help="open a shell in which minikube, kind, k3d and docker are simulated",
         description="Open your bash or zsh, or run a bash script from a file or standard input.",
     )
     shell.add_argument("-c", dest="line", metavar="COMMAND", help="run a command line and exit")

@@ -18,18 +18,14 @@ from typing import Any
 
 def add_commands(commands: Any) -> None:
     """Register the subcommands. Each one sets `run` to its handler."""
-    save = commands.add_parser(
-        "save", help="save a snapshot of a real cluster to a file (read-only)"
-    )
+    save = commands.add_parser("save")
     save.add_argument(
         "file",
         metavar="FILE",
         help="the file to write, such as prod.json.gz; compressed unless it ends in .json",
     )
     _add_cluster_options(save, _save_snapshot)
-    watch = commands.add_parser(
-        "watch", help="print changes in a real cluster as they happen (read-only)"
-    )
+    watch = commands.add_parser("watch")
     watch.add_argument(
         "-n",
         "--namespace",
@@ -38,9 +34,7 @@ def add_commands(commands: Any) -> None:
     )
     watch.add_argument("-o", "--output", choices=["json"], help="print one JSON object per line")
     _add_cluster_options(watch, _watch_cluster)
-    role = commands.add_parser(
-        "role", help="print the RBAC roles that kubelab needs to read a cluster"
-    )
+    role = commands.add_parser("role")
     who = role.add_mutually_exclusive_group()
     who.add_argument(
         "--user",

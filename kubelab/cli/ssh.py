@@ -39,7 +39,7 @@ MAX_STDIN_BYTES = 500_000
 
 def add_commands(commands: Any) -> None:
     """Register the `ssh` subcommand."""
-    ssh = commands.add_parser("ssh", help="open a shell on a node of a served cluster")
+    ssh = commands.add_parser("ssh")
     ssh.add_argument(
         "-n", dest="no_stdin", action="store_true", help="do not pass standard input to the command"
     )

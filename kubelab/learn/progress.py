@@ -109,7 +109,7 @@ class ProgressReport(work.WithButtons):
         units = [catalog.load_unit(one) for one in catalog.list_numbers() if one in numbers]
         for unit in filter(self._is_started, units):
             ids = self._list_question_ids(unit), [one.id for one in unit.exercises]
-            rows.append(self._build_row(f"{unit.number} {unit.title}", *ids))
+            rows.append(self._build_row(course.get_notebook_title(unit.number), *ids))
         scores = {
             int(name[9:]): entry["score"]
             for name, entry in self.entries.items()
@@ -133,7 +133,8 @@ class ProgressReport(work.WithButtons):
             with suppress(PackError):
                 if name in course.list_lesson_folders():
                     count = len(load_pack(name).files)
-                    row = [f"{name} challenges", "", "", f"{solved} of {count}"]
+                    title = f"challenges for {course.get_notebook_title(name)}"
+                    row = [title, "", "", f"{solved} of {count}"]
                 elif lesson := find_lesson(name):
                     row = self._build_row(lesson.title, *list_ids(lesson))
                 elif name in course.CORE_LESSONS:

@@ -74,9 +74,10 @@ def test_course_has_the_expected_number_of_questions_and_exercises():
 
 
 @pytest.mark.parametrize("number", NOTEBOOKS)
-def test_lesson_names_its_number_once_above_its_first_section(number):
+def test_lesson_names_its_id_once_above_its_first_section(number):
     introduction = source(number).partition("\n## ")[0]
-    assert len(re.findall(rf"[Ll]esson {number}\b", introduction)) == 1
+    assert introduction.count(f"(ID `{number}`)") == 1
+    assert not re.search(r"[Ll]esson \d", introduction), "only the core lessons are numbered"
 
 
 def test_course_has_fewer_words_than_release_c517777():

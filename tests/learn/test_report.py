@@ -28,13 +28,18 @@ def solve():
     assert task.check()
 
 
-def test_the_start_page_links_to_every_lesson_with_its_number():
+def test_the_start_page_links_to_every_lesson_and_numbers_only_the_core():
     cells = json.loads((course.NOTEBOOKS / course.START_PAGE).read_text("utf-8"))["cells"]
     text = "".join(line for cell in cells for line in cell["source"])
     path = re.findall(r"^\d\. \[.+\]\((.+?)\)", text, re.M)
     assert path == [course.NOTEBOOK_FILES[name] for name in course.CORE_LESSONS]
-    more = dict(re.findall(r"\[(\d+) [^]]+\]\(more/(.+?)\.ipynb\)", text))
-    assert more == course.NUMBERED_LESSONS
+    more = re.findall(r"\[[^]\d]+\]\(more/(.+?)\.ipynb\)", text)
+    assert sorted(more) == sorted(course.NUMBERED_LESSONS.values())
+
+
+def test_the_report_names_a_further_lesson_by_its_notebook():
+    get_progress_store().get_entry("04.1").update(passed=True)
+    assert [row[0] for row in learn.report().build_rows()] == ["notebook", "more/etcd.ipynb"]
 
 
 def test_every_stored_report_says_that_it_is_not_live(monkeypatch):

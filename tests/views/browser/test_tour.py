@@ -51,6 +51,8 @@ def tour(lab: Lab, unrun_tour: Any) -> Any:
 
 
 def test_the_path_the_progress_and_the_buttons_fit_on_the_first_screen(page: Any) -> None:
+    has_picture = "() => document.querySelector('.jp-MarkdownCell img')?.naturalWidth > 0"
+    page.wait_for_function(has_picture, polling=POLL_MS)
     page.click(".jp-CodeCell .cm-content")
     page.keyboard.press("Shift+Enter")
     page.get_by_role("button", name="Restore my work").wait_for()

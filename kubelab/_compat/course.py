@@ -59,7 +59,7 @@ def support_released_notebooks(shell: Any) -> None:
     """Restore manifests for the running cell of an IPython shell, and for every later cell."""
 
     def on_cell(info: Any = None) -> None:
-        cells = [*shell.history_manager.input_hist_raw]
+        cells = [*getattr(shell.history_manager, "input_hist_raw", [""])]
         if info is not None:
             cells.append(info.raw_cell or "")
         restore_manifests(cells, Path())

@@ -297,7 +297,7 @@ def mark_extension_unloaded(_: Any = None) -> None:
     from IPython import get_ipython
 
     if (shell := get_ipython()) is not None:
-        shell.extension_manager.loaded.discard("kubelab")
+        getattr(shell.extension_manager, "loaded", set()).discard("kubelab")
 
 
 def _register_completion(shell: Any) -> None:
@@ -318,7 +318,7 @@ def _register_completion(shell: Any) -> None:
         completions = [SimpleCompletion(text=word, type="keyword") for word in words]
         return {"completions": completions, "matched_fragment": last, "suppress": True}
 
-    shell.Completer.custom_matchers.append(match_line)
+    getattr(shell.Completer, "custom_matchers", []).append(match_line)
 
 
 def register_magics(shell: Any) -> None:

@@ -78,8 +78,8 @@ def track_cluster() -> None:
     run = _get_current_run()
     _first_runs.setdefault(run.cell or run.source, run.id)
     _last_runs[run.cell or run.source] = run.id
-    if _on_cell_ended not in shell.events.callbacks["post_run_cell"]:
-        shell.events.register("post_run_cell", _on_cell_ended)
+    # IPython ignores a callback that is already registered.
+    shell.events.register("post_run_cell", _on_cell_ended)
 
 
 def track_output(output: Output) -> None:
@@ -153,7 +153,7 @@ def _forget_result(count: int) -> None:
         return
     value = results.pop(count)
     is_shown_again = any(value is other for other in results.values())
-    for names in (shell.user_ns, shell.user_ns_hidden, vars(shell.displayhook)):
+    for names in (shell.user_ns, getattr(shell, "user_ns_hidden", {}), vars(shell.displayhook)):
         if names.get(f"_{count}") is value:
             del names[f"_{count}"]
         for name in ("_", "__", "___"):

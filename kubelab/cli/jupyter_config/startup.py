@@ -8,6 +8,7 @@
 def _prepare_kernel() -> None:
     import re
     import sys
+    from collections.abc import Callable
     from importlib.util import find_spec
 
     # The variable also reaches a plain Python prompt, and the kernels of other environments.
@@ -23,7 +24,10 @@ def _prepare_kernel() -> None:
         return
 
     def is_loaded() -> bool:
-        return "KubelabMagics" in shell.magics_manager.registry
+        return "experiment" in shell.magics_manager.lsmagic()["cell"]
+
+    def list_hooks() -> list[Callable[[ExecutionInfo], None]]:
+        return list(getattr(shell.events, "callbacks", {}).get("pre_run_cell", ()))
 
     def on_cell_start(info: ExecutionInfo) -> None:
         cell = info.raw_cell or ""
@@ -31,14 +35,14 @@ def _prepare_kernel() -> None:
         called = re.findall(rf"(?m)^(?:\w+ *= *)?({names}) *\(", cell)
         missing = [name for name in called if name not in shell.user_ns]
         if missing or re.search(r"(?m)^\s*%%experiment\b", cell):
-            earlier = list(shell.events.callbacks["pre_run_cell"])
+            earlier = list_hooks()
             from kubelab import learn, load_ipython_extension
 
             shell.user_ns.update({name: getattr(learn, name) for name in missing})
             if not is_loaded():
                 load_ipython_extension(shell)
             # IPython would call the hooks that kubelab has just added only from the next cell on.
-            for hook in list(shell.events.callbacks["pre_run_cell"]):
+            for hook in list_hooks():
                 if hook not in earlier:
                     hook(info)
 

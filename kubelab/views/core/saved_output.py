@@ -61,18 +61,26 @@ def define_widget(module: str, css: str) -> Any:
         pauses = traitlets.Int().tag(sync=True)
 
         def __init__(self) -> None:
+            self._listeners: list[Callable[..., object]] = []
             super().__init__(still_key=f"kubelab-{uuid.uuid4().hex}", launch=identify_launch())
 
         def __repr__(self) -> str:
             # A notebook stores this text for a container, so it must not have a memory address.
             return "<kubelab widget>"
 
+        def on_msg(self, callback: Callable[..., object], remove: bool = False) -> None:
+            super().on_msg(callback, remove=remove)
+            self._listeners = [one for one in self._listeners if one != callback]
+            if not remove:
+                self._listeners.append(callback)
+
         def close(self) -> None:
             # The page keeps the state of closed widgets, so make that state small.
             self.still = {}
             # A container keeps its closed children, so let go of the callbacks and their cluster.
             self.unobserve_all()
-            self._msg_callbacks.callbacks.clear()
+            for callback in self._listeners:
+                self.on_msg(callback, remove=True)
             # A widget does not close its layout, which is a separate widget.
             self.layout.close()
             super().close()

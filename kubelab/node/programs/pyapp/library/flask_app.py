@@ -13,14 +13,15 @@ import os
 import posixpath
 from collections.abc import Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import IO, TYPE_CHECKING, Any, NoReturn
 
 import flask
 import flask.ctx
 import flask.sessions
 import itsdangerous
 import jinja2
-from werkzeug.datastructures import FileStorage
+from werkzeug.datastructures import FileStorage, MultiDict
+from werkzeug.formparser import FormDataParser
 
 from kubelab.node.programs.pyapp.library import files, logs, servers, system
 from kubelab.node.programs.pyapp.library.attributes import get_public_attributes
@@ -177,17 +178,26 @@ class _Upload(FileStorage):
         target.write(self.stream.read())
 
 
-class _Request(flask.Request):
+class _FormParser(FormDataParser):
     """Keeps uploads in memory, and saves them to the container's filesystem."""
 
-    def _get_file_stream(self, *args: Any, **options: Any) -> io.BytesIO:
-        return io.BytesIO()
-
-    def _load_form_data(self) -> None:
-        super()._load_form_data()
-        for uploads in vars(self)["files"].listvalues():
-            for upload in uploads:
+    def parse(
+        self,
+        stream: IO[bytes],
+        mimetype: str,
+        content_length: int | None,
+        options: dict[str, str] | None = None,
+    ) -> tuple[IO[bytes], MultiDict[str, str], MultiDict[str, FileStorage]]:
+        self.stream_factory = lambda *_, **__: io.BytesIO()
+        rest, form, uploads = super().parse(stream, mimetype, content_length, options)
+        for group in uploads.listvalues():
+            for upload in group:
                 upload.__class__ = _Upload
+        return rest, form, uploads
+
+
+class _Request(flask.Request):
+    form_data_parser_class = _FormParser
 
 
 class Blueprint(_ResourcesMixin, flask.Blueprint):

@@ -6,6 +6,8 @@ updates:
       interval: monthly
   - package-ecosystem: pip
     directory: /
+    # Its versions are renewed together.
+    exclude-paths: [constraints.txt]
     versioning-strategy: increase-if-necessary
     schedule:
       interval: monthly

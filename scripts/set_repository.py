@@ -17,7 +17,7 @@ COLAB_NOTEBOOK = "colab/start.ipynb"
 FILES = ("README.md", "pyproject.toml", "CITATION.cff", COLAB_NOTEBOOK)
 BADGES = re.compile(r"<!-- badges -->.*?<!-- /badges -->", re.DOTALL)
 # The pages write `URL` for the address, and explain it with this sentence.
-PLACEHOLDER = re.compile(r"(?:(?<=git\+)|(?<=git clone )|(?<=repo=))URL\b|(?<=`)URL(?=`)")
+PLACEHOLDER = re.compile(r"(?:(?<=git\+)|(?<=git clone )|(?<=repo=)|(?<=-c ))URL\b|(?<=`)URL(?=`)")
 EXPLANATION = re.compile(r" `URL` is the address of the repository\.".replace(" ", r"\s+"))
 
 

@@ -23,6 +23,7 @@ from kubelab.learn.course_copy import list_old_addresses
 from kubelab.learn.course_files import list_local
 from kubelab.learn.work_file import WEBSITE_FILE_TIME
 from website import downloads, memory
+from website.downloads import canonical
 
 # The kernel's packages, in addition to kubelab and its dependencies.
 KERNEL = [
@@ -76,11 +77,6 @@ THEMES = "@jupyterlab/apputils-extension:themes"
 SETTINGS = "@jupyterlite/pyodide-kernel-extension:kernel"
 
 
-def canonical(name: str) -> str:
-    """Normalize a package name as PyPI does."""
-    return re.sub(r"[-_.]+", "-", name).lower()
-
-
 def entry(path: Path) -> dict[str, Any]:
     """Return a wheel's entry for Pyodide's lock file."""
     with zipfile.ZipFile(path) as wheel:
@@ -114,7 +110,7 @@ def wheels(folder: Path, root: Path) -> None:
     place = ["--platform", f"pyemscripten_{abi['abi_version']}_wasm32", "--platform", "any"]
     place += ["--implementation", "cp", "--abi", f"cp{python}", "--abi", "none"]
     only = ["--no-deps", "--only-binary", ":all:", "--python-version", python, "-d", str(folder)]
-    wanted = [*KERNEL, *DEPENDENCIES, *ON_DEMAND]
+    wanted = downloads.pin([*KERNEL, *DEPENDENCIES, *ON_DEMAND])
     downloads.fetch([*pip, "download", "-q", *only, *place, *wanted], "the kernel's wheels")
     for path in downloads.site().with_name("wheels").glob("*.whl"):
         if path.name.partition("-")[0].lower() in downloads.COMPILED:

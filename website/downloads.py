@@ -1,39 +1,64 @@
 """Download Pyodide from npm and pure Python wheels from PyPI, and cache them in `.pyodide`.
 
 The downloads use npm and pip, so they follow this machine's registry settings. Both the site's
-build and the Pyodide tests use them.
+build and the Pyodide tests use them. The wheels have the versions in `constraints.txt`.
 """
 
 from __future__ import annotations
 
 import contextlib
 import os
+import re
 import shutil
 import subprocess
 import sys
 import zipfile
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from importlib.machinery import EXTENSION_SUFFIXES
 from pathlib import Path
 from zlib import crc32
 
 ROOT = Path(__file__).resolve().parent.parent
 SCRATCH = ROOT / ".pyodide"
+CONSTRAINTS = ROOT / "constraints.txt"
 PYODIDE = "314.0.7"
 PYTHON = "3.14"
 
 # The dependencies of kubelab and of its tests.
-WHEELS = ["jsonpatch", "jsonpointer", "dnspython", "h11", "pytest", "hypothesis"]
+WHEELS = ["jsonpatch", "jsonpointer", "dnspython", "h11", "pytest"]
 WHEELS += ["pluggy", "iniconfig", "packaging", "pygments", "sortedcontainers", "tzdata"]
 # Flask runs the apps in built images.
 FLASK = ["flask", "werkzeug", "jinja2", "itsdangerous", "click", "blinker"]
 WHEELS += FLASK
 # These have no pure Python wheel, but they work without their extension modules.
 COMPILED = ["pyyaml", "markupsafe"]
+# Only the tests use Hypothesis, and its later releases have no pure Python wheel.
+HYPOTHESIS = "hypothesis==6.155.7"
 
 
 class Unavailable(Exception):
     """A download failed."""
+
+
+def canonical(name: str) -> str:
+    """Normalize a package name as PyPI does."""
+    return re.sub(r"[-_.]+", "-", name).lower()
+
+
+def pin(names: Iterable[str]) -> list[str]:
+    """Return `NAME==VERSION` for each package, or raise LookupError if one has no tested version.
+
+    pip's `-c` would not do, because it evaluates markers for this Python instead of Pyodide's. A
+    package with several versions has the one for the newest Python last.
+    """
+    versions = dict(re.findall(r"(?m)^([\w-]+)==(\S+)", CONSTRAINTS.read_text("utf-8")))
+    wanted = [canonical(name) for name in names]
+    if missing := [name for name in wanted if name not in versions]:
+        raise LookupError(
+            f"constraints.txt has no version of {', '.join(missing)}. Extend the group `hosts` in "
+            "pyproject.toml, and run the command at the top of constraints.txt."
+        )
+    return [f"{name}=={versions[name]}" for name in wanted]
 
 
 @contextlib.contextmanager
@@ -80,15 +105,18 @@ def pyodide(npm: str) -> Path:
 def site() -> Path:
     """Return a folder that contains the unpacked wheels."""
     folder, wheels = SCRATCH / "site", SCRATCH / "wheels"
-    stamp = SCRATCH / f"site-{PYTHON}-{crc32(' '.join(WHEELS + COMPILED).encode()):08x}"
+    plain, compiled = [*pin(WHEELS), HYPOTHESIS], pin(COMPILED)
+    stamp = SCRATCH / f"site-{PYTHON}-{crc32(' '.join(plain + compiled).encode()):08x}"
     if not stamp.exists():
+        for old in SCRATCH.glob(f"site-{PYTHON}-*"):
+            old.unlink()
         for old in (folder, wheels):
             shutil.rmtree(old, ignore_errors=True)
         wheels.mkdir(parents=True)
         pip = [sys.executable, "-m", "pip"]
         pure = ["--only-binary", ":all:", "--platform", "any", "--python-version", PYTHON]
-        fetch([*pip, "download", "-q", "--no-deps", *pure, "-d", str(wheels), *WHEELS], "wheels")
-        fetch([*pip, "download", "-q", "--no-deps", "-d", str(wheels), *COMPILED], "wheels")
+        fetch([*pip, "download", "-q", "--no-deps", *pure, "-d", str(wheels), *plain], "wheels")
+        fetch([*pip, "download", "-q", "--no-deps", "-d", str(wheels), *compiled], "wheels")
         for wheel in sorted(wheels.glob("*.whl")):
             unpack(wheel, folder)
         stamp.touch()

@@ -24,7 +24,7 @@ jobs:
         with:
           python-version: "3.13"
           cache: pip
-      - run: pip install -e '.[dev]'
+      - run: pip install -c constraints.txt -e '.[dev]'
       - run: .ci/lint
 
   quick:
@@ -61,7 +61,7 @@ jobs:
           python-version: "3.14"
           cache: pip
       - uses: azure/setup-helm@v5
-      - run: pip install -e '.[dev]'
+      - run: pip install -c constraints.txt -e '.[dev]'
       - run: .ci/test -m 'not sweep and not browser and not pyodide' -p pytest_cov --cov --cov-report=html
       - run: coverage report --format=markdown >> "$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@v7
@@ -94,5 +94,5 @@ jobs:
       - uses: azure/setup-helm@v5
       - uses: astral-sh/setup-uv@v7
       - run: .ci/install-system
-      - run: uv venv --seed --python /usr/bin/python3 && uv pip install -e '.[dev]'
+      - run: uv venv --seed --python /usr/bin/python3 && uv pip install -c constraints.txt -e '.[dev]'
       - run: . .venv/bin/activate && .ci/test --tier=${{ matrix.tier }} ${{ matrix.tests }}

@@ -20,8 +20,8 @@ jobs:
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/install-system
+      - run: /usr/bin/python3 -m venv .venv && .venv/bin/pip install -c constraints.txt -e '.[dev]'
       - run: /usr/bin/python3 scripts/start.py test
-      - run: .venv/bin/python -m pip install -e '.[dev]'
       - run: . .venv/bin/activate && .ci/test tests/project/site
   site:
     needs: test
@@ -41,7 +41,7 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 22
-      - run: pip install -e '.[site]'
+      - run: pip install -c constraints.txt -e '.[site]'
       - id: pages
         uses: actions/configure-pages@v6
       - run: python -m website _site

@@ -1,5 +1,5 @@
 # Run the long sweeps every week, with a real control plane, several versions of Python, Firefox
-# and the lowest dependency versions.
+# and the lowest dependency versions. It ignores constraints.txt, so that it also tries the newest.
 name: sweep
 on:
   schedule:

@@ -15,6 +15,7 @@ import {
 } from "./work_copies.js";
 
 const COPY_DELAY_MS = 5000;
+const SLOW_COPY_MS = 20_000;
 const START_EVENT = "kubelab-start-autosave";
 const COPY_MAY_LAG =
   "This browser's copy may lack your latest changes. Before you leave, choose File > Save All, and then Save my work.";
@@ -45,7 +46,6 @@ function initialize({ model, connected }) {
   const context = model.widget_manager?.context;
   // A widget has no public way to reach Jupyter's file service.
   const anyFileChanged = context?._manager?.contents?.fileChanged;
-  const canFollowJupyter = Boolean(anyFileChanged && model.widget_manager.kernel);
   const lifetime = new AbortController();
   const { signal } = lifetime;
   const { request } = connectToWork(model, { signal });
@@ -60,20 +60,22 @@ function initialize({ model, connected }) {
     timer = null;
     if (!isStale && !context?.model.dirty) return;
     isStale = false;
-    let warning = canFollowJupyter ? "" : COPY_MAY_LAG;
+    let warning = anyFileChanged ? "" : COPY_MAY_LAG;
     // The copy is made from the files, and Jupyter saves a notebook only every two minutes.
     try {
       if (context) await saveDocument(context);
     } catch {
       warning = COPY_MAY_LAG;
     }
-    updateCopy(model, request).then(
-      () => showProblem(warning),
-      (error) =>
-        showProblem(
-          `This notebook could not update the browser's copy completely. ${error.message}`,
-        ),
-    );
+    // The kernel may be busy, or this widget may have no way to hear it or to see that it is gone.
+    const silence = setTimeout(() => signal.aborted || showProblem(COPY_MAY_LAG), SLOW_COPY_MS);
+    try {
+      await updateCopy(model, request);
+    } catch (error) {
+      warning = `This notebook could not update the browser's copy completely. ${error.message}`;
+    }
+    clearTimeout(silence);
+    showProblem(warning);
   };
   const schedule = () => {
     if (timer === null) timer = setTimeout(update, COPY_DELAY_MS);

@@ -17,7 +17,7 @@ INTERFACES = {
     "details": (r"\._manager|_previousAttributes|luminoWidget|\.(jp|lm)-\w+", True, True),
     "manager": (r"widget_manager", True, False),
     "context": (r"(?<!detail)(?<!\.)\.context\b", True, True),
-    "kernel": (r"widget_manager\??\.kernel", True, False),
+    "kernel": (r"widget_manager\??\.kernel", False, False),
     "model": (r"jupyterModel(?=: inner)", False, True),
 }
 SETUP = """\
@@ -62,3 +62,12 @@ def test_only_the_interfaces_own_feature_stops(lab, name, tmp_path):
         assert ("close it without saving" in notice.inner_text()) == are_tabs_lost
         assert not lab.failures(page)
         page.evaluate("() => { indexedDB.deleteDatabase('kubelab-work'); }")
+
+
+@pytest.mark.sweep
+def test_the_student_is_told_if_no_reply_reaches_the_page(lab):
+    (lab.folder / "without-replies").mkdir()
+    write(lab.folder / "without-replies/lesson.ipynb", SETUP.format(pattern="msg:custom"))
+    with lab.visit():
+        page = lab.open("without-replies/lesson.ipynb")
+        wait_for_text(page, "[data-work]", "may lack your latest changes")

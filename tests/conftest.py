@@ -40,6 +40,7 @@ NATIVE_ONLY = [
     "learn/packs/test_terminal.py",
     "project/pyodide/*",
     "project/site/*",
+    "project/test_constraints.py",
     "project/test_manual.py",
     "project/test_notebooks.py",
     "project/test_packaging.py",

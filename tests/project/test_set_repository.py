@@ -67,7 +67,7 @@ def test_an_invalid_url_changes_nothing(clone, url):
 def test_no_placeholder_remains_and_no_picture_is_on_another_host(clone):
     set_repository("https://github.com/owner/lab", clone)
     text = read_pages(clone)
-    assert not re.findall(r"[+=`]URL\b|\bADDRESS\b|address\s+of\s+\S+\s+repository", text)
+    assert not re.findall(r"[+=`]URL\b|-c URL|\bADDRESS\b|address\s+of\s+\S+\s+repository", text)
     commands = re.findall(r"(?:git\+|git clone )([^\s'@\\]+)", text)
     assert set(commands) == {"https://github.com/owner/lab"}
     assert not re.findall(r'(?:!\[[^]]*\]\(|src=")http', text)

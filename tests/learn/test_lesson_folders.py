@@ -268,6 +268,7 @@ def test_a_copy_of_a_built_in_lesson_has_its_own_ids_code_and_files(tmp_path, nu
     used = re.findall(r'(?:predict|check|hint|challenge)\("(?!incident)(.+?)"', text)
     used += re.findall(r"%%experiment (\S+)", text)
     assert "../" not in "".join(re.findall(r"\S*(?:manifests|figures)/", text))
+    assert f"(ID `{number}`)" not in text
     # The Python tour names an exercise of another lesson as an example.
     assert set(used) - ({"07.1"} if number == "00" else set()) == {*questions, *exercises}
     # An experiment is found by the ID of its question or exercise.

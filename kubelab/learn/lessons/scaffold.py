@@ -107,6 +107,7 @@ def _rename_ids(number: str, name: str, text: str) -> str:
             rf'(%%experiment +|(?:challenge|what_if)\("){number}/', rf"\g<1>{name}/", text
         )
         return text.replace(f"manifests/{number}/", "").replace(f'report("{number}")', "report()")
+    text = text.replace(f"(ID `{number}`)", f"(ID `{name}`)")
     text = re.sub(rf"(?<![\w.:/-]){number}(?:\.(?=[a-z]\b)|/(?=[a-z]))", f"{name}/", text)
     # An exercise's ID looks like a decimal number, so only its context identifies it.
     call = r'(?:check|hint|experiment)\("|start="|--experiment |--start '

@@ -14,6 +14,7 @@ After a change to a script or a style, rebuilding `play` is enough, which takes 
 from __future__ import annotations
 
 import argparse
+import gzip
 import hashlib
 import json
 import os
@@ -56,7 +57,10 @@ PLAYGROUND_PACKAGES = (
     "kubelab/learn/playground/",
     "kubelab/learn/whatif/",
     "kubelab/learn/core_lessons/",
+    "kubelab/_compat/course_fingerprints.json",
 )
+# These scripts are only parts of gallery.mjs.
+BUNDLED = ("answers.mjs", "figure.mjs", "lesson.mjs", "offer.mjs")
 FONT = "@fontsource/m-plus-1-code/files/m-plus-1-code-latin-400-normal.woff2"
 
 
@@ -64,7 +68,7 @@ def write_assets(site: Path) -> None:
     """Write the scripts and the stylesheet that all pages share."""
     for source in (HERE / "web").glob("*.*"):
         if (
-            source.name != "sw.js"
+            source.name not in ("sw.js", *BUNDLED)
             and source.suffix != ".html"
             and not source.name.startswith("manual-")
         ):
@@ -145,6 +149,16 @@ def write_service_worker(site: Path) -> None:
     text = (HERE / "web/sw.js").read_text("utf-8")
     text = text.replace("{{version}}", total.hexdigest()[:16])
     frame.write(site / "sw.js", text.replace('"{{files}}"', json.dumps(names)))
+    write_download_size(site, [*kept, *site.glob("playground.zst"), *site.glob("data.zip")])
+
+
+def write_download_size(site: Path, files: list[Path]) -> None:
+    """Write how much a page downloads in order to go live, from a server that compresses."""
+    size = sum(
+        path.stat().st_size if path.suffix == ".zst" else len(gzip.compress(path.read_bytes(), 6))
+        for path in files
+    )
+    frame.write(site / "download.json", json.dumps({"bytes": size}))
 
 
 def front(site: Path, work: Path) -> None:

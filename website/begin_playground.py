@@ -26,6 +26,8 @@ for name in PACKAGES:
         importlib.import_module(module.name)
 # The scheduler view suggests remedies for a pod that fits on no node.
 importlib.import_module("kubelab.tools.oncall.remedies")
+# The lessons' pages share this snapshot.
+importlib.import_module("kubelab.learn.lesson_page")
 
 # Exercise the main features once, so that their lazy imports are in the snapshot.
 trial = session.start()

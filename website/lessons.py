@@ -1,7 +1,7 @@
 """Build a plain page for each core lesson from its notebook, and an index of them.
 
-An experiment becomes a recording, a task becomes a link to the notebook, and other code is shown
-with its stored output. Cells with the tag `no-page` are left out.
+An experiment becomes a recording. It goes live in place, as do the task and the report. Other code
+is shown with its stored output, and cells with the tag `no-page` are left out.
 """
 
 from __future__ import annotations
@@ -26,9 +26,9 @@ from website.recordings import Recording, render_file, render_listing, render_pl
 
 MARKDOWN = MarkdownIt("commonmark").enable("table")
 EXPERIMENT = re.compile(r"%%experiment +(\S+)")
-TASK = re.compile(r'challenge\("(.+?)"')
-# The setup cell and the progress report have no meaning without a kernel.
-KERNEL_ONLY = re.compile(r"^(%load_ext |report\()", re.MULTILINE)
+TASK = re.compile(r'challenge\("(.+?)"(?:, tab="(.+?)")?')
+REPORT = re.compile(r'report\("(.+?)"')
+SETUP = re.compile(r"^%load_ext ", re.MULTILINE)
 HEADING = re.compile(r"<h([23])>(.*?)</h\1>")
 LOCAL_LINK = re.compile(r'(<a href|<img src)="(?![a-z]+:)([^"#]+)(#[^"]*)?"')
 # The page that stands for a file of the course, from the front page.
@@ -78,7 +78,11 @@ def build(site: Path, recordings: Mapping[str, Recording]) -> None:
         page = LessonPage(site / "lessons" / lesson, NOTEBOOK_FILES[lesson], recordings)
         summary = summaries[page.file][0].upper() + summaries[page.file][1:]
         page.write(number, summary)
-        cards += f'<a href="{lesson}/"><b>{number}. {escape(page.title)}</b> {escape(summary)}</a>'
+        experiments = " ".join(list_experiments(lesson))
+        cards += (
+            f'<a href="{lesson}/"><b>{number}. {escape(page.title)}</b> {escape(summary)}'
+            f'<small data-experiments="{experiments}" data-task="{page.task}"></small></a>'
+        )
     body = frame.fill_template(
         "lessons.html", {"about": ABOUT, "cards": cards, "start": START_PAGE}
     )
@@ -101,6 +105,7 @@ class LessonPage:
         self.cells = [first._replace(source=introduction), *rest]
         # The anchor of the latest heading, which is the same as in Jupyter.
         self.anchor = ""
+        self.task = ""
         # Each file is shown once, after the first cell that names it.
         self.shown_files: set[str] = set()
 
@@ -125,8 +130,10 @@ class LessonPage:
             recording = self.recordings[experiment[1]]
             return self._render_new_files(recording.files) + render_player(recording)
         if task := TASK.match(cell.source):
-            return self._render_task(task[1])
-        if KERNEL_ONLY.search(cell.source):
+            return self._render_task(*task.groups(""))
+        if report := REPORT.match(cell.source):
+            return frame.fill_template("report.html", {"lesson": report[1]})
+        if SETUP.search(cell.source):
             return ""
         html = render_listing(cell.source) + (cell.printed and render_listing(cell.printed))
         for at, image in enumerate(cell.images):
@@ -135,14 +142,14 @@ class LessonPage:
             html += f'<p><img src="{name}" alt="The plot that this code draws" loading="lazy"></p>'
         return f"<details><summary>The code and its result</summary>{html}</details>"
 
-    def _render_task(self, name: str) -> str:
-        item = packs.load_item(*packs.resolve_location(name), 0)
+    def _render_task(self, name: str, tab: str) -> str:
+        self.task, item = name, packs.load_item(*packs.resolve_location(name), 0)
         return (
-            f'<aside class="task"><h3>{escape(item.title)}</h3>{MARKDOWN.render(item.text)}'
-            f'<a class="button primary" href="{_locate_notebook(self.file)}#{self.anchor}">'
-            "Do the task in Jupyter</a> "
-            "<small>It runs in your browser, after a large download. "
-            "To start it there, select its code cell and press ▶ in the toolbar.</small></aside>"
+            f'<aside class="task" id="{name}" data-tab="{tab}"><div class="view">'
+            f"<h3>{escape(item.title)}</h3>{MARKDOWN.render(item.text)}"
+            '<button class="button primary">Start the task</button></div></aside>'
+            f'<p class="note"><a href="{_locate_notebook(self.file)}#{self.anchor}">'
+            "Do the task in Jupyter</a> instead, after a larger download.</p>"
         )
 
     def _render_markdown(self, text: str) -> str:

@@ -34,6 +34,8 @@ class Recording(NamedTuple):
     asks: bool
     title: str
     question: str
+    # The letter of the right option.
+    answer: str
     commands: str
     # The text of each file that the commands name.
     files: dict[str, str]
@@ -88,6 +90,7 @@ def record(name: str, *, asks: bool = True) -> Recording:
         asks=asks,
         title=item.title,
         question=question,
+        answer=next(key for key, one in verdicts.items() if one["choice"] == one["answer"]),
         commands=first["head"]["experiment"]["commands"],
         files=read_script_files(item.broken, item),
         suggestion=item.suggestion,
@@ -132,6 +135,7 @@ def render_player(recording: Recording) -> str:
     commands = "".join(f"<code>{escape(one)}</code>" for one in COMMAND.findall(recording.commands))
     return f"""\
 <figure class="player{"" if recording.asks else " story"}" id="{name}"
+data-answer="{recording.answer}"
 data-steps="{{{{root}}}}{get_steps_path(name, asks=recording.asks)}{{{{version}}}}">
 <pre tabindex="0" aria-label="The commands">{commands}</pre>
 <div class="view"><p>{render_code_spans(recording.question) if recording.asks else ""}</p>

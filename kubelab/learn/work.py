@@ -20,6 +20,8 @@ from kubelab.views.core.editing import identify_launch
 from kubelab.views.core.saved_output import Still
 
 if TYPE_CHECKING:
+    from ipywidgets import VBox
+
     from kubelab.views.core.view import View
 
 DEFAULT_NAME = "my-work.zip"
@@ -104,7 +106,7 @@ def save_work(path: str | os.PathLike[str] = DEFAULT_NAME) -> WorkReport:
         storage.refuse_read_only(target)
         work = work_file.collect_work(course.find_work_folder())
         data = work_file.format_work(work)
-        lines = [f"Saved {_summarize(work)} to {target}."]
+        lines = [f"Saved {summarize(work)} to {target}."]
         # The existing file may be an upload that the student has not restored yet.
         _KNOWN_FILES.add(_digest(data))
         if target.is_file() and _digest(target.read_bytes()) not in _KNOWN_FILES:
@@ -159,7 +161,7 @@ def _restore(data: bytes, name: str) -> WorkReport:
     store.save()
     if store.error:
         work.left_out["your progress"] = store.error
-    lines = [f"Restored {_summarize(work)} from {name}."]
+    lines = [f"Restored {summarize(work)} from {name}."]
     lines += _shorten(
         [
             f"{file} has been {'run or ' if file.endswith('.ipynb') else ''}edited here, so your "
@@ -201,7 +203,7 @@ def _digest(data: bytes) -> str:
     return hashlib.sha256(bytes(course.find_work_folder().absolute()) + data).hexdigest()
 
 
-def _summarize(work: Work) -> str:
+def summarize(work: Work) -> str:
     files = sum(name not in work.left_out for name in work.files)
     items = sum(name != student.SEED_ENTRY for name in work.entries)
     return f"{pluralize(files, 'file')} and your progress on {pluralize(items, 'item')}"
@@ -240,11 +242,13 @@ class WorkConnection:
     """The kernel's side of `work.js` or `autosave.js`, which replies to each of its requests."""
 
     def __init__(self, widget_class: type, shown: WithButtons) -> None:
-        from ipywidgets import VBox
-
         self.shown, self.upload = shown, bytearray()
         self.widget = widget_class()
-        self.box = VBox([self.widget]) if shown.opens_views else None
+        self.box: VBox | None = None
+        if shown.opens_views:
+            import ipywidgets
+
+            self.box = ipywidgets.VBox([self.widget])
         self.widget.whole = {
             **shown.get_state(),
             "isWork": True,
@@ -272,10 +276,10 @@ class WorkConnection:
                     _require_contents(work)
                 data = work_file.format_work(work)
                 reply["digest"] = _digest(data)
-                reply["summary"] = "" if work_file.is_empty(work, folder) else _summarize(work)
+                reply["summary"] = "" if work_file.is_empty(work, folder) else summarize(work)
                 files = [] if reply["digest"] == request.get("digest") else [data]
                 name = request.get("name", DEFAULT_NAME)
-                report = _report(work, f"Downloaded {_summarize(work)} as {name}.")
+                report = _report(work, f"Downloaded {summarize(work)} as {name}.")
             elif action == "upload":
                 if not request.get("offset"):
                     self.upload.clear()

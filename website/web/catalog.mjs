@@ -1,5 +1,5 @@
 // The dialog that lists the practice packs with the visitor's progress, and opens their own packs.
-import { button, byId, element, load, save } from "./dom.mjs";
+import { pageButton, byId, element, load, save } from "./dom.mjs";
 import { chosen, dropped } from "./packs.mjs";
 
 const PROGRESS_KEY = "kubelab practice";
@@ -96,7 +96,7 @@ export class Catalog {
     byId("packs").replaceChildren(
       ...this.all.map(({ path, name, title, items, isOwn }) => {
         const done = countSolved(items);
-        const tab = button(element("b", {}, isOwn ? title : name.toUpperCase()), null, "pack");
+        const tab = pageButton(element("b", {}, isOwn ? title : name.toUpperCase()), null, "pack");
         tab.append(
           element("small", {}, `${done} of ${items.length} solved`),
           element("progress", { value: done, max: items.length || 1, ariaHidden: true }),
@@ -127,7 +127,7 @@ export class Catalog {
 
   renderItem({ id, title, kind, minutes }, isSolved) {
     const mark = element("i", isSolved ? { role: "img", ariaLabel: "Solved" } : {});
-    const item = button(mark, () => this.actions.start(id), isSolved ? "item passed" : "item");
+    const item = pageButton(mark, () => this.actions.start(id), isSolved ? "item passed" : "item");
     const facts = [kind !== "Task" && kind?.toLowerCase(), minutes && `${minutes} min`];
     item.append(
       element("span", {}, title),

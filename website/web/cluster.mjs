@@ -1,5 +1,4 @@
 // The page's connection to its cluster: requests to the worker, and widget models for the views.
-import view from "./view.mjs";
 
 // Register the service worker first, so that it caches the cluster's files as they load. Do not
 // wait long for it, because it may be slow or unavailable.
@@ -37,9 +36,12 @@ function identifyLaunch() {
   }
 }
 
+export const decodeBase64 = (text) => Uint8Array.from(atob(text), (one) => one.charCodeAt(0));
+
 export class Cluster {
   // `onProgress` receives `loaded` and `total` while Python downloads, and neither once it starts.
-  constructor(onProgress) {
+  // `name` tells the worker which kind of page it serves.
+  constructor(onProgress, name = "playground") {
     this.onProgress = onProgress;
     this.launch = identifyLaunch();
     this.asked = new Map();
@@ -49,6 +51,7 @@ export class Cluster {
         const search = new URLSearchParams(location.search).has("plain") ? "?plain" : "";
         const worker = new Worker(new URL(`./worker.mjs${search}`, import.meta.url), {
           type: "module",
+          name,
         });
         worker.onerror = (event) =>
           reject(new Error(event.message || "the worker cannot be loaded"));
@@ -68,7 +71,7 @@ export class Cluster {
     else if ("answer" in data) {
       this.asked.get(data.answer)(data.value);
       this.asked.delete(data.answer);
-    } else this.models[data.to]?.heard?.(data.content);
+    } else this.models[data.to]?.heard?.(data.content, data.files.map(decodeBase64));
   }
 
   async post(message) {
@@ -103,24 +106,4 @@ export class Cluster {
     if (error) throw new Error(error);
     return this.model(id, whole);
   }
-}
-
-// Render a model in a new element. `onCommand` sees each command before it is sent.
-export function renderView(model, onCommand) {
-  const el = document.createElement("div"),
-    ends = new AbortController(),
-    send = model.send;
-  model.send = (command) => {
-    onCommand(command);
-    send(command);
-  };
-  const close = view.render({ model, el, signal: ends.signal });
-  return {
-    el,
-    model,
-    close() {
-      ends.abort();
-      close();
-    },
-  };
 }

@@ -7,7 +7,7 @@ export function element(tag, properties = {}, ...children) {
   return made;
 }
 
-export const button = (text, onclick, className = "button") =>
+export const pageButton = (text, onclick, className = "button") =>
   element("button", { type: "button", className, onclick }, text);
 
 // Split text into nodes, turning each `quoted` part into code.
@@ -30,11 +30,12 @@ export function load(key, fallback) {
 }
 
 // Returns false if the value lasts only as long as the page.
-export function save(key, value) {
+export function save(key, value, onError) {
   try {
     localStorage.setItem(key, JSON.stringify(value));
     return true;
-  } catch {
+  } catch (error) {
+    onError?.(error);
     return false;
   }
 }

@@ -1,5 +1,5 @@
 // Short guides below the terminal. Clicking a step types its command into the terminal.
-import { button, byId, element } from "./dom.mjs";
+import { pageButton, byId, element } from "./dom.mjs";
 
 const GUIDES = {
   "Deploy an app": [
@@ -29,7 +29,7 @@ export function showGuides(run, selected = Object.keys(GUIDES)[0]) {
         showGuides(run, name);
         byId("guide-names").querySelector("[aria-pressed=true]").focus();
       };
-      return Object.assign(button(name, select, "chip"), { ariaPressed: name === selected });
+      return Object.assign(pageButton(name, select, "chip"), { ariaPressed: name === selected });
     }),
   );
   byId("guide").replaceChildren(
@@ -39,7 +39,7 @@ export function showGuides(run, selected = Object.keys(GUIDES)[0]) {
         step.className = "done";
         run(command);
       };
-      step.append(button(command, click, "step"));
+      step.append(pageButton(command, click, "step"));
       return step;
     }),
   );

@@ -1,7 +1,7 @@
 // The playground: a terminal next to the workbench, an editor or a preview, all on one cluster.
 import { Catalog } from "./catalog.mjs";
 import { Clock, showClock } from "./clock.mjs";
-import { Cluster, renderView } from "./cluster.mjs";
+import { Cluster } from "./cluster.mjs";
 import { byId, element, formatDuration } from "./dom.mjs";
 import { showGuides } from "./guides.mjs";
 import { LastVisit } from "./last_visit.mjs";
@@ -9,6 +9,7 @@ import { decodeLink, encodeLink } from "./links.mjs";
 import { MyFiles } from "./my_files.mjs";
 import { Packs } from "./packs.mjs";
 import { TaskPanel } from "./practice.mjs";
+import { render } from "./view.mjs";
 
 function showProgress(stage, { loaded, total } = {}) {
   const megabytes = (bytes) => (bytes / 1e6).toFixed(1);
@@ -208,6 +209,26 @@ function onViewCommand(message) {
   }
   // The command has not been sent yet. Afterward, the time and the terminal may have changed.
   if (!clock.running) queueMicrotask(async () => show(await cluster.ask("tick")));
+}
+
+// Render a model in a new element. `onCommand` sees each command before it is sent.
+function renderView(model, onCommand) {
+  const el = document.createElement("div"),
+    ends = new AbortController(),
+    send = model.send;
+  model.send = (command) => {
+    onCommand(command);
+    send(command);
+  };
+  const close = render({ model, el, signal: ends.signal });
+  return {
+    el,
+    model,
+    close() {
+      ends.abort();
+      close();
+    },
+  };
 }
 
 async function openView(what, values) {

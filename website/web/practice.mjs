@@ -1,6 +1,6 @@
 // The task panel above the terminal, for single tasks and for exams.
 import { renderChecklist } from "./checklist.mjs";
-import { button, byId, element, formatDuration, withCode } from "./dom.mjs";
+import { pageButton, byId, element, formatDuration, withCode } from "./dom.mjs";
 
 // Checks run this long after a command has finished, and also regularly while time passes.
 const CHECK_DELAY_MS = 500;
@@ -119,7 +119,7 @@ export class TaskPanel {
     byId("cause").hidden = !needs_cause || isOver;
     byId("options").replaceChildren(
       ...Object.entries(isOver ? {} : options).map(([letter, text]) => {
-        const option = button(element("b", {}, letter), () => this.ask("answer", letter), "option");
+        const option = pageButton(element("b", {}, letter), () => this.ask("answer", letter), "option");
         option.append(element("span", {}, ...withCode(text)));
         option.ariaPressed = letter === answer;
         option.disabled = Boolean(answer) && !exam;
@@ -128,7 +128,7 @@ export class TaskPanel {
     );
     byId("pages").replaceChildren(
       ...(this.isInExam ? exam.opened : []).map((isOpened, index) => {
-        const page = button(String(index + 1), () => this.ask("back", String(index + 1)), "page");
+        const page = pageButton(String(index + 1), () => this.ask("back", String(index + 1)), "page");
         page.ariaLabel = `Task ${index + 1}`;
         page.ariaCurrent = index === exam.position;
         page.disabled = !isOpened;

@@ -15,13 +15,18 @@ const needsData = ({ what, with: values, content }) =>
   content?.kind === "question" ||
   (what && what !== "open" && values.kind !== "resize");
 
-async function quick() {
-  const data = bytes("data.zip");
-  const snapshot = await unpacked(SNAPSHOT, (progress) => postMessage({ progress }));
+// Pyodide waits forever if it cannot download its interpreter, so that goes into the cache first.
+const download = () =>
+  Promise.all([
+    unpacked(SNAPSHOT, (progress) => postMessage({ progress })),
+    ...["data.zip", "pyodide/pyodide.asm.wasm"].map((name) => bytes(name)),
+  ]);
+
+async function quick([snapshot, data]) {
   postMessage({ progress: {} });
   const python = await restored(snapshot, { stdLibURL: EMPTY });
   const later = python.pyimport("website.later");
-  python.FS.writeFile("/tmp/data.zip", await data);
+  python.FS.writeFile("/tmp/data.zip", data);
   unpackData = () => {
     // Without an address, all files have already been downloaded.
     if (later.home) later.unpack("/tmp/data.zip");
@@ -40,10 +45,12 @@ async function slow() {
 
 const loading = new URL(self.location).searchParams.has("plain")
   ? slow()
-  : quick().catch((error) => {
-      console.warn("Could not restore the cluster snapshot; building a new cluster.", error);
-      return slow();
-    });
+  : download().then((files) =>
+      quick(files).catch((error) => {
+        console.warn("Could not restore the cluster snapshot; building a new cluster.", error);
+        return slow();
+      }),
+    );
 const waiting = [];
 let take = null;
 self.onmessage = ({ data }) => {
@@ -63,6 +70,7 @@ const answer = (message) => {
 };
 try {
   const python = await loading;
+  if (self.name === "lesson") python.pyimport("kubelab.learn.lesson_page").start("/home/course");
   take = python.pyimport("kubelab.learn.playground.worker").take;
   postMessage({ ready: [SNAPSHOT, "data.zip"] });
   waiting.splice(0).forEach(answer);

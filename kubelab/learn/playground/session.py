@@ -37,7 +37,6 @@ from kubelab.learn.tasks.journal import format_task_key
 from kubelab.learn.tasks.live import LiveSession
 from kubelab.node.programs.pyapp import compiler
 from kubelab.node.runtime.custom_images.store import SHOP_MANIFEST
-from kubelab.sim.gc_pause import pause_gc
 from kubelab.sim.history import EventLimitReached
 from kubelab.sim.kernel import EPOCH_NS, SECOND
 from kubelab.tools.terminal.session import TerminalSession
@@ -47,7 +46,6 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import Click
 from kubelab.views.core.editing import close_editor
-from kubelab.views.core.export import MAX_QUESTION_STEPS
 from kubelab.views.core.stepping import moves
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view.tabs import MAP, TABS
@@ -450,17 +448,7 @@ class Playground(worker.Page):
     ) -> dict[str, object]:
         """Open the workbench on a question, at the step that a reader of its recording reached."""
         bench = views.dashboard(self.cluster).select("question", name)
-        view = bench.innermost
-        experiment = view.desk.experiment
-        assert experiment is not None
-        with pause_gc():
-            if step > 0:
-                view.guess(choice)
-            for _ in range(1, min(step, MAX_QUESTION_STEPS)):
-                # The story may be shorter than in the release that made the link.
-                if "answer" in experiment.describe(view):
-                    break
-                view.step()
+        worker.resume_question(bench.innermost, step, choice)
         return self.display(bench, width)
 
     def compile_app_source(self, source: Any, path: str) -> Any:

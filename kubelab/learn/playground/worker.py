@@ -8,10 +8,14 @@ message is either a command for a view (`to` and `content`, as in a notebook) or
 from __future__ import annotations
 
 import json
+from base64 import b64encode
+from collections.abc import Sequence
 from typing import Any
 
 from kubelab.cluster import Cluster
+from kubelab.sim.gc_pause import pause_gc
 from kubelab.views.core import widget as live
+from kubelab.views.core.export import MAX_QUESTION_STEPS
 from kubelab.views.core.view import View
 
 SERVICE = """\
@@ -95,6 +99,27 @@ def first_pod(cluster: Any) -> str:
     return pod(cluster, "web-").removeprefix("default/")
 
 
+def resume_question(view: View, step: int, choice: str) -> None:
+    """Take an open question to a step of its recording, after a prediction."""
+    experiment = view.desk.experiment
+    assert experiment is not None
+    with pause_gc():
+        if step > 0:
+            view.guess(choice)
+        for _ in range(1, min(step, MAX_QUESTION_STEPS)):
+            # The story may be shorter than in the release that made the link.
+            if "answer" in experiment.describe(view):
+                break
+            view.step()
+
+
+def connect_view(view: View, width: float) -> live.LiveView:
+    """Give a view a widget in the page."""
+    view.resize(width or view.width)
+    connected = view.live = live.LiveView(view, Widget(), in_notebook=False)
+    return connected
+
+
 def _ignore_command(*_: object) -> None:
     pass
 
@@ -111,9 +136,10 @@ class Widget:
         """Register the callback that receives the page's commands."""
         self.callback = callback
 
-    def send(self, content: dict[str, Any]) -> None:
+    def send(self, content: dict[str, Any], buffers: Sequence[bytes] = ()) -> None:
         """Queue a message for the page."""
-        page.outbox.append({"to": self.model_id, "content": content})
+        files = [b64encode(one).decode() for one in buffers]
+        page.outbox.append({"to": self.model_id, "content": content, "files": files})
 
     def close(self) -> None:
         """Ignore further commands. The page may still send one as it closes the view."""
@@ -151,8 +177,7 @@ class Page:
         """Replace the open view, and return the new one's ID and first picture."""
         if self.live is not None:
             self.live.close()
-        view.resize(width or view.width)
-        self.live = view.live = live.LiveView(view, Widget(), in_notebook=False)
+        self.live = connect_view(view, width)
         return {"id": self.live.widget.model_id, "whole": self.live.widget.whole}
 
     def show_present(self) -> None:

@@ -208,7 +208,7 @@ class Challenge(Renderable):
         if self._is_solved:
             self.results.append(self.labels["solved"])
 
-    def _show_outcome(self) -> None:
+    def show_outcome(self) -> None:
         """Take the picture to the result that a passed check has seen by looking ahead."""
         if self._is_solved:
             self._finish_story()
@@ -341,7 +341,7 @@ class Challenge(Renderable):
             output = own[word]() if word in own else self.sitting.run_command(word, "")
             self.journal.print_output(f"{output.plain()}\n")
         if word == "check":
-            self._show_outcome()
+            self.show_outcome()
         self._redraw()
 
     def record(self, is_solved: bool) -> None:
@@ -414,7 +414,7 @@ class Challenge(Renderable):
                     self.check()
                     if self.view.innermost.cluster is not self.cluster:
                         self.alert = self.alert or self.labels["in_fork"]
-                    self._show_outcome()
+                    self.show_outcome()
                 elif action == "save":
                     self._reply["saved"] = file_tabs.save_tab(self.session, command)
                 elif action == "failure":
@@ -448,5 +448,5 @@ class Challenge(Renderable):
     def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
         if is_static() or get_widget_class() is None:
             return super()._repr_mimebundle_()
-        self._show_outcome()
+        self.show_outcome()
         return self.view._repr_mimebundle_()

@@ -149,7 +149,7 @@ def test_a_question_steps_to_its_verdict_and_opens_live(visit):
 
     # Before the prediction, the link is the one that earlier releases made.
     page.locator(".kl").press("Home")
-    page.click(f"a[href$='play/#question={name}']")
+    page.goto(page.locator(f"a[href$='play/#question={name}']").evaluate("link => link.href"))
     page.wait_for_selector('html[data-kubelab="live"]')
     page.get_by_role("button", name=right.says).click()
     page.wait_for_selector(".kl-option", state="detached")

@@ -108,7 +108,7 @@ def test_the_live_cluster_shows_the_recorded_step(site, lesson):
         assert live["experiment"] == heads[-1]["verdicts"]["b"] | suggestion
 
 
-def test_try_it_live_continues_from_the_readers_step(visit):
+def test_the_link_to_the_playground_continues_from_the_readers_step(visit):
     visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
     page = visitor.page
     page.add_init_script(WATCH_PROGRESS)
@@ -122,7 +122,7 @@ def test_try_it_live_continues_from_the_readers_step(visit):
     page.go_back()
     player.scroll_into_view_if_needed()
     assert player.locator(".kl-answer").inner_text() == verdict
-    player.get_by_role("link", name="Try it live").click()
+    page.goto(player.get_by_role("link", name="Try it live").evaluate("link => link.href"))
     page.wait_for_selector('html[data-kubelab="live"]')
     assert sum(" MB" in (text or "") for text in page.evaluate("[...amounts]")) > 1
     assert page.inner_text(".kl-answer") == verdict

@@ -1,0 +1,164 @@
+"""The Python side of a page whose figures and task go live in place, in the playground's worker.
+
+The figures, the task and the report are those of a notebook, and they save to a course folder in
+the worker's memory. Whenever that folder changes, the page gets a work file to keep in the browser.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import shutil
+from base64 import b64decode, b64encode
+from pathlib import Path
+
+from kubelab.learn import work, work_file
+from kubelab.learn.packs import predictions, progress
+from kubelab.learn.packs.progress_entries import Entries, clean_entry
+from kubelab.learn.playground import worker
+from kubelab.learn.progress import ProgressReport
+from kubelab.learn.tasks.challenge_widget import Challenge, challenge
+from kubelab.sim import storage
+from kubelab.views.core.widget import LiveView
+from kubelab.views.dashboard_view.questions import open_question
+
+Message = dict[str, object]
+# These replace a task's sentences about cells and JupyterLab.
+PAGE_LABELS = {
+    "files_location": "Your files are kept in this browser.",
+    "newer_work": "This task has other work from a second tab. Reload the page to open it.",
+}
+
+
+class PageReport(ProgressReport):
+    """A lesson's report without its missed questions, which the page's recordings ask again."""
+
+    opens_views = False
+
+    def list_missed(self) -> dict[str, str]:
+        return {}
+
+
+class LessonPage(worker.Page):
+    """Handles the requests of a lesson, a question of the gallery or the front page."""
+
+    def __init__(self, folder: Path) -> None:
+        super().__init__(None)
+        self.folder = folder
+        self.views: dict[str, LiveView] = {}
+        self._answers: Entries = {}
+        # The digests of the work file that was last loaded, and of the last one made since.
+        self._loaded = self._made = ""
+        self._records = self._read_records()
+
+    def handle(self, message: Message) -> list[Message]:
+        """Handle a message. The work comes first, so that the page keeps it before showing it."""
+        replies = super().handle(message)
+        try:
+            copy = self._take_copy()
+        except (OSError, ValueError) as error:
+            copy = {"error": str(error)}
+        return [{"copy": copy}, *replies] if copy else replies
+
+    def on_figure(self, name: str, step: int = 0, choice: str = "", width: float = 0) -> Message:
+        """Open a question at the step that the reader of its recording has reached."""
+        view = open_question(name)
+        worker.resume_question(view, step, choice)
+        # Repeating the prediction must not replace a later one from another tab.
+        self.on_answers(self._answers)
+        return self._show(name, worker.connect_view(view, width))
+
+    def on_task(self, name: str, tab: str = "", width: float = 0) -> Message:
+        """Open a task, and repeat the work that has been done on it."""
+        task = challenge(name, tab=tab)
+        if not isinstance(task, Challenge):
+            raise ValueError(task.plain())
+        task.labels.update(PAGE_LABELS)
+        task.show_outcome()
+        return self._show(name, worker.connect_view(task.view, width))
+
+    def _show(self, name: str, live: LiveView) -> Message:
+        if name in self.views:
+            self.views[name].close()
+        self.views[name] = live
+        return {"id": live.widget.model_id, "whole": live.widget.whole}
+
+    def on_report(self, lesson: str) -> Message:
+        """Open the buttons that save and hand in the work of all lessons."""
+        report = PageReport(progress.get_progress_store().entries, lesson=lesson)
+        widget = work.WorkConnection(worker.Widget, report).widget
+        return {"id": widget.model_id, "whole": widget.whole | {"isPage": True}}
+
+    def on_answers(self, entries: Entries) -> Message:
+        """Record the first and the latest prediction that the page has for each question."""
+        self._answers = entries
+        for name, entry in entries.items():
+            match entry:
+                case {"key": str(key), "right": bool(is_right)}:
+                    first = predictions.get_first(clean_entry(entry))
+                    for answer in (first or (key, is_right), (key, is_right)):
+                        predictions.record_choice(name, answer[0])
+                        predictions.record_result(name, answer[1])
+        progress.get_progress_store().save()
+        return {}
+
+    def on_load(self, file: str, stored: str = "") -> Message:
+        """Take in the browser's work file, which an earlier visit or another tab has written.
+
+        `stored` is the digest of the last file that this page has put there. If nothing has changed
+        here since, the other tab has continued this work, so its files replace these. Otherwise
+        the two are merged, as by Restore my work.
+        """
+        data = b64decode(file)
+        other = work_file.read_work(data, "this browser's copy")
+        is_continued = self._made in ("", stored)
+        if is_continued:
+            shutil.rmtree(self.folder / storage.TASKS_FOLDER, ignore_errors=True)
+            storage.write_file(self.folder / progress.FILE, progress.format_entries(other.entries))
+        else:
+            progress.get_progress_store().add(other.entries)
+        progress.get_progress_store().save()
+        work_file.restore_files(other, self.folder)
+        for live in self.views.values():
+            if live.root.task_pane is not None:
+                live.refresh_task()
+        self._loaded, self._made = hashlib.sha256(data).hexdigest(), ""
+        self._records = self._read_records() if is_continued else []
+        return {}
+
+    def _read_records(self) -> list[bytes]:
+        """Return the progress file and the tasks' markers, which any change to the work changes."""
+        patterns = progress.FILE, f"{storage.TASKS_FOLDER}/*/{storage.TASK_MARKER}"
+        return [path.read_bytes() for one in patterns for path in sorted(self.folder.glob(one))]
+
+    def _take_copy(self) -> Message:
+        """Return the work file with what the page says about it, if the work has changed."""
+        before, self._records = self._records, self._read_records()
+        if before == self._records:
+            return {}
+        collected = work_file.collect_work(self.folder)
+        if not (collected.entries or collected.task_records):
+            return {}
+        data = work_file.format_work(collected)
+        self._made = hashlib.sha256(data).hexdigest()
+        return {
+            "file": b64encode(data).decode(),
+            "digest": self._made,
+            "loaded": self._loaded,
+            "summary": f"{work.summarize(collected)} from the lessons' web pages",
+            "tasks": {
+                name: bool(entry.get("passed"))
+                for name, entry in collected.entries.items()
+                if entry.get("attempts")
+            },
+        }
+
+
+def start(folder: str) -> LessonPage:
+    """Make this worker serve a lesson's page, which saves its work in a new folder."""
+    os.makedirs(folder)
+    os.chdir(folder)
+    os.environ.pop("KUBELAB_STILL", None)
+    os.environ["KUBELAB_PROGRESS"] = os.path.join(folder, progress.FILE)
+    page = worker.page = LessonPage(Path(folder))
+    return page

@@ -1,0 +1,122 @@
+"""The work on a lesson's web page survives reloads and other tabs, and counts as in a notebook."""
+
+from base64 import b64encode
+from pathlib import Path
+
+import pytest
+
+from kubelab import learn
+from kubelab.learn import lesson_page, work_file
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.course import CORE_FOLDER, CORE_LESSONS
+from kubelab.learn.packs.lesson_file import read_lesson_file
+from kubelab.learn.packs.progress import FILE, get_progress_store
+from kubelab.learn.playground import worker
+from tests.learn.grading.hand_ins import grade, make_zip
+from tests.project.site.lesson_reader import Reader
+from tests.support.tiers import mark_others
+
+pytestmark = [pytest.mark.native, pytest.mark.usefixtures("in_process")]
+
+TASK = "scheduler/gpu"
+
+
+@pytest.fixture
+def enter(monkeypatch, tmp_path):
+    """Return a function that makes a folder the course folder."""
+    monkeypatch.setattr(worker, "page", worker.page)
+    monkeypatch.delenv("KUBELAB_STILL", raising=False)
+
+    def enter_folder(name):
+        (tmp_path / name).mkdir(exist_ok=True)
+        monkeypatch.chdir(tmp_path / name)
+        monkeypatch.setenv("KUBELAB_PROGRESS", str(tmp_path / name / FILE))
+
+    enter_folder("notebook")
+    return enter_folder
+
+
+@pytest.fixture
+def open_tab(enter, tmp_path):
+    class Tab(Reader):
+        def __init__(self, name, copy=None):
+            lesson_page.start(str(tmp_path / name))
+            super().__init__()
+            if copy:
+                self.ask("load", file=copy["file"])
+
+        def post(self, **message):
+            worker.page = self.page
+            enter(self.page.folder)
+            return super().post(**message)
+
+    return Tab
+
+
+@pytest.mark.parametrize("lesson", mark_others(CORE_LESSONS, "slow", keep=1))
+def test_a_hand_in_is_graded_and_restored_as_from_a_notebook(open_tab, enter, tmp_path, lesson):
+    (name,) = packs.list_ids(read_lesson_file(CORE_FOLDER / lesson))[1]
+    task = learn.challenge(name)
+    task.journal.type("feed", task.item.solution.text)
+    assert task.check() and learn.save_work("work.zip")
+    files = {"notebook.zip": Path("work.zip").read_bytes()}
+    tab = open_tab("page")
+    tab.open("task", name)
+    tab.send("task", do="save", name="notes.txt", text="mine")
+    files["unsolved.zip"] = tab.hand_in()
+    tab = open_tab("reloaded", tab.copy)
+    tab.solve(name)
+    assert tab.copy["tasks"] == {name: True}
+    files["page.zip"] = open_tab("next lesson", tab.copy).hand_in()
+    points = {student: row["points"] for student, row in grade(tmp_path, name, files).items()}
+    assert points["page"] == points["notebook"] != points["unsolved"] == "0"
+    enter("jupyter")
+    assert learn.restore_work(tmp_path / "class/page.zip")
+    state = learn.challenge(name).get_state()
+    assert state["solved"] and state["texts"]["notes.txt"] == "mine\n"
+
+
+def test_answers_on_recordings_are_recorded_as_in_a_notebook(open_tab):
+    name = "scheduler/too-big"
+    for letter in "ac":
+        learn.what_if(name).guess(letter)
+    expected = get_progress_store().entries[name]
+    tab = open_tab("page")
+    entry = {key: expected[key] for key in ("key", "right", "first")}
+    tab.ask("answers", entries={name: entry, "damaged": 7, TASK: {"passed": True}})
+    tab.open("figure", name, step=1, choice="b")
+    assert work_file.read_work(tab.hand_in(), "").entries == {name: expected}
+
+
+def test_tabs_that_take_turns_share_their_files(open_tab):
+    first = open_tab("first")
+    first.open("task", TASK)
+    first.type("echo one > a.txt; echo gone > b.txt")
+    second = open_tab("second", first.copy)
+    second.open("task", TASK)
+    second.type("echo two > a.txt; rm b.txt")
+    first.ask("load", file=second.copy["file"], stored=first.copy["digest"])
+    assert first.read_task()["texts"] == {"a.txt": "two\n"}
+
+
+def test_tabs_that_write_at_once_lose_nothing(open_tab):
+    tabs = {name: open_tab(name) for name in ("first", "second")}
+    for name, tab in tabs.items():
+        tab.open("task", TASK)
+        tab.type(f"echo {name} > both.txt; echo > {name}.txt; kubectl create namespace {name}")
+    first, second = tabs.values()
+    second.ask("load", file=first.copy["file"])
+    assert second.copy["loaded"] == first.copy["digest"]
+    work = work_file.read_work(open_tab("third", second.copy).hand_in(), "")
+    assert {Path(name).stem for name in work.files} == {"both", *tabs}
+    for name in tabs:
+        assert f"{name}\n".encode() in (work.files | work.task_records).values()
+        assert f"create namespace {name}" in str(work.entries[TASK]["attempts"])
+
+
+def test_a_newer_copy_is_refused_and_does_not_count_as_loaded(open_tab):
+    tab = open_tab("page")
+    file = b64encode(make_zip({work_file.MANIFEST: '{"version": 99}'})).decode()
+    assert "newer" in tab.post(ask=1, what="load", **{"with": {"file": file}})["value"]["error"]
+    tab.ask("answers", entries={"etcd/race": {"key": "a", "right": False}})
+    assert tab.copy["loaded"] == ""

@@ -1,0 +1,177 @@
+"""Figures and tasks go live in a lesson's page, which keeps the reader's work."""
+
+import re
+from pathlib import Path
+
+import pytest
+
+from kubelab.learn import work_file
+from tests.learn.whatif.test_questions import QUESTIONS
+from tests.project.site.conftest import BELOW, LAPTOP, PHONE, Files, Visit, count_bytes, is_in_sight, serve
+from tests.project.site.test_gallery import load
+
+pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
+
+WAIT_FOR_CACHE = """async () => {
+  const { scriptURL } = (await navigator.serviceWorker.ready).active;
+  const names = JSON.parse((await (await fetch(scriptURL)).text()).match(/FILES = (.*);/)[1]);
+  for (const name of names) await (await fetch(new URL(name, scriptURL))).arrayBuffer();
+}"""
+REFUSE_STORAGE = """Storage.prototype.setItem = IDBFactory.prototype.open = () => {
+  throw new DOMException("", "QuotaExceededError");
+};"""
+
+
+def wait_for_cache(page):
+    """Wait for the files that the service worker downloads once Python has started."""
+    page.evaluate(WAIT_FOR_CACHE)
+
+
+def go_live(box, control):
+    """Use a control, and accept the download if it is offered. Return the offer's text."""
+    control.click()
+    yes, live = box.get_by_role("button", name="Go live"), box.locator(":scope.live")
+    yes.or_(live).wait_for()
+    offer = box.locator(".offer p").inner_text() if yes.count() else ""
+    if offer:
+        yes.press("Enter")
+    live.wait_for()
+    return offer
+
+
+def start_task(page):
+    task = page.locator("aside.task")
+    go_live(task, task.locator("> .view > button"))
+    return task
+
+
+def enter(box, text):
+    box.locator(".kl-console textarea").fill(text)
+    box.locator(".kl-console textarea").press("Enter")
+    box.locator(".kl:not([aria-busy])").wait_for()
+
+
+def check(task):
+    task.locator("[data-do=check]").click()
+    task.locator(".kl-task-side :is([data-state=failed], [data-state=passed])").first.wait_for()
+
+
+def hand_in(page):
+    page.get_by_role("button", name="Hand in…", exact=True).click()
+    page.get_by_label("Your name").fill("Ada")
+    with page.expect_download() as download:
+        page.keyboard.press("Enter")
+    assert download.value.suggested_filename == "Ada.zip"
+    return work_file.read_work(download.value.path().read_bytes(), "the hand-in")
+
+
+def test_a_lesson_is_finished_on_its_page_with_a_reload_and_a_second_tab(visit):
+    Files.sent.clear()
+    other = visit()
+    wait_for_cache(other.live("play/"))
+    other.page.close()
+    playground = count_bytes(Files.sent)
+    Files.sent.clear()
+    visitor, name = visit(viewport=LAPTOP, reduced_motion="reduce"), "tour/power-cut"
+    page = visitor.page
+    page.goto(f"{visitor.served}lessons/tour/")
+    for player in page.locator(".player").all():
+        player.scroll_into_view_if_needed()
+        player.locator(".kl").wait_for()
+    player, options = page.locator(f"[id='{name}']"), load(name).lettered
+    right = QUESTIONS[name]
+    wrong = min(options.keys() - {right})
+    for letter in (wrong, right):
+        player.locator(".kl").press("Home")
+        player.get_by_role("button", name=options[letter].says, exact=True).click()
+    player.locator(".kl").press("End")
+    verdict = player.locator(".kl-answer").inner_text()
+    offer = go_live(player, player.locator("g[data-kind=Pod]").first)
+    assert abs(int(re.search(r"(\d+) MB", offer)[1]) - playground / 1e6) < 1
+    player.locator(".kl-selected").first.wait_for()
+    assert player.locator(".kl-answer").inner_text() == verdict
+
+    task = start_task(page)
+    assert len(page.workers) == 1
+    enter(task, "start_node node-2; skip 30s; echo saved > notes.txt")
+    task.get_by_role("button", name="Edit files").click()
+    task.locator(".kl-files textarea").fill("a draft")
+    page.reload()
+    assert task.locator(".kl-files textarea").input_value() == "a draft"
+    wait_for_cache(page)
+    first_lesson = list(Files.sent)
+
+    Files.sent.clear()
+    second = visitor.context.new_page()
+    second.goto(f"{visitor.served}lessons/scheduler/")
+    its_task = second.locator("aside.task")
+    assert not go_live(its_task, its_task.get_by_role("button", name="Start the task"))
+    enter(its_task, "echo other > other.txt")
+    its_task.locator(".kl-file-tabs button").wait_for(state="attached")
+    second.close()
+    assert not [one for one in Files.sent if one.suffix in (".zst", ".zip", ".wasm", ".mjs")]
+
+    Files.sent.clear()
+    enter(task, "kubectl delete pods -l app=web")
+    check(task)
+    page.get_by_role("heading", name="Your work").scroll_into_view_if_needed()
+    work = hand_in(page)
+    page.get_by_text("✓ Task solved").wait_for()
+    assert count_bytes([*first_lesson, *Files.sent]) <= 1.1 * playground
+    files = {Path(path).name: data for path, data in work.files.items()}
+    assert files == {"notes.txt": b"a draft\n", "other.txt": b"other\n"}
+    assert work.entries["tour/spread"]["passed"] and work.entries[name]["right"]
+    assert work.entries[name]["first"] == {"key": wrong, "right": False}
+    page.get_by_role("link", name="Course", exact=True).click()
+    page.get_by_role("link", name="✓ Task solved · 1 of").click()
+    player.scroll_into_view_if_needed()
+    assert player.locator(".kl-answer").inner_text() == verdict
+
+
+def test_a_failed_download_is_tried_again_and_full_storage_loses_no_answer(site, browser):
+    failing = ["live.mjs", "pyodide.asm.wasm"]
+
+    class Failing(Files):
+        def do_GET(self):
+            if failing and failing[0] in self.path:
+                self.send_error(503)
+            else:
+                super().do_GET()
+
+    with serve(site, Failing) as address:
+        visitor = Visit(browser, address, viewport=PHONE, reduced_motion="reduce")
+        with visitor.context:
+            page = visitor.page
+            page.add_init_script(REFUSE_STORAGE)
+            page.goto(f"{address}{BELOW}/lessons/tour/#tour/deploy")
+            page.locator(".player:target .kl-option").first.click()
+            assert "storage is full" in page.inner_text(".storage-warning")
+            page.get_by_role("link", name="Save it as a file").click()
+            page.get_by_role("button", name="Save or hand in…").click()
+            page.get_by_role("button", name="Go live").click()
+            while failing:
+                page.get_by_text("Python could not be downloaded").wait_for()
+                failing.pop(0)
+                page.keyboard.press("Enter")
+            assert hand_in(page).entries["tour/deploy"]["key"] == "a"
+            assert page.evaluate("document.documentElement.scrollWidth") == PHONE["width"]
+    assert not visitor.wrong
+
+
+@pytest.mark.parametrize(
+    ("path", "piece"),
+    [("", "g[data-kind=Node]"), ("gallery/scheduler/too-big/", "g[data-kind=control]")],
+)
+def test_a_click_in_a_recording_asks_before_it_downloads(visit, path, piece):
+    visitor = visit(viewport=PHONE, reduced_motion="reduce")
+    page = visitor.page
+    page.goto(visitor.served + path)
+    if path:
+        page.locator(".kl-option").first.click()
+        page.keyboard.press("End")
+        page.wait_for_selector(".kl-answer")
+    page.locator(piece).first.click(force=True)
+    assert " MB" in page.inner_text(".offer") and is_in_sight(page.locator(".offer"))
+    page.keyboard.press("Escape")
+    assert not page.is_visible(".offer")
+    assert not [url for url in visitor.asked if "pyodide" in url]

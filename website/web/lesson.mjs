@@ -1,0 +1,79 @@
+// A lesson's task and report, and the marks on the list of lessons.
+import { hasUnsavedWork, readEntries } from "./answers.mjs";
+import { keepPlace, mountView, places } from "./figure.mjs";
+import { hasPython, LiveOffer } from "./offer.mjs";
+
+function offerReport(box) {
+  let opening = null;
+  const show = async ({ cluster, renderReport }) => {
+    const model = await cluster.open("report", { lesson: box.dataset.lesson });
+    const el = box.querySelector(".view"),
+      hadFocus = offer.hasFocus;
+    el.replaceChildren();
+    renderReport({ model, el });
+    if (hadFocus) el.querySelector("button").focus();
+  };
+  const open = (python) =>
+    (opening ??= show(python).catch((error) => {
+      opening = null;
+      throw error;
+    }));
+  const why = "Python makes the file with your work.";
+  const offer = new LiveOffer(box, { why, stage: "Collecting your work…", open });
+  box.querySelector("button").onclick = ({ target }) => offer.begin(target);
+  return open;
+}
+
+async function offerTask(box, openReport) {
+  const start = box.querySelector("button"),
+    entry = readEntries()[box.id];
+  const open = async (python) => {
+    const values = { name: box.id, tab: box.dataset.tab, width: box.clientWidth };
+    await openReport(python);
+    const model = await python.cluster.open("task", values),
+      hadFocus = offer.hasFocus;
+    box.classList.add("live");
+    mountView(model, box.querySelector(".view"));
+    keepPlace(box.id, { isOpen: true });
+    if (!hadFocus) return;
+    box.querySelector(".kl").focus({ preventScroll: true });
+    box.scrollIntoView();
+  };
+  const why = "The task needs a live cluster.";
+  const offer = new LiveOffer(box, { why, stage: "Setting up the task…", open });
+  start.onclick = () => {
+    navigator.storage?.persist?.().catch(() => {});
+    offer.begin(start);
+  };
+  if (entry) start.textContent = entry.passed ? "✓ Solved. Open it again" : "Continue the task";
+  if (places[box.id]?.isOpen && (await hasPython())) offer.begin();
+}
+
+// A link to a folded manifest unfolds it.
+function unfoldTarget({ target }) {
+  const link = target.closest("a[href^='#']");
+  if (link)
+    document.getElementById(link.hash.slice(1))?.closest("details")?.setAttribute("open", "");
+}
+
+export function startLesson() {
+  addEventListener("click", unfoldTarget);
+  addEventListener("beforeunload", (event) => hasUnsavedWork() && event.preventDefault());
+  // Following a link within the page begins a new entry in the history.
+  addEventListener("hashchange", () => history.replaceState(places, ""));
+  const openReport = offerReport(document.getElementById("your-work"));
+  for (const box of document.querySelectorAll("aside.task")) offerTask(box, openReport);
+}
+
+export function markLessons() {
+  const entries = readEntries();
+  for (const mark of document.querySelectorAll("[data-experiments]")) {
+    const names = mark.dataset.experiments.split(" ");
+    const count = names.filter((name) => entries[name]?.key).length;
+    const parts = [
+      entries[mark.dataset.task]?.passed && "✓ Task solved",
+      count && `${count} of ${names.length} questions answered`,
+    ];
+    mark.textContent = parts.filter(Boolean).join(" · ");
+  }
+}

@@ -1,0 +1,114 @@
+// The one Python of a page with recordings, and the browser's copy of the lessons' work.
+// kubelab/learn/lesson_page.py is the other side. The build inlines the imports.
+import { ACTION_EVENT, render } from "../../kubelab/learn/work.js";
+import { useCopies } from "../../kubelab/learn/work_copies.js";
+import { Cluster, decodeBase64 } from "./cluster.mjs";
+
+export const renderReport = render;
+
+const encodeFile = (file) =>
+  new Promise((resolve, reject) => {
+    const reader = new FileReader();
+    reader.onload = () => resolve(reader.result.split(",")[1]);
+    reader.onerror = () => reject(reader.error);
+    reader.readAsDataURL(file);
+  });
+
+// All tabs share one work file, as notebooks share a folder. Python loads another tab's changes
+// before each request, and a reply is shown only after the work in it has been stored.
+class LessonCluster extends Cluster {
+  constructor(onProgress, answers) {
+    super(onProgress, "lesson");
+    Object.assign(this, { answers, launch: answers.LAUNCH });
+    // The digests of the file that this page has last stored, and of the last one that it has seen.
+    this.stored = this.seen = "";
+    this.outgoing = this.incoming = Promise.resolve();
+    this.ready.then(
+      () => addEventListener("focus", () => this.catchUp()),
+      () => {},
+    );
+  }
+
+  post(message) {
+    if (["load", "answers"].includes(message.what)) super.post(message);
+    else this.outgoing = this.catchUp().then(() => super.post(message));
+  }
+
+  hear(data, ...rest) {
+    const take = () => (data.copy ? this.store(data.copy) : super.hear(data, ...rest));
+    this.incoming = this.incoming.then(take).catch(reportError);
+  }
+
+  catchUp() {
+    return (this.outgoing = this.outgoing.then(async () => {
+      await this.load().catch((error) => this.warn(this.answers.describeStorageError(error)));
+      const entries = this.answers.readEntries();
+      if (JSON.stringify(entries) !== this.sentEntries) this.ask("answers", { entries });
+      this.sentEntries = JSON.stringify(entries);
+    }));
+  }
+
+  warn(reason) {
+    this.answers.reportStorage("work", reason);
+  }
+
+  async load() {
+    const copy = await useCopies((store) => store.get(this.launch));
+    if (!copy || copy.digest === this.seen) return;
+    const file = await encodeFile(copy.file);
+    this.seen = copy.digest;
+    const { error } = await this.ask("load", { file, stored: this.stored });
+    if (error) this.warn(error);
+  }
+
+  async store({ file, digest, loaded, summary, tasks, error }) {
+    if (error) return this.warn(error);
+    const copy = { launch: this.launch, digest, summary, time: Date.now(), isPage: true };
+    copy.file = new Blob([decodeBase64(file)]);
+    const canReplace = (earlier) => !earlier || [this.stored, loaded].includes(earlier.digest);
+    try {
+      const earlier = await useCopies((store) => {
+        const request = store.get(this.launch);
+        request.onsuccess = () => canReplace(request.result) && store.put(copy);
+        return request;
+      });
+      if (canReplace(earlier)) {
+        this.stored = this.seen = digest;
+        this.warn("");
+        for (const [name, passed] of Object.entries(tasks))
+          this.answers.updateEntry(name, { passed });
+      } else {
+        // Another tab has just written too. Python merges the two, and sends the result.
+        this.catchUp();
+      }
+    } catch (error) {
+      this.warn(this.answers.describeStorageError(error));
+    }
+    dispatchEvent(new Event(ACTION_EVENT));
+  }
+}
+
+// After an update of the site, the cache has an older Python until its service worker is replaced.
+async function finishUpdate() {
+  const registration = await navigator.serviceWorker?.getRegistration();
+  if (!registration?.active) return;
+  await registration.update();
+  const next = registration.installing ?? registration.waiting;
+  while (next && !["activated", "redundant"].includes(next.state))
+    await new Promise((done) => next.addEventListener("statechange", done, { once: true }));
+}
+
+// Start Python. A page that keeps its work passes the functions of answers.mjs.
+export async function startPython(onProgress, answers) {
+  await finishUpdate().catch(() => {});
+  const cluster = answers
+    ? new LessonCluster(onProgress, answers)
+    : new Cluster(onProgress, "lesson");
+  try {
+    await cluster.ready;
+  } catch (error) {
+    (await cluster.worker).terminate();
+    throw error;
+  }
+  return cluster;
+}

@@ -17,6 +17,7 @@ PACKAGES = (
     "node.programs",
     "tools.etcdctl",
     "tools.kubectl",
+    "tools.nodetools",
     "tools.standins",
     "tools.terminal",
 )
@@ -26,8 +27,22 @@ for name in PACKAGES:
         importlib.import_module(module.name)
 # The scheduler view suggests remedies for a pod that fits on no node.
 importlib.import_module("kubelab.tools.oncall.remedies")
-# The lessons' pages share this snapshot.
-importlib.import_module("kubelab.learn.lesson_page")
+# The lessons' pages share this snapshot. tests/project/site/test_lesson_imports.py names any module
+# that one of their experiments or tasks would have to download.
+LESSON_MODULES = (
+    "_strptime",
+    "encodings.cp437",
+    "kubelab.addons.pod_network",
+    "kubelab.api.primes",
+    "kubelab.cluster.controlplane",
+    "kubelab.cluster.pod_proxy",
+    "kubelab.cluster.pod_scheduler",
+    "kubelab.control_plane.controllers.certificates.bootstrap_tokens",
+    "kubelab.learn.lesson_page",
+    "kubelab.node.kubelet.cgroups",
+)
+for name in LESSON_MODULES:
+    importlib.import_module(name)
 
 # Exercise the main features once, so that their lazy imports are in the snapshot.
 trial = session.start()

@@ -117,6 +117,6 @@ def test_tabs_that_write_at_once_lose_nothing(open_tab):
 def test_a_newer_copy_is_refused_and_does_not_count_as_loaded(open_tab):
     tab = open_tab("page")
     file = b64encode(make_zip({work_file.MANIFEST: '{"version": 99}'})).decode()
-    assert "newer" in tab.post(ask=1, what="load", **{"with": {"file": file}})["value"]["error"]
+    assert "format 99" in tab.post(ask=1, what="load", **{"with": {"file": file}})["value"]["error"]
     tab.ask("answers", entries={"etcd/race": {"key": "a", "right": False}})
     assert tab.copy["loaded"] == ""

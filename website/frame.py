@@ -72,7 +72,9 @@ def build_shared_files() -> dict[str, str]:
     """Return the style sheet of all pages and the scripts of the figures, by file name."""
     sheets = HERE.parent / "kubelab/learn/page.css", HERE / "web/site.css"
     return {
-        "site.css": colors() + load_stylesheet() + "".join(one.read_text("utf-8") for one in sheets),
+        "site.css": colors()
+        + load_stylesheet()
+        + "".join(one.read_text("utf-8") for one in sheets),
         "gallery.mjs": bundle_module(HERE / "web/gallery.mjs"),
         "live.mjs": bundle_module(HERE / "web/live.mjs"),
     }

@@ -22,11 +22,11 @@ const CHUNK_BYTES = 1_000_000;
 const SLOW_REPLY_MS = 5000;
 const MAX_UNFOLDED_QUESTIONS = 7;
 // One set of buttons has finished an action, which may have changed what another report shows.
-const ACTION_EVENT = "kubelab-work-action";
+export const ACTION_EVENT = "kubelab-work-action";
 const OUT_OF_DATE = "This report may be out of date";
 
-function render({ model, el, jupyterModel }) {
-  const { isNotice, canRestore, fileName, launch, maxBytes } = model.get("whole");
+export function render({ model, el, jupyterModel }) {
+  const { isNotice, isPage, canRestore, fileName, launch, maxBytes } = model.get("whole");
   const isReport = "html" in model.get("whole");
   const context = model.widget_manager?.context;
   const lifetime = new AbortController();
@@ -128,7 +128,7 @@ function render({ model, el, jupyterModel }) {
     element("button", { class: style, onclick: () => perform(action) }, label);
 
   const save = async (name = fileName, isHandIn = false) => {
-    const unsaved = await saveDocuments(jupyterModel);
+    const unsaved = isPage ? "" : await saveDocuments(jupyterModel);
     const reply = await request({ do: "save", name, isHandIn });
     if (reply.file) download(reply.file, name);
     const next = isHandIn && reply.file ? " Now send that file to your teacher." : "";
@@ -180,7 +180,7 @@ function render({ model, el, jupyterModel }) {
   const restoreCopy = async (copy) => {
     const reply = await restore(copy.file, "this browser's copy");
     // The old copy goes only when this launch's copy contains everything in it.
-    if (reply.succeeded)
+    if (reply.succeeded && !copy.isPage)
       await updateCopy(model, request).then(() => deleteCopy(copy), console.warn);
     return reply.text;
   };
@@ -194,11 +194,13 @@ function render({ model, el, jupyterModel }) {
       {},
       `${describeCopy(copy)} `,
       button("Restore this copy", () => restoreCopy(copy), "klq-main"),
-      button("Delete", () => discardCopy(copy)),
+      copy.isPage ? "" : button("Delete", () => discardCopy(copy)),
     );
   const drawOffers = async () => {
-    const copies = isNotice ? await listCopies().catch(() => []) : [];
-    offers.replaceChildren(...copies.filter((copy) => copy.launch !== launch).map(renderOffer));
+    const copies = isPage ? [] : await listCopies().catch(() => []);
+    // On the website, the lessons' pages keep a copy too, which they continue to use.
+    const isOffered = (copy) => (isNotice ? copy.launch !== launch : isReport && copy.isPage);
+    offers.replaceChildren(...copies.filter(isOffered).map(renderOffer));
   };
 
   const picker = element("input", { type: "file", accept: ".zip", hidden: true });

@@ -1,4 +1,5 @@
-// The copies of a student's work that the browser keeps on Binder, and the requests to work.py.
+// The copies of a student's work that the browser keeps on Binder and for the lessons' web pages,
+// and the requests to work.py.
 
 import { KERNEL_LOST, watchKernel } from "../views/core/web/kernel.js";
 import { element } from "./element.js";

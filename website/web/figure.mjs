@@ -3,7 +3,7 @@ import { recorded } from "../../kubelab/views/core/web/player.js";
 import { render } from "../../kubelab/views/core/web/view.js";
 import { readEntries, recordAnswer } from "./answers.mjs";
 import { element } from "./dom.mjs";
-import { LiveOffer } from "./offer.mjs";
+import { LiveOffer, passAnswers } from "./offer.mjs";
 
 // How long the first picture of a story stays before it plays.
 const OPENING_MS = 1200;
@@ -88,14 +88,16 @@ export class Figure {
     const choice = this.keepsAnswers && readEntries()[this.player.id]?.key;
     const last = records[0].steps.length - 1;
     const place = places[this.player.id] ?? { step: choice ? last : 0, choice };
-    if (place.step && !this.isStory) {
-      model.send({ command: "guess", value: place.choice });
-      model.send({ command: "scrub", position: place.step + 1 });
-      this.place = place;
-    }
+    const send = model.send;
     this.followReader(model);
     this.close = mountView(model, this.el);
     if (this.isStory) this.playStory();
+    else if (place.step) {
+      // This is not a new answer.
+      send({ command: "guess", value: place.choice });
+      this.place = place;
+      model.send({ command: "scrub", position: place.step + 1 });
+    }
   }
 
   offerRetry() {
@@ -104,7 +106,12 @@ export class Figure {
       this.start();
     };
     const retry = element("button", { className: "button", onclick }, "Try again");
-    const message = element("p", { role: "alert" }, "The recording could not be downloaded. ", retry);
+    const message = element(
+      "p",
+      { role: "alert" },
+      "The recording could not be downloaded. ",
+      retry,
+    );
     this.el.append(message);
   }
 
@@ -117,7 +124,9 @@ export class Figure {
 
   keepAnswer(choice) {
     const { id, dataset } = this.player;
-    if (choice && this.keepsAnswers) recordAnswer(id, choice, choice === dataset.answer);
+    if (!choice || !this.keepsAnswers) return;
+    recordAnswer(id, choice, choice === dataset.answer);
+    passAnswers();
   }
 
   followReader(model) {

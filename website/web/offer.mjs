@@ -44,6 +44,10 @@ function connectPython() {
   return pythonStart;
 }
 
+// If Python is running, a new answer joins the stored work at once.
+export const passAnswers = () =>
+  pythonStart?.then(({ cluster }) => cluster.catchUp(), console.warn);
+
 const describeDownload = () =>
   fetch(locateFile("download.json"))
     .then((response) => response.json())
@@ -58,7 +62,9 @@ export class LiveOffer {
     this.actions = element("div", { className: "row" });
     const properties = { className: "offer", role: "dialog", ariaLabel: "Go live", tabIndex: -1 };
     this.box = element("div", properties, this.text, this.actions);
-    this.box.onkeydown = ({ key }) => key === "Escape" && !this.isBusy && this.dismiss();
+    this.box.onkeydown = ({ key }) => {
+      if (key === "Escape" && !this.isBusy) this.dismiss();
+    };
   }
 
   // `anchor` is the element that the reader has used, if any.
@@ -108,7 +114,10 @@ export class LiveOffer {
 
   async run() {
     const bar = element("progress", { ariaLabel: "Progress" });
-    const onProgress = ({ loaded, total }, stage = `${loaded ? "Loading" : "Starting"} Python…`) => {
+    const onProgress = (
+      { loaded, total },
+      stage = `${loaded ? "Loading" : "Starting"} Python…`,
+    ) => {
       if (this.text.textContent !== stage) this.text.textContent = stage;
       if (total) bar.value = loaded / total;
       else bar.removeAttribute("value");

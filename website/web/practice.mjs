@@ -119,7 +119,11 @@ export class TaskPanel {
     byId("cause").hidden = !needs_cause || isOver;
     byId("options").replaceChildren(
       ...Object.entries(isOver ? {} : options).map(([letter, text]) => {
-        const option = pageButton(element("b", {}, letter), () => this.ask("answer", letter), "option");
+        const option = pageButton(
+          element("b", {}, letter),
+          () => this.ask("answer", letter),
+          "option",
+        );
         option.append(element("span", {}, ...withCode(text)));
         option.ariaPressed = letter === answer;
         option.disabled = Boolean(answer) && !exam;
@@ -128,7 +132,11 @@ export class TaskPanel {
     );
     byId("pages").replaceChildren(
       ...(this.isInExam ? exam.opened : []).map((isOpened, index) => {
-        const page = pageButton(String(index + 1), () => this.ask("back", String(index + 1)), "page");
+        const page = pageButton(
+          String(index + 1),
+          () => this.ask("back", String(index + 1)),
+          "page",
+        );
         page.ariaLabel = `Task ${index + 1}`;
         page.ariaCurrent = index === exam.position;
         page.disabled = !isOpened;

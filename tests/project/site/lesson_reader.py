@@ -29,7 +29,11 @@ class Reader:
     def send(self, command, **values):
         reply = self.post(to=self.view["id"], content={"command": command, **values})["content"]
         assert "alert" not in reply, reply["alert"]
-        return self.send("wait") if reply.get("update", {}).get("head", {}).get("is_waiting") else reply
+        return (
+            self.send("wait")
+            if reply.get("update", {}).get("head", {}).get("is_waiting")
+            else reply
+        )
 
     def type(self, text):
         return self.send("type", kind="feed", text=text)

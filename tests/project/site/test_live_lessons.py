@@ -7,7 +7,16 @@ import pytest
 
 from kubelab.learn import work_file
 from tests.learn.whatif.test_questions import QUESTIONS
-from tests.project.site.conftest import BELOW, LAPTOP, PHONE, Files, Visit, count_bytes, is_in_sight, serve
+from tests.project.site.conftest import (
+    BELOW,
+    LAPTOP,
+    PHONE,
+    Files,
+    Visit,
+    count_bytes,
+    is_in_sight,
+    serve,
+)
 from tests.project.site.test_gallery import load
 
 pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
@@ -16,6 +25,20 @@ WAIT_FOR_CACHE = """async () => {
   const { scriptURL } = (await navigator.serviceWorker.ready).active;
   const names = JSON.parse((await (await fetch(scriptURL)).text()).match(/FILES = (.*);/)[1]);
   for (const name of names) await (await fetch(new URL(name, scriptURL))).arrayBuffer();
+}"""
+# A notebook's report on the same site, whose kernel only collects what is uploaded.
+SHOW_REPORT = """async () => {
+  const { renderReport } = await import("../live.mjs");
+  let reply;
+  const model = {
+    get: () => ({ html: "Progress", launch: "notebooks", maxBytes: 1e6 }),
+    on: (_, listener) => (reply = listener),
+    send({ id }, _, [chunk]) {
+      if (chunk) window.uploaded = [...new Uint8Array(chunk)];
+      reply({ id, text: "Restored.", succeeded: true });
+    },
+  };
+  renderReport({ model, el: document.querySelector("main") });
 }"""
 REFUSE_STORAGE = """Storage.prototype.setItem = IDBFactory.prototype.open = () => {
   throw new DOMException("", "QuotaExceededError");
@@ -53,7 +76,7 @@ def enter(box, text):
 
 def check(task):
     task.locator("[data-do=check]").click()
-    task.locator(".kl-task-side :is([data-state=failed], [data-state=passed])").first.wait_for()
+    task.locator(".kl-task-side :is([data-state=failed], [data-state=met])").first.wait_for()
 
 
 def hand_in(page):
@@ -122,7 +145,13 @@ def test_a_lesson_is_finished_on_its_page_with_a_reload_and_a_second_tab(visit):
     assert files == {"notes.txt": b"a draft\n", "other.txt": b"other\n"}
     assert work.entries["tour/spread"]["passed"] and work.entries[name]["right"]
     assert work.entries[name]["first"] == {"key": wrong, "right": False}
-    page.get_by_role("link", name="Course", exact=True).click()
+    for _ in range(2):
+        # Restoring the copy in Jupyter leaves it for the pages.
+        page.goto(f"{visitor.served}lessons/")
+        page.evaluate(SHOW_REPORT)
+        page.get_by_role("button", name="Restore this copy").click()
+        page.get_by_role("status").get_by_text("Restored.").wait_for()
+        assert work_file.read_work(bytes(page.evaluate("uploaded")), "the copy") == work
     page.get_by_role("link", name="✓ Task solved · 1 of").click()
     player.scroll_into_view_if_needed()
     assert player.locator(".kl-answer").inner_text() == verdict

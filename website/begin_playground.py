@@ -6,6 +6,8 @@ import pkgutil
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from dns import rdata, rdataclass, rdatatype
+
 from kubelab.learn.playground import session
 from kubelab.views.dashboard_view.tabs import TABS
 from website import later
@@ -43,6 +45,9 @@ LESSON_MODULES = (
 )
 for name in LESSON_MODULES:
     importlib.import_module(name)
+# dnspython finds a record's class by trying imports, and even one that fails starts the download.
+for name in ("A", "AAAA", "CNAME", "NS", "OPT", "PTR", "SOA", "SRV", "TXT"):
+    rdata.get_rdata_class(rdataclass.IN, rdatatype.from_text(name))  # type: ignore[no-untyped-call]
 
 # Exercise the main features once, so that their lazy imports are in the snapshot.
 trial = session.start()

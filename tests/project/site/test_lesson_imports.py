@@ -32,7 +32,7 @@ Reader().finish({experiments!r}, {tasks!r})
 """
 
 
-@pytest.mark.parametrize("lesson", mark_others(CORE_LESSONS, "sweep", keep=1))
+@pytest.mark.parametrize("lesson", mark_others(CORE_LESSONS, "sweep", keep=["dns"]))
 def test_a_lesson_imports_nothing_beyond_the_snapshot(site, node, lesson):
     html = (site / BELOW / f"lessons/{lesson}/index.html").read_text("utf-8")
     experiments = re.findall(r'class="player" id="(.+?)"', html)

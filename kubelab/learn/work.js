@@ -36,7 +36,7 @@ export function render({ model, el, jupyterModel }) {
   const status = element("p", { class: "klq-text", role: "status" });
   const problem = element("p", { class: "klq-alert", role: "alert" });
   const controls = element("fieldset");
-  const offers = element("div");
+  const offers = element("div", { class: "klq-offers" });
   const review = element("div");
   const seedField = element("input", { type: "text", inputmode: "numeric", size: 8 });
   let drawn = {};

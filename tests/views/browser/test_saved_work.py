@@ -98,7 +98,11 @@ def test_work_comes_back_from_the_browser_and_from_the_download(lab, tmp_path):
     page.close()
 
     page = launch(lab, "tuesday")
-    page.get_by_role("button", name="Restore this copy").click()
+    offer = page.get_by_role("button", name="Restore this copy")
+    offer.wait_for()
+    notice = page.locator("[data-work=notice] .klq-report")
+    assert offer.evaluate("one => one.offsetTop") < notice.evaluate("one => one.offsetTop")
+    offer.click()
     wait_for_text(page, "[data-work]", "your saved version is lesson.restored.ipynb")
     assert (lab.folder / "tuesday" / TASK_FILE).read_text().strip() == "my notes"
     lab.run_all(page)

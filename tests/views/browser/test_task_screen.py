@@ -127,3 +127,25 @@ def test_a_forgotten_apply_a_mistake_in_another_tab_and_a_fork_are_pointed_out(t
     note = tab.page.get_by_text("These commands run on a fork")
     assert note.is_visible()
     assert tab.press("Leave the fork") and not note.is_visible()
+
+
+def test_the_reminder_to_apply_outlasts_commands_that_only_look(tab, task):
+    reminder = tab.page.get_by_text("not applied yet")
+    tab.field.fill(task.item.solution_files[POD])
+    assert tab.type("kubectl get nodes").type("ls") and reminder.is_visible()
+    assert tab.type(f"cat {POD} | kubectl apply -f -") and not reminder.count()
+
+
+def test_a_file_is_saved_before_binder_ends_an_idle_session(tab, task):
+    tab.page.clock.install()
+    tab.field.fill(TEXT)
+    assert tab.wait() and task.session.folder.read()[POD] != TEXT
+    tab.page.clock.fast_forward("05:00")
+    assert tab.wait() and task.session.folder.read()[POD] == TEXT
+
+
+def test_the_prompt_does_not_cover_step_in_a_small_window(tab, task):
+    tab.page.set_viewport_size({"width": 900, "height": 550})
+    tab.field.fill(task.item.solution_files[POD])
+    step = tab.press("Apply").press("Step through it").button("Step").bounding_box()
+    assert step["y"] + step["height"] <= tab.page.locator(".kl-console").bounding_box()["y"]

@@ -7,6 +7,10 @@ import { isYamlFile } from "../../terminal_view/file_editor.js";
 import { button, entered, listen, make, put } from "./dom.js";
 
 const HOME_PREFIX = "/home/learner/";
+// Binder ends an idle session, and its work file has only what was saved by then.
+const IDLE_SAVE_MS = 120_000;
+// Any other line may apply a file, if only through a script or an alias.
+const ONLY_LOOKS = /^\s*(ls|cat|k(ubectl)? +(get|describe|explain|logs|events))( [^;&|`$\n]*)?$/;
 const quotePath = (path) => (/^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`);
 
 // Return the command that applies a file in the home directory, or "" if it is no manifest.
@@ -23,7 +27,7 @@ export const getTaskFileName = (path) =>
 
 export function createFileTabs({ connection, launch, labels, onApply }) {
   const editors = new Map();
-  // The files that have been saved since the last command, which therefore cannot have applied them.
+  // The files that have been saved since the last command that may have applied them.
   const unapplied = new Set();
   let task = null,
     current = "",
@@ -108,7 +112,13 @@ export function createFileTabs({ connection, launch, labels, onApply }) {
     editors.set(name, editor);
     // A text that the user has only restored, perhaps to look at it, waits for the next command.
     const isTyped = () => editor.hasOwnText && editor.text !== editor.restored?.text;
-    listen(editor.input, "blur", () => isTyped() && save(name));
+    const saveTyped = () => editors.get(name) === editor && isTyped() && save(name);
+    let idleTimer = null;
+    listen(editor.input, "blur", saveTyped);
+    listen(editor.input, "input", () => {
+      clearTimeout(idleTimer);
+      idleTimer = setTimeout(saveTyped, IDLE_SAVE_MS);
+    });
     // JupyterLab's own editor may have changed the file.
     listen(editor.input, "focus", () => connection.send({ command: "task", do: "read" }, true));
     load(editor, name);
@@ -206,9 +216,9 @@ export function createFileTabs({ connection, launch, labels, onApply }) {
     const closer = button("✕", () => put(conflict), { "aria-label": "Close" });
     put(conflict, make("span", { text }), closer);
   }
-  function beforeCommand() {
+  function beforeCommand(line) {
     for (const name of editors.keys()) save(name);
-    unapplied.clear();
+    if (!ONLY_LOOKS.test(line)) unapplied.clear();
     draw();
   }
   function receive({ saved, checked }) {

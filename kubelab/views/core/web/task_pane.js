@@ -6,6 +6,7 @@ import { renderChecklist } from "./checklist.js";
 import { button, entered, focusStep, listen, make, put } from "./dom.js";
 import { createFileTabs, getTaskFileName } from "./file_tabs.js";
 import { renderInlineCode, renderTask } from "./markup.js";
+import { revealHeadline } from "./reveal.js";
 import { createVersionsPanel } from "./versions.js";
 
 // A line that only opens an editor. In any other line, the next command has to wait for the text.
@@ -18,6 +19,7 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     revealed = null,
     beforePanel = null,
     isApplying = false,
+    isOpeningBench = false,
     pressed = "",
     drawnGoals = "",
     submitted = null;
@@ -104,7 +106,8 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
   function setLayout(layout) {
     if (root.dataset.layout === layout) return;
     root.dataset.layout = layout;
-    setFolded(layout === "bench");
+    isOpeningBench = layout === "bench";
+    setFolded(isOpeningBench);
     parts.playback.setPlaying(false);
     parts.controls.hideOutput();
     drawBar();
@@ -201,6 +204,9 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
   }
   // Apply has no player beside it, so it goes on to the result once its command has run.
   function afterPicture(message) {
+    // The whole picture is taller than the nodes, and may push Step under the prompt.
+    if (isOpeningBench) revealHeadline(root, parts);
+    isOpeningBench &&= connection.isBusy();
     revealNews();
     if (!isApplying || (message.has_output === undefined && !message.refusal)) return;
     isApplying = false;
@@ -248,8 +254,8 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
       send({ command: "select", kind: "tab", name: before.tab });
   }
   // Whatever can read a file comes after its save.
-  function onCommand({ command, kind, do: action }) {
-    if (command === "type" && kind === "feed") files.beforeCommand();
+  function onCommand({ command, kind, text: line, do: action }) {
+    if (command === "type" && kind === "feed") files.beforeCommand(line);
     else if (action === "check") files.saveAll();
   }
   function close() {

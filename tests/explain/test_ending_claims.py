@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from kubelab import views
+from kubelab import Cluster, views
 from kubelab.explain.endings.wording import list_details
 from tests.views.stories import build_cluster
 from tests.views.test_controls import Page
@@ -95,3 +95,13 @@ def test_a_kubelet_does_not_stop_a_pod_that_died_with_its_node():
     c.faults.start_node("node-2")
     titles = " ".join(one.title for one in views.dashboard(c).end().chapters)
     assert "node-2 removes" in titles and "node-2 stops" not in titles
+
+
+@pytest.mark.parametrize("replicas", [1, 2, 3])
+def test_a_gap_is_blamed_on_a_single_endpoint_only_if_there_was_one(replicas):
+    c = Cluster(nodes=1, dns=False)
+    c.kubectl(f"create deployment web --image=nginx --replicas={replicas}")
+    c.kubectl("expose deployment web --port=80")
+    c.settle()
+    cause = "lost its only endpoint" if replicas == 1 else "had no ready endpoints"
+    assert f"Service web {cause}" in tell(c, "kubectl delete pods --all")

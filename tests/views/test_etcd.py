@@ -387,3 +387,26 @@ def test_the_diff_of_two_long_texts_shows_where_they_differ():
         )
     body = drawn_text(views.etcd(cluster, "/registry/configmaps/default/a"), "field/data.note")
     assert "… 7 …" in body and "… 5 …" in body
+
+
+def test_the_history_says_what_each_everyday_command_changed():
+    cluster = settled(1)
+    for command, summary in {
+        "cordon node-1": "cordoned",
+        "uncordon node-1": "uncordoned",
+        "taint node node-1 gpu:NoSchedule": "tainted",
+        "taint node node-1 gpu-": "untainted",
+        "label node node-1 disk=ssd": "disk=ssd",
+        "create configmap app --from-literal=mode=a": "1 value",
+        """patch configmap app -p '{"data": {"mode": "b"}}'""": "mode: b",
+        "delete configmap app": "deleted",
+        "create deployment web --image=nginx --replicas=0": "replicas: 0",
+        "set image deployment web nginx=docker.io/library/httpd": "httpd",
+        "expose deployment web --port=80": "port 80",
+    }.items():
+        cluster.kubectl(command)
+        cluster.run(1)
+        history = views.etcd(cluster).frame["history"]
+        writers = [column["writer"] for column in history["columns"]]
+        own = [one["text"] for one in history["cells"] if writers[one["column"]] == "You"]
+        assert summary in own, command

@@ -428,3 +428,25 @@ def test_later_decisions_recall_the_preemption(crowded):
     assert "nominated for node-1" in drawn_text(view, "pod")
     assert "nominated" in drawn_text(view, "node/node-1")
     assert re.search(r"until they are gone: (a|b|a and b)\.$", drawn_text(view, "terminating"))
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "delete pod {} --wait=false",
+        "label pod {} app-",
+        """patch pod {} --subresource=status -p '{{"status": {{"phase": "Failed"}}}}'""",
+    ],
+)
+def test_a_replaced_pod_that_still_exists_is_not_a_replica(command):
+    cluster = settled(1)
+    cluster.kubectl("create deployment web --image=busybox --replicas=2 -- sleep 9999")
+    cluster.settle()
+    old, kept = (one["metadata"]["name"] for one in cluster.list("Pod", "default"))
+    cluster.kubectl(command.format(old))
+    cluster.run(2)
+    names = {one["metadata"]["name"] for one in cluster.list("Pod", "default")}
+    (new,) = names - {old, kept}
+    replicas = views.scheduler(cluster, new).frame["replicas"]
+    assert old in names
+    assert [one["key"] for one in replicas] == [f"default/{kept}", f"default/{new}"]

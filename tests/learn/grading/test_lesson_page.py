@@ -120,3 +120,18 @@ def test_a_newer_copy_is_refused_and_does_not_count_as_loaded(open_tab):
     assert "format 99" in tab.post(ask=1, what="load", **{"with": {"file": file}})["value"]["error"]
     tab.ask("answers", entries={"etcd/race": {"key": "a", "right": False}})
     assert tab.copy["loaded"] == ""
+
+
+@pytest.mark.parametrize("has_written", [False, True])
+def test_an_idle_tab_follows_every_change_in_another(open_tab, has_written):
+    idle = open_tab("idle")
+    idle.open("task", TASK)
+    if has_written:
+        idle.type("echo zero > a.txt")
+    stored = idle.copy["digest"] if idle.copy else ""
+    busy = open_tab("busy", idle.copy)
+    busy.open("task", TASK)
+    for line in ("echo one > a.txt", "echo two > a.txt", "mv a.txt b.txt"):
+        busy.type(line)
+        idle.ask("load", file=busy.copy["file"], stored=stored)
+        assert idle.read_task()["texts"] == busy.read_task()["texts"] != {}

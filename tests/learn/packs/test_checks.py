@@ -178,3 +178,23 @@ def test_each_word_is_tried_on_its_own_fork(tmp_path):
 def test_a_mistake_in_a_field_of_format_4_is_located(tmp_path, line):
     with pytest.raises(PackError, match=r"task\.yaml:9"):
         load_task(tmp_path, f"{READY}\n  {line}")
+
+
+@pytest.mark.parametrize(
+    ("arguments", "fields", "evidence"),
+    [
+        ("--image=nginx:nope", "", "nginx:nope"),
+        ("--image=busybox -- sh -c 'echo no database; exit 1'", "", "no database"),
+        ("--image=busybox -- true", "{RESTARTS}", "Restart Count"),
+        ("--image=nginx", "{.spec.containers[*].image}", "image: nginx"),
+    ],
+)
+def test_the_suggested_command_works_in_another_namespace(tmp_path, arguments, fields, evidence):
+    check = (
+        f"that: t\n  kubectl: get pods -n shop -o name\n  count: 2\n  report: pods -n shop {fields}"
+    )
+    stage = Stage(load_task(tmp_path, check))
+    script = f"kubectl create namespace shop\nsettle\nkubectl run web -n shop {arguments}\nskip 30s"
+    stage.runner.run(scripts.parse(script))
+    command = stage.run_checks()[0].failed.finding.command
+    assert evidence in str(stage.runner.cluster.terminal(command)), command

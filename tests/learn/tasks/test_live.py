@@ -124,3 +124,11 @@ def test_an_exam_has_one_shell_and_a_folder_for_each_task():
     assert read(page) == WRONG
     results = page.on_practice("finish")["task"]["exam"]["results"]
     assert [result["share"] for result in results] == [1, 0]
+
+
+@pytest.mark.parametrize("line", [f"rm {NAME}", f"mv {NAME} other", f"true > {NAME}"])
+def test_a_starting_file_is_offered_until_it_is_back(line):
+    page = open_task()
+    enter(page, line)
+    page.on_version(list_offers(page)[TEMPLATE])
+    assert read(page) == TEMPLATE and TEMPLATE not in list_offers(page)

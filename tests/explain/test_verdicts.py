@@ -16,8 +16,6 @@ from tests.support.tiers import mark_others
 from tests.views.stories import manifest, resource
 from tests.views.test_controls import Page
 
-pytestmark = pytest.mark.slow
-
 SHOP = {"app": "shop", "replicas": 5, "port": 8080, "cpu": "100m", "memory": "64Mi"}
 SHOP |= {"service_port": 80, "backend": "stock", "namespace": "depot", "backend_port": 2001}
 NODE = "$(kubectl get pods -n depot -o jsonpath={.items[0].spec.nodeName})"

@@ -12,8 +12,6 @@ from tests.views.test_dns_controls import build_scene
 from tests.views.test_position import get_label, press, type_line
 from tests.views.test_request_truth import read
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture
 def page():

@@ -9,8 +9,6 @@ from tests.views.browser import cast
 from tests.views.scheduler_scenes import REQUESTS, full
 from tests.views.test_scheduler import audit_of, drawn_text
 
-pytestmark = pytest.mark.slow
-
 
 @cache
 def build_web():

@@ -6,8 +6,6 @@ from kubelab.views.core.topic import Topic
 from tests.views.laws.sessions import TABS, Session
 from tests.views.laws.test_subject import read_picture
 
-pytestmark = pytest.mark.slow
-
 CART, SCALE = ("Deployment", "default/cart"), "kubectl scale deployment web --replicas=3"
 
 

@@ -11,7 +11,6 @@ from tests.explain.laws.states import History
 from tests.support.tiers import mark_others
 from tests.views.test_controls import Page
 
-pytestmark = pytest.mark.slow
 # The ConfigMaps leave time for a refusal, without a pause that would begin another story.
 NO_ACCOUNT = "kubectl set sa deployment web late" + "".join(
     f"; kubectl create configmap {name}" for name in "abcdef"

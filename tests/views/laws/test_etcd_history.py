@@ -9,7 +9,7 @@ from tests.views.laws.claims import SEEDS, read_drawn
 from tests.views.laws.sessions import Session
 from tests.views.truth import find_problems
 
-pytestmark = [pytest.mark.slow, pytest.mark.parametrize("seed", SEEDS)]
+pytestmark = pytest.mark.parametrize("seed", SEEDS)
 
 
 def list_stored_writes(cluster):

@@ -76,6 +76,8 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
     hand_ins: list[HandIn] = []
     rest = Outcome([], [])
     unplanned: defaultdict[str, list[str]] = defaultdict(list)
+    # A lesson's web page hands in only a progress file, which is all that a core task needs.
+    is_progress_enough = False
     for name, path in files.items():
         data = path.read_bytes()
         text = manifests.decode_text(data)
@@ -109,8 +111,10 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
             unplanned["manifest"].append(name)
         elif not _is_progress(name, text):
             unplanned["unknown"].append(name)
-        elif len(files) == 1:
-            rest.notes.append(f"{name} has stored results, which are never trusted.")
+        elif len(files) == 1 and format_ != "attempts":
+            is_progress_enough = all(item.is_core for item in items) and bool(_read_entries(data))
+            if not is_progress_enough:
+                rest.notes.append(f"{name} has stored results, which are never trusted.")
     work = view_work.list_runs(recorded, items)
     hand_ins = [run for hand_in in hand_ins for run in _add_view_work(hand_in, work)]
     hand_ins += [
@@ -122,7 +126,7 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
     if unplanned["other lesson"] and not hand_ins:
         others = _list(unplanned["other lesson"])
         problems.append(f"These notebooks are not part of this assignment: {others}.")
-    if files and not hand_ins and not problems:
+    if files and not hand_ins and not problems and not is_progress_enough:
         problems.append(f"No file has a format that fits this assignment: {_list([*files])}.")
     elif unplanned["unknown"]:
         problems.append(f"These files could not be graded: {_list(unplanned['unknown'])}.")
@@ -145,12 +149,17 @@ def _add_view_work(hand_in: HandIn, runs: list[tuple[Attempt, ...]]) -> list[Han
     return [hand_in._replace(attempts=runs[0]), *retries]
 
 
+def _read_entries(data: bytes) -> progress.Entries:
+    """Return the entries of a progress file, or none if it cannot be read."""
+    try:
+        return progress.parse_entries(data)
+    except (ValueError, NewerVersionError):
+        return {}
+
+
 def _flag_unrecorded_tasks(data: bytes, tasks: Sequence[GradedItem]) -> list[Mark]:
     """Flag the tasks for which a progress file has a score, but no commands to replay."""
-    try:
-        entries = progress.parse_entries(data)
-    except (ValueError, NewerVersionError):
-        return []
+    entries = _read_entries(data)
     reason = "The progress file has a score but no commands, as after `kubelab practice`."
     return [
         flag_item(item, reason, is_fallback=True)

@@ -21,6 +21,7 @@ STYLE = """
 body { font: 16px/1.5 system-ui, sans-serif; max-width: 60rem; margin: 2rem auto; padding: 0 1rem; }
 table { border-collapse: collapse; display: block; overflow-x: auto; }
 th, td { padding: .3rem .8rem; border-bottom: 1px solid #8886; text-align: left; }
+th[scope=col] { font-size: .8rem; }
 h3 { margin-bottom: .2rem; }
 meter { width: 10rem; }
 summary { cursor: pointer; }
@@ -175,8 +176,8 @@ def _format_predictions(missed: Sequence[MissedQuestion]) -> str:
 
 
 def _format_table(items: Sequence[GradedItem], results: Sequence[StudentResult]) -> str:
-    headings = ("Student", "Total", *(item.id for item in items))
-    rows = ["".join(f'<th scope="col">{_escape(text)}</th>' for text in headings)]
+    headings = ("Student", "Total", *(_escape(item.id).replace("/", "/<wbr>") for item in items))
+    rows = ["".join(f'<th scope="col">{text}</th>' for text in headings)]
     for result in results:
         cells = "".join(
             '<td class="review">review</td>'

@@ -10,7 +10,7 @@ from kubelab.learn import lesson_page, work_file
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.course import CORE_FOLDER, CORE_LESSONS
 from kubelab.learn.packs.lesson_file import read_lesson_file
-from kubelab.learn.packs.progress import FILE, get_progress_store
+from kubelab.learn.packs.progress import FILE, format_entries, get_progress_store
 from kubelab.learn.playground import worker
 from tests.learn.grading.hand_ins import grade, make_zip
 from tests.project.site.lesson_reader import Reader
@@ -74,6 +74,22 @@ def test_a_hand_in_is_graded_and_restored_as_from_a_notebook(open_tab, enter, tm
     assert learn.restore_work(tmp_path / "class/page.zip")
     state = learn.challenge(name).get_state()
     assert state["solved"] and state["texts"]["notes.txt"] == "mine\n"
+
+
+def test_a_hand_in_needs_no_notebook(open_tab, tmp_path):
+    tab = open_tab("page")
+    tab.ask("answers", entries={"scheduler/too-big": {"key": "a", "right": False}})
+    files = {"guessed.zip": tab.hand_in()}
+    tab.solve(TASK)
+    files["solved.zip"] = tab.hand_in()
+    files["forged.json"] = format_entries({TASK: {"passed": True}})
+    files[f"damaged/{FILE}"] = '{"entries": {'
+    files[f"newer/{FILE}"] = '{"entries": {}, "version": 99}'
+    rows = grade(tmp_path, "scheduler", files)
+    points = {student: row["points"] for student, row in rows.items()}
+    assert points == {"guessed": "0", "solved": "1", "forged": "", "damaged": "", "newer": ""}
+    assert rows["solved"]["comments"] == ""
+    assert rows["guessed"]["comments"] == f"{TASK}: No answer was handed in."
 
 
 def test_answers_on_recordings_are_recorded_as_in_a_notebook(open_tab):

@@ -18,6 +18,7 @@ from kubelab.learn.grading.results import Mark, Outcome, flag_item
 from kubelab.learn.grading.roster import fold_name
 from kubelab.learn.grading.submissions import Files
 from kubelab.learn.packs import course, packs, progress
+from kubelab.learn.packs.progress_entries import Entries
 from kubelab.learn.tasks import attempts
 from kubelab.learn.tasks.attempts import Attempt
 from kubelab.sim.storage import NewerVersionError
@@ -149,7 +150,7 @@ def _add_view_work(hand_in: HandIn, runs: list[tuple[Attempt, ...]]) -> list[Han
     return [hand_in._replace(attempts=runs[0]), *retries]
 
 
-def _read_entries(data: bytes) -> progress.Entries:
+def _read_entries(data: bytes) -> Entries:
     """Return the entries of a progress file, or none if it cannot be read."""
     try:
         return progress.parse_entries(data)

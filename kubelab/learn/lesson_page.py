@@ -110,7 +110,12 @@ class LessonPage(worker.Page):
         the two are merged, as by Restore my work.
         """
         data = b64decode(file)
-        other = work_file.read_work(data, "this browser's copy")
+        try:
+            other = work_file.read_work(data, "this browser's copy")
+        except storage.NewerVersionError:
+            raise
+        except ValueError:
+            return {"is_damaged": True}
         is_continued = self._made in ("", stored)
         if is_continued:
             shutil.rmtree(self.folder / storage.TASKS_FOLDER, ignore_errors=True)
@@ -124,6 +129,11 @@ class LessonPage(worker.Page):
                 live.refresh_task()
         self._loaded, self._made = hashlib.sha256(data).hexdigest(), ""
         self._records = self._read_records() if is_continued else []
+        return {}
+
+    def on_copy(self) -> Message:
+        """Send the work again, because the browser no longer has it."""
+        self._records = []
         return {}
 
     def _read_records(self) -> list[bytes]:

@@ -206,7 +206,8 @@ def _digest(data: bytes) -> str:
 def summarize(work: Work) -> str:
     files = sum(name not in work.left_out for name in work.files)
     items = sum(name != student.SEED_ENTRY for name in work.entries)
-    return f"{pluralize(files, 'file')} and your progress on {pluralize(items, 'item')}"
+    progress = f"your progress on {pluralize(items, 'item')}"
+    return f"{pluralize(files, 'file')} and {progress}" if files else progress
 
 
 def _require_contents(work: Work) -> None:

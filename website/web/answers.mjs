@@ -1,6 +1,6 @@
 // What the lessons' pages know without Python: the reader's predictions, and which tasks are solved.
 // It has the format of a progress file, and joins the rest of the work once Python runs.
-import { element, load, save } from "./dom.mjs";
+import { element, load, pageButton, save } from "./dom.mjs";
 
 // Several sites can share one origin, as on GitHub Pages.
 export const LAUNCH = `kubelab lessons ${new URL("./", import.meta.url).pathname}`;
@@ -12,6 +12,12 @@ const storageWarning = element("p", { className: "storage-warning", role: "alert
 export const readEntries = () => ({ ...load(LAUNCH, {}).entries, ...unsavedEntries });
 export const hasUnsavedWork = () => storageProblems.has("work");
 
+function showWarning(...parts) {
+  const close = pageButton("Close", () => storageWarning.remove());
+  storageWarning.replaceChildren(...parts, close);
+  document.body.append(storageWarning);
+}
+
 // Say why `what` is not being kept. Without a reason, take that back.
 export function reportStorage(what, reason) {
   if ((storageProblems.get(what) ?? "") === reason) return;
@@ -19,25 +25,32 @@ export function reportStorage(what, reason) {
   else storageProblems.delete(what);
   const [first] = storageProblems.values();
   if (!first) return storageWarning.remove();
-  const onclick = () => storageWarning.remove();
-  storageWarning.replaceChildren(
+  showWarning(
     `Your latest work is not being kept, because ${first}. `,
     element("a", { href: "#your-work" }, "Save it as a file"),
     " before you leave this page. ",
-    element("button", { className: "button", onclick }, "Close"),
   );
-  document.body.append(storageWarning);
 }
+
+export const reportDamage = () =>
+  showWarning("This browser's copy of your tasks was damaged, so earlier work may be missing. ");
 
 export const describeStorageError = (error) =>
   `this browser's storage is ${error?.name === "QuotaExceededError" ? "full" : "blocked"}`;
 
-export function updateEntry(name, fields) {
+function updateEntry(name, fields) {
   unsavedEntries[name] = { ...readEntries()[name], ...fields };
   const onError = (error) => reportStorage("answers", describeStorageError(error));
   if (!save(LAUNCH, { version: 1, entries: readEntries() }, onError)) return;
   unsavedEntries = {};
   reportStorage("answers", "");
+}
+
+// Only a task that the stored work file has may be shown as begun or solved.
+export function markTasks(tasks) {
+  const entries = readEntries();
+  for (const name of Object.keys({ ...entries, ...tasks }))
+    if (entries[name]?.passed !== tasks[name]) updateEntry(name, { passed: tasks[name] });
 }
 
 // As in a notebook, the first prediction stays when the reader answers again.

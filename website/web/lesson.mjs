@@ -3,6 +3,21 @@ import { hasUnsavedWork, readEntries } from "./answers.mjs";
 import { keepPlace, mountView, places } from "./figure.mjs";
 import { hasPython, LiveOffer } from "./offer.mjs";
 
+const lessonBlocks = [...document.querySelectorAll(".lesson main > *")];
+
+// Figures and the task are shorter after a reload, so the browser would scroll too far.
+function resumeReading() {
+  lessonBlocks[places.reading]?.scrollIntoView({ block: "center" });
+  const middle = new IntersectionObserver(
+    (entries) => {
+      const block = entries.findLast((entry) => entry.isIntersecting)?.target;
+      if (block) keepPlace("reading", lessonBlocks.indexOf(block));
+    },
+    { rootMargin: "-50% 0px" },
+  );
+  for (const block of lessonBlocks) middle.observe(block);
+}
+
 function offerReport(box) {
   let opening = null;
   const show = async ({ cluster, renderReport }) => {
@@ -26,7 +41,7 @@ function offerReport(box) {
 
 async function offerTask(box, openReport) {
   const start = box.querySelector("button"),
-    entry = readEntries()[box.id];
+    passed = readEntries()[box.id]?.passed;
   const open = async (python) => {
     const values = { name: box.id, tab: box.dataset.tab, width: box.clientWidth };
     await openReport(python);
@@ -35,9 +50,8 @@ async function offerTask(box, openReport) {
     box.classList.add("live");
     mountView(model, box.querySelector(".view"));
     keepPlace(box.id, { isOpen: true });
-    if (!hadFocus) return;
-    box.querySelector(".kl").focus({ preventScroll: true });
-    box.scrollIntoView();
+    if (hadFocus) box.querySelector(".kl").focus({ preventScroll: true });
+    if (hadFocus || lessonBlocks[places.reading] === box) box.scrollIntoView();
   };
   const why = "The task needs a live cluster.";
   const offer = new LiveOffer(box, { why, stage: "Setting up the task…", open });
@@ -45,7 +59,8 @@ async function offerTask(box, openReport) {
     navigator.storage?.persist?.().catch(() => {});
     offer.begin(start);
   };
-  if (entry) start.textContent = entry.passed ? "✓ Solved. Open it again" : "Continue the task";
+  if (passed !== undefined)
+    start.textContent = passed ? "✓ Solved. Open it again" : "Continue the task";
   if (places[box.id]?.isOpen && (await hasPython())) offer.begin();
 }
 
@@ -57,6 +72,7 @@ function unfoldTarget({ target }) {
 }
 
 export function startLesson() {
+  addEventListener("pageshow", resumeReading, { once: true });
   addEventListener("click", unfoldTarget);
   addEventListener("beforeunload", (event) => hasUnsavedWork() && event.preventDefault());
   // Following a link within the page begins a new entry in the history.

@@ -30,7 +30,7 @@ class LessonCluster extends Cluster {
   }
 
   post(message) {
-    if (["load", "answers"].includes(message.what)) super.post(message);
+    if (["load", "copy", "answers"].includes(message.what)) super.post(message);
     else this.outgoing = this.catchUp().then(() => super.post(message));
   }
 
@@ -54,11 +54,40 @@ class LessonCluster extends Cluster {
 
   async load() {
     const copy = await useCopies((store) => store.get(this.launch));
-    if (!copy || copy.digest === this.seen) return;
-    const file = await encodeFile(copy.file);
+    if (!copy) return this.replaceCopy();
+    if (copy.digest === this.seen) return;
+    const file = await encodeFile(copy.file).catch((error) => {
+      // A browser can lose the file of a record that it still has.
+      if (error.name === "NotFoundError") return "";
+      throw error;
+    });
     this.seen = copy.digest;
-    const { error } = await this.ask("load", { file, stored: this.stored });
+    const { error, is_damaged } = await this.ask("load", { file, stored: this.stored });
     if (error) this.warn(error);
+    if (is_damaged) await this.setAside({ ...copy, file: file && copy.file });
+  }
+
+  // A damaged file must not prevent new work from being kept.
+  async setAside(copy) {
+    await useCopies((store) => {
+      const request = store.get(this.launch);
+      request.onsuccess = () => {
+        if (request.result?.digest !== copy.digest) return;
+        store.delete(this.launch);
+        if (copy.file) store.put({ ...copy, launch: `${this.launch} damaged`, isPage: false });
+      };
+      return request;
+    });
+    this.answers.reportDamage();
+    await this.load();
+  }
+
+  // The browser has no work file, so the work in this tab is all that there is.
+  async replaceCopy() {
+    this.answers.markTasks({});
+    if (!this.seen) return;
+    this.seen = "";
+    await this.ask("copy");
   }
 
   async store({ file, digest, loaded, summary, tasks, error }) {
@@ -75,8 +104,7 @@ class LessonCluster extends Cluster {
       if (canReplace(earlier)) {
         this.stored = this.seen = digest;
         this.warn("");
-        for (const [name, passed] of Object.entries(tasks))
-          this.answers.updateEntry(name, { passed });
+        this.answers.markTasks(tasks);
       } else {
         // Another tab has just written too. Python merges the two, and sends the result.
         this.catchUp();
@@ -90,17 +118,23 @@ class LessonCluster extends Cluster {
 
 // After an update of the site, the cache has an older Python until its service worker is replaced.
 async function finishUpdate() {
-  const registration = await navigator.serviceWorker?.getRegistration();
-  if (!registration?.active) return;
-  await registration.update();
-  const next = registration.installing ?? registration.waiting;
+  let next;
+  try {
+    const registration = await navigator.serviceWorker.getRegistration();
+    if (!registration?.active) return;
+    await registration.update();
+    next = registration.installing ?? registration.waiting;
+  } catch {
+    /* The reader is offline, or the browser allows no service worker. */
+  }
   while (next && !["activated", "redundant"].includes(next.state))
     await new Promise((done) => next.addEventListener("statechange", done, { once: true }));
+  if (next?.state === "redundant") throw new Error("the site's update could not be downloaded");
 }
 
 // Start Python. A page that keeps its work passes the functions of answers.mjs.
 export async function startPython(onProgress, answers) {
-  await finishUpdate().catch(() => {});
+  await finishUpdate();
   const cluster = answers
     ? new LessonCluster(onProgress, answers)
     : new Cluster(onProgress, "lesson");

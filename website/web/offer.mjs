@@ -2,9 +2,10 @@
 import {
   describeStorageError,
   LAUNCH,
+  markTasks,
   readEntries,
+  reportDamage,
   reportStorage,
-  updateEntry,
 } from "./answers.mjs";
 import { element } from "./dom.mjs";
 
@@ -27,7 +28,14 @@ export async function hasPython() {
 async function loadPython() {
   // A browser remembers that an import has failed, so each attempt needs an address of its own.
   const live = await import(`./live.mjs${new URL(import.meta.url).search}#${++pythonStarts}`);
-  const answers = { LAUNCH, readEntries, updateEntry, reportStorage, describeStorageError };
+  const answers = {
+    LAUNCH,
+    readEntries,
+    markTasks,
+    reportDamage,
+    reportStorage,
+    describeStorageError,
+  };
   const onProgress = (progress) => {
     for (const listener of progressListeners) listener(progress);
   };

@@ -5,6 +5,33 @@ from base64 import b64decode
 
 from kubelab.learn.packs import packs
 from kubelab.learn.playground import worker
+from kubelab.views.dashboard_view.tabs import TABS
+
+# What a curious reader types, apart from the solutions.
+COMMANDS = """\
+help; kubectl --help; kubectl get --help; kubectl version; kubectl cluster-info
+kubctl get pods; kubectl gte pods; kubectl get pdos; kubectl get pods --wide
+kubectl create deployment own --image=nginx; kubectl expose deployment own --port=80
+kubectl run box --image=busybox -- sleep 999; kubectl run typo --image=ngnix; skip 10s
+kubectl get all -A -o wide; kubectl describe nodes,deploy,svc,pods; kubectl events
+kubectl get pod box -o yaml > box.yaml; kubectl diff -f box.yaml; kubectl apply -f box.yaml
+kubectl get pods -o jsonpath='{.items[*].spec.nodeName}' --sort-by=.metadata.name
+kubectl get pods -o custom-columns=N:.metadata.name; kubectl get pod box -o json | jq .spec
+kubectl explain pod.spec.tolerations; kubectl api-resources; kubectl config view
+kubectl logs deploy/own; kubectl top nodes; kubectl auth can-i get pods; kubectl get pods -v=8
+kubectl exec box -- sh -c 'nslookup own; wget -qO- own; cat /etc/resolv.conf; env; ps; ping -c1 own'
+kubectl exec deploy/own -- curl -s own
+kubectl create configmap own --from-literal=a=b; kubectl create secret generic own --from-literal=a=b
+kubectl create cronjob own --image=busybox --schedule='* * * * *' -- date
+kubectl create job own --image=busybox -- date; kubectl autoscale deployment own --max=2
+kubectl set image deploy/own nginx=nginx:1.27; kubectl rollout status deploy/own
+kubectl rollout history deploy/own; kubectl rollout undo deploy/own
+kubectl label node node-1 a=b; kubectl taint node node-1 a=b:NoSchedule
+ls -l; cat box.yaml | sed s/a/b/ | awk '{print $1}' | sort | head; echo a | base64; date
+etcdctl get /registry/pods/default/box; etcdctl endpoint status -w table
+ssh node-1 crictl ps; ssh node-1 iptables-save; ssh node-1 journalctl -u kubelet
+kubectl drain node-1 --ignore-daemonsets --force; kubectl uncordon node-1
+kubectl edit deployment own"""
 
 
 class Reader:
@@ -67,3 +94,11 @@ class Reader:
             self.send("check", text="kind: Pod")
         self.hand_in()
         self.ask("load", file=self.copy["file"], stored=self.copy["digest"])
+
+    def explore(self, name):
+        """Type ordinary commands in a task, and open each of its tabs."""
+        self.open("task", name)
+        for line in COMMANDS.splitlines():
+            self.type(line)
+        for tab in TABS:
+            self.send("select", kind="tab", name=tab)

@@ -28,7 +28,7 @@ def find_spec(name, path=None, target=None, unpack=functools.cache(later.unpack)
 later.Later.find_spec = find_spec
 lesson_page.start("/home/course")
 exec(compile({reader!r}, "lesson_reader.py", "exec", optimize=0))
-Reader().finish({experiments!r}, {tasks!r})
+Reader().{call}
 """
 
 
@@ -38,10 +38,18 @@ def test_a_lesson_imports_nothing_beyond_the_snapshot(site, node, lesson):
     experiments = re.findall(r'class="player" id="(.+?)"', html)
     tasks = re.findall(r'class="task" id="(.+?)" data-tab="(.*?)"', html)
     assert experiments and tasks
+    assert_no_download(site, node, f"finish({experiments!r}, {tasks!r})")
+
+
+def test_ordinary_commands_and_tabs_import_nothing_beyond_the_snapshot(site, node):
+    assert_no_download(site, node, "explore('scheduler/gpu')")
+
+
+def assert_no_download(site, node, call):
     reader = (HERE / "lesson_reader.py").read_text("utf-8")
     result = subprocess.run(
         [node, HERE / "run_in_snapshot.mjs", site / BELOW],
-        input=PROGRAM.format(reader=reader, experiments=experiments, tasks=tasks),
+        input=PROGRAM.format(reader=reader, call=call),
         capture_output=True,
         text=True,
         check=False,

@@ -10,8 +10,9 @@ import {
   deleteCopy,
   describeCopy,
   download,
-  listCopies,
+  listCopiesAndAnswers,
   PROBLEM_EVENT,
+  readPageAnswers,
   updateCopy,
   useCopies,
   watchWork,
@@ -178,6 +179,12 @@ export function render({ model, el, jupyterModel }) {
     return { ...reply, text: reply.text + advice };
   };
   const restoreCopy = async (copy) => {
+    if (copy.isPage) {
+      // These go first, because they are newer than the answers in the file.
+      const entries = Object.fromEntries(readPageAnswers(copy.launch));
+      const text = await ask({ do: "answers", progress: JSON.stringify({ version: 1, entries }) });
+      if (!copy.file) return text;
+    }
     const reply = await restore(copy.file, "this browser's copy");
     // The old copy goes only when this launch's copy contains everything in it.
     if (reply.succeeded && !copy.isPage)
@@ -197,7 +204,7 @@ export function render({ model, el, jupyterModel }) {
       copy.isPage ? "" : button("Delete", () => discardCopy(copy)),
     );
   const drawOffers = async () => {
-    const copies = isPage ? [] : await listCopies().catch(() => []);
+    const copies = isPage ? [] : await listCopiesAndAnswers().catch(() => []);
     // On the website, the lessons' pages keep a copy too, which they continue to use.
     const isOffered = (copy) => (isNotice ? copy.launch !== launch : isReport && copy.isPage);
     offers.replaceChildren(...copies.filter(isOffered).map(renderOffer));

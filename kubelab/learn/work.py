@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from kubelab.learn import page, student, work_file
 from kubelab.learn.packs import course
-from kubelab.learn.packs.progress import get_progress_store
+from kubelab.learn.packs.progress import get_progress_store, parse_entries
 from kubelab.learn.packs.rendering import Renderable, escape_controls, is_static, pluralize
 from kubelab.learn.work_file import Work
 from kubelab.sim import storage
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 DEFAULT_NAME = "my-work.zip"
 MAX_LISTED_FILES = 10
 # What has not been done to the work if a request fails.
-VERBS = {"save": "saved", "upload": "restored", "restore": "restored"}
+VERBS = {"save": "saved", "upload": "restored", "restore": "restored", "answers": "restored"}
 # The digests of the work files that this kernel has written or restored, which need no backup.
 _KNOWN_FILES: set[str] = set()
 
@@ -187,6 +187,16 @@ def _restore(data: bytes, name: str) -> WorkReport:
     return report
 
 
+def _restore_answers(text: str) -> WorkReport:
+    """Add the predictions from the website's recordings, which come as a progress file."""
+    entries, store = parse_entries(text.encode(), "this browser's copy"), get_progress_store()
+    store.add(entries)
+    store.save()
+    if store.error:
+        raise ValueError(store.error)
+    return WorkReport(f"Restored your answers to {pluralize(len(entries), 'question')}.")
+
+
 def _stat_files(names: Iterable[str]) -> dict[str, tuple[int, int]]:
     """Return the modification time and the size of each file that the course folder has."""
     folder, statuses = course.find_work_folder(), {}
@@ -289,6 +299,8 @@ class WorkConnection:
                 data, self.upload = bytes(self.upload), bytearray()
                 report = _restore(data, str(request.get("name")))
                 reply["replaced"] = report._replaced
+            elif action == "answers":
+                report = _restore_answers(str(request.get("progress")))
             else:
                 report = self._show(self.shown.on_request(request))
             reply["state"] = self.shown.get_state()

@@ -103,9 +103,31 @@ export async function listCopies() {
   return copies.sort((a, b) => b.time - a.time);
 }
 
+// Return the answers that a site's lessons have kept without Python (website/web/answers.mjs).
+export function readPageAnswers(launch) {
+  try {
+    const { entries } = JSON.parse(localStorage.getItem(launch));
+    return Object.entries(entries).filter(([, entry]) => entry?.key);
+  } catch {
+    return [];
+  }
+}
+
+// A reader who has only used recordings has answers, but no work file yet.
+export async function listCopiesAndAnswers() {
+  const copies = await listCopies();
+  const summary = "your answers from the lessons' web pages";
+  const answers = Object.keys(localStorage ?? {})
+    .filter((launch) => launch.startsWith("kubelab lessons ") && readPageAnswers(launch).length)
+    .filter((launch) => !copies.some((copy) => copy.launch === launch))
+    .map((launch) => ({ launch, summary, isPage: true }));
+  return [...copies, ...answers];
+}
+
 export const deleteCopy = (copy) => useCopies((store) => store.delete(copy.launch));
 
 export function describeCopy({ summary, time }) {
+  if (!time) return `This browser kept ${summary}.`;
   const date = new Date(time).toLocaleString([], { dateStyle: "medium", timeStyle: "short" });
   return `This browser kept ${summary} (${date}).`;
 }

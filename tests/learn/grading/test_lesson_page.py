@@ -1,5 +1,6 @@
 """The work on a lesson's web page survives reloads and other tabs, and counts as in a notebook."""
 
+import json
 from base64 import b64encode
 from pathlib import Path
 
@@ -102,6 +103,15 @@ def test_answers_on_recordings_are_recorded_as_in_a_notebook(open_tab):
     tab.ask("answers", entries={name: entry, "damaged": 7, TASK: {"passed": True}})
     tab.open("figure", name, step=1, choice="b")
     assert work_file.read_work(tab.hand_in(), "").entries == {name: expected}
+
+
+def test_a_report_restores_answers_that_no_work_file_has(open_tab):
+    entries = {"etcd/race": {"key": "b", "right": True, "first": {"key": "a", "right": False}}}
+    tab = open_tab("report")
+    content = {"do": "answers", "progress": json.dumps({"version": 1, "entries": entries})}
+    tab.post(to=tab.ask("report", lesson="etcd")["id"], content=content)
+    assert work_file.read_work(tab.hand_in(), "").entries == entries
+    assert tab.copy["summary"].startswith("your progress on 1 item")
 
 
 def test_tabs_that_take_turns_share_their_files(open_tab):

@@ -19,9 +19,9 @@ kubectl get pods -o jsonpath='{.items[*].spec.nodeName}' --sort-by=.metadata.nam
 kubectl get pods -o custom-columns=N:.metadata.name; kubectl get pod box -o json | jq .spec
 kubectl explain pod.spec.tolerations; kubectl api-resources; kubectl config view
 kubectl logs deploy/own; kubectl top nodes; kubectl auth can-i get pods; kubectl get pods -v=8
-kubectl exec box -- sh -c 'nslookup own; wget -qO- own; cat /etc/resolv.conf; env; ps; ping -c1 own'
+kubectl exec box -- sh -c 'nslookup own; wget -qO- own; cat /etc/resolv.conf; ping -c1 own'
 kubectl exec deploy/own -- curl -s own
-kubectl create configmap own --from-literal=a=b; kubectl create secret generic own --from-literal=a=b
+kubectl create configmap own; kubectl create secret generic own --from-literal=a=b
 kubectl create cronjob own --image=busybox --schedule='* * * * *' -- date
 kubectl create job own --image=busybox -- date; kubectl autoscale deployment own --max=2
 kubectl set image deploy/own nginx=nginx:1.27; kubectl rollout status deploy/own

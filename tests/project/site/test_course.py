@@ -10,6 +10,7 @@ import pytest
 from kubelab.learn import work_file
 from kubelab.learn.packs.course import CORE_LESSONS, NOTEBOOK_FILES
 from tests.project.site.conftest import CLASSROOM, built, is_in_sight
+from tests.project.site.test_live_lessons import enter, start_task
 from tests.support.tidy import ROOT
 from tests.views.browser.bench import Bench
 from tests.views.browser.lab import POLL_MS
@@ -230,6 +231,32 @@ def test_work_moves_to_another_browser(visit: Any) -> None:
     assert restored.strip() == "mine {'01.1': {'hints': 2}}"
     assert page.evaluate(ASK, "print(bool(learn.restore_work()))").strip() == "True"
     assert "write_text('mine')" in page.evaluate(OPEN, "0-start.restored.ipynb")
+
+
+@pytest.mark.sweep
+def test_a_report_restores_the_answers_and_the_task_of_a_lessons_page(visit):
+    visitor = visit(reduced_motion="reduce")
+    lesson, page = visitor.page, visitor.context.new_page()
+    lesson.goto(f"{visitor.served}lessons/tour/#tour/deploy")
+    lesson.locator(".player:target .kl-option").first.click()
+    page.goto(visitor.served + "course/lab/index.html?path=0-start.ipynb", wait_until="commit")
+    page.wait_for_function(READY, arg="0-start.ipynb", polling=POLL_MS)
+
+    def restore(offer, result):
+        page.locator(".jp-Notebook .jp-CodeCell .cm-content", has_text="report(").first.click()
+        page.keyboard.press("Control+Enter")
+        page.locator(".klq-offers p", has_text=offer).get_by_role("button").click()
+        page.locator("[data-work]", has_text=result).wait_for()
+
+    restore("your answers", "Restored your answers to 1 question.")
+    task = start_task(lesson)
+    enter(task, "echo mine > notes.txt")
+    task.locator(".kl-file-tabs button").wait_for(state="attached")
+    lesson.close()
+    restore("1 file", "Restored 1 file")
+    assert page.evaluate(READ, "my-tasks/tour_spread/files/notes.txt")["content"] == "mine\n"
+    code = "from kubelab import learn; print(learn.report().entries['tour/deploy']['key'])"
+    assert page.evaluate(ASK, code).strip() == "a"
 
 
 @pytest.mark.sweep

@@ -33,7 +33,8 @@ SHOW_REPORT = """async () => {
   const model = {
     get: () => ({ html: "Progress", launch: "notebooks", maxBytes: 1e6 }),
     on: (_, listener) => (reply = listener),
-    send({ id }, _, [chunk]) {
+    send({ id, progress }, _, [chunk]) {
+      if (progress) window.answers = JSON.parse(progress).entries;
       if (chunk) window.uploaded = [...new Uint8Array(chunk)];
       reply({ id, text: "Restored.", succeeded: true });
     },
@@ -43,6 +44,14 @@ SHOW_REPORT = """async () => {
 REFUSE_STORAGE = """Storage.prototype.setItem = IDBFactory.prototype.open = () => {
   throw new DOMException("", "QuotaExceededError");
 };"""
+DAMAGE_COPY = """() => new Promise(done => {
+  indexedDB.open("kubelab-work").onsuccess = ({ target }) => {
+    const store = target.result.transaction("copies", "readwrite").objectStore("copies");
+    store.getAll().onsuccess = ({ target: { result: [copy] } }) =>
+      store.put({ ...copy, digest: "damaged", file: copy.file.slice(0, 99) });
+    store.transaction.oncomplete = () => done();
+  };
+})"""
 
 
 def wait_for_cache(page):
@@ -116,11 +125,13 @@ def test_a_lesson_is_finished_on_its_page_with_a_reload_and_a_second_tab(visit):
 
     task = start_task(page)
     assert len(page.workers) == 1
+    assert is_in_sight(task.locator(".kl-player"))
     enter(task, "start_node node-2; skip 30s; echo saved > notes.txt")
     task.get_by_role("button", name="Edit files").click()
     task.locator(".kl-files textarea").fill("a draft")
     page.reload()
     assert task.locator(".kl-files textarea").input_value() == "a draft"
+    assert is_in_sight(task.locator("[data-do=check]"))
     wait_for_cache(page)
     first_lesson = list(Files.sent)
 
@@ -152,9 +163,67 @@ def test_a_lesson_is_finished_on_its_page_with_a_reload_and_a_second_tab(visit):
         page.get_by_role("button", name="Restore this copy").click()
         page.get_by_role("status").get_by_text("Restored.").wait_for()
         assert work_file.read_work(bytes(page.evaluate("uploaded")), "the copy") == work
+        assert page.evaluate("Object.keys(answers)") == [name]
     page.get_by_role("link", name="✓ Task solved · 1 of").click()
     player.scroll_into_view_if_needed()
     assert player.locator(".kl-answer").inner_text() == verdict
+
+
+def test_a_damaged_copy_is_replaced_by_the_work_in_the_tab(visit):
+    visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
+    page = visitor.page
+    page.goto(f"{visitor.served}lessons/scheduler/")
+    task = start_task(page)
+    enter(task, "echo mine > notes.txt")
+    task.locator(".kl-file-tabs button").wait_for(state="attached")
+    page.evaluate(DAMAGE_COPY)
+    check(task)
+    assert "damaged" in page.inner_text(".storage-warning")
+    assert is_in_sight(task)
+    wait_for_cache(page)
+    page.reload()
+    page.wait_for_selector(".task.live")
+    assert list(hand_in(page).files.values()) == [b"mine\n"]
+
+
+def test_a_returning_visitor_never_gets_the_python_of_an_earlier_release(site, browser):
+    script = (site / BELOW / "sw.js").read_bytes()
+    earlier = {
+        "sw.js": script.replace(b'keeper("kubelab", "', b'keeper("kubelab", "earlier'),
+        "worker.mjs": b"postMessage({ ready: [] });",
+    }
+    interrupted = []
+
+    class Releases(Files):
+        def do_GET(self):
+            name = self.path.rpartition("/")[2]
+            if name in earlier:
+                self.send_response(200)
+                self.send_header("Content-Type", "text/javascript")
+                self.end_headers()
+                self.wfile.write(earlier[name])
+            elif name not in interrupted:
+                super().do_GET()
+
+    with serve(site, Releases) as address:
+        visitor = Visit(browser, address)
+        with visitor.context:
+            page = visitor.page
+            page.goto(f"{address}{BELOW}/lessons/")
+            page.evaluate("navigator.serviceWorker.register('../sw.js').then(() => {})")
+            page.wait_for_function("navigator.serviceWorker.controller !== null")
+            wait_for_cache(page)
+            interrupted.append("worker.mjs")
+            earlier.clear()
+            page.get_by_role("link", name="A tour").click()
+            page.wait_for_load_state()
+            page.get_by_role("button", name="Save or hand in…").click()
+            page.get_by_role("button", name="Go live").click()
+            page.get_by_text("Python could not be downloaded").wait_for()
+            interrupted.clear()
+            page.get_by_role("button", name="Try again").click()
+            page.get_by_role("button", name="Save my work").wait_for()
+    assert not visitor.wrong
 
 
 def test_a_failed_download_is_tried_again_and_full_storage_loses_no_answer(site, browser):

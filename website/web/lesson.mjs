@@ -7,7 +7,11 @@ const lessonBlocks = [...document.querySelectorAll(".lesson main > *")];
 
 // Figures and the task are shorter after a reload, so the browser would scroll too far.
 function resumeReading() {
-  lessonBlocks[places.reading]?.scrollIntoView({ block: "center" });
+  const resume = () => lessonBlocks[history.state?.reading]?.scrollIntoView({ block: "center" });
+  history.scrollRestoration = "manual";
+  addEventListener("popstate", resume);
+  resume();
+  if (!location.hash) keepPlace("reading", places.reading ?? 0);
   const middle = new IntersectionObserver(
     (entries) => {
       const block = entries.findLast((entry) => entry.isIntersecting)?.target;

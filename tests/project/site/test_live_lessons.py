@@ -169,6 +169,22 @@ def test_a_lesson_is_finished_on_its_page_with_a_reload_and_a_second_tab(visit):
     assert player.locator(".kl-answer").inner_text() == verdict
 
 
+def test_a_reload_and_the_back_button_return_to_the_readers_place(visit):
+    visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
+    page = visitor.page
+    page.goto(f"{visitor.served}lessons/scheduler/")
+    page.eval_on_selector_all("main > details", "all => all.forEach(one => (one.open = true))")
+    page.locator("aside.task").evaluate("task => task.scrollIntoView({block: 'center'})")
+    is_at_task = """() => document.querySelector("main").children[history.state?.reading]
+      ?.matches(".task") && !!document.elementFromPoint(640, innerHeight / 2).closest(".task")"""
+    page.wait_for_function(is_at_task)
+    page.reload()
+    page.wait_for_function(is_at_task)
+    page.evaluate("location.hash = 'your-work'")
+    page.go_back()
+    page.wait_for_function(is_at_task)
+
+
 def test_a_damaged_copy_is_replaced_by_the_work_in_the_tab(visit):
     visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
     page = visitor.page
@@ -215,14 +231,18 @@ def test_a_returning_visitor_never_gets_the_python_of_an_earlier_release(site, b
             wait_for_cache(page)
             interrupted.append("worker.mjs")
             earlier.clear()
-            page.get_by_role("link", name="A tour").click()
-            page.wait_for_load_state()
+            page.goto(f"{address}{BELOW}/lessons/tour/")
             page.get_by_role("button", name="Save or hand in…").click()
             page.get_by_role("button", name="Go live").click()
             page.get_by_text("Python could not be downloaded").wait_for()
             interrupted.clear()
-            page.get_by_role("button", name="Try again").click()
-            page.get_by_role("button", name="Save my work").wait_for()
+            retry, save = (page.get_by_role("button", name=one) for one in ("Try again", "Save my"))
+            retry.click()
+            retry.or_(save).wait_for()
+            # The first try may have joined an update that the browser began during the outage.
+            if retry.count():
+                retry.click()
+            save.wait_for()
     assert not visitor.wrong
 
 

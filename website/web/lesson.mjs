@@ -3,6 +3,7 @@ import { hasUnsavedWork, readEntries } from "./answers.mjs";
 import { keepPlace, mountView, places } from "./figure.mjs";
 import { hasPython, LiveOffer } from "./offer.mjs";
 
+const SCROLL_PAUSE_MS = 100;
 const lessonBlocks = [...document.querySelectorAll(".lesson main > *")];
 
 // Figures and the task are shorter after a reload, so the browser would scroll too far.
@@ -11,15 +12,16 @@ function resumeReading() {
   history.scrollRestoration = "manual";
   addEventListener("popstate", resume);
   resume();
-  if (!location.hash) keepPlace("reading", places.reading ?? 0);
-  const middle = new IntersectionObserver(
-    (entries) => {
-      const block = entries.findLast((entry) => entry.isIntersecting)?.target;
-      if (block) keepPlace("reading", lessonBlocks.indexOf(block));
-    },
-    { rootMargin: "-50% 0px" },
-  );
-  for (const block of lessonBlocks) middle.observe(block);
+  const reachesMiddle = (block) => block.getBoundingClientRect().bottom > innerHeight / 2;
+  const keepReading = () =>
+    keepPlace("reading", scrollY ? lessonBlocks.findIndex(reachesMiddle) : 0);
+  // Browsers limit how often the history may change, so this waits for a pause in the scrolling.
+  let timer;
+  addEventListener("scroll", () => {
+    clearTimeout(timer);
+    timer = setTimeout(keepReading, SCROLL_PAUSE_MS);
+  });
+  keepReading();
 }
 
 function offerReport(box) {
@@ -55,7 +57,9 @@ async function offerTask(box, openReport) {
     mountView(model, box.querySelector(".view"));
     keepPlace(box.id, { isOpen: true });
     if (hadFocus) box.querySelector(".kl").focus({ preventScroll: true });
-    if (hadFocus || lessonBlocks[places.reading] === box) box.scrollIntoView();
+    if (!hadFocus && lessonBlocks[places.reading] !== box) return;
+    box.scrollIntoView();
+    keepPlace("reading", lessonBlocks.indexOf(box));
   };
   const why = "The task needs a live cluster.";
   const offer = new LiveOffer(box, { why, stage: "Setting up the task…", open });

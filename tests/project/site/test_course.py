@@ -254,9 +254,9 @@ def test_a_report_restores_the_answers_and_the_task_of_a_lessons_page(visit):
     task.locator(".kl-file-tabs button").wait_for(state="attached")
     lesson.close()
     restore("1 file", "Restored 1 file")
-    assert page.evaluate(READ, "my-tasks/tour_spread/files/notes.txt")["content"] == "mine\n"
     code = "from kubelab import learn; print(learn.report().entries['tour/deploy']['key'])"
     assert page.evaluate(ASK, code).strip() == "a"
+    assert page.evaluate(OPEN, "my-tasks/tour_spread/files/notes.txt") == "mine\n"
 
 
 @pytest.mark.sweep

@@ -180,7 +180,9 @@ def test_a_reload_and_the_back_button_return_to_the_readers_place(visit):
     page.wait_for_function(is_at_task)
     page.reload()
     page.wait_for_function(is_at_task)
+    place = page.evaluate("history.state.reading")
     page.evaluate("location.hash = 'your-work'")
+    page.wait_for_function("place => history.state?.reading > place", arg=place)
     page.go_back()
     page.wait_for_function(is_at_task)
 

@@ -73,6 +73,14 @@ def test_a_pod_that_is_cut_off_keeps_its_records_until_it_reconnects(page):
     assert list_marks(page, "watch/") == [""]
 
 
+def test_a_pod_that_reconnects_hears_of_a_service_that_is_already_deleted(page):
+    cut_off_coredns(page.live.view.cluster)
+    type_line(page, "kubectl create service clusterip db --tcp=80")
+    type_line(page, "kubectl delete service db")
+    type_line(page, "heal")
+    assert press(page, "step")[1].startswith("CoreDNS learns that Service db has come and gone")
+
+
 def test_an_answer_leads_to_its_service_and_back():
     view = views.dns(build_scene().fork()).use("name", "kv-headless")
     answer = view.picture().piece("response/0")

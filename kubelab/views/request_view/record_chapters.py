@@ -106,7 +106,7 @@ def _build_chapter(cluster: ClusterLike, updates: list[Update], end: int) -> Cha
 
 
 def _describe_many(updates: list[Update]) -> Caption:
-    if any((one.after or one.before)["override"] for one in updates):
+    if any((one.after or one.before).get("override") for one in updates):
         title = f"CoreDNS updates what it knows about {plural(len(updates), 'Service')}"
         return Caption(title, "Click a name to see what decides its answer.")
     verb, news = "updates", "changes to the Services or their endpoints"
@@ -122,6 +122,9 @@ def _describe_many(updates: list[Update]) -> Caption:
 
 def _describe(update: Update) -> Caption:
     name, before, after = get_short_name(update.key), update.before, update.after
+    if not (before or after):
+        why = "Its watch reports the Service's creation and its deletion in quick succession."
+        return Caption(f"CoreDNS learns that Service {name} has come and gone", why)
     if override := (after or before)["override"]:
         return describe_override(name, override)
     if not after:

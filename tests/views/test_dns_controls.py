@@ -6,6 +6,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.request_view.dns_controls import build_controls
 from tests.views.request_stories import build_namespaces
 from tests.views.test_controls import Page
 from tests.views.test_request_truth import check_meaning, read
@@ -172,3 +173,17 @@ def test_a_wrong_selector_is_not_blamed_on_coredns(view):
         "query/1",
         "network",
     ]
+
+
+def test_the_slider_belongs_to_the_pod_that_is_named_beside_it():
+    cluster = Cluster(nodes=1)
+    cluster.kubectl("create deployment app --image=nginx:1.27")
+    cluster.settle()
+    views.dns(cluster).use("name", "kubernetes")
+    spec = "{dnsConfig: {options: [{name: ndots, value: '2'}]}}"
+    cluster.kubectl(f'patch deployment app -p "spec: {{template: {{spec: {spec}}}}}"')
+    cluster.settle()
+    view = cluster.show().select("tab", "dns").innermost
+    shown = {control.name: control.value for control in build_controls(view, view.frame)}
+    assert shown["pod"] != view.frame["pod"]
+    assert (view.frame["ndots"], shown["ndots"]) == (5, 2)

@@ -30,6 +30,7 @@ from kubelab.api.objects import (
 from kubelab.api.status_conditions import is_ready
 from kubelab.explain.chapter import STEP
 from kubelab.explain.past import find_object
+from kubelab.network import resolvconf
 from kubelab.network.addresses import is_address, join_host_port
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
 from kubelab.views.core.controls.control import Control, apply_manifest, join_command, make_field
@@ -234,6 +235,9 @@ class DnsControls:
             others += self._list_cluster_changes(action)
         if self.pod and self.view.game is None:
             ndots = self.data["ndots"]
+            if self.query["pod"] != self.data["pod"] and not self.draft:
+                # The pod that made this lookup is gone, and the card names another.
+                ndots = resolvconf.get_option(resolvconf.get_pod_dns(self.pod).conf, "ndots", 1)
             card["ndots"] = Control(
                 "ndots",
                 "ndots",

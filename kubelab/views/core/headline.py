@@ -108,7 +108,7 @@ def describe_moment(view: View, words: Words) -> dict[str, str]:
     elif wait := find_wait(view):
         headline = _describe_wait(view, wait)
     else:
-        headline = _describe_state(view, words, chapters[index - 1].title if index else "")
+        headline = _describe_state(view, words, chapters[index - 1] if index else None)
     if view.cursor.chapter and (aside := (view.kind.aside or _describe_absence)(view)):
         cause = SENTENCE_END.split(headline.why)[0] if headline.is_failure else ""
         headline = Headline(aside, f"{headline.what}. {cause}".strip(), details=headline.details)
@@ -190,11 +190,14 @@ def _describe_wait(view: View, wait: Wait) -> Headline:
     return Headline(what, why, wait.actor, describe_actor(wait.actor))
 
 
-def _describe_state(view: View, words: Words, latest: str) -> Headline:
+def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
+    latest = last.title if last else ""
     summary = summarize(view.cluster, view.cursor.event)
     troubles = summary.describe_troubles()
     if view.kind.name == "etcd" and words.result:
         return Headline(words.result.title, f"{describe_age(view)} {_introduce(troubles)}".strip())
+    if troubles and last and _is_following(view, last):
+        return Headline(latest, _introduce(summary.describe_troubles(1)))
     if troubles:
         # What is wrong matters more than the counts, which can hide a stopped component.
         first, _, rest = troubles.partition("; ")
@@ -202,6 +205,14 @@ def _describe_state(view: View, words: Words, latest: str) -> Headline:
         return Headline(to_upper(title), join_sentences([cause, rest, summary.counts]))
     why = f"Latest: {to_lower(latest)}." if 0 < len(latest) < MAX_REASON_LENGTH else ""
     return Headline(to_upper(summary.counts), why)
+
+
+def _is_following(view: View, chapter: Chapter) -> bool:
+    """Check whether a tab draws only the app of a chapter that has just happened."""
+    if view.kind.name not in TAB_SCOPES or not view.follows_story or view.desk.clicked:
+        return False
+    is_recent = get_time_ns(view.cluster.trace, view.cursor) - chapter.ns < SECOND
+    return is_recent and any(one.workload for one in chapter.milestones)
 
 
 def _introduce(troubles: str) -> str:

@@ -32,9 +32,13 @@ def list_subjects(session):
 @pytest.mark.parametrize("seed", mark_others(range(10), "sweep", keep=[2, 5]))
 def test_the_open_tab_draws_what_the_headline_names(seed):
     session, checked = Session(seed, interrupts=True), Counter()
-    for _ in session.play():
-        if names := list_subjects(session):
-            text, what = read_picture(session.view), session.page.head["sentence"]["what"]
-            assert any(name in text for name in names), (what, text, session.log)
-            checked[session.tab] += 1
+    # The etcd tab's endings only count objects, so a session may need more actions to name one.
+    for actions in (4, 2, 2):
+        for _ in session.play(actions):
+            if names := list_subjects(session):
+                text, what = read_picture(session.view), session.page.head["sentence"]["what"]
+                assert any(name in text for name in names), (what, text, session.log)
+                checked[session.tab] += 1
+        if set(checked) == set(TABS):
+            break
     assert set(checked) == set(TABS)

@@ -30,10 +30,12 @@ PREAMBLE = re.compile(
 UNKNOWN_FIELD = re.compile(r'(?:unknown|duplicate) field "([^"]+)"')
 WRONG_TYPE = re.compile(r"cannot unmarshal (\w+).* into Go struct field \w*\.(\S+) of type (\S+)")
 INVALID_FIELD = re.compile(r"(?:^|is invalid: \[?)([a-z][\w./\[\]-]*): [A-Z]")
+CONFLICT = "the object has been modified"
 # The errors that concern a field without naming it.
 IMPLIED_FIELDS = {
     "no matches for kind": "apiVersion",
     'namespaces "': "metadata.namespace",
+    CONFLICT: "metadata.resourceVersion",
     "error validating data": "",
 }
 JSON_TYPES = {"str": "string", "int": "number", "float": "number", "map": "object", "seq": "array"}
@@ -116,6 +118,8 @@ def _advise(message: str) -> str:
         parent = message.split('"')[1].rpartition(".")[0]
         place = f"under {parent}" if parent else "at the top level"
         return f". Check its spelling, and its indentation, which puts it {place}."
+    if CONFLICT in message:
+        return ". Delete the resourceVersion line before you next apply this file."
     if "quantities must match" in message:
         return ". Write an amount such as 100m or 128Mi."
     if not (match := WRONG_TYPE.search(message)):

@@ -126,3 +126,13 @@ def test_lines_copied_from_another_kind_get_advice(session, version, kind, spec,
     text = f"apiVersion: {version}\nkind: {kind}\nmetadata:\n  name: a\nspec:\n  {spec}\n"
     ((line, message),) = session.check_manifest(text)
     assert line == 6 and advice in message
+
+
+def test_an_exported_manifest_that_has_been_applied_is_told_to_drop_its_version():
+    c = Cluster(nodes=1)
+    c.kubectl("create configmap colors --from-literal=sky=blue")
+    text = str(c.kubectl("get configmap colors -o yaml")).replace("blue", "gray")
+    c.apply(text)
+    ((line, message),) = c.terminal_session.check_manifest(text)
+    assert "resourceVersion:" in text.split("\n")[line - 1]
+    assert "Delete the resourceVersion line" in message

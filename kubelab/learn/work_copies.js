@@ -113,11 +113,19 @@ export function readPageAnswers(launch) {
   }
 }
 
+function listStorageKeys() {
+  try {
+    return Object.keys(localStorage);
+  } catch {
+    return [];
+  }
+}
+
 // A reader who has only used recordings has answers, but no work file yet.
 export async function listCopiesAndAnswers() {
   const copies = await listCopies();
   const summary = "your answers from the lessons' web pages";
-  const answers = Object.keys(localStorage ?? {})
+  const answers = listStorageKeys()
     .filter((launch) => launch.startsWith("kubelab lessons ") && readPageAnswers(launch).length)
     .filter((launch) => !copies.some((copy) => copy.launch === launch))
     .map((launch) => ({ launch, summary, isPage: true }));

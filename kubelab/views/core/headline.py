@@ -197,7 +197,8 @@ def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
     if view.kind.name == "etcd" and words.result:
         return Headline(words.result.title, f"{describe_age(view)} {_introduce(troubles)}".strip())
     if troubles and last and _is_following(view, last):
-        return Headline(latest, _introduce(summary.describe_troubles(1)))
+        why = _introduce(summary.describe_troubles(1))
+        return Headline(latest, why, is_failure=last.is_failure)
     if troubles:
         # What is wrong matters more than the counts, which can hide a stopped component.
         first, _, rest = troubles.partition("; ")
@@ -208,7 +209,7 @@ def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
 
 
 def _is_following(view: View, chapter: Chapter) -> bool:
-    """Check whether a tab draws only the app of a chapter that has just happened."""
+    """Check whether a component's tab follows a chapter about an app that has just happened."""
     if view.kind.name not in TAB_SCOPES or not view.follows_story or view.desk.clicked:
         return False
     is_recent = get_time_ns(view.cluster.trace, view.cursor) - chapter.ns < SECOND

@@ -178,6 +178,10 @@ class _Upload(FileStorage):
         target.write(self.stream.read())
 
 
+def _create_memory_stream(*_: object, **__: object) -> IO[bytes]:
+    return io.BytesIO()
+
+
 class _FormParser(FormDataParser):
     """Keeps uploads in memory, and saves them to the container's filesystem."""
 
@@ -188,7 +192,7 @@ class _FormParser(FormDataParser):
         content_length: int | None,
         options: dict[str, str] | None = None,
     ) -> tuple[IO[bytes], MultiDict[str, str], MultiDict[str, FileStorage]]:
-        self.stream_factory = lambda *_, **__: io.BytesIO()
+        self.stream_factory = _create_memory_stream
         rest, form, uploads = super().parse(stream, mimetype, content_length, options)
         for group in uploads.listvalues():
             for upload in group:

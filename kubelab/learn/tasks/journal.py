@@ -344,6 +344,10 @@ class TaskJournal(FolderJournal):
                 actions.repeat_actions(self, batch)
         finally:
             self.folder, self.sitting.saves_progress = folder, saves_progress
+        kinds = [entry.kind for entry in self.entries if entry.kind in ("run", "feed")]
+        if kinds and kinds[-1] == "run":
+            # The last of a control's commands is often a wait that the learner never saw.
+            self.last_command = self.last_output = self.last_error = ""
 
 
 def format_task_key(sitting: PracticeSession) -> str:

@@ -89,6 +89,16 @@ def test_the_task_is_solved_by_the_slider_at_the_value_with_the_fewest_queries()
     assert task.results[-1] == "Solved."
 
 
+def test_a_resumed_task_shows_a_typed_command_but_not_the_wait_of_a_control():
+    page = Page(learn.challenge("dns/fewer-queries", tab="dns", resume=False).view)
+    assert page.use("ndots", "2") == page.use("apply") == ""
+    resumed = learn.challenge("dns/fewer-queries")
+    assert "settle" in resumed.journal.screen and resumed.journal.last_command == ""
+    type_command(Page(resumed.view), "kubectl create namespace a")
+    resumed = learn.challenge("dns/fewer-queries")
+    assert resumed.journal.last_command == "kubectl create namespace a"
+
+
 def test_an_answer_leads_to_its_endpoints_and_a_record_goes_with_its_service():
     page = run_cell("dns/headless")
     tell(page)

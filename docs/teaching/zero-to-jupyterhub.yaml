@@ -8,7 +8,7 @@ singleuser:
     guarantee: 0.05
     limit: 1
   memory:
-    guarantee: 300M
+    guarantee: 350M
     limit: 1G
   # A one-day class needs no storage. For a longer one, use `dynamic` and mount it next to the notebooks.
   storage:

@@ -74,7 +74,8 @@ class LessonCluster extends Cluster {
       request.onsuccess = () => {
         if (request.result?.digest !== copy.digest) return;
         store.delete(this.launch);
-        if (copy.file) store.put({ ...copy, launch: `${this.launch} damaged`, isPage: false });
+        const launch = `${this.launch} damaged ${copy.time}`;
+        if (copy.file) store.put({ ...copy, launch, isPage: false });
       };
       return request;
     });

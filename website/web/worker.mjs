@@ -16,13 +16,14 @@ const needsData = ({ what, with: values, content }) =>
   (what && what !== "open" && values.kind !== "resize");
 
 // Pyodide waits forever if it cannot download its interpreter, so that goes into the cache first.
-const download = () =>
-  Promise.all([
-    unpacked(SNAPSHOT, (progress) => postMessage({ progress })),
-    ...["data.zip", "pyodide/pyodide.asm.wasm"].map((name) => bytes(name)),
-  ]);
+const interpreter = bytes("pyodide/pyodide.asm.wasm").then(() => {});
 
-async function quick([snapshot, data]) {
+async function quick() {
+  const [snapshot, data] = await Promise.all([
+    unpacked(SNAPSHOT, (progress) => postMessage({ progress })),
+    bytes("data.zip"),
+    interpreter,
+  ]);
   postMessage({ progress: {} });
   const python = await restored(snapshot, { stdLibURL: EMPTY });
   const later = python.pyimport("website.later");
@@ -44,13 +45,12 @@ async function slow() {
 }
 
 const loading = new URL(self.location).searchParams.has("plain")
-  ? slow()
-  : download().then((files) =>
-      quick(files).catch((error) => {
-        console.warn("Could not restore the cluster snapshot; building a new cluster.", error);
-        return slow();
-      }),
-    );
+  ? interpreter.then(slow)
+  : quick().catch(async (error) => {
+      await interpreter;
+      console.warn("Could not restore the cluster snapshot; building a new cluster.", error);
+      return slow();
+    });
 const waiting = [];
 let take = null;
 self.onmessage = ({ data }) => {

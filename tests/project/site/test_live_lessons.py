@@ -52,6 +52,16 @@ DAMAGE_COPY = """() => new Promise(done => {
     store.transaction.oncomplete = () => done();
   };
 })"""
+COUNT_SET_ASIDE = """() => new Promise(done => {
+  indexedDB.open("kubelab-work").onsuccess = ({ target }) => {
+    const request = target.result.transaction("copies").objectStore("copies").getAll();
+    request.onsuccess = () => done(request.result.filter(copy => !copy.isPage).length);
+  };
+})"""
+BLOCK_LOCAL_STORAGE = """() => {
+  const get = () => { throw new DOMException("", "SecurityError"); };
+  Object.defineProperty(window, "localStorage", { get });
+}"""
 
 
 def wait_for_cache(page):
@@ -167,6 +177,11 @@ def test_a_lesson_is_finished_on_its_page_with_a_reload_and_a_second_tab(visit):
     page.get_by_role("link", name="✓ Task solved · 1 of").click()
     player.scroll_into_view_if_needed()
     assert player.locator(".kl-answer").inner_text() == verdict
+    # The copy is still offered if the answers cannot be read.
+    page.goto(f"{visitor.served}lessons/")
+    page.evaluate(BLOCK_LOCAL_STORAGE)
+    page.evaluate(SHOW_REPORT)
+    page.get_by_role("button", name="Restore this copy").wait_for()
 
 
 def test_a_reload_and_the_back_button_return_to_the_readers_place(visit):
@@ -202,6 +217,26 @@ def test_a_damaged_copy_is_replaced_by_the_work_in_the_tab(visit):
     page.reload()
     page.wait_for_selector(".task.live")
     assert list(hand_in(page).files.values()) == [b"mine\n"]
+    page.evaluate(DAMAGE_COPY)
+    check(task)
+    assert "damaged" in page.inner_text(".storage-warning")
+    assert page.evaluate(COUNT_SET_ASIDE) == 2
+
+
+def test_a_task_is_no_longer_marked_as_solved_once_its_work_is_gone(visit):
+    visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
+    page = visitor.page
+    page.goto(f"{visitor.served}lessons/")
+    key = f"kubelab lessons /{BELOW}/"
+    progress = {"version": 1, "entries": {"tour/spread": {"passed": True}}}
+    page.evaluate("([key, value]) => (localStorage[key] = JSON.stringify(value))", [key, progress])
+    page.reload()
+    page.get_by_role("link", name="✓ Task solved").click()
+    page.get_by_role("button", name="Save or hand in…").click()
+    page.get_by_role("button", name="Go live").click()
+    page.get_by_role("button", name="Save my").wait_for()
+    entries = page.evaluate("key => JSON.parse(localStorage[key]).entries", key)
+    assert entries == {"tour/spread": {}}
 
 
 def test_a_returning_visitor_never_gets_the_python_of_an_earlier_release(site, browser):
@@ -275,6 +310,23 @@ def test_a_failed_download_is_tried_again_and_full_storage_loses_no_answer(site,
                 page.keyboard.press("Enter")
             assert hand_in(page).entries["tour/deploy"]["key"] == "a"
             assert page.evaluate("document.documentElement.scrollWidth") == PHONE["width"]
+    assert not visitor.wrong
+
+
+def test_a_task_starts_on_a_host_that_refuses_the_snapshot(site, browser):
+    class Refusing(Files):
+        def do_GET(self):
+            if self.path.endswith(".zst"):
+                self.send_error(404)
+            else:
+                super().do_GET()
+
+    with serve(site, Refusing) as address:
+        visitor = Visit(browser, address, viewport=LAPTOP, reduced_motion="reduce")
+        with visitor.context:
+            visitor.page.goto(f"{address}{BELOW}/lessons/scheduler/")
+            enter(start_task(visitor.page), "echo mine > notes.txt")
+            assert list(hand_in(visitor.page).files.values()) == [b"mine\n"]
     assert not visitor.wrong
 
 

@@ -89,7 +89,8 @@ def test_the_task_is_solved_by_the_slider_at_the_value_with_the_fewest_queries()
     assert task.results[-1] == "Solved."
 
 
-def test_a_resumed_task_shows_a_typed_command_but_not_the_wait_of_a_control():
+def test_a_resumed_task_shows_a_typed_command_but_not_the_wait_of_a_control(monkeypatch):
+    monkeypatch.delenv("KUBELAB_STILL", raising=False)
     page = Page(learn.challenge("dns/fewer-queries", tab="dns", resume=False).view)
     assert page.use("ndots", "2") == page.use("apply") == ""
     resumed = learn.challenge("dns/fewer-queries")

@@ -10,7 +10,7 @@ from pathlib import Path
 from tornado.routing import Matcher, Rule
 from tornado.web import RequestHandler
 
-from kubelab.learn.course_copy import list_old_addresses
+from kubelab.learn.workspace.course_copy import list_old_addresses
 
 # Binder's `urlpath`, `labpath` and `filepath` all lead to an address of this form.
 ADDRESS = re.compile(r".*/tree/notebooks/([^/]+)")

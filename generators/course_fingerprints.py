@@ -11,7 +11,7 @@ import json
 import sys
 from pathlib import Path
 
-from kubelab.learn import course_files
+from kubelab.learn.workspace import course_files
 
 
 def add_fingerprints(source: Path) -> None:

@@ -66,6 +66,6 @@ def load_ipython_extension(shell: InteractiveShell) -> None:
 
 # The first cell of every notebook imports kubelab, so that is where a student on Binder is warned.
 if "ipykernel" in _sys.modules and any(name.startswith("BINDER_") for name in _os.environ):
-    from kubelab.learn import binder as _binder
+    from kubelab.learn.saved_work import binder as _binder
 
     _binder.show_notice()

@@ -24,7 +24,7 @@ import zipfile
 from collections.abc import Callable
 from pathlib import Path
 
-from kubelab.learn import slides
+from kubelab.learn.decks import slides
 from kubelab.learn.packs.course import CORE_LESSONS
 from kubelab.learn.packs.lesson_choice import choose_lesson
 from kubelab.learn.packs.lesson_file import read_lesson_file

@@ -40,7 +40,7 @@ LESSON_MODULES = (
     "kubelab.cluster.pod_proxy",
     "kubelab.cluster.pod_scheduler",
     "kubelab.control_plane.controllers.certificates.bootstrap_tokens",
-    "kubelab.learn.lesson_page",
+    "kubelab.learn.playground.lesson_page",
     "kubelab.node.kubelet.cgroups",
 )
 for name in LESSON_MODULES:

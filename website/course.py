@@ -19,9 +19,9 @@ import zipfile
 from pathlib import Path
 from typing import Any
 
-from kubelab.learn.course_copy import list_old_addresses
-from kubelab.learn.course_files import list_local
-from kubelab.learn.work_file import WEBSITE_FILE_TIME
+from kubelab.learn.saved_work.work_file import WEBSITE_FILE_TIME
+from kubelab.learn.workspace.course_copy import list_old_addresses
+from kubelab.learn.workspace.course_files import list_local
 from website import downloads, memory
 from website.downloads import canonical
 

@@ -70,7 +70,7 @@ def fill_template(name: str, values: dict[str, str]) -> str:
 @cache
 def build_shared_files() -> dict[str, str]:
     """Return the style sheet of all pages and the scripts of the figures, by file name."""
-    sheets = HERE.parent / "kubelab/learn/page.css", HERE / "web/site.css"
+    sheets = HERE.parent / "kubelab/learn/predictions/page.css", HERE / "web/site.css"
     return {
         "site.css": colors()
         + load_stylesheet()

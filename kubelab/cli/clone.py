@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from fnmatch import fnmatch
 from pathlib import Path
 
-from kubelab.learn import course_files
+from kubelab.learn.workspace import course_files
 
 # The kernel adds this key to a notebook's metadata. The shipped notebooks do not have it.
 SAVED_BY_JUPYTER = b'"nbconvert_exporter"'

@@ -15,9 +15,9 @@ from pathlib import Path
 from urllib.parse import quote
 
 from kubelab.cli.clone import SAVED_BY_JUPYTER, find_work
-from kubelab.learn import course_files
-from kubelab.learn.course_copy import list_forwarding_notebooks, update_copy
 from kubelab.learn.packs.course import START_PAGE
+from kubelab.learn.workspace import course_files
+from kubelab.learn.workspace.course_copy import list_forwarding_notebooks, update_copy
 from kubelab.sim import storage
 
 DEFAULT_FOLDER = Path("kubelab-notebooks")

@@ -142,7 +142,7 @@ def _write_handout(arguments: argparse.Namespace) -> int:
 
 
 def _write_page(arguments: argparse.Namespace) -> int:
-    from kubelab.learn import slides
+    from kubelab.learn.decks import slides
     from kubelab.sim import storage
 
     notebook, lesson = _find_notebook(arguments.lesson)

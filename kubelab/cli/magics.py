@@ -29,7 +29,8 @@ from kubelab._compat.course import support_released_notebooks
 from kubelab.api.command_line import Syntax
 from kubelab.api.objects import Obj
 from kubelab.cluster.cluster import Cluster
-from kubelab.learn import course_copy, errors, experiments, latest
+from kubelab.learn.predictions import experiments
+from kubelab.learn.workspace import course_copy, errors, latest
 from kubelab.node.programs.shell.language.lexer import Lexer, ShellSyntaxError
 from kubelab.sim import storage
 from kubelab.sim.tables import Printer, format_printable

@@ -28,19 +28,19 @@ from typing import TYPE_CHECKING
 from kubelab.sim.lazy import export_lazily
 
 if TYPE_CHECKING:
-    from kubelab.learn.concepts import inventory
-    from kubelab.learn.course_copy import copy_course
-    from kubelab.learn.experiments import experiment
-    from kubelab.learn.lab import incident
-    from kubelab.learn.manifest_display import show_manifest
-    from kubelab.learn.progress import report
-    from kubelab.learn.session import check, hint, predict, recall
-    from kubelab.learn.statements import card
-    from kubelab.learn.student import set_seed
+    from kubelab.learn.exercises.concepts import inventory
+    from kubelab.learn.exercises.lab import incident
+    from kubelab.learn.exercises.manifest_display import show_manifest
+    from kubelab.learn.exercises.progress import report
+    from kubelab.learn.exercises.session import check, hint, predict, recall
+    from kubelab.learn.exercises.statements import card
+    from kubelab.learn.predictions.experiments import experiment
+    from kubelab.learn.saved_work.work import restore_work, save_work
     from kubelab.learn.tasks.challenge_widget import challenge
     from kubelab.learn.tasks.practice_widget import practice
     from kubelab.learn.whatif.menu import add_questions, what_if
-    from kubelab.learn.work import restore_work, save_work
+    from kubelab.learn.workspace.course_copy import copy_course
+    from kubelab.learn.workspace.student import set_seed
 
 __all__ = [
     "add_questions",
@@ -67,22 +67,22 @@ export_lazily(
     __name__,
     {
         "add_questions": "whatif.menu",
-        "card": "statements",
+        "card": "exercises.statements",
         "challenge": "tasks.challenge_widget",
-        "check": "session",
-        "copy_course": "course_copy",
-        "experiment": "experiments",
-        "hint": "session",
-        "incident": "lab",
-        "inventory": "concepts",
+        "check": "exercises.session",
+        "copy_course": "workspace.course_copy",
+        "experiment": "predictions.experiments",
+        "hint": "exercises.session",
+        "incident": "exercises.lab",
+        "inventory": "exercises.concepts",
         "practice": "tasks.practice_widget",
-        "predict": "session",
-        "recall": "session",
-        "report": "progress",
-        "restore_work": "work",
-        "save_work": "work",
-        "set_seed": "student",
-        "show_manifest": "manifest_display",
+        "predict": "exercises.session",
+        "recall": "exercises.session",
+        "report": "exercises.progress",
+        "restore_work": "saved_work.work",
+        "save_work": "saved_work.work",
+        "set_seed": "workspace.student",
+        "show_manifest": "exercises.manifest_display",
         "what_if": "whatif.menu",
     },
 )

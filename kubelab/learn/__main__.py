@@ -6,10 +6,11 @@ import argparse
 import sys
 from pathlib import Path
 
-from kubelab.learn import guide, slides, teaching
 from kubelab.learn.catalog import UnknownIdError
+from kubelab.learn.decks import slides
 from kubelab.learn.packs.lesson_choice import choose_lesson
 from kubelab.learn.packs.packs import NotFoundError
+from kubelab.learn.teacher import guide, teaching
 from kubelab.sim.plurals import format_count
 
 

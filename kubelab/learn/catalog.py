@@ -218,11 +218,11 @@ def find_by_id(what: object) -> PredictionQuestion | Exercise:
     """
     text = str(what).strip()
     if "/" in text:
-        from kubelab.learn.pack_items import find_item
+        from kubelab.learn.exercises.pack_items import find_item
 
         return find_item(text)
     if text.endswith(REVIEW_SUFFIX):
-        from kubelab.learn.variants import again
+        from kubelab.learn.exercises.variants import again
 
         return again(text.removesuffix(REVIEW_SUFFIX))
     number, _, _ = text.partition(".")

@@ -12,7 +12,7 @@ from generators.course_fingerprints import add_fingerprints
 from kubelab.cli import clone as clones
 from kubelab.cli import lab
 from kubelab.cli.main import main
-from kubelab.learn import course_files
+from kubelab.learn.workspace import course_files
 from tests.support.tidy import ROOT
 
 pytestmark = [pytest.mark.native, pytest.mark.skipif(not shutil.which("git"), reason="needs Git")]

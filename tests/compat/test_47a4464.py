@@ -13,9 +13,9 @@ import pytest
 
 from kubelab import learn
 from kubelab.cli.main import main
-from kubelab.learn import student
 from kubelab.learn.packs import packs
 from kubelab.learn.whatif import menu
+from kubelab.learn.workspace import student
 from kubelab.node.programs.pyapp import compiler
 from tests.learn.grading.hand_ins import read_grades
 from tests.project.site.test_lab import Browser

@@ -13,7 +13,7 @@ import pytest
 
 from kubelab import Cluster, learn
 from kubelab.cli.main import main
-from kubelab.learn import course_files, student
+from kubelab.learn.workspace import course_files, student
 from tests.learn.grading.hand_ins import read_grades
 
 RECORDED = Path(__file__).parent / "c517777"

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from kubelab._compat.manual import MOVED_PAGES, find_address
-from kubelab.learn.course_copy import update_copy
-from kubelab.learn.course_files import read_course
+from kubelab.learn.workspace.course_copy import update_copy
+from kubelab.learn.workspace.course_files import read_course
 from tests.support.tidy import ROOT
 
 RELEASED = Path(__file__).with_name("manual_addresses.txt").read_text("utf-8").split()

@@ -1,7 +1,8 @@
 """Learners' notebooks may answer a question with an option's released wording."""
 
 from kubelab._compat.option_texts import OLD_OPTION_TEXTS
-from kubelab.learn import catalog, session
+from kubelab.learn import catalog
+from kubelab.learn.exercises import session
 
 
 def test_the_old_text_of_an_option_still_selects_it():

@@ -1,7 +1,8 @@
 """What programs and notebooks of 0.2.0 rely on: keys of the map's frame, and links to lessons."""
 
 from kubelab import Cluster, views
-from kubelab.learn import course_copy, work_file
+from kubelab.learn.saved_work import work_file
+from kubelab.learn.workspace import course_copy
 
 
 def test_the_nodes_of_the_map_have_their_requests():

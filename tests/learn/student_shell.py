@@ -10,8 +10,9 @@ from typing import NamedTuple
 
 import pytest
 
-from kubelab.learn import causes, experiments, session
-from kubelab.learn.progress import get_progress_store
+from kubelab.learn.exercises import causes, session
+from kubelab.learn.exercises.progress import get_progress_store
+from kubelab.learn.predictions import experiments
 from kubelab.views.core.view import View
 
 

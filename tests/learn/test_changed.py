@@ -6,7 +6,8 @@ from collections import Counter
 
 import pytest
 
-from kubelab.learn import catalog, causes, session
+from kubelab.learn import catalog
+from kubelab.learn.exercises import causes, session
 from tests.learn.changed import ELSE, runs
 from tests.support.tiers import mark_others
 

@@ -6,8 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from kubelab.learn import catalog, checks, session
+from kubelab.learn import catalog, checks
 from kubelab.learn.catalog import Exercise
+from kubelab.learn.exercises import session
 from tests.learn.case import SEEDS, cases
 from tests.support.tiers import mark_others
 

@@ -9,7 +9,8 @@ from pathlib import Path
 import pytest
 
 from kubelab import Cluster, learn
-from kubelab.learn import errors, experiments
+from kubelab.learn.predictions import experiments
+from kubelab.learn.workspace import errors
 
 pytestmark = pytest.mark.slow
 

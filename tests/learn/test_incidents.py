@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kubelab.learn import check, hint, incident, report
-from kubelab.learn.lab import INCIDENTS
+from kubelab.learn.exercises.lab import INCIDENTS
 from kubelab.learn.packs.runner import Runner
 from tests.learn.case import SEEDS
 from tests.learn.cases.incidents import ERRORS, TRIED
@@ -117,7 +117,7 @@ def test_unknown_incident_error_lists_the_valid_numbers(number):
 
 
 def test_check_without_an_open_incident_explains_how_to_start(monkeypatch):
-    monkeypatch.setattr("kubelab.learn.lab._STARTED", {})
+    monkeypatch.setattr("kubelab.learn.exercises.lab._STARTED", {})
     found = check("incident 3")
     assert found.state == "open" and "incident(3)" in found.todo
 

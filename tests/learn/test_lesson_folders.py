@@ -11,14 +11,15 @@ from pathlib import Path
 import pytest
 
 from kubelab import Cluster, learn
-from kubelab.learn import catalog, teaching
+from kubelab.learn import catalog
 from kubelab.learn.decks.frames import record_experiment
+from kubelab.learn.exercises.session import QuestionModel
 from kubelab.learn.grading.assignment import GradingError, load_assignment
 from kubelab.learn.lessons import scaffold
 from kubelab.learn.lessons.loading import load_lesson
 from kubelab.learn.packs import course, lesson_file, packs
-from kubelab.learn.session import QuestionModel
 from kubelab.learn.tasks import attempts
+from kubelab.learn.teacher import teaching
 from kubelab.learn.whatif.cell import open_cell
 from tests.project.public_api.declared import find_names_in_code, join_cells, read_declared_names
 from tests.support.tidy import ROOT

@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from kubelab.cluster import Cluster
-from kubelab.learn import catalog, causes, session
+from kubelab.learn import catalog
+from kubelab.learn.exercises import causes, session
 from kubelab.learn.tables.loading import load_table
 from tests.learn.case import SEEDS
 from tests.support.tiers import mark_others

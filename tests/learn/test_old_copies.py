@@ -7,10 +7,14 @@ import json
 import pytest
 
 from kubelab._compat.course import MANIFESTS, restore_manifests
-from kubelab.learn import work_file
-from kubelab.learn.course_copy import list_forwarding_notebooks, list_old_addresses, update_copy
-from kubelab.learn.course_files import read_course, write_record
 from kubelab.learn.packs.course import NUMBERED_LESSONS
+from kubelab.learn.saved_work import work_file
+from kubelab.learn.workspace.course_copy import (
+    list_forwarding_notebooks,
+    list_old_addresses,
+    update_copy,
+)
+from kubelab.learn.workspace.course_files import read_course, write_record
 from tests.support.tidy import ROOT
 
 pytestmark = pytest.mark.slow

@@ -13,7 +13,7 @@ import pytest
 from kubelab import learn
 from kubelab.learn import check, hint, predict, report
 from kubelab.learn.catalog import Exercise, find_by_id
-from kubelab.learn.progress import ProgressStore, get_progress_store
+from kubelab.learn.exercises.progress import ProgressStore, get_progress_store
 
 pytestmark = pytest.mark.slow
 

@@ -12,9 +12,11 @@ from contextlib import suppress
 import pytest
 
 from kubelab import ApiError, Cluster, KubectlError
-from kubelab.learn import catalog, experiments, lab, predict
+from kubelab.learn import catalog, predict
+from kubelab.learn.exercises import lab
 from kubelab.learn.lessons.solutions import CHECK_CALL, Solution
 from kubelab.learn.packs import course
+from kubelab.learn.predictions import experiments
 from kubelab.learn.tasks.challenge_widget import Challenge
 from kubelab.views.core.view import View
 from tests.learn.hint_commands import run_hints

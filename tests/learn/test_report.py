@@ -6,10 +6,13 @@ import re
 import pytest
 
 from kubelab import Cluster, learn
-from kubelab.learn import page, progress, student, work_file
+from kubelab.learn.exercises import progress
 from kubelab.learn.packs import course, packs
 from kubelab.learn.packs.predictions import get_first
 from kubelab.learn.packs.progress import ProgressStore, get_progress_store
+from kubelab.learn.predictions import page
+from kubelab.learn.saved_work import work_file
+from kubelab.learn.workspace import student
 
 TASK = "scheduler/gpu"
 QUESTION = "scheduler/too-big"

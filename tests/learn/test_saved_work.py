@@ -10,10 +10,12 @@ from pathlib import Path
 import pytest
 
 from kubelab import learn
-from kubelab.learn import course_files, page, student, work_file
 from kubelab.learn.packs import course, packs, progress
 from kubelab.learn.packs.progress import ProgressStore
+from kubelab.learn.predictions import page
+from kubelab.learn.saved_work import work_file
 from kubelab.learn.tasks import attempts
+from kubelab.learn.workspace import course_files, student
 
 pytestmark = pytest.mark.slow
 

@@ -9,25 +9,13 @@ from unittest.mock import ANY
 import pytest
 
 from kubelab.control_plane.etcd import EtcdCluster
-from kubelab.learn import (
-    card,
-    catalog,
-    causes,
-    check,
-    concepts,
-    hint,
-    inventory,
-    page,
-    predict,
-    recall,
-    report,
-    session,
-    variants,
-)
+from kubelab.learn import card, catalog, check, hint, inventory, predict, recall, report
 from kubelab.learn.catalog import find_by_id
 from kubelab.learn.checks import CheckFailedError
-from kubelab.learn.misconceptions import claim_of
-from kubelab.learn.progress import ProgressStore, get_progress_store
+from kubelab.learn.exercises import causes, concepts, session, variants
+from kubelab.learn.exercises.progress import ProgressStore, get_progress_store
+from kubelab.learn.predictions import page
+from kubelab.learn.predictions.misconceptions import claim_of
 from kubelab.learn.units.nb01_reconciliation import questions
 
 

@@ -10,9 +10,9 @@ import pytest
 
 from kubelab import views
 from kubelab.control_plane.etcd import EtcdCluster
-from kubelab.learn import predict, slides, what_if
+from kubelab.learn import predict, what_if
 from kubelab.learn.__main__ import main
-from kubelab.learn.decks import execution, frames, markup, plan
+from kubelab.learn.decks import execution, frames, markup, plan, slides
 from kubelab.learn.decks.outline import Outline
 from kubelab.learn.decks.records import Cell
 from kubelab.learn.lessons.loading import load_lesson

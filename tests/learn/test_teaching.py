@@ -8,9 +8,9 @@ from itertools import pairwise
 
 import pytest
 
-from kubelab.learn import guide
 from kubelab.learn.__main__ import main
 from kubelab.learn.packs import course
+from kubelab.learn.teacher import guide
 from tests.support.tidy import ROOT
 
 pytestmark = pytest.mark.slow

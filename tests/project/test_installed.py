@@ -12,9 +12,9 @@ import yaml
 import kubelab
 from kubelab import Cluster, editable, views
 from kubelab.cli import main
-from kubelab.learn import course_copy
-from kubelab.learn.course_copy import update_copy
-from kubelab.learn.course_files import read_course
+from kubelab.learn.workspace import course_copy
+from kubelab.learn.workspace.course_copy import update_copy
+from kubelab.learn.workspace.course_files import read_course
 from kubelab.tools.kubectl import completion
 
 completer = pytest.importorskip("IPython.core.completer", reason="no IPython")

@@ -15,7 +15,8 @@ import sys
 import nbformat
 import pytest
 
-from kubelab.learn import catalog, slides
+from kubelab.learn import catalog
+from kubelab.learn.decks import slides
 from tests.project.notebook_run.decks import build_deck, check_deck
 from tests.project.notebook_run.pictures import collect_pictures
 from tests.support.make_outputs import (

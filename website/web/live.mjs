@@ -1,7 +1,7 @@
 // The one Python of a page with recordings, and the browser's copy of the lessons' work.
-// kubelab/learn/lesson_page.py is the other side. The build inlines the imports.
-import { ACTION_EVENT, render } from "../../kubelab/learn/work.js";
-import { useCopies } from "../../kubelab/learn/work_copies.js";
+// kubelab/learn/playground/lesson_page.py is the other side. The build inlines the imports.
+import { ACTION_EVENT, render } from "../../kubelab/learn/saved_work/work.js";
+import { useCopies } from "../../kubelab/learn/saved_work/work_copies.js";
 import { Cluster, decodeBase64 } from "./cluster.mjs";
 
 export const renderReport = render;

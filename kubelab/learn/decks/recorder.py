@@ -5,12 +5,13 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from kubelab.cluster.cluster import Cluster
-from kubelab.learn import page, session
 from kubelab.learn.catalog import PredictionQuestion
-from kubelab.learn.causes import SEEN
 from kubelab.learn.decks import frames
 from kubelab.learn.decks.records import EXPERIMENT_CELL, MIME_TYPE, Answer, Frame, Output, Question
-from kubelab.learn.manifest_display import ManifestListing
+from kubelab.learn.exercises import session
+from kubelab.learn.exercises.causes import SEEN
+from kubelab.learn.exercises.manifest_display import ManifestListing
+from kubelab.learn.predictions import page
 from kubelab.learn.rendering import Note, Renderable, Verdict
 from kubelab.learn.tasks.challenge_widget import Challenge
 from kubelab.sim.tables import Tabular

@@ -11,7 +11,8 @@ from pathlib import Path
 from typing import Literal, NamedTuple
 
 from kubelab.api import manifests
-from kubelab.learn import catalog, diy, lab
+from kubelab.learn import catalog, diy
+from kubelab.learn.exercises import lab
 from kubelab.learn.grading.lessons import import_lesson
 from kubelab.learn.packs import course, packs, source
 from kubelab.learn.packs.items import QUESTION

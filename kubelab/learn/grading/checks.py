@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from kubelab.learn import catalog, diy, lab
+from kubelab.learn import catalog, diy
 from kubelab.learn.checks import explain_invalid_manifest
+from kubelab.learn.exercises import lab
 from kubelab.learn.grading import lessons
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.limits import TimeLimitExceeded

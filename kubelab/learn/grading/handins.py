@@ -11,7 +11,7 @@ from pathlib import Path, PurePosixPath
 from typing import Literal, NamedTuple
 
 from kubelab.api import manifests
-from kubelab.learn import course_files, lab
+from kubelab.learn.exercises import lab
 from kubelab.learn.grading import view_work
 from kubelab.learn.grading.assignment import GradedItem, is_mentioned
 from kubelab.learn.grading.results import Mark, Outcome, flag_item
@@ -21,6 +21,7 @@ from kubelab.learn.packs import course, packs, progress
 from kubelab.learn.packs.progress_entries import Entries
 from kubelab.learn.tasks import attempts
 from kubelab.learn.tasks.attempts import Attempt
+from kubelab.learn.workspace import course_files
 from kubelab.sim.storage import NewerVersionError
 
 MAX_HAND_INS = 200

@@ -17,9 +17,9 @@ from functools import partial, update_wrapper
 from pathlib import Path, PurePosixPath
 
 from kubelab.learn.catalog import Exercise, Unit
-from kubelab.learn.course_files import fingerprint
 from kubelab.learn.lessons.loading import load_lesson
 from kubelab.learn.packs import course, lesson_file
+from kubelab.learn.workspace.course_files import fingerprint
 
 
 @contextmanager

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from kubelab.api.manifests import decode_text
-from kubelab.learn import diy, student
+from kubelab.learn import diy
 from kubelab.learn.decks.records import EXPERIMENT_CELL
 from kubelab.learn.diy.catalog import find_lab
 from kubelab.learn.diy.tester import submit_class
@@ -35,6 +35,7 @@ from kubelab.learn.packs.items import Pack
 from kubelab.learn.packs.rendering import Note, Renderable
 from kubelab.learn.packs.stage import Stage
 from kubelab.learn.tasks import attempts, practice_widget
+from kubelab.learn.workspace import student
 
 WIDGET_MIME_TYPE = "application/vnd.jupyter.widget-view+json"
 OPENS_TASK = re.compile(r"""(?:practice|challenge)\(\s*["']?([^"',)]*)""")

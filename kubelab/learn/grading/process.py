@@ -31,7 +31,7 @@ from kubelab.learn.grading.predictions import read_predictions
 from kubelab.learn.grading.results import Outcome, StudentResult, choose_best_marks, flag_item
 from kubelab.learn.grading.students import Student
 from kubelab.learn.grading.submissions import Files, add_without_replacing, encode_file_name
-from kubelab.learn.student import SEED_VARIABLE
+from kubelab.learn.workspace.student import SEED_VARIABLE
 from kubelab.sim.storage import TASKS_FOLDER
 
 PACKAGE = Path(__file__).resolve().parents[2]

@@ -15,12 +15,13 @@ from pathlib import Path
 from urllib.parse import unquote
 
 from kubelab.api.manifests import decode_text
-from kubelab.learn import catalog, session
+from kubelab.learn import catalog
 from kubelab.learn.catalog import Exercise, PredictionQuestion
-from kubelab.learn.causes import SEEN
 from kubelab.learn.decks.execution import read_cells
 from kubelab.learn.decks.frames import record_experiment
 from kubelab.learn.decks.records import EXPERIMENT_CELL, Cell
+from kubelab.learn.exercises import session
+from kubelab.learn.exercises.causes import SEEN
 from kubelab.learn.grading.checks import describe_exception
 from kubelab.learn.grading.limits import TimeLimitExceeded, limit_time
 from kubelab.learn.grading.notebooks import make_cell_runner

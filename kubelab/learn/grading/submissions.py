@@ -12,12 +12,13 @@ from dataclasses import dataclass, field
 from pathlib import Path, PurePosixPath
 
 from kubelab.api.links import DownloadError
-from kubelab.learn import course_files, work_file
 from kubelab.learn.grading import lms
 from kubelab.learn.grading.assignment import GradingError
 from kubelab.learn.grading.roster import fold_name
 from kubelab.learn.packs import archives
+from kubelab.learn.saved_work import work_file
 from kubelab.learn.tasks.marker import find_task_files
+from kubelab.learn.workspace import course_files
 from kubelab.sim.storage import NewerVersionError
 
 MAX_EXPORT_BYTES, MAX_EXPORT_FILES = 500_000_000, 50_000

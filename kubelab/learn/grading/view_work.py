@@ -10,9 +10,10 @@ from itertools import zip_longest
 from typing import cast
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.learn import experiments, lab
+from kubelab.learn.exercises import lab
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.tasks import AssignedTasks
+from kubelab.learn.predictions import experiments
 from kubelab.learn.tasks import actions, practice_widget
 from kubelab.learn.tasks.attempts import Attempt, limit_commands
 from kubelab.learn.tasks.journal import TaskJournal

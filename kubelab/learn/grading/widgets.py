@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from kubelab.learn import lab
+from kubelab.learn.exercises import lab
 from kubelab.learn.grading import checks
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.job import Job

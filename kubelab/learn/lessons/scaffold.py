@@ -7,7 +7,8 @@ import re
 import unicodedata
 from pathlib import Path
 
-from kubelab.learn import slides, units
+from kubelab.learn import units
+from kubelab.learn.decks import slides
 from kubelab.learn.lessons import handout
 from kubelab.learn.packs import course, lesson_file, packs
 from kubelab.learn.packs.labels import DEFAULT_LABELS

@@ -12,7 +12,6 @@ from functools import cached_property, partial
 from html import escape
 
 from kubelab.cluster.cluster import Cluster
-from kubelab.learn import latest, student
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.checks import SETTLE_SECONDS, CheckResult, fill_each, list_words
 from kubelab.learn.packs.feedback import format_results, list_goals
@@ -24,6 +23,7 @@ from kubelab.learn.packs.source import PackError
 from kubelab.learn.packs.stage import SetupError
 from kubelab.learn.tasks import attempts, file_tabs, practice_widget
 from kubelab.learn.tasks.session import TaskSession
+from kubelab.learn.workspace import latest, student
 from kubelab.views.core.controls.dispatch import open_journal, remember_place, show_action
 from kubelab.views.core.controls.journal import Action
 from kubelab.views.core.stepping import moves

@@ -15,7 +15,6 @@ import os
 from collections.abc import Callable, Mapping
 from typing import Any, Protocol
 
-from kubelab.learn import latest, page
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.checks import CheckResult
 from kubelab.learn.packs.feedback import format_results, list_goals
@@ -25,10 +24,12 @@ from kubelab.learn.packs.selection import select_items
 from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.packs.source import PackError
 from kubelab.learn.packs.stage import SetupError
+from kubelab.learn.predictions import page
 from kubelab.learn.tasks import attempts
 from kubelab.learn.tasks.journal import format_task_key
 from kubelab.learn.tasks.rules import SESSION_COMMANDS
 from kubelab.learn.tasks.session import TaskSession
+from kubelab.learn.workspace import latest
 from kubelab.tools.terminal.session import END_OF_INPUT, INTERRUPT, make_printable
 from kubelab.views.core.controls.pauses import TYPING_SECONDS as TYPING_SECONDS
 from kubelab.views.core.editing import close_editor

@@ -7,7 +7,7 @@ import { renderInlineCode } from "../../views/core/web/markup.js";
 import { keepKeys } from "../../views/core/web/notebook_keys.js";
 import { createVersionsPanel } from "../../views/core/web/versions.js";
 import { Terminal } from "../../views/terminal_view/terminal.js";
-import { element } from "../element.js";
+import { element } from "../predictions/element.js";
 
 function renderText(item, say) {
   const options = item.options.map(([letter, text]) => {

@@ -11,12 +11,12 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from kubelab.learn.errors import CellError
 from kubelab.learn.packs.items import ScriptCommand
 from kubelab.learn.packs.parser import substitute_variables
 from kubelab.learn.packs.runner import MAX_EVENTS, ROLE, Runner
 from kubelab.learn.packs.verdicts import truncate_value
 from kubelab.learn.whatif.cell_text import CellCommand
+from kubelab.learn.workspace.errors import CellError
 from kubelab.sim.history import EventLimitReached
 from kubelab.tools.terminal.command_text import tokenize
 from kubelab.tools.terminal.notebook_folder import is_hidden

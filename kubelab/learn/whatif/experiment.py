@@ -17,7 +17,6 @@ from kubelab import views
 from kubelab.explain.actions import has_actions
 from kubelab.explain.chapter import ENDING, STATE
 from kubelab.explain.story import get_story
-from kubelab.learn import latest
 from kubelab.learn.packs.items import Evidence, Item, Script
 from kubelab.learn.packs.predictions import record_choice, record_result
 from kubelab.learn.packs.progress import get_progress_store
@@ -29,6 +28,7 @@ from kubelab.learn.whatif import cell_script, setup_code
 from kubelab.learn.whatif.cell_text import CellCommand
 from kubelab.learn.whatif.files import is_question, read_files, read_script_files
 from kubelab.learn.whatif.subject import Options, choose_subject, rehearse_pod
+from kubelab.learn.workspace import latest
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core.arguments import Misuse, require_one_of
 from kubelab.views.core.controls.cell import Passage

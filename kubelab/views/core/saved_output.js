@@ -46,7 +46,7 @@ function addStill(widget) {
         if (model.widget_manager?.isDisposed) return;
         model.set("pauses", model.get("pauses") + 1);
         model.save_changes();
-        // learn/work_copies.js listens, because the widget may have changed a student's work.
+        // learn/saved_work/work_copies.js listens, because the widget may have changed a student's work.
         window.dispatchEvent(new CustomEvent("kubelab-widget-paused", { detail: model }));
       };
       const onChange = () => {

@@ -22,9 +22,11 @@ def magics(monkeypatch):
 @pytest.fixture
 def in_process(monkeypatch, tmp_path, request):
     """Grade in the test's own process and folder, instead of starting a process for each file."""
-    from kubelab.learn import experiments, lab, student
+    from kubelab.learn.exercises import lab
     from kubelab.learn.grading import command, process, worker
+    from kubelab.learn.predictions import experiments
     from kubelab.learn.tasks import practice_widget
+    from kubelab.learn.workspace import student
 
     def run_worker(_, job, home, directory):
         with pytest.MonkeyPatch.context() as patch:

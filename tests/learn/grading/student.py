@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from kubelab import learn, views
-from kubelab.learn import lab
+from kubelab.learn.exercises import lab
 from kubelab.learn.packs import progress
 from kubelab.learn.packs.rendering import Renderable
 from kubelab.learn.tasks import practice_widget

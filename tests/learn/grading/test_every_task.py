@@ -71,7 +71,9 @@ def reuse_checks(monkeypatch):
 
     original = checks.iter_checks
     monkeypatch.setattr("kubelab.learn.grading.checks.iter_checks", iter_checks)
-    monkeypatch.setattr("kubelab.learn.pack_items.checks", SimpleNamespace(iter_checks=iter_checks))
+    monkeypatch.setattr(
+        "kubelab.learn.exercises.pack_items.checks", SimpleNamespace(iter_checks=iter_checks)
+    )
 
 
 def make_manifest(item, seed, script):

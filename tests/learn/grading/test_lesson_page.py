@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 
 from kubelab import learn
-from kubelab.learn import lesson_page, work_file
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.course import CORE_FOLDER, CORE_LESSONS
 from kubelab.learn.packs.lesson_file import read_lesson_file
 from kubelab.learn.packs.progress import FILE, format_entries, get_progress_store
-from kubelab.learn.playground import worker
+from kubelab.learn.playground import lesson_page, worker
+from kubelab.learn.saved_work import work_file
 from tests.learn.grading.hand_ins import grade, make_zip
 from tests.project.site.lesson_reader import Reader
 from tests.support.tiers import mark_others

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from kubelab.learn import course_files
 from kubelab.learn.grading.assignment import GradingError, load_assignment
+from kubelab.learn.workspace import course_files
 from tests.learn.grading.hand_ins import TASK, grade, make_notebook, make_zip, write_files
 
 pytestmark = [pytest.mark.slow, pytest.mark.native, pytest.mark.usefixtures("in_process")]

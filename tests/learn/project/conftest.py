@@ -1,7 +1,7 @@
 import pytest
 
-from kubelab.learn import student
 from kubelab.learn.packs import progress
+from kubelab.learn.workspace import student
 
 
 @pytest.fixture(autouse=True)

@@ -21,12 +21,13 @@ from pathlib import Path
 import pytest
 
 from kubelab import learn
-from kubelab.learn import student, work
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.widgets import _grade_attempt
 from kubelab.learn.packs import progress
+from kubelab.learn.saved_work import work
 from kubelab.learn.tasks import attempts, practice_widget
 from kubelab.learn.tasks.folder import TaskFolder
+from kubelab.learn.workspace import student
 from tests.views.test_controls import Page
 
 ID = "pack/setting"

@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 
 from kubelab import Cluster, learn
-from kubelab.learn import student
 from kubelab.learn.packs import packs, progress
 from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.playground.session import Playground
 from kubelab.learn.tasks import attempts, selftest
 from kubelab.learn.tasks.attempts import Attempt
+from kubelab.learn.workspace import student
 from kubelab.views.core.stepping import moves
 from tests.views.test_controls import Page
 

@@ -6,8 +6,8 @@ from unittest import mock
 
 from nbformat import v4
 
-from kubelab.learn import catalog, slides
-from kubelab.learn.decks import execution, plan
+from kubelab.learn import catalog
+from kubelab.learn.decks import execution, plan, slides
 from kubelab.learn.decks.records import LAST_PICTURE, MIME_TYPE
 from kubelab.learn.packs.items import LETTERS
 from tests.learn.whatif.test_questions import QUESTIONS

@@ -6,11 +6,12 @@ from IPython import get_ipython
 from IPython.core.formatters import IPythonDisplayFormatter
 from IPython.utils.capture import capture_output
 
-from kubelab.learn import catalog, causes, lab
+from kubelab.learn import catalog
 from kubelab.learn.decks import recorder
 from kubelab.learn.decks.records import MIME_TYPE
+from kubelab.learn.exercises import causes, lab
+from kubelab.learn.exercises.progress import get_progress_store
 from kubelab.learn.lessons.solutions import CHECK_CALL, Solution
-from kubelab.learn.progress import get_progress_store
 from tests.learn.hint_commands import run_hints
 
 

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from kubelab.learn import work_file
 from kubelab.learn.packs.course import CORE_LESSONS, NOTEBOOK_FILES
+from kubelab.learn.saved_work import work_file
 from tests.project.site.conftest import CLASSROOM, built, is_in_sight
 from tests.project.site.test_live_lessons import enter, start_task
 from tests.support.tidy import ROOT

@@ -14,10 +14,10 @@ from unittest.mock import Mock
 import pytest
 
 from kubelab import Cluster
-from kubelab.learn import work
 from kubelab.learn.packs import progress
 from kubelab.learn.playground import practice, worker
 from kubelab.learn.playground import session as playground
+from kubelab.learn.saved_work import work
 from kubelab.node.programs.pyapp import compiler
 from kubelab.views.dashboard_view.tabs import TABS
 

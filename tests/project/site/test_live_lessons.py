@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from kubelab.learn import work_file
+from kubelab.learn.saved_work import work_file
 from tests.learn.whatif.test_questions import QUESTIONS
 from tests.project.site.conftest import (
     BELOW,

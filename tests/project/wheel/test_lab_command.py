@@ -14,8 +14,8 @@ import pytest
 
 from kubelab._compat.course import build_forwarding_notebook
 from kubelab.cli import lab
-from kubelab.learn import course_files
-from kubelab.learn.course_copy import update_copy
+from kubelab.learn.workspace import course_files
+from kubelab.learn.workspace.course_copy import update_copy
 from tests.support.tidy import ROOT
 
 pytestmark = pytest.mark.slow
@@ -181,7 +181,7 @@ def test_an_upgrade_that_was_killed_is_completed(user, folder, course):
 
 
 VIEW = "from kubelab import Cluster, views; view = views.etcd(Cluster(nodes=1))"
-NOTEBOOK = "from kubelab.learn.course_files import *; lesson = SOURCE / 'notebooks/more/etcd.ipynb'"
+NOTEBOOK = "from kubelab.learn.workspace.course_files import *; lesson = SOURCE / 'notebooks/more/etcd.ipynb'"
 WRITERS = {
     "store.py": ("from kubelab import diy", "diy.save(diy.get_lab('store').solution, '.')"),
     "web.yaml": ("from kubelab import magics", "magics.manifest({}, name, 'kind: Pod' * 9)"),

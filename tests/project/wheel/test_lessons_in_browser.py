@@ -7,8 +7,8 @@ import shutil
 
 import pytest
 
-from kubelab.learn import course_files
 from kubelab.learn.packs.course import NOTEBOOK_FILES, START_PAGE
+from kubelab.learn.workspace import course_files
 from tests.learn.grading.hand_ins import read_grades
 from tests.views.browser.bench import Bench
 from tests.views.browser.lab import POLL_MS, READY, Lab

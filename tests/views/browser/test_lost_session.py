@@ -6,7 +6,7 @@ import time
 import nbformat
 import pytest
 
-from kubelab.learn import work_file
+from kubelab.learn.saved_work import work_file
 from tests.views.browser.bench import Bench
 from tests.views.browser.lab import NO_SESSION, READY, START_SECONDS, Lab
 from tests.views.browser.test_saved_work import COPY

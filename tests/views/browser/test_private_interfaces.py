@@ -5,7 +5,7 @@ JupyterLab needs these interfaces itself, so the tests misspell them in kubelab'
 
 import pytest
 
-from kubelab.learn import work_file
+from kubelab.learn.saved_work import work_file
 from tests.support.tiers import mark_others
 from tests.views.browser.notebook import write
 from tests.views.browser.test_saved_work import wait_for_copy, wait_for_text

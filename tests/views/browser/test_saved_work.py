@@ -7,8 +7,9 @@ import random
 import nbformat
 import pytest
 
-from kubelab.learn import course_files, work_file
+from kubelab.learn.saved_work import work_file
 from kubelab.learn.tasks import attempts
+from kubelab.learn.workspace import course_files
 from tests.views.browser.lab import NO_SESSION, POLL_MS, READY
 from tests.views.browser.notebook import write
 

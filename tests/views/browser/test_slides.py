@@ -2,7 +2,7 @@
 
 import pytest
 
-from kubelab.learn import slides
+from kubelab.learn.decks import slides
 from tests.learn.test_slides import write_lesson
 from tests.support.tidy import ROOT
 

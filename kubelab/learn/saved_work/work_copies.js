@@ -1,8 +1,8 @@
 // The copies of a student's work that the browser keeps on Binder and for the lessons' web pages,
 // and the requests to work.py.
 
-import { KERNEL_LOST, watchKernel } from "../views/core/web/kernel.js";
-import { element } from "./element.js";
+import { KERNEL_LOST, watchKernel } from "../../views/core/web/kernel.js";
+import { element } from "../predictions/element.js";
 
 const MAX_COPIES = 5;
 // saved_output.js sends this when a widget has heard from its kernel and has stopped changing.

@@ -14,9 +14,9 @@ from typing import Any, NamedTuple
 from kubelab.learn import catalog
 from kubelab.learn.catalog import LETTERS, PredictionQuestion
 from kubelab.learn.checks import truncate_value
-from kubelab.learn.misconceptions import get_correction
+from kubelab.learn.exercises.progress import get_progress_store
 from kubelab.learn.packs.course import get_notebook_title
-from kubelab.learn.progress import get_progress_store
+from kubelab.learn.predictions.misconceptions import get_correction
 from kubelab.learn.rendering import Note, Renderable
 from kubelab.learn.tables.loading import load_table
 

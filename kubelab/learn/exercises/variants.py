@@ -14,7 +14,7 @@ from typing import Any
 
 from kubelab.learn import catalog
 from kubelab.learn.catalog import REVIEW_SUFFIX, PredictionQuestion, UnknownIdError
-from kubelab.learn.concepts import load_questions
+from kubelab.learn.exercises.concepts import load_questions
 from kubelab.learn.packs.course import get_notebook_title
 from kubelab.learn.tables.loading import load_table
 

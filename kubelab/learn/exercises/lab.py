@@ -17,12 +17,12 @@ from kubelab.learn.checks import (
     require_cluster,
     truncate_value,
 )
+from kubelab.learn.exercises.progress import get_progress_store
+from kubelab.learn.exercises.view_work import save_view_work
 from kubelab.learn.incidents.incident import Incident
 from kubelab.learn.incidents.scenarios import SCENARIOS
-from kubelab.learn.progress import get_progress_store
 from kubelab.learn.rendering import Note, Renderable, Verdict
 from kubelab.learn.tasks import practice_widget
-from kubelab.learn.view_work import save_view_work
 
 INCIDENTS = {scenario.number: scenario for scenario in SCENARIOS}
 ID_PREFIX = "incident"

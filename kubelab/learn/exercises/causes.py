@@ -13,11 +13,12 @@ from html import escape
 from typing import Any, NamedTuple
 
 from kubelab.cluster.cluster import Cluster
-from kubelab.learn import catalog, page, traces
+from kubelab.learn import catalog, traces
 from kubelab.learn.catalog import PredictionQuestion
+from kubelab.learn.exercises.progress import get_progress_store
 from kubelab.learn.packs.labels import get_labels
 from kubelab.learn.packs.rendering import escape_controls
-from kubelab.learn.progress import get_progress_store
+from kubelab.learn.predictions import page
 from kubelab.learn.rendering import BOX, MARKS, Verdict, enlarge, is_static
 
 

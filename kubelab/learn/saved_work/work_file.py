@@ -18,12 +18,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from kubelab.api.links import DownloadError
-from kubelab.learn import course_copy, course_files, student
 from kubelab.learn.packs import archives, course, paths, progress
 from kubelab.learn.packs.progress_entries import Entries, combine
 from kubelab.learn.tasks import marker, transfer
 from kubelab.learn.tasks.disk import INVALID_NAME
 from kubelab.learn.tasks.folder import find_base
+from kubelab.learn.workspace import course_copy, course_files, student
 from kubelab.sim import storage
 
 MANIFEST = "kubelab-work.json"

@@ -20,6 +20,8 @@ from kubelab.views.core.saved_output import Still, define_widget
 from kubelab.views.terminal_view import view as terminal_view
 
 HERE = Path(__file__).parent
+# Scripts are named by their path below this folder.
+LEARN = HERE.parent
 # The open widgets by question, so that rerunning a cell closes its previous widget.
 _SHOWN: dict[str, list[Any]] = {}
 # The same for widgets that stay open however many others follow.
@@ -49,22 +51,22 @@ def find_user_clusters() -> list[Any]:
 
 
 @cache
-def load_widget_class(script: str = "page.js") -> Any:
+def load_widget_class(script: str = "predictions/page.js") -> Any:
     """Return the widget class for a script, or None if anywidget is not installed."""
     css = (HERE / "page.css").read_text("utf-8")
     if script == "tasks/task.js":
         css += build_theme_css() + terminal_view.load_stylesheet()
-        css += (HERE.parent / "views/core/checklist.css").read_text("utf-8")
+        css += (LEARN.parent / "views/core/checklist.css").read_text("utf-8")
     # Reuse the colors of the views, scoped to questions.
     theme = build_theme_css().replace(".kl", ".klq")
-    return define_widget(bundle_module(HERE / script), theme + css)
+    return define_widget(bundle_module(LEARN / script), theme + css)
 
 
 def build_widget_bundle(
     *questions: Any,
     folded: bool = False,
     record: Callable[[], Mapping[str, object]] = dict,
-    script: str = "page.js",
+    script: str = "predictions/page.js",
     subscribe: Callable[[Callable[[], None]], object] = lambda _: None,
 ) -> dict[str, Any]:
     """Return a MIME bundle with a widget for the questions. It is empty without anywidget.
@@ -117,5 +119,5 @@ def register_widget(widget: Any, name: str, is_permanent: bool = False) -> None:
 
 def load_autosave_class() -> type | None:
     """Return the class of the widget that runs `autosave.js`, or None without anywidget."""
-    widget_class: type | None = define_widget(bundle_module(HERE / "autosave.js"), "")
+    widget_class: type | None = define_widget(bundle_module(LEARN / "saved_work/autosave.js"), "")
     return widget_class

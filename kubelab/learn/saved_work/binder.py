@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.learn import page
 from kubelab.learn.packs.rendering import is_static
-from kubelab.learn.work import WorkConnection, WorkReport
+from kubelab.learn.predictions import page
+from kubelab.learn.saved_work.work import WorkConnection, WorkReport
 
 if TYPE_CHECKING:
     from IPython.core.interactiveshell import ExecutionInfo, ExecutionResult

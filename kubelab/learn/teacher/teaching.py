@@ -14,8 +14,9 @@ import re
 from pathlib import Path
 from typing import Any
 
-from kubelab.learn import catalog, lab
+from kubelab.learn import catalog
 from kubelab.learn.catalog import Exercise
+from kubelab.learn.exercises import lab
 from kubelab.learn.lessons.handout import PARENT_FOLDER
 from kubelab.learn.lessons.solutions import CHECK_CALL, Solution
 from kubelab.learn.packs import packs

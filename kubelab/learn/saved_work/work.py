@@ -10,11 +10,13 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from kubelab.learn import page, student, work_file
 from kubelab.learn.packs import course
 from kubelab.learn.packs.progress import get_progress_store, parse_entries
 from kubelab.learn.packs.rendering import Renderable, escape_controls, is_static, pluralize
-from kubelab.learn.work_file import Work
+from kubelab.learn.predictions import page
+from kubelab.learn.saved_work import work_file
+from kubelab.learn.saved_work.work_file import Work
+from kubelab.learn.workspace import student
 from kubelab.sim import storage
 from kubelab.views.core.editing import identify_launch
 from kubelab.views.core.saved_output import Still
@@ -56,7 +58,7 @@ class WithButtons(Renderable):
 
     def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
         render = super()._repr_mimebundle_
-        if is_static() or (widget_class := page.load_widget_class("work.js")) is None:
+        if is_static() or (widget_class := page.load_widget_class("saved_work/work.js")) is None:
             return self._render_static()
         connection = WorkConnection(widget_class, self)
         widget = connection.widget

@@ -1,8 +1,8 @@
 // Renders prediction questions (options, confidence and candidate causes) in a notebook.
 // The full state arrives in the trait `whole`, and buttons send {do, id, …}. All logic is in Python.
 
-import { watchKernel } from "../views/core/web/kernel.js";
-import { keepKeys } from "../views/core/web/notebook_keys.js";
+import { watchKernel } from "../../views/core/web/kernel.js";
+import { keepKeys } from "../../views/core/web/notebook_keys.js";
 import { element } from "./element.js";
 
 // Build the message that submits the option and the confidence selected in the form.

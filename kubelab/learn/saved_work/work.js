@@ -1,9 +1,9 @@
 // The buttons that save, hand in and restore a student's work, and the copy of it that the browser
 // keeps on Binder. The kernel (work.py) creates and reads the zip file.
 
-import { KERNEL_LOST } from "../views/core/web/kernel.js";
-import { keepKeys } from "../views/core/web/notebook_keys.js";
-import { element } from "./element.js";
+import { KERNEL_LOST } from "../../views/core/web/kernel.js";
+import { keepKeys } from "../../views/core/web/notebook_keys.js";
+import { element } from "../predictions/element.js";
 import { reloadDocuments, saveDocuments } from "./open_documents.js";
 import {
   connectToWork,

@@ -15,21 +15,13 @@ from typing import Any
 
 from kubelab._compat.option_texts import OLD_OPTION_TEXTS
 from kubelab.cluster.cluster import Cluster
-from kubelab.learn import catalog, experiments, lab, page, rendering, student, traces, variants
+from kubelab.learn import catalog, rendering, traces
 from kubelab.learn.catalog import (
     LETTERS,
     REVIEW_SUFFIX,
     Exercise,
     PredictionQuestion,
     UnknownIdError,
-)
-from kubelab.learn.causes import (
-    SEEN,
-    PredictionRequest,
-    ProjectedAnswer,
-    VerdictWithCauses,
-    check_cause,
-    record_outcome,
 )
 from kubelab.learn.checks import (
     CannotGradeError,
@@ -40,14 +32,25 @@ from kubelab.learn.checks import (
     require_cluster,
     truncate_value,
 )
-from kubelab.learn.misconceptions import get_correction
+from kubelab.learn.exercises import lab, variants
+from kubelab.learn.exercises.causes import (
+    SEEN,
+    PredictionRequest,
+    ProjectedAnswer,
+    VerdictWithCauses,
+    check_cause,
+    record_outcome,
+)
+from kubelab.learn.exercises.progress import get_progress_store
+from kubelab.learn.exercises.view_work import save_view_work
 from kubelab.learn.packs.feedback import describe_finding
 from kubelab.learn.packs.hooks import grading_hook
 from kubelab.learn.packs.labels import get_labels, load_labels
 from kubelab.learn.packs.predictions import record_choice, record_result
-from kubelab.learn.progress import get_progress_store
+from kubelab.learn.predictions import experiments, page
+from kubelab.learn.predictions.misconceptions import get_correction
 from kubelab.learn.rendering import Note, Renderable, Verdict
-from kubelab.learn.view_work import save_view_work
+from kubelab.learn.workspace import student
 
 # The next hint appears automatically after this many failures. The first hint appears after the
 # first failure, or in later notebooks after the second or third.

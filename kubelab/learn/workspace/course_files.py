@@ -19,7 +19,7 @@ from pathlib import Path
 from kubelab.sim import storage
 from kubelab.sim.storage import TASK_MARKER, TASKS_FOLDER
 
-PACKAGE = Path(__file__).resolve().parents[1]
+PACKAGE = Path(__file__).resolve().parents[2]
 # The folder that contains `notebooks` and `docs`: the package in a wheel, and otherwise the clone.
 SOURCE = PACKAGE if (PACKAGE / "notebooks").is_dir() else PACKAGE.parent
 RELEASED_FINGERPRINTS = PACKAGE / "_compat" / "course_fingerprints.json"

@@ -1,6 +1,6 @@
 // Update the browser's copy after the student does something. Polling would keep an idle session alive.
 
-import { element } from "./element.js";
+import { element } from "../predictions/element.js";
 import {
   connectToWork,
   describeCopy,

@@ -17,7 +17,7 @@ from kubelab.api import kinds
 from kubelab.cluster.cluster import Cluster
 from kubelab.control_plane.etcd.records import EtcdError
 
-PACKAGE_DIR = str(Path(__file__).parents[1])
+PACKAGE_DIR = str(Path(__file__).parents[2])
 # The exceptions that kubelab raises for invalid arguments.
 USAGE_ERRORS = (ValueError, TypeError, LookupError, OSError, EtcdError)
 # These subclasses of LookupError indicate a bug in kubelab instead.

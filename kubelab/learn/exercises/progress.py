@@ -11,8 +11,7 @@ from functools import cache
 from html import escape
 from typing import TYPE_CHECKING, Any
 
-from kubelab.learn import catalog, student, work
-from kubelab.learn.misconceptions import claim_of, get_correction, is_misconception
+from kubelab.learn import catalog
 from kubelab.learn.packs import course
 from kubelab.learn.packs.items import TASK
 from kubelab.learn.packs.packs import (
@@ -28,9 +27,12 @@ from kubelab.learn.packs.progress import FILE as FILE
 from kubelab.learn.packs.progress import ProgressStore as ProgressStore
 from kubelab.learn.packs.progress import get_progress_store as get_progress_store
 from kubelab.learn.packs.rendering import escape_csv_cell
+from kubelab.learn.predictions.misconceptions import claim_of, get_correction, is_misconception
 from kubelab.learn.rendering import format_html_table, format_table
+from kubelab.learn.saved_work import work
 from kubelab.learn.tasks import attempts
 from kubelab.learn.whatif import menu
+from kubelab.learn.workspace import student
 from kubelab.views.core.saved_output import AFTER_RESTART
 
 if TYPE_CHECKING:

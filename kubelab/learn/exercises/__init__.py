@@ -1,0 +1,1 @@
+"""What a lesson's Python cells call: `predict`, `check`, `hint`, `incident` and `report`."""

@@ -1,0 +1,1 @@
+"""The parts of a prediction question: its widget, its experiment and its misconceptions."""

@@ -88,7 +88,7 @@ def resolve_old_name(module_name: str, name: str) -> object:
         return attrgetter(new_name)(import_module(owner or module_name))
     if name in UNIT_CONSTANTS and module_name.startswith(UNITS_PREFIX):
         number = module_name.removeprefix(UNITS_PREFIX).partition("_")[0]
-        unit = import_module("kubelab.learn.catalog").load_unit(number)
+        unit = import_module("kubelab.learn.exercises.lookup").load_unit(number)
         return unit if name == "UNIT" else getattr(unit, name.lower())
     if old_path := OLD_SUBMODULES.get(module_name, {}).get(name):
         return import_module(MOVED[old_path])

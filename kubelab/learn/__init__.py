@@ -16,11 +16,10 @@
 
 Nothing in this package is part of a cluster. Correct answers are not stored. Each question has a
 function that derives the answer from the trace, so the answer stays correct whatever the learner
-has changed. Start with `catalog.py` (how questions are defined), then read `checks.py` (how
-solutions are checked) and one of the units.
+has changed.
 
-The other teaching material is here too: practice packs (`packs`), the build labs (`diy`),
-`kubelab grade` (`grading`) and the site's playground. This package may import anything but `cli`.
+docs/architecture.md lists the folders in the order in which they may import each other, and
+follows a typed command to its mark. This package may import anything but `cli`.
 """
 
 from typing import TYPE_CHECKING

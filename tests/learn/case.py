@@ -11,7 +11,7 @@ from collections.abc import Callable
 from importlib import import_module
 from typing import Any, NamedTuple
 
-from kubelab.learn import catalog
+from kubelab.learn.exercises import lookup
 
 Maker = Callable[[int], Any]
 # One seed by default. Set KUBELAB_SEEDS=20 to run each check with 20 seeds.
@@ -34,7 +34,7 @@ def always(thing: Any) -> Maker:
 def cases() -> dict[str, Case]:
     """Collect the cases of all units."""
     found: dict[str, Case] = {}
-    for number in catalog.list_numbers():
-        if catalog.load_unit(number).exercises:
+    for number in lookup.list_numbers():
+        if lookup.load_unit(number).exercises:
             found |= import_module(f"tests.learn.cases.nb{number}").CASES
     return found

@@ -13,8 +13,9 @@ from importlib import import_module
 from typing import Any, NamedTuple
 
 from kubelab.cluster import Cluster
-from kubelab.learn import catalog, worlds
+from kubelab.learn import worlds
 from kubelab.learn.catalog import ELSE
+from kubelab.learn.exercises import lookup
 
 __all__ = ["ELSE", "Run", "changed", "runs", "shop"]
 
@@ -72,7 +73,7 @@ def shop(c: Any, replicas: int = 3, seconds: float = 0, **more: Any) -> None:
 def runs() -> list[Run]:
     """Import and return all the scenarios."""
     if not _RUNS:
-        for unit in catalog.load_units():
+        for unit in lookup.load_units():
             if unit.moments:
                 import_module(f"tests.learn.changes.nb{unit.number}")
     return _RUNS

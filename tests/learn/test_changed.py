@@ -6,8 +6,7 @@ from collections import Counter
 
 import pytest
 
-from kubelab.learn import catalog
-from kubelab.learn.exercises import causes, session
+from kubelab.learn.exercises import causes, lookup, session
 from tests.learn.changed import ELSE, runs
 from tests.support.tiers import mark_others
 
@@ -28,7 +27,7 @@ def nothing_kept(monkeypatch):
 def test_verdicts_stay_correct_on_modified_clusters(run):
     c = run.make()
     for number, key in run.keys.items():
-        moment = catalog.find_by_id(number)
+        moment = lookup.find_by_id(number)
         causes.SEEN.clear()
         verdict = session.check_prediction(moment, c)
         assert verdict.error is None, (number, verdict.error)
@@ -50,7 +49,7 @@ def test_every_question_has_three_modified_clusters():
     tried = Counter(number for run in RUNS for number in run.keys)
     few = [
         m.id
-        for unit in catalog.load_units()
+        for unit in lookup.load_units()
         for m in (*unit.moments, *unit.former)
         if tried[m.id] < 3
     ]

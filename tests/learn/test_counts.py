@@ -10,13 +10,14 @@ import pytest
 
 from kubelab.learn import catalog
 from kubelab.learn.decks.records import LAST_PICTURE
+from kubelab.learn.exercises import lookup
 from kubelab.learn.packs import course
 from kubelab.learn.tables.loading import load_table
 from tests.support.make_outputs import list_notebooks
 
 pytestmark = pytest.mark.slow
 
-UNITS = catalog.load_units()
+UNITS = lookup.load_units()
 NOTEBOOKS = {n: course.NOTEBOOKS / course.NOTEBOOK_FILES[n] for n in course.NUMBERED_LESSONS}
 CLOSING_HEADINGS = ["Key takeaways", "On a real cluster", "Further reading"]
 

@@ -6,13 +6,13 @@ from dataclasses import replace
 
 import pytest
 
-from kubelab.learn import catalog, checks
+from kubelab.learn import checks
 from kubelab.learn.catalog import Exercise
-from kubelab.learn.exercises import session
+from kubelab.learn.exercises import lookup, session
 from tests.learn.case import SEEDS, cases
 from tests.support.tiers import mark_others
 
-IDS = [one.id for unit in catalog.load_units() for one in unit.exercises]
+IDS = [one.id for unit in lookup.load_units() for one in unit.exercises]
 TRIED = cases()
 RIGHT = [(one, way) for one in IDS for way in TRIED[one].right]
 # These lessons have no question in the default tier.
@@ -28,7 +28,7 @@ def nothing_kept(monkeypatch):
 
 def verdict(number: str, thing: object, seed: int):
     """Check a submission and return the verdict."""
-    exercise = catalog.find_by_id(number)
+    exercise = lookup.find_by_id(number)
     assert isinstance(exercise, Exercise)
     found = session.check_exercise(exercise, thing, seed)
     assert found.error is None, found.error
@@ -37,7 +37,7 @@ def verdict(number: str, thing: object, seed: int):
 
 @pytest.mark.parametrize("number", IDS)
 def test_every_exercise_has_hints_two_solutions_and_two_cheats(number):
-    exercise, case = catalog.find_by_id(number), TRIED[number]
+    exercise, case = lookup.find_by_id(number), TRIED[number]
     assert len(case.right) >= 2 and len(case.cheats) >= 2
     assert 2 <= len(exercise.hints) <= 4
     assert set(exercise.ways) <= {"V1", "V2", "V3", "V4", "V5"} and exercise.ways
@@ -84,7 +84,7 @@ def test_invalid_submission_gets_a_message_and_no_traceback(number, thing):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("number", [n for n in IDS if catalog.find_by_id(n).takes == "manifest"])
+@pytest.mark.parametrize("number", [n for n in IDS if lookup.find_by_id(n).takes == "manifest"])
 @pytest.mark.parametrize("field", ["spec", "metadata"])
 def test_incomplete_manifest_gets_a_message_about_the_manifest(number, field):
     solution = next(iter(TRIED[number].right.values()))(0)
@@ -101,7 +101,7 @@ def test_a_replaced_deployment_is_told_what_it_lacks():
 
 
 def test_an_error_inside_a_check_is_not_shown():
-    exercise = replace(catalog.find_by_id("07.1"), judge=lambda *_: {}["requests"])
+    exercise = replace(lookup.find_by_id("07.1"), judge=lambda *_: {}["requests"])
     found = session.check_exercise(exercise, "an answer")
     assert isinstance(found.error, KeyError)
     assert "requests" not in found.plain() and "components" not in found.plain()

@@ -7,8 +7,8 @@ from dataclasses import replace
 import pytest
 
 from kubelab.learn import check, predict, set_seed, show_manifest
-from kubelab.learn.catalog import find_by_id
 from kubelab.learn.exercises import session
+from kubelab.learn.exercises.lookup import find_by_id
 from kubelab.learn.exercises.progress import get_progress_store
 from kubelab.learn.teacher import teaching
 from kubelab.learn.workspace import student

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from kubelab import Cluster, learn
-from kubelab.learn import catalog
 from kubelab.learn.decks.frames import record_experiment
+from kubelab.learn.exercises import lookup
 from kubelab.learn.exercises.session import QuestionModel
 from kubelab.learn.grading.assignment import GradingError, load_assignment
 from kubelab.learn.lessons import scaffold
@@ -88,7 +88,7 @@ def test_a_question_whose_answer_is_that_nothing_changes_also_waits(lesson):
         "- {say: No, when: {same: deployment/web}}\n"
         "- {say: It is deleted, when: {kubectl: get deployment web, fails: not found}}\n"
     )
-    question = catalog.find_by_id("Été/same")
+    question = lookup.find_by_id("Été/same")
     c = start_cluster("create deployment web --image=nginx")
     assert question.answer(c) is None
     c.kubectl("label deployment web a=b")
@@ -260,8 +260,8 @@ def test_a_copy_of_a_built_in_lesson_has_its_own_ids_code_and_files(tmp_path, nu
     folder = tmp_path / "mine"
     scaffold.create_lesson(folder, number)
     copy = load_lesson(folder)
-    if number in catalog.list_numbers():
-        assert describe_items(copy) == describe_items(catalog.load_unit(number))
+    if number in lookup.list_numbers():
+        assert describe_items(copy) == describe_items(lookup.load_unit(number))
     assert not copy.former
     assert all(Path(inspect.getfile(one.tells)).parent == folder for one in copy.moments)
     text = join_cells((folder / "mine.ipynb").read_text("utf-8"))

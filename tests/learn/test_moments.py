@@ -5,14 +5,13 @@ from __future__ import annotations
 import pytest
 
 from kubelab.cluster import Cluster
-from kubelab.learn import catalog
-from kubelab.learn.exercises import causes, session
+from kubelab.learn.exercises import causes, lookup, session
 from kubelab.learn.tables.loading import load_table
 from tests.learn.case import SEEDS
 from tests.support.tiers import mark_others
 
-CURRENT = [one for unit in catalog.load_units() for one in unit.moments]
-MOMENTS = [one for unit in catalog.load_units() for one in (*unit.moments, *unit.former)]
+CURRENT = [one for unit in lookup.load_units() for one in unit.moments]
+MOMENTS = [one for unit in lookup.load_units() for one in (*unit.moments, *unit.former)]
 FIRST_MOMENTS = [one for one in MOMENTS if one.id.endswith(".a")]
 
 

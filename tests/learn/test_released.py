@@ -12,7 +12,8 @@ import pytest
 
 from kubelab import learn
 from kubelab.learn import check, hint, predict, report
-from kubelab.learn.catalog import Exercise, find_by_id
+from kubelab.learn.catalog import Exercise
+from kubelab.learn.exercises.lookup import find_by_id
 from kubelab.learn.exercises.progress import ProgressStore, get_progress_store
 
 pytestmark = pytest.mark.slow

@@ -12,8 +12,8 @@ from contextlib import suppress
 import pytest
 
 from kubelab import ApiError, Cluster, KubectlError
-from kubelab.learn import catalog, predict
-from kubelab.learn.exercises import lab
+from kubelab.learn import predict
+from kubelab.learn.exercises import lab, lookup
 from kubelab.learn.lessons.solutions import CHECK_CALL, Solution
 from kubelab.learn.packs import course
 from kubelab.learn.predictions import experiments
@@ -48,7 +48,7 @@ def meddle(c):
 
 def answer(number, is_correct):
     """Choose an option by the number that it is displayed with."""
-    question = catalog.find_by_id(number)
+    question = lookup.find_by_id(number)
     option = next(one for one in question.options if bool(one.feedback) != is_correct)
     predict(number, question.get_option_label(option.key))
 
@@ -109,7 +109,7 @@ class Student:
 
     def solve(self, number, solution, call):
         incident = lab.parse_number(number)
-        item = lab.INCIDENTS[incident] if incident else catalog.find_by_id(number)
+        item = lab.INCIDENTS[incident] if incident else lookup.find_by_id(number)
         self.follow_hints(number, item.hints, self.cluster)
         code = f"{Solution.from_markdown(solution).code}\n{call}"
         text, verdict, _ = self.shell.run(code)
@@ -154,6 +154,6 @@ def test_lesson_can_be_repeated_and_played_with(name):
     if student.problems:
         pytest.fail("\n".join(student.problems), pytrace=False)
     number = name.partition("-")[0]
-    if number in catalog.list_numbers():
-        assert set(calls) >= {one.id for one in catalog.load_unit(number).exercises}
+    if number in lookup.list_numbers():
+        assert set(calls) >= {one.id for one in lookup.load_unit(number).exercises}
     assert student.solved == set(calls)

@@ -10,9 +10,9 @@ import pytest
 
 from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.learn import card, catalog, check, hint, inventory, predict, recall, report
-from kubelab.learn.catalog import find_by_id
 from kubelab.learn.checks import CheckFailedError
-from kubelab.learn.exercises import causes, concepts, session, variants
+from kubelab.learn.exercises import causes, concepts, lookup, session, variants
+from kubelab.learn.exercises.lookup import find_by_id
 from kubelab.learn.exercises.progress import ProgressStore, get_progress_store
 from kubelab.learn.predictions import page
 from kubelab.learn.predictions.misconceptions import claim_of
@@ -186,14 +186,14 @@ def test_check_sees_a_fault_that_was_already_repaired():
 
 
 def test_no_lesson_recalls_a_question_twice():
-    for number in catalog.list_numbers():
+    for number in lookup.list_numbers():
         asked = [one.id for one in recall(number).moments]
         assert len(set(asked)) == len(asked)
         assert asked or number <= "00"
 
 
 def test_recall_asks_two_questions_from_earlier_notebooks():
-    for number in catalog.list_numbers()[1:]:
+    for number in lookup.list_numbers()[1:]:
         for one in recall(number).moments:
             first = find_by_id(one.id.removesuffix(" again"))
             assert one.id != first.id and one.asks != first.asks

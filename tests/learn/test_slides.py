@@ -143,7 +143,7 @@ def test_view_that_is_rewound_to_the_first_election_shows_its_steps():
 
 def outline_code(*cells, tags=()):
     """Return the HTML for code cells that are given as a source and any outputs."""
-    outline = Outline(NOTEBOOKS, slides.DEFAULT_LABELS)
+    outline = Outline(NOTEBOOKS, slides.SLIDE_LABELS)
     for source, *outputs in cells:
         outline.add_cell(Cell(True, source, frozenset(tags), frozenset(), tuple(outputs)))
     return "".join(slide.body for slide in outline.slides)
@@ -227,7 +227,7 @@ def test_a_folded_conclusion_gives_the_same_slides_and_the_plan_marks_an_optiona
     answer = frames.record_experiment(what_if(question, tabs=False), question)
 
     def build(conclusion, *tags):
-        outline, none = Outline(NOTEBOOKS, slides.DEFAULT_LABELS), frozenset()
+        outline, none = Outline(NOTEBOOKS, slides.SLIDE_LABELS), frozenset()
         outputs = ({"experiment": answer},)
         outline.add_cell(Cell(True, f"%%experiment {question}\n", frozenset(tags), none, outputs))
         outline.add_cell(Cell(False, conclusion, none, none))

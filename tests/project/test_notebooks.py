@@ -15,8 +15,8 @@ import sys
 import nbformat
 import pytest
 
-from kubelab.learn import catalog
 from kubelab.learn.decks import slides
+from kubelab.learn.exercises import lookup
 from tests.project.notebook_run.decks import build_deck, check_deck
 from tests.project.notebook_run.pictures import collect_pictures
 from tests.support.make_outputs import (
@@ -69,7 +69,7 @@ def test_a_notebook_gives_its_outputs_verdicts_and_deck(name, tmp_path, monkeypa
 def test_every_exercise_has_the_tag_that_gets_its_solution_run():
     metadata = [cell["metadata"] for name in NOTEBOOKS for cell in cells(name)]
     tagged = {one["exercise"] for one in metadata if "exercise" in one.get("tags", ())}
-    assert tagged >= {one.id for unit in catalog.load_units() for one in unit.exercises}
+    assert tagged >= {one.id for unit in lookup.load_units() for one in unit.exercises}
 
 
 @pytest.mark.parametrize("name", NOTEBOOKS)

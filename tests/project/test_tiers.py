@@ -10,7 +10,7 @@ import pytest
 
 import kubelab
 from kubelab import diy, views
-from kubelab.learn import catalog
+from kubelab.learn.exercises import lookup
 from kubelab.learn.packs.course import CORE_LESSONS
 from tests.support.make_outputs import list_notebooks
 from tests.support.tidy import ROOT
@@ -103,7 +103,7 @@ def test_every_view_lab_and_notebook_is_tested(collected):
 
 def test_a_question_or_a_solution_of_every_lesson_runs(collected):
     tested = re.findall(r"(?:read_from_the_trace|every_solution_passes)\[(\w+)[.-]", collected)
-    lessons = {unit.number for unit in catalog.load_units() if unit.moments or unit.exercises}
+    lessons = {unit.number for unit in lookup.load_units() if unit.moments or unit.exercises}
     assert lessons <= set(tested)
 
 

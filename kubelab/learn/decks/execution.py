@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 import re
 import tempfile
@@ -11,8 +10,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from kubelab.api import manifests
 from kubelab.learn.decks.records import MIME_TYPE, Cell, Output
+from kubelab.learn.lessons.sources import read_sources
 
 if TYPE_CHECKING:
     from nbformat import NotebookNode
@@ -27,19 +26,7 @@ EXERCISE_TAGS = frozenset({"exercises", "exercise", "solution"})
 
 def read_cells(notebook: Path) -> list[Cell]:
     """Return a notebook's cells without outputs. Raise ValueError if it is not a notebook."""
-    cells: list[Cell] = []
-    section_tags: frozenset[str] = frozenset()
-    try:
-        for cell in json.loads(manifests.decode_text(notebook.read_bytes()))["cells"]:
-            source = "".join(cell["source"]).replace("\r\n", "\n").strip()
-            tags = frozenset(cell.get("metadata", {}).get("tags", ()))
-            if cell["cell_type"] == "markdown" and source.startswith(("# ", "## ")):
-                section_tags = tags
-            if cell["cell_type"] != "raw":
-                cells.append(Cell(cell["cell_type"] == "code", source, tags, section_tags))
-    except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
-        raise ValueError(f"{notebook} is not a Jupyter notebook") from None
-    return cells
+    return [Cell(*source) for source in read_sources(notebook)]
 
 
 def is_exercise(cell: Cell) -> bool:

@@ -20,17 +20,12 @@ from kubelab.learn.lessons import handout
 from kubelab.learn.lessons.loading import DEFAULT_MINUTES, load_lesson
 from kubelab.learn.packs import course, packs
 from kubelab.learn.packs.items import QUESTION
+from kubelab.learn.packs.labels import SLIDE_LABELS
 from kubelab.learn.packs.lesson_file import LessonFile
 from kubelab.sim import optional, storage
 
-DEFAULT_LABELS = {
-    "predict": "Predict",
-    "answer": "Answer",
-    "keys": "Arrow keys: step · Shift: whole slides · N: notes · F: full screen",
-}
 
-
-def build_slides(notebook: Path, labels: Mapping[str, str] = DEFAULT_LABELS) -> list[Slide]:
+def build_slides(notebook: Path, labels: Mapping[str, str] = SLIDE_LABELS) -> list[Slide]:
     """Run a lesson and return its slides. Raise ValueError if the file is not a lesson."""
     cells = execution.read_cells(notebook)
     for module in ("mistune", "nbclient", "ipykernel"):
@@ -50,9 +45,9 @@ def build_slides(notebook: Path, labels: Mapping[str, str] = DEFAULT_LABELS) -> 
 
 def build_pages(notebook: Path, lesson: LessonFile | None = None) -> dict[str, str]:
     """Run a lesson, and return its `slides` and its `plan` as HTML pages."""
-    labels, language, minutes, tasks = DEFAULT_LABELS, "en", DEFAULT_MINUTES, []
+    labels, language, minutes, tasks = SLIDE_LABELS, "en", DEFAULT_MINUTES, []
     if lesson is not None:
-        labels, language = DEFAULT_LABELS | lesson.labels, lesson.language
+        labels, language = SLIDE_LABELS | lesson.labels, lesson.language
         # An error in one of the lesson's files would otherwise end up on a slide.
         minutes, pack = load_lesson(lesson.folder).minutes, packs.read_pack(lesson.folder)
         names = dict.fromkeys([*pack.order, *pack.files])

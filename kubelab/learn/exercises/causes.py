@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import catalog, traces
 from kubelab.learn.catalog import PredictionQuestion
+from kubelab.learn.exercises import lookup
 from kubelab.learn.exercises.progress import get_progress_store
 from kubelab.learn.packs.labels import get_labels
 from kubelab.learn.packs.rendering import escape_controls
@@ -254,6 +255,6 @@ class CauseButtons:
 
     def on_command(self, command: dict[str, Any]) -> None:
         """Handle a click on an event."""
-        moment = catalog.find_by_id(self.id)
+        moment = lookup.find_by_id(self.id)
         assert isinstance(moment, PredictionQuestion)
         self.alert = check_cause(moment, int(command["event"])).plain()

@@ -11,9 +11,9 @@ from __future__ import annotations
 from functools import cache
 from typing import Any, NamedTuple
 
-from kubelab.learn import catalog
 from kubelab.learn.catalog import LETTERS, PredictionQuestion
 from kubelab.learn.checks import truncate_value
+from kubelab.learn.exercises import lookup
 from kubelab.learn.exercises.progress import get_progress_store
 from kubelab.learn.packs.course import get_notebook_title
 from kubelab.learn.predictions.misconceptions import get_correction
@@ -50,7 +50,7 @@ def load_questions() -> tuple[Question, ...]:
 @cache
 def find_correct_key(moment: str, seed: int = 0) -> str:
     """Stage a question in a new cluster and return the key of its correct option."""
-    asked = catalog.find_by_id(moment)
+    asked = lookup.find_by_id(moment)
     assert isinstance(asked, PredictionQuestion)
     return str(asked.answer(asked.stage(seed)))
 
@@ -82,7 +82,7 @@ class ConceptInventory(Renderable):
         for letter, one in zip(self.answers, load_questions(), strict=True):
             key = one.order_options(self.form)[LETTERS.index(letter)][0]
             if key != find_correct_key(one.moment):
-                moment = catalog.find_by_id(one.moment)
+                moment = lookup.find_by_id(one.moment)
                 assert isinstance(moment, PredictionQuestion)
                 results[one.moment] = moment.get_option(key).misconception
         return results

@@ -12,6 +12,7 @@ from html import escape
 from typing import TYPE_CHECKING, Any
 
 from kubelab.learn import catalog
+from kubelab.learn.exercises import lookup
 from kubelab.learn.packs import course
 from kubelab.learn.packs.items import TASK
 from kubelab.learn.packs.packs import (
@@ -108,7 +109,7 @@ class ProgressReport(work.WithButtons):
         rows = [["notebook", "predictions", "correct", "exercises"]]
         # Loading every lesson would be slow, so only those with entries are considered.
         numbers = {name.partition(".")[0] for name in self.entries}
-        units = [catalog.load_unit(one) for one in catalog.list_numbers() if one in numbers]
+        units = [lookup.load_unit(one) for one in lookup.list_numbers() if one in numbers]
         for unit in filter(self._is_started, units):
             ids = self._list_question_ids(unit), [one.id for one in unit.exercises]
             rows.append(self._build_row(course.get_notebook_title(unit.number), *ids))

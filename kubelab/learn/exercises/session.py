@@ -32,7 +32,7 @@ from kubelab.learn.checks import (
     require_cluster,
     truncate_value,
 )
-from kubelab.learn.exercises import lab, variants
+from kubelab.learn.exercises import lab, lookup, variants
 from kubelab.learn.exercises.causes import (
     SEEN,
     PredictionRequest,
@@ -61,7 +61,7 @@ _is_projected: dict[str, bool] = {}
 
 def _find_for_student(id: object) -> PredictionQuestion | Exercise:
     """Look up a question or exercise, with any options in the order that this student sees."""
-    item = catalog.find_by_id(id)
+    item = lookup.find_by_id(id)
     return item if isinstance(item, Exercise) else item.shuffle_options(student.get_seed())
 
 
@@ -488,7 +488,7 @@ def recall(number: str) -> Renderable:
     Example:
         >>> questions = learn.recall("05")
     """
-    choices = catalog.list_numbers()
+    choices = lookup.list_numbers()
     if str(number) not in choices:
         return Note(f"there is no notebook {number!r}", f"choose one of {', '.join(choices)}")
     if str(number) in catalog.CORE_PATH:

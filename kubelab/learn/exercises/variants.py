@@ -12,8 +12,8 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
-from kubelab.learn import catalog
 from kubelab.learn.catalog import REVIEW_SUFFIX, PredictionQuestion, UnknownIdError
+from kubelab.learn.exercises import lookup
 from kubelab.learn.exercises.concepts import load_questions
 from kubelab.learn.packs.course import get_notebook_title
 from kubelab.learn.tables.loading import load_table
@@ -30,7 +30,7 @@ def collect_texts() -> dict[str, Text]:
 
 def again(id: str) -> PredictionQuestion:
     """Return the review variant of a question. Raise `UnknownIdError` if it has none."""
-    first = catalog.find_by_id(id)
+    first = lookup.find_by_id(id)
     if not isinstance(first, PredictionQuestion) or id not in collect_texts():
         raise UnknownIdError(
             f"there is no question {id + REVIEW_SUFFIX!r}; did you mean {first.id!r}?"
@@ -50,5 +50,5 @@ def _with_cluster_note(first: PredictionQuestion) -> Callable[[Any], str]:
 
 def list_variants(number: str) -> list[PredictionQuestion]:
     """Return the review variants of a notebook's questions, in order."""
-    asked = [moment.id for moment in catalog.load_unit(number).moments]
+    asked = [moment.id for moment in lookup.load_unit(number).moments]
     return [again(name) for name in asked if name in collect_texts()]

@@ -12,7 +12,7 @@ from typing import Literal, NamedTuple
 
 from kubelab.api import manifests
 from kubelab.learn import catalog, diy
-from kubelab.learn.exercises import lab
+from kubelab.learn.exercises import lab, lookup
 from kubelab.learn.grading.lessons import import_lesson
 from kubelab.learn.packs import course, packs, source
 from kubelab.learn.packs.items import QUESTION
@@ -271,14 +271,14 @@ def _resolve_labs(name: str) -> list[GradedItem]:
 
 def _resolve_exercises(name: str) -> list[GradedItem]:
     if "." in name:
-        exercise = catalog.find_by_id(name)
+        exercise = lookup.find_by_id(name)
         if not isinstance(exercise, catalog.Exercise):
             raise GradingError(f"{name} is a prediction, and predictions are not graded")
         exercises: tuple[catalog.Exercise, ...] = (exercise,)
     else:
         lesson = choose_lesson(name)
         _notify(lesson.notice)
-        exercises = catalog.load_unit(lesson.id).exercises
+        exercises = lookup.load_unit(lesson.id).exercises
     return [
         GradedItem(one.id, "exercise", one.id, one.points, one.takes == "manifest")
         for one in exercises

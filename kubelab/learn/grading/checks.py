@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from kubelab.learn import catalog, diy
 from kubelab.learn.checks import explain_invalid_manifest
-from kubelab.learn.exercises import lab
+from kubelab.learn.exercises import lab, lookup
 from kubelab.learn.grading import lessons
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.limits import TimeLimitExceeded
@@ -37,7 +37,7 @@ ENVIRONMENT_ERRORS = (ImportError, OSError, EOFError, NameError, MemoryError, Ti
 def grade_exercise(item: GradedItem, answer: object, seed: int) -> Mark:
     """Grade an answer to an exercise, or to a practice task that was started in a notebook."""
     # The location of an exercise leads to the teacher's copy of its lesson.
-    exercise = catalog.find_by_id(item.location if item.kind == "exercise" else item.id)
+    exercise = lookup.find_by_id(item.location if item.kind == "exercise" else item.id)
     assert isinstance(exercise, catalog.Exercise)
     try:
         if answer is ... and exercise.own is not None:

@@ -8,7 +8,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from kubelab.learn import catalog
+from kubelab.learn.exercises import lookup
 from kubelab.learn.grading import lessons
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.results import StudentResult
@@ -70,7 +70,7 @@ def _iter_questions(items: Sequence[GradedItem]) -> Iterator[tuple[str, str, dic
                 if item.kind == QUESTION:
                     yield item.id, item.text, {key: one.says for key, one in item.lettered.items()}
     prefixes = {item.id.replace("/", ".").partition(".")[0] for item in items}
-    units = [catalog.load_unit(one) for one in course.list_lesson_folders() if one in prefixes]
+    units = [lookup.load_unit(one) for one in course.list_lesson_folders() if one in prefixes]
     units += map(lessons.import_lesson, lessons.list_lesson_folders(one.location for one in items))
     for unit in units:
         for question in (*unit.moments, *unit.former):

@@ -20,7 +20,7 @@ from kubelab.learn.catalog import Exercise, PredictionQuestion
 from kubelab.learn.decks.execution import read_cells
 from kubelab.learn.decks.frames import record_experiment
 from kubelab.learn.decks.records import EXPERIMENT_CELL, Cell
-from kubelab.learn.exercises import session
+from kubelab.learn.exercises import lookup, session
 from kubelab.learn.exercises.causes import SEEN
 from kubelab.learn.grading.checks import describe_exception
 from kubelab.learn.grading.limits import TimeLimitExceeded, limit_time
@@ -163,7 +163,7 @@ class Rehearsal:
             self.calls.add((function, name))
             if name not in (*self.questions, *self.exercises) and not name.startswith("incident"):
                 try:
-                    catalog.find_by_id(name)
+                    lookup.find_by_id(name)
                 except catalog.UnknownIdError as error:
                     yield str(error)
 
@@ -179,7 +179,7 @@ class Rehearsal:
     def on_check(self, id: str, thing: object) -> Renderable:
         self.calls.add(("checked", id))
         if id in self.questions and not isinstance(thing, int):
-            question = catalog.find_by_id(id)
+            question = lookup.find_by_id(id)
             assert isinstance(question, PredictionQuestion)
             self._check_question(question, thing)
         for exercise in self.unit.exercises:
@@ -252,7 +252,7 @@ class Rehearsal:
         return result
 
     def _iter_outcome_problems(self, id: str, has_file: bool) -> Iterator[str]:
-        question, key = catalog.find_by_id(id), self.outcomes[id]
+        question, key = lookup.find_by_id(id), self.outcomes[id]
         assert isinstance(question, PredictionQuestion)
         option = question.get_option(key)
         for seed in self.seeds if question.stage is not refuse_to_stage else ():

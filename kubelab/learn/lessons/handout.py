@@ -15,7 +15,7 @@ from urllib.parse import unquote
 import yaml
 
 from kubelab.api.manifests import decode_text
-from kubelab.learn.decks.execution import read_cells
+from kubelab.learn.lessons.sources import read_sources
 from kubelab.learn.packs import lesson_file, packs
 from kubelab.sim import storage
 
@@ -29,7 +29,7 @@ TEACHER_FILE = re.compile(r"\.ipynb$|^(?:slides|plan)\.html$|^kubelab-progress|_
 def read_lesson(notebook: Path, *, keep_solutions: bool = False) -> dict[str, bytes]:
     """Return a notebook without its outputs, and its files, by name. Raises ValueError."""
     # This reports a file that is not a notebook.
-    read_cells(notebook)
+    read_sources(notebook)
     text, folder = decode_text(notebook.read_bytes()), notebook.parent
     files, is_own = {}, lesson_file.read_lesson_file(folder) is not None
     if is_own:

@@ -8,10 +8,9 @@ import unicodedata
 from pathlib import Path
 
 from kubelab.learn import units
-from kubelab.learn.decks import slides
 from kubelab.learn.lessons import handout
 from kubelab.learn.packs import course, lesson_file, packs
-from kubelab.learn.packs.labels import DEFAULT_LABELS
+from kubelab.learn.packs.labels import DEFAULT_LABELS, SLIDE_LABELS
 from kubelab.learn.packs.lesson_choice import choose_lesson
 
 TEMPLATE = Path(__file__).with_name("template")
@@ -25,7 +24,7 @@ BOOKKEEPING = re.compile(
     r"^ *(?:statements|misconceptions?|form|methods):.*\n|^  \w+:\n    retired: true\n(.+\n)*\n?",
     re.M,
 )
-ALL_LABELS = DEFAULT_LABELS | slides.DEFAULT_LABELS
+ALL_LABELS = DEFAULT_LABELS | SLIDE_LABELS
 LABELS_COMMENT = (
     "# The words in the widgets and on the slides. Translate them, but keep each {placeholder}.\n"
     "# A label that you delete is shown in English.\n"

@@ -127,6 +127,11 @@ DEFAULT_LABELS = {
     "apply": "Apply",
     "changed_elsewhere": "{name} was also changed elsewhere. That text is in More › My files.",
 }
+SLIDE_LABELS = {
+    "predict": "Predict",
+    "answer": "Answer",
+    "keys": "Arrow keys: step · Shift: whole slides · N: notes · F: full screen",
+}
 # Lessons that were written for earlier releases still list these, but nothing shows them.
 RETIRED_LABELS = ("run_cell", "ran_ahead")
 

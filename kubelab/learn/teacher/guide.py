@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from kubelab.learn import catalog
+from kubelab.learn.exercises import lookup
 from kubelab.learn.packs import course
 
 PAGE = "answers.md"
@@ -19,7 +19,7 @@ PAGE = "answers.md"
 def render_answers(page: str) -> str:
     """Regenerate the tables of the answer key, keeping the introduction above them."""
     lines = [page.partition("\n## ")[0].rstrip()]
-    for unit in catalog.load_units():
+    for unit in lookup.load_units():
         file = course.NOTEBOOK_FILES[unit.number]
         lines += ["", f"## {unit.number} {unit.title}", ""]
         lines.append(f"[{file}](../../notebooks/{file}) takes {unit.minutes} minutes.")
@@ -34,4 +34,4 @@ def write_pages(guide: Path) -> int:
     """Write the answer key, and return the number of questions."""
     page = guide / PAGE
     page.write_text(render_answers(page.read_text("utf-8")), "utf-8")
-    return sum(len(unit.moments) for unit in catalog.load_units())
+    return sum(len(unit.moments) for unit in lookup.load_units())

@@ -14,9 +14,8 @@ import re
 from pathlib import Path
 from typing import Any
 
-from kubelab.learn import catalog
 from kubelab.learn.catalog import Exercise
-from kubelab.learn.exercises import lab
+from kubelab.learn.exercises import lab, lookup
 from kubelab.learn.lessons.handout import PARENT_FOLDER
 from kubelab.learn.lessons.solutions import CHECK_CALL, Solution
 from kubelab.learn.packs import packs
@@ -31,7 +30,7 @@ def format_answers(number: str, seeds: int = 3) -> str:
 
     Raise `UnknownIdError` if there is no such notebook.
     """
-    unit = catalog.load_unit(number)
+    unit = lookup.load_unit(number)
     rows = [["question", *(f"seed {seed}" for seed in range(seeds)), "with seed 0"]]
     for moment in unit.moments:
         keys = [str(moment.answer(moment.stage(seed))) for seed in range(seeds)]
@@ -58,7 +57,7 @@ def _split_exercise(cell: dict[str, Any], solution: Solution) -> list[dict[str, 
     if call is None or lab.parse_number(call[1]) is not None:
         return [cell]
     number, argument = call[1], call[2]
-    exercise = catalog.find_by_id(number)
+    exercise = lookup.find_by_id(number)
     if not isinstance(exercise, Exercise):
         return [cell]
     # A cluster is repaired in place. Any other variable is assigned the solution's value.

@@ -169,7 +169,7 @@ def test_checks_use_the_rosters_seed_rather_than_the_notebooks(tmp_path):
     spy = (
         "from kubelab.learn import catalog, check, set_seed\n"
         "seeds = []\n"
-        "vars(catalog.find_by_id('07.3'))['judge'] = lambda _, seed: seeds.append(seed)\n"
+        "vars(lookup.find_by_id('07.3'))['judge'] = lambda _, seed: seeds.append(seed)\n"
         "set_seed(5); check('07.3', 1, seed=6)\n"
         "raise ValueError(seeds)"
     )

@@ -6,9 +6,9 @@ from unittest import mock
 
 from nbformat import v4
 
-from kubelab.learn import catalog
 from kubelab.learn.decks import execution, plan, slides
 from kubelab.learn.decks.records import LAST_PICTURE, MIME_TYPE
+from kubelab.learn.exercises import lookup
 from kubelab.learn.packs.items import LETTERS
 from tests.learn.whatif.test_questions import QUESTIONS
 from tests.support.make_outputs import FOLDER
@@ -53,7 +53,7 @@ def check_deck(notebook, deck):
         assert "✓" not in deck[asked].body
         assert any(re.search("<img|<pre|<table", one.body) for one in deck[asked:answered])
         options = re.findall(r"<li.*?</li>", deck[answered].body)
-        expected = [not one.feedback for one in catalog.find_by_id(question).displayed_options]
+        expected = [not one.feedback for one in lookup.find_by_id(question).displayed_options]
         assert ["✓" in option for option in options] == expected
     if notebook.parent == FOLDER:
         check_core_deck(deck, re.findall(r"%%experiment (\S+)\n(.*)", code))

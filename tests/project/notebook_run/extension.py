@@ -6,10 +6,9 @@ from IPython import get_ipython
 from IPython.core.formatters import IPythonDisplayFormatter
 from IPython.utils.capture import capture_output
 
-from kubelab.learn import catalog
 from kubelab.learn.decks import recorder
 from kubelab.learn.decks.records import MIME_TYPE
-from kubelab.learn.exercises import causes, lab
+from kubelab.learn.exercises import causes, lab, lookup
 from kubelab.learn.exercises.progress import get_progress_store
 from kubelab.learn.lessons.solutions import CHECK_CALL, Solution
 from tests.learn.hint_commands import run_hints
@@ -37,7 +36,7 @@ def record_slides():
 
 def check_answer(number):
     """Check that the right option came true. Without a prediction, the output does not say so."""
-    right = next(one for one in catalog.find_by_id(number).options if not one.feedback)
+    right = next(one for one in lookup.find_by_id(number).options if not one.feedback)
     assert causes.SEEN[number].key == right.key, causes.SEEN[number].tells
 
 
@@ -46,7 +45,7 @@ def submit_solution(number, exercise, unsolved_output, solution):
     shell, entries = get_ipython(), get_progress_store().entries
     names, earlier_entries = dict(shell.user_ns), deepcopy(entries)
     incident = lab.parse_number(number)
-    item = lab.INCIDENTS[incident] if incident else catalog.find_by_id(number)
+    item = lab.INCIDENTS[incident] if incident else lookup.find_by_id(number)
     assert run_hints(item.hints, names.get("c") or names.get("e"), names) == []
     code = Solution.from_markdown(solution).code
     shell.run_cell(code, silent=True).raise_error()

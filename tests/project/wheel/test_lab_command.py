@@ -181,7 +181,10 @@ def test_an_upgrade_that_was_killed_is_completed(user, folder, course):
 
 
 VIEW = "from kubelab import Cluster, views; view = views.etcd(Cluster(nodes=1))"
-NOTEBOOK = "from kubelab.learn.workspace.course_files import *; lesson = SOURCE / 'notebooks/more/etcd.ipynb'"
+NOTEBOOK = (
+    "from kubelab.learn.workspace.course_files import *; "
+    "lesson = SOURCE / 'notebooks/more/etcd.ipynb'"
+)
 WRITERS = {
     "store.py": ("from kubelab import diy", "diy.save(diy.get_lab('store').solution, '.')"),
     "web.yaml": ("from kubelab import magics", "magics.manifest({}, name, 'kind: Pod' * 9)"),

@@ -29,8 +29,8 @@ from kubelab.learn.packs.course import CORE_LESSONS
 from kubelab.learn.packs.lesson_choice import choose_lesson
 from kubelab.learn.packs.lesson_file import read_lesson_file
 from kubelab.learn.playground import practice
-from kubelab.views.core import page
-from kubelab.views.core.bundling import bundle_module
+from kubelab.views.core.widgets import page
+from kubelab.views.core.widgets.bundling import bundle_module
 from kubelab.views.terminal_view import view as terminal_view
 from website import (
     course,
@@ -179,7 +179,7 @@ def play(site: Path, work: Path) -> None:
         frame.write(site / f"{name}.mjs", bundle_module(terminal_view.HERE / script))
         shutil.copy(terminal_view.HERE / f"{name}.css", site)
     for name in ("versions", "checklist"):
-        frame.write(site / f"{name}.mjs", bundle_module(page.HERE / f"web/{name}.js"))
+        frame.write(site / f"{name}.mjs", bundle_module(page.WEB / f"{name}.js"))
     tools = work / "tools"
     tools.mkdir(exist_ok=True)
     shutil.copy(HERE / "package.json", tools)

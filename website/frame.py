@@ -9,12 +9,12 @@ from html import escape
 from pathlib import Path
 from zlib import crc32
 
-from kubelab.views.core import images
-from kubelab.views.core.bundling import bundle_module
-from kubelab.views.core.fonts import FAMILY, measure_text
-from kubelab.views.core.page import load_stylesheet
-from kubelab.views.core.palette import DARK, LIGHT
-from kubelab.views.core.picture import Picture
+from kubelab.views.core.drawing.fonts import FAMILY, measure_text
+from kubelab.views.core.drawing.palette import DARK, LIGHT
+from kubelab.views.core.drawing.picture import Picture
+from kubelab.views.core.exports import images
+from kubelab.views.core.widgets.bundling import bundle_module
+from kubelab.views.core.widgets.page import load_stylesheet
 
 NAVIGATION = {
     "gallery/": "Gallery",

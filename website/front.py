@@ -7,7 +7,7 @@ from html import escape
 from pathlib import Path
 
 from kubelab.learn.playground import practice
-from kubelab.views.core import images
+from kubelab.views.core.exports import images
 from website import frame, gallery
 from website.recordings import Recording, get_steps_path, publish, render_player
 

@@ -7,7 +7,7 @@ from html import escape
 from pathlib import Path
 
 from kubelab.learn.whatif.menu import GROUPS, Group
-from kubelab.views.core.palette import LIGHT
+from kubelab.views.core.drawing.palette import LIGHT
 from website import frame, lessons
 from website.recordings import Recording, render_file, render_player
 

@@ -12,9 +12,9 @@ from kubelab.learn.decks.markup import render_code_spans
 from kubelab.learn.whatif import menu
 from kubelab.learn.whatif.files import read_script_files
 from kubelab.sim.gc_pause import pause_gc
-from kubelab.views.core import export
-from kubelab.views.core.palette import DARK, LIGHT
-from kubelab.views.core.picture import Picture
+from kubelab.views.core.drawing.palette import DARK, LIGHT
+from kubelab.views.core.drawing.picture import Picture
+from kubelab.views.core.exports import export
 from website import frame
 
 # The least width of a page at which each recording is shown, and the width at which it is drawn.

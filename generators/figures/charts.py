@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from generators.figures.figure import LINE_SPACING, WIDTH, Figure
-from kubelab.views.core.fonts import measure_text
+from kubelab.views.core.drawing.fonts import measure_text
 
 MARGIN = 12
 

@@ -14,8 +14,8 @@ from html import escape
 from itertools import combinations, pairwise
 from typing import NamedTuple
 
-from kubelab.views.core.fonts import FAMILY, measure_text
-from kubelab.views.core.palette import ACTORS, DARK, LIGHT
+from kubelab.views.core.drawing.fonts import FAMILY, measure_text
+from kubelab.views.core.drawing.palette import ACTORS, DARK, LIGHT
 
 WIDTH = 800
 LINE_SPACING = 1.3

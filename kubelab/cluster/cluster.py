@@ -1433,7 +1433,7 @@ class Cluster(InspectionMixin):
             >>> list(c.graph("owners").successors("deployment/default/web"))
             ['replicaset/default/web-...']
         """
-        from kubelab.views.graphs import build_graph
+        from kubelab.views.plotting.graphs import build_graph
 
         if revision is not None:
             if what != "causes":

@@ -17,17 +17,17 @@ if TYPE_CHECKING:
     from kubelab.views.architecture_view.view import architecture
     from kubelab.views.charts import chart, series
     from kubelab.views.chronicle import story
+    from kubelab.views.comparing.futures_view import side_by_side
     from kubelab.views.controllers_view.view import controllers
-    from kubelab.views.core.export import export_page as export
-    from kubelab.views.core.export import sheet
-    from kubelab.views.core.images import save_animation, save_frame
+    from kubelab.views.core.exports.export import export_page as export
+    from kubelab.views.core.exports.export import sheet
+    from kubelab.views.core.exports.images import save_animation, save_frame
     from kubelab.views.dashboard_view.view import dashboard
     from kubelab.views.etcd_view.view import etcd
-    from kubelab.views.futures_view import side_by_side
     from kubelab.views.kubelet_view.view import kubelet
     from kubelab.views.load_view.view import load
     from kubelab.views.owners_view.view import owners
-    from kubelab.views.plots import draw_graph, plot
+    from kubelab.views.plotting.plots import draw_graph, plot
     from kubelab.views.raft_view.view import raft
     from kubelab.views.request_view.dns import dns
     from kubelab.views.request_view.traffic import traffic
@@ -71,20 +71,20 @@ export_lazily(
         "controllers": "controllers_view.view",
         "dashboard": "dashboard_view.view",
         "dns": "request_view.dns",
-        "draw_graph": "plots",
+        "draw_graph": "plotting.plots",
         "etcd": "etcd_view.view",
-        "export": "core.export:export_page",
+        "export": "core.exports.export:export_page",
         "kubelet": "kubelet_view.view",
         "load": "load_view.view",
         "owners": "owners_view.view",
-        "plot": "plots",
+        "plot": "plotting.plots",
         "raft": "raft_view.view",
-        "save_animation": "core.images",
-        "save_frame": "core.images",
+        "save_animation": "core.exports.images",
+        "save_frame": "core.exports.images",
         "scheduler": "scheduler_view.view",
         "series": "charts",
-        "sheet": "core.export",
-        "side_by_side": "futures_view",
+        "sheet": "core.exports.export",
+        "side_by_side": "comparing.futures_view",
         "story": "chronicle",
         "terminal": "terminal_view.view",
         "timeline": "timeline_view.view",

@@ -25,7 +25,7 @@ from kubelab.sim.tables import Table, Tabular, format_printable
 from kubelab.views.architecture_view.pod_rows import get_pod_state
 from kubelab.views.capacity import get_node_allocations
 from kubelab.views.core.arguments import Misuse, require_cluster
-from kubelab.views.core.palette import LIGHT, WORKLOAD_TONES
+from kubelab.views.core.drawing.palette import LIGHT, WORKLOAD_TONES
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

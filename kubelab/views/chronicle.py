@@ -13,9 +13,9 @@ from kubelab.api.moments import resolve_moment
 from kubelab.explain.actions import is_user_action
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.results import Text
-from kubelab.views.core.causes import format_elapsed
-from kubelab.views.core.decisions import is_decision
-from kubelab.views.core.words import plural
+from kubelab.views.core.frames.words import plural
+from kubelab.views.core.inspection.causes import format_elapsed
+from kubelab.views.core.inspection.decisions import is_decision
 
 # Pauses between decisions are mentioned if they are longer than this.
 QUIET_NS = 20 * SECOND

@@ -16,9 +16,9 @@ from kubelab.api.objects import get
 from kubelab.explain.index import index_of
 from kubelab.explain.past import read_key_at
 from kubelab.sim.kernel import Event
-from kubelab.views.core.authors import list_authors
-from kubelab.views.core.facts import format_yaml
-from kubelab.views.core.palette import get_label
+from kubelab.views.core.drawing.palette import get_label
+from kubelab.views.core.inspection.authors import list_authors
+from kubelab.views.core.inspection.facts import format_yaml
 from kubelab.views.etcd_view.leases import describe_remaining_ttl
 from kubelab.views.request_view import rules
 

@@ -22,7 +22,8 @@ from kubelab.sim import arguments
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.results import ResultList
 from kubelab.sim.tables import Table, Tabular, format_printable
-from kubelab.views import charts, sweep_charts
+from kubelab.views import charts
+from kubelab.views.plotting import sweep_charts
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

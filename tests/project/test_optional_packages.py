@@ -6,8 +6,9 @@ import sys
 import pytest
 
 from kubelab.sim import optional, tables
-from kubelab.views import graphs
-from kubelab.views.core import images, widget
+from kubelab.views.core.exports import images
+from kubelab.views.core.widgets import widget
+from kubelab.views.plotting import graphs
 from tests.support.tidy import ROOT
 
 pytestmark = pytest.mark.slow

@@ -10,7 +10,7 @@ from kubelab import Cluster, views
 from kubelab.sim.links import get_role
 from kubelab.tools.kubectl.errors import KubectlError
 from kubelab.views.architecture_view.steps import is_write
-from kubelab.views.core.picture import HEIGHT
+from kubelab.views.core.drawing.picture import HEIGHT
 from tests.views import worlds
 from tests.views.truth import Audit, find_problems, frames
 from tests.views.worlds import random_world, seeds

@@ -4,7 +4,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.api.podstatus import PodSummary
-from kubelab.views.core.headline import MEANWHILE
+from kubelab.views.core.frames.headline import MEANWHILE
 from tests.views.browser.cast import deployment
 from tests.views.test_chapters import assert_tells
 from tests.views.test_fault_claims import list_titles

@@ -15,10 +15,10 @@ from kubelab.learn.playground import worker
 from kubelab.learn.playground.session import Playground
 from kubelab.sim.kernel import SECOND
 from kubelab.tools.terminal.session import TerminalSession
-from kubelab.views.core.export import record_view
-from kubelab.views.core.picture import Picture, draw_text
-from kubelab.views.core.scrolling import add_scrolling_list
-from kubelab.views.core.widget import LiveView
+from kubelab.views.core.drawing.picture import Picture, draw_text
+from kubelab.views.core.drawing.scrolling import add_scrolling_list
+from kubelab.views.core.exports.export import record_view
+from kubelab.views.core.widgets.widget import LiveView
 from tests.explain.hold_checker import check_story
 from tests.support.tiers import mark_others
 from tests.views.stories import PREPARED_STORIES, STORIES, build_cluster, node_group_grows

@@ -8,7 +8,7 @@ from math import atan2, cos, degrees, exp, hypot, radians, sin, sqrt
 
 import pytest
 
-from kubelab.views.core import palette, shapes
+from kubelab.views.core.drawing import palette, shapes
 
 pytestmark = pytest.mark.slow
 

@@ -8,8 +8,8 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.views.core.controls.control import iter_controls
-from kubelab.views.core.widget import LiveView
-from kubelab.views.core.words import Table, mark_changed_cells
+from kubelab.views.core.frames.words import Table, mark_changed_cells
+from kubelab.views.core.widgets.widget import LiveView
 from tests.views.browser.cast import deployment, service
 from tests.views.stand_in import story
 from tests.views.test_stage import Page

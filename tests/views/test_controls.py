@@ -13,7 +13,7 @@ from kubelab.explain.story import get_story
 from kubelab.views.core.controls import dispatch
 from kubelab.views.core.controls.control import iter_controls
 from kubelab.views.core.controls.journal import get_journal
-from kubelab.views.core.widget import LiveView
+from kubelab.views.core.widgets.widget import LiveView
 from kubelab.views.dashboard_view.tabs import TABS
 from tests.support.tiers import mark_others
 from tests.views.worlds import seeds

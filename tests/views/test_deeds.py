@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.views.core import actions
+from kubelab.views.core.widgets import actions
 from tests.views.test_owners import made
 
 pytestmark = pytest.mark.slow

@@ -4,7 +4,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.control_plane.etcd import EtcdCluster
-from kubelab.views.core.images import render_frame_svg
+from kubelab.views.core.exports.images import render_frame_svg
 from kubelab.views.etcd_members import Members
 from tests.views.test_controls import Page
 

@@ -7,8 +7,8 @@ from dataclasses import replace
 import pytest
 
 from kubelab import views
-from kubelab.views.core.evidence import cite
-from kubelab.views.core.picture import draw_text
+from kubelab.views.core.drawing.evidence import cite
+from kubelab.views.core.drawing.picture import draw_text
 from tests.views.browser.cast import deployment
 from tests.views.truth import Audit, find_problems
 

@@ -4,7 +4,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.control_plane.etcd import EtcdCluster
-from kubelab.views.core.fonts import shorten_names
+from kubelab.views.core.drawing.fonts import shorten_names
 from tests.views.browser import cast
 from tests.views.test_scheduler import audit_of, drawn_text, settled
 from tests.views.truth import find_problems

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from kubelab import Cluster, learn, views
-from kubelab.views.core.export import play_question, record_view
+from kubelab.views.core.exports.export import play_question, record_view
 from tests.views.browser.cast import client
 from tests.views.stand_in import story
 from tests.views.test_measures import looking

@@ -8,7 +8,7 @@ import pytest
 
 from generators import readme_animation
 from kubelab import views
-from kubelab.views.core.palette import DARK
+from kubelab.views.core.drawing.palette import DARK
 from tests.views.browser.cast import deployment
 
 pytestmark = pytest.mark.slow

@@ -9,7 +9,7 @@ import pytest
 
 from kubelab import Cluster, learn, views
 from kubelab.node.runtime.resource_usage import get_memory_bytes
-from kubelab.views.core.picture import HEIGHT
+from kubelab.views.core.drawing.picture import HEIGHT
 from tests.views.browser.cast import pod
 from tests.views.test_controls import Page
 from tests.views.truth import find_problems

@@ -6,9 +6,9 @@ from kubelab import Cluster, views
 from kubelab.explain.actions import get_action_log
 from kubelab.explain.index import index_of
 from kubelab.views.core.cursor import Stops
-from kubelab.views.core.etcd_journal import get_journal
-from kubelab.views.core.stop_filter import StatefulFilter
-from kubelab.views.core.workload_colors import get_workload_colors
+from kubelab.views.core.drawing.workload_colors import get_workload_colors
+from kubelab.views.core.inspection.etcd_journal import get_journal
+from kubelab.views.core.stepping.stop_filter import StatefulFilter
 from tests.explain.laws import cases
 from tests.explain.laws.histories import type_and_end
 from tests.views.test_controls import Page

@@ -10,7 +10,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.sim.trace import Trace
-from kubelab.views.core.widget import LiveView
+from kubelab.views.core.widgets.widget import LiveView
 from tests.views.browser.cast import client, deployment, service
 from tests.views.stand_in import StandIn, node, pod
 from tests.views.test_stage import Page

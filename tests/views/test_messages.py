@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.views.core.picture import LABELS
+from kubelab.views.core.drawing.picture import LABELS
 from tests.views.browser.cast import client, deployment, pod, service
 from tests.views.truth import find_problems
 

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.views.core.picture import LABELS
+from kubelab.views.core.drawing.picture import LABELS
 from kubelab.views.owners_view import tree
 
 pytestmark = pytest.mark.slow

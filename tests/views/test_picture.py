@@ -8,15 +8,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from kubelab.views.core import palette, shapes
-from kubelab.views.core.fonts import (
+from kubelab.views.core.drawing import palette, shapes
+from kubelab.views.core.drawing.fonts import (
     clip_text,
     measure_text,
     shorten_host_name,
     shorten_names,
     wrap_text,
 )
-from kubelab.views.core.picture import Picture, draw_text
+from kubelab.views.core.drawing.picture import Picture, draw_text
 
 
 @given(st.text(max_size=60), st.integers(20, 300))

@@ -7,7 +7,7 @@ from itertools import combinations
 
 import pytest
 
-from kubelab.views import plots
+from kubelab.views.plotting import plots
 
 pytestmark = pytest.mark.slow
 

@@ -4,8 +4,8 @@ import subprocess
 
 import pytest
 
-from kubelab.views.core import page
-from kubelab.views.core.saved_output import WIDGET_MIME_TYPE
+from kubelab.views.core.widgets import page
+from kubelab.views.core.widgets.saved_output import WIDGET_MIME_TYPE
 from tests.project.bench.rerun_memory import open_notebook
 from tests.support.tidy import ROOT
 

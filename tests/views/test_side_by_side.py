@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kubelab import views
-from kubelab.views.core.picture import HEIGHT
+from kubelab.views.core.drawing.picture import HEIGHT
 from tests.views.browser.cast import deployment, pod
 from tests.views.truth import frames
 

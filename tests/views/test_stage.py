@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from kubelab import views
-from kubelab.views.core import widget
-from kubelab.views.core.widget import LiveView
+from kubelab.views.core.widgets import widget
+from kubelab.views.core.widgets.widget import LiveView
 from tests.views.stand_in import StandIn, story
 
 pytestmark = pytest.mark.slow

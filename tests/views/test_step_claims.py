@@ -5,7 +5,7 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.explain.past import read_key_at
 from kubelab.views.architecture_view.steps import get_api_stages, get_step_messages
-from kubelab.views.core.changes import diff_fields
+from kubelab.views.core.inspection.changes import diff_fields
 from tests.views.test_chapters import assert_tells, get_sentence
 from tests.views.test_fault_claims import find_last
 from tests.views.test_story_claims import finish

@@ -9,8 +9,8 @@ from html import escape
 import pytest
 
 from kubelab import views
-from kubelab.views.core import still
-from kubelab.views.core.headline import Headline, color_sentence
+from kubelab.views.core.exports import still
+from kubelab.views.core.frames.headline import Headline, color_sentence
 from tests.views.stand_in import story
 
 pytestmark = pytest.mark.slow

@@ -10,7 +10,7 @@ from kubelab.explain.milestones import Milestone
 from kubelab.explain.outline import Outline, Wave
 from kubelab.sim.reasons import Subject
 from kubelab.views.architecture_view.frame import build_frame
-from kubelab.views.core.fonts import clip_text
+from kubelab.views.core.drawing.fonts import clip_text
 from tests.views.test_chapters import assert_tells, begin, get_sentence, step_until
 from tests.views.test_fault_claims import break_cluster, find_last, list_faults
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from kubelab.views.core.topic import Topic
+from kubelab.views.core.inspection.topic import Topic
 from tests.views.laws.sessions import TABS, Session
 from tests.views.laws.test_subject import read_picture
 

@@ -15,7 +15,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from kubelab import Cluster
-from kubelab.views.core.export import iter_states
+from kubelab.views.core.exports.export import iter_states
 from kubelab.views.core.view import View
 from tests.views.browser.cast import client, deployment, service
 from tests.views.test_measures import looking

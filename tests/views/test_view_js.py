@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from kubelab.views.core import page
+from kubelab.views.core.widgets import page
 
 pytestmark = pytest.mark.slow
 

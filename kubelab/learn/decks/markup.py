@@ -12,7 +12,7 @@ from itertools import accumulate
 
 from kubelab.learn.decks.execution import to_data_url
 from kubelab.learn.decks.records import Answer, Frame, Question
-from kubelab.views.core.still import format_spans
+from kubelab.views.core.exports.still import format_spans
 
 LOCAL_LINK = re.compile(r"!?\[([^\]]+)\]\((?!https?:)[^)]+\)")
 # Longer listings would be too small to read from the back of a room.

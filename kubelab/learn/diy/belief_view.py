@@ -10,14 +10,14 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.explain.actions import is_user_action
 from kubelab.sim.kernel import Event
-from kubelab.views.core import diagram
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.decisions import is_decision
-from kubelab.views.core.diagram import get_deep_shade, get_tint
+from kubelab.views.core.drawing import diagram
+from kubelab.views.core.drawing.diagram import get_deep_shade, get_tint
+from kubelab.views.core.drawing.picture import HEIGHT, STACK_BELOW, Picture, draw_rect
+from kubelab.views.core.frames.words import Table, Words
+from kubelab.views.core.inspection.decisions import is_decision
 from kubelab.views.core.kind import Kind
-from kubelab.views.core.picture import HEIGHT, STACK_BELOW, Picture, draw_rect
 from kubelab.views.core.view import View
-from kubelab.views.core.words import Table, Words
 
 if TYPE_CHECKING:
     from kubelab.learn.diy.cluster_trial import ClusterTrial

@@ -34,7 +34,7 @@ from kubelab.learn.saved_work import work
 from kubelab.learn.tasks import attempts
 from kubelab.learn.whatif import menu
 from kubelab.learn.workspace import student
-from kubelab.views.core.saved_output import AFTER_RESTART
+from kubelab.views.core.widgets.saved_output import AFTER_RESTART
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View

@@ -19,9 +19,9 @@ from kubelab.learn.playground import worker
 from kubelab.sim.kernel import EPOCH_NS, SECOND
 from kubelab.tools.kubectl import commands
 from kubelab.tools.kubectl.cmd import edit
-from kubelab.views.core import actions
-from kubelab.views.core import widget as live
 from kubelab.views.core.view import View
+from kubelab.views.core.widgets import actions
+from kubelab.views.core.widgets import widget as live
 
 MAX_SECONDS = 7 * 86_400
 

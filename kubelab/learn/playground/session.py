@@ -40,14 +40,14 @@ from kubelab.node.runtime.custom_images.store import SHOP_MANIFEST
 from kubelab.sim.history import EventLimitReached
 from kubelab.sim.kernel import EPOCH_NS, SECOND
 from kubelab.tools.terminal.session import TerminalSession
-from kubelab.views.core import widget as live
 from kubelab.views.core.controls.dispatch import find_control
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import Click
-from kubelab.views.core.editing import close_editor
 from kubelab.views.core.stepping import moves
 from kubelab.views.core.view import View
+from kubelab.views.core.widgets import widget as live
+from kubelab.views.core.widgets.editing import close_editor
 from kubelab.views.dashboard_view.tabs import MAP, TABS
 
 # Version 3 only added kinds of action and fields of the cursor, so version 2 needs no conversion.

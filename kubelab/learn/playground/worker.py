@@ -14,9 +14,9 @@ from typing import Any
 
 from kubelab.cluster import Cluster
 from kubelab.sim.gc_pause import pause_gc
-from kubelab.views.core import widget as live
-from kubelab.views.core.export import MAX_QUESTION_STEPS
+from kubelab.views.core.exports.export import MAX_QUESTION_STEPS
 from kubelab.views.core.view import View
+from kubelab.views.core.widgets import widget as live
 
 SERVICE = """\
 apiVersion: v1

@@ -13,10 +13,10 @@ from typing import Any
 
 from kubelab.learn.packs.progress import get_progress_store
 from kubelab.learn.rendering import format_widget_states
-from kubelab.views.core.bundling import bundle_module
-from kubelab.views.core.palette import build_theme_css
-from kubelab.views.core.saved_output import WIDGET_MIME_TYPE as WIDGET_MIME_TYPE
-from kubelab.views.core.saved_output import Still, define_widget
+from kubelab.views.core.drawing.palette import build_theme_css
+from kubelab.views.core.widgets.bundling import bundle_module
+from kubelab.views.core.widgets.saved_output import WIDGET_MIME_TYPE as WIDGET_MIME_TYPE
+from kubelab.views.core.widgets.saved_output import Still, define_widget
 from kubelab.views.terminal_view import view as terminal_view
 
 HERE = Path(__file__).parent
@@ -56,7 +56,7 @@ def load_widget_class(script: str = "predictions/page.js") -> Any:
     css = (HERE / "page.css").read_text("utf-8")
     if script == "tasks/task.js":
         css += build_theme_css() + terminal_view.load_stylesheet()
-        css += (LEARN.parent / "views/core/checklist.css").read_text("utf-8")
+        css += (LEARN.parent / "views/core/web/checklist.css").read_text("utf-8")
     # Reuse the colors of the views, scoped to questions.
     theme = build_theme_css().replace(".kl", ".klq")
     return define_widget(bundle_module(LEARN / script), theme + css)

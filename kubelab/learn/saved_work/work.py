@@ -18,8 +18,8 @@ from kubelab.learn.saved_work import work_file
 from kubelab.learn.saved_work.work_file import Work
 from kubelab.learn.workspace import student
 from kubelab.sim import storage
-from kubelab.views.core.editing import identify_launch
-from kubelab.views.core.saved_output import Still
+from kubelab.views.core.widgets.editing import identify_launch
+from kubelab.views.core.widgets.saved_output import Still
 
 if TYPE_CHECKING:
     from ipywidgets import VBox

@@ -27,9 +27,9 @@ from kubelab.learn.workspace import latest, student
 from kubelab.views.core.controls.dispatch import open_journal, remember_place, show_action
 from kubelab.views.core.controls.journal import Action
 from kubelab.views.core.stepping import moves
-from kubelab.views.core.task_pane import TaskPane
 from kubelab.views.core.view import View
-from kubelab.views.core.widget import get_widget_class
+from kubelab.views.core.widgets.task_pane import TaskPane
+from kubelab.views.core.widgets.widget import get_widget_class
 
 # The label and the action of each button, by its name.
 Offers = dict[str, tuple[str, Callable[[], None]]]

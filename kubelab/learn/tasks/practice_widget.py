@@ -32,7 +32,7 @@ from kubelab.learn.tasks.session import TaskSession
 from kubelab.learn.workspace import latest
 from kubelab.tools.terminal.session import END_OF_INPUT, INTERRUPT, make_printable
 from kubelab.views.core.controls.pauses import TYPING_SECONDS as TYPING_SECONDS
-from kubelab.views.core.editing import close_editor
+from kubelab.views.core.widgets.editing import close_editor
 from kubelab.views.terminal_view.view import KEYBOARD_INPUTS
 
 CONTROL_KEYS = {INTERRUPT: "interrupt", END_OF_INPUT: "end_input"}

@@ -206,7 +206,7 @@ def start_sync_thread(cluster: ClusterLike) -> None:
 
 
 def _sync_loop(ref: weakref.ref[Any], watches: WatchRunner) -> None:
-    from kubelab.views.core import widget
+    from kubelab.views.core.widgets import widget
 
     while not watches.ending.is_set():
         watches.await_news(1)

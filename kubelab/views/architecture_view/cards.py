@@ -13,10 +13,10 @@ from kubelab.sim.reasons import Subject
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.architecture_view import card_text, store
 from kubelab.views.architecture_view.story_state import Objects, StoryState, read_kind, read_subject
-from kubelab.views.core.evidence import Fact, cite_object, compute, constant
-from kubelab.views.core.marks import CHANGED, GONE, NEW
-from kubelab.views.core.topic import Topic
-from kubelab.views.core.workload_colors import get_workload_colors
+from kubelab.views.core.drawing.evidence import Fact, cite_object, compute, constant
+from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
+from kubelab.views.core.drawing.workload_colors import get_workload_colors
+from kubelab.views.core.inspection.topic import Topic
 
 # The kinds that have a card even outside a story, in addition to those of the `ObjectTree`.
 EXTRA_KINDS = (

@@ -18,10 +18,10 @@ from kubelab.views.architecture_view.steps import is_write
 from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter
 from kubelab.views.architecture_view.store import get_pod_name
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.decisions import is_decision
-from kubelab.views.core.landing import DecisionEffects, are_alike
+from kubelab.views.core.frames.words import Table, Words, plural
+from kubelab.views.core.inspection.decisions import is_decision
+from kubelab.views.core.stepping.landing import DecisionEffects, are_alike
 from kubelab.views.core.view import View
-from kubelab.views.core.words import Table, Words, plural
 
 NODE_COLUMNS = (
     "node",

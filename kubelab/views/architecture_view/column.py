@@ -6,8 +6,8 @@ from functools import lru_cache
 
 from kubelab.views.architecture_view.cards import Card
 from kubelab.views.architecture_view.layout import Box
-from kubelab.views.core.fonts import clip_end, clip_text, measure_text, wrap_text
-from kubelab.views.core.marks import (
+from kubelab.views.core.drawing.fonts import clip_end, clip_text, measure_text, wrap_text
+from kubelab.views.core.drawing.marks import (
     CHANGED,
     GONE,
     MARK_INKS,
@@ -15,8 +15,8 @@ from kubelab.views.core.marks import (
     draw_marked_box,
     measure_badge,
 )
-from kubelab.views.core.picture import GROUND, Picture, draw_path, draw_text
-from kubelab.views.core.shapes import draw_disc, draw_workload_stripe
+from kubelab.views.core.drawing.picture import GROUND, Picture, draw_path, draw_text
+from kubelab.views.core.drawing.shapes import draw_disc, draw_workload_stripe
 
 TITLE_HEIGHT, LINE_HEIGHT, MAX_LINES = 21, 14, 3
 INDENT, INSET, MAX_DEPTH = 12, 8, 2

@@ -16,9 +16,9 @@ from kubelab.views.architecture_view.store import (
     summarize_object,
 )
 from kubelab.views.architecture_view.story_state import StoryState
-from kubelab.views.core.evidence import Fact, cite_object, compute, constant
-from kubelab.views.core.topic import Topic
-from kubelab.views.core.workload_colors import WorkloadColors
+from kubelab.views.core.drawing.evidence import Fact, cite_object, compute, constant
+from kubelab.views.core.drawing.workload_colors import WorkloadColors
+from kubelab.views.core.inspection.topic import Topic
 
 # With more workloads than this, the card counts them while all are ready.
 MAX_NAMED = 3

@@ -16,14 +16,14 @@ from kubelab.views.architecture_view.pieces import (
     get_state,
     is_lit,
 )
-from kubelab.views.core import diagram
-from kubelab.views.core.diagram import draw_card, draw_label, draw_verdict, get_deep_shade
-from kubelab.views.core.evidence import Fact, compute, constant
-from kubelab.views.core.fonts import clip_end, measure_text
-from kubelab.views.core.marks import REFUSED, draw_badge, measure_badge
-from kubelab.views.core.palette import get_actor
-from kubelab.views.core.picture import GROUND, Picture, draw_rect, draw_text
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing import diagram
+from kubelab.views.core.drawing.diagram import draw_card, draw_label, draw_verdict, get_deep_shade
+from kubelab.views.core.drawing.evidence import Fact, compute, constant
+from kubelab.views.core.drawing.fonts import clip_end, measure_text
+from kubelab.views.core.drawing.marks import REFUSED, draw_badge, measure_badge
+from kubelab.views.core.drawing.palette import get_actor
+from kubelab.views.core.drawing.picture import GROUND, Picture, draw_rect, draw_text
+from kubelab.views.core.frames.words import plural
 
 TITLES = {
     "controller-manager": "Controller manager",

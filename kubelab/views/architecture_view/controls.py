@@ -14,7 +14,7 @@ from kubelab.views.architecture_view.service_row import rank_services
 from kubelab.views.core.controls import additions, objects
 from kubelab.views.core.controls.control import Control, join_command, make_menu
 from kubelab.views.core.controls.traffic import list_running_loads
-from kubelab.views.core.descriptions import describe_component
+from kubelab.views.core.inspection.descriptions import describe_component
 from kubelab.views.core.view import View
 from kubelab.views.etcd_members import Members
 

@@ -13,13 +13,20 @@ from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import LANE, MAX_DETAILED_NODES, Box, Layout
 from kubelab.views.architecture_view.nodes import draw_nodes
 from kubelab.views.architecture_view.steps import Hop
-from kubelab.views.core import diagram
-from kubelab.views.core.diagram import Point, draw_verdict, get_deep_shade
-from kubelab.views.core.evidence import constant
-from kubelab.views.core.fonts import clip_end, clip_text, measure_text
-from kubelab.views.core.marks import CHANGED, MARK_INKS, draw_badge, measure_badge
-from kubelab.views.core.palette import get_actor
-from kubelab.views.core.picture import GROUND, Picture, Piece, draw_path, draw_rect, draw_text
+from kubelab.views.core.drawing import diagram
+from kubelab.views.core.drawing.diagram import Point, draw_verdict, get_deep_shade
+from kubelab.views.core.drawing.evidence import constant
+from kubelab.views.core.drawing.fonts import clip_end, clip_text, measure_text
+from kubelab.views.core.drawing.marks import CHANGED, MARK_INKS, draw_badge, measure_badge
+from kubelab.views.core.drawing.palette import get_actor
+from kubelab.views.core.drawing.picture import (
+    GROUND,
+    Picture,
+    Piece,
+    draw_path,
+    draw_rect,
+    draw_text,
+)
 
 MIN_LABEL_WIDTH = 40
 MAX_CAPTION_LENGTH = 160

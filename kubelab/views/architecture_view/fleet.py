@@ -10,10 +10,10 @@ from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box, fit_grid, split_row
 from kubelab.views.architecture_view.nodes import label_node
 from kubelab.views.architecture_view.pieces import choose_wording
-from kubelab.views.core.diagram import draw_panel, draw_verdict, get_deep_shade
-from kubelab.views.core.evidence import compute, constant
-from kubelab.views.core.picture import GROUND, Picture, draw_path, draw_text, format_number
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.diagram import draw_panel, draw_verdict, get_deep_shade
+from kubelab.views.core.drawing.evidence import compute, constant
+from kubelab.views.core.drawing.picture import GROUND, Picture, draw_path, draw_text, format_number
+from kubelab.views.core.frames.words import plural
 
 # Beyond this many nodes, a zone is a single piece, so that the page stays small.
 MAX_TILE_PIECES = 120

@@ -32,13 +32,13 @@ from kubelab.views.architecture_view.story_state import (
     get_setup_end,
 )
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.decisions import is_refusal
 from kubelab.views.core.desk import get_desk
-from kubelab.views.core.etcd_journal import get_key_of
-from kubelab.views.core.evidence import Fact, cite, cite_object, compute
-from kubelab.views.core.stand_ins import get_stand_in_names
-from kubelab.views.core.topic import Topic
-from kubelab.views.core.workload_colors import get_workload_colors
+from kubelab.views.core.drawing.evidence import Fact, cite, cite_object, compute
+from kubelab.views.core.drawing.stand_ins import get_stand_in_names
+from kubelab.views.core.drawing.workload_colors import get_workload_colors
+from kubelab.views.core.inspection.decisions import is_refusal
+from kubelab.views.core.inspection.etcd_journal import get_key_of
+from kubelab.views.core.inspection.topic import Topic
 
 Frame = dict[str, Any]
 

@@ -11,9 +11,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from math import ceil
 
-from kubelab.views.core.diagram import Point
-from kubelab.views.core.fonts import measure_text
-from kubelab.views.core.picture import HEIGHT, STACK_BELOW
+from kubelab.views.core.drawing.diagram import Point
+from kubelab.views.core.drawing.fonts import measure_text
+from kubelab.views.core.drawing.picture import HEIGHT, STACK_BELOW
 
 # A larger cluster shows one node in detail, and all nodes as tiles.
 MAX_DETAILED_NODES = 8

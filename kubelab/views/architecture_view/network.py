@@ -13,14 +13,14 @@ from kubelab.views.architecture_view.layout import GAP, Box, Layout
 from kubelab.views.architecture_view.pieces import choose_wording, get_acts, get_state
 from kubelab.views.architecture_view.pods import Ports, get_pod_key
 from kubelab.views.architecture_view.traffic import DNS_SERVICE, Clients, Service, is_addressed
-from kubelab.views.core import diagram
-from kubelab.views.core.diagram import Point, draw_card, draw_label, draw_verdict
-from kubelab.views.core.evidence import Fact, constant
-from kubelab.views.core.fonts import clip_text, measure_text
-from kubelab.views.core.marks import GONE, draw_badge
-from kubelab.views.core.picture import LINES, Picture, draw_path, draw_text
-from kubelab.views.core.shapes import draw_service_outline
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing import diagram
+from kubelab.views.core.drawing.diagram import Point, draw_card, draw_label, draw_verdict
+from kubelab.views.core.drawing.evidence import Fact, constant
+from kubelab.views.core.drawing.fonts import clip_text, measure_text
+from kubelab.views.core.drawing.marks import GONE, draw_badge
+from kubelab.views.core.drawing.picture import LINES, Picture, draw_path, draw_text
+from kubelab.views.core.drawing.shapes import draw_service_outline
+from kubelab.views.core.frames.words import plural
 
 CLIENTS_WIDTH, REQUEST_WIDTH, INTERNET_WIDTH = 130, 54, 76
 # The width that the Service in focus keeps for itself, and that of the link to the others.

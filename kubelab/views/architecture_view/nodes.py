@@ -16,12 +16,12 @@ from kubelab.views.architecture_view.pieces import (
     get_state,
     is_lit,
 )
-from kubelab.views.core.diagram import draw_card, draw_label, draw_meter, get_deep_shade
-from kubelab.views.core.evidence import constant
-from kubelab.views.core.fonts import measure_text, shorten_host_name
-from kubelab.views.core.palette import get_actor
-from kubelab.views.core.picture import GROUND, Picture, draw_rect, draw_text
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.diagram import draw_card, draw_label, draw_meter, get_deep_shade
+from kubelab.views.core.drawing.evidence import constant
+from kubelab.views.core.drawing.fonts import measure_text, shorten_host_name
+from kubelab.views.core.drawing.palette import get_actor
+from kubelab.views.core.drawing.picture import GROUND, Picture, draw_rect, draw_text
+from kubelab.views.core.frames.words import plural
 
 NODE_PARTS = ("kubelet", "runtime", "kube-proxy")
 # The other names in the trace that a node stands for.

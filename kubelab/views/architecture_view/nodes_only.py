@@ -9,10 +9,10 @@ from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES, Box, spli
 from kubelab.views.architecture_view.nodes import label_node, list_notes, list_own_pods
 from kubelab.views.architecture_view.pieces import choose_wording, draw_outline
 from kubelab.views.architecture_view.pod_rows import Relevance
-from kubelab.views.core.diagram import draw_card, draw_label
-from kubelab.views.core.fonts import shorten_host_name
-from kubelab.views.core.marks import GONE
-from kubelab.views.core.picture import GROUND, Picture, draw_rect, draw_text
+from kubelab.views.core.drawing.diagram import draw_card, draw_label
+from kubelab.views.core.drawing.fonts import shorten_host_name
+from kubelab.views.core.drawing.marks import GONE
+from kubelab.views.core.drawing.picture import GROUND, Picture, draw_rect, draw_text
 
 HEIGHT, TITLE_HEIGHT, NOTE_HEIGHT = 104, 25, 14
 

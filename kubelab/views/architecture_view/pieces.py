@@ -6,10 +6,10 @@ from collections.abc import Iterable, Sequence
 
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box
-from kubelab.views.core.evidence import Fact
-from kubelab.views.core.fonts import clip_text, measure_text
-from kubelab.views.core.palette import get_actor
-from kubelab.views.core.picture import THINGS, Picture, draw_rect
+from kubelab.views.core.drawing.evidence import Fact
+from kubelab.views.core.drawing.fonts import clip_text, measure_text
+from kubelab.views.core.drawing.palette import get_actor
+from kubelab.views.core.drawing.picture import THINGS, Picture, draw_rect
 
 
 def is_lit(data: Frame, names: Iterable[str]) -> bool:

@@ -12,9 +12,9 @@ from kubelab.views.architecture_view.card_text import format_value, name_images
 from kubelab.views.architecture_view.pod_rows import PodRow, Relevance, build_pod_row, name_pods
 from kubelab.views.architecture_view.store import ObjectTree
 from kubelab.views.architecture_view.story_state import StoryState, read_subject
-from kubelab.views.core.marks import CHANGED, GONE, NEW
-from kubelab.views.core.topic import Topic
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
+from kubelab.views.core.frames.words import plural
+from kubelab.views.core.inspection.topic import Topic
 
 REVISION = "deployment.kubernetes.io/revision"
 # How a container's `env` and `envFrom` refer to each kind of settings.

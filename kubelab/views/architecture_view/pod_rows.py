@@ -11,10 +11,10 @@ from kubelab.api.status_conditions import get_condition
 from kubelab.explain.outages import Outages
 from kubelab.sim.kernel import World
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
-from kubelab.views.core.evidence import cite_object
-from kubelab.views.core.fonts import get_workload_name
-from kubelab.views.core.topic import get_app
-from kubelab.views.core.workload_colors import WorkloadColors
+from kubelab.views.core.drawing.evidence import cite_object
+from kubelab.views.core.drawing.fonts import get_workload_name
+from kubelab.views.core.drawing.workload_colors import WorkloadColors
+from kubelab.views.core.inspection.topic import get_app
 
 PodRow = dict[str, Any]
 

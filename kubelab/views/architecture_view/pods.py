@@ -17,10 +17,10 @@ from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box, fit_grid
 from kubelab.views.architecture_view.pieces import choose_wording, get_acts, is_lit
 from kubelab.views.architecture_view.pod_rows import TAIL_LENGTH, Relevance
-from kubelab.views.core.diagram import Point, draw_heptagon, fits_heptagon
-from kubelab.views.core.evidence import cite_name, compute, constant
-from kubelab.views.core.fonts import GENERATED_SUFFIX, clip_end, measure_text
-from kubelab.views.core.marks import (
+from kubelab.views.core.drawing.diagram import Point, draw_heptagon, fits_heptagon
+from kubelab.views.core.drawing.evidence import cite_name, compute, constant
+from kubelab.views.core.drawing.fonts import GENERATED_SUFFIX, clip_end, measure_text
+from kubelab.views.core.drawing.marks import (
     CHANGED,
     GONE,
     MARK_INKS,
@@ -28,8 +28,8 @@ from kubelab.views.core.marks import (
     draw_small_mark,
     measure_badge,
 )
-from kubelab.views.core.picture import Picture, draw_rect, draw_text, translate_markup
-from kubelab.views.core.shapes import draw_pod, get_pod_symbol
+from kubelab.views.core.drawing.picture import Picture, draw_rect, draw_text, translate_markup
+from kubelab.views.core.drawing.shapes import draw_pod, get_pod_symbol
 
 LARGE_RADIUS, SYSTEM_RADIUS = 20, 8
 # The range of widths of a large pod with its captions, and the height of a pod in a list.

@@ -27,10 +27,10 @@ from kubelab.explain.writers import (
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.links import get_role
 from kubelab.sim.trace import Trace
-from kubelab.views.core.decisions import is_decision, is_refusal
-from kubelab.views.core.evidence import Fact, cite
-from kubelab.views.core.landing import find_decision_for_write
-from kubelab.views.core.stop_filter import StatefulFilter
+from kubelab.views.core.drawing.evidence import Fact, cite
+from kubelab.views.core.inspection.decisions import is_decision, is_refusal
+from kubelab.views.core.stepping.landing import find_decision_for_write
+from kubelab.views.core.stepping.stop_filter import StatefulFilter
 
 BACKGROUND_KINDS = ("Lease", "Event")
 BACKGROUND_KEYS = ("/registry/leases/", "/registry/events/", "/registry/masterleases/", "compact_")

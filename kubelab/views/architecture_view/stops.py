@@ -13,9 +13,9 @@ from kubelab.explain.actions import is_user_action
 from kubelab.explain.outages import list_stopped_components
 from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
-from kubelab.views.core.decisions import is_decision
-from kubelab.views.core.landing import NODE_GROUPING_WINDOW_NS, are_alike
-from kubelab.views.core.stop_filter import StatefulFilter
+from kubelab.views.core.inspection.decisions import is_decision
+from kubelab.views.core.stepping.landing import NODE_GROUPING_WINDOW_NS, are_alike
+from kubelab.views.core.stepping.stop_filter import StatefulFilter
 
 # The view never stops at heartbeats, Events or reads.
 NOISE = ("/registry/leases/", "/registry/events/", "compact_rev_key", "/registry/masterleases/")

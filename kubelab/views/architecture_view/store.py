@@ -18,11 +18,11 @@ from kubelab.sim.trace import Trace
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.architecture_view.pod_rows import get_pod_state
 from kubelab.views.architecture_view.steps import is_write
-from kubelab.views.core.evidence import Fact, cite, cite_object, compute, count_events
-from kubelab.views.core.facts import list_other_owners
-from kubelab.views.core.palette import SYSTEM_TONE
-from kubelab.views.core.words import plural
-from kubelab.views.core.workload_colors import WorkloadColors
+from kubelab.views.core.drawing.evidence import Fact, cite, cite_object, compute, count_events
+from kubelab.views.core.drawing.palette import SYSTEM_TONE
+from kubelab.views.core.drawing.workload_colors import WorkloadColors
+from kubelab.views.core.frames.words import plural
+from kubelab.views.core.inspection.facts import list_other_owners
 
 # An owner lists this many of its objects and counts the rest, so that other owners stay in reach.
 MAX_CHILDREN = 30

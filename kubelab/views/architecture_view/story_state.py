@@ -22,7 +22,7 @@ from kubelab.sim.reasons import Subject
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
-from kubelab.views.core.marks import CHANGED, GONE, NEW
+from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
 
 Objects = dict[Subject, Obj]
 

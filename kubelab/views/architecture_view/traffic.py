@@ -17,7 +17,7 @@ from kubelab.explain.problems import Problem
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.trace import Trace
 from kubelab.views.architecture_view.story_state import StoryState
-from kubelab.views.core.evidence import Fact, cite, cite_object, compute
+from kubelab.views.core.drawing.evidence import Fact, cite, cite_object, compute
 
 # A request stays visible for this long after it has finished.
 WINDOW_NS = 2 * SECOND

@@ -13,11 +13,11 @@ from kubelab.views.architecture_view.fleet import place_tiles
 from kubelab.views.architecture_view.frame import Frame, build_frame, get_in_transit_frame
 from kubelab.views.architecture_view.nodes_only import draw_nodes_only
 from kubelab.views.architecture_view.steps import build_step_filter
-from kubelab.views.core.etcd_journal import get_key_of, get_prefix_of_kind
+from kubelab.views.core.drawing.picture import Picture
+from kubelab.views.core.frames.words import Table, Words, plural
+from kubelab.views.core.inspection.etcd_journal import get_key_of, get_prefix_of_kind
 from kubelab.views.core.kind import Side
-from kubelab.views.core.picture import Picture
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, plural
 
 
 def architecture(

@@ -12,11 +12,11 @@ from typing import Any
 
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.control_plane.controllers.narrator import format_controller_subject
-from kubelab.views.core import diagram
-from kubelab.views.core.diagram import draw_card, draw_label
-from kubelab.views.core.evidence import cite_name, compute, constant, count_rest
-from kubelab.views.core.fonts import measure_text
-from kubelab.views.core.picture import HEIGHT, LINES, STACK_BELOW, Picture
+from kubelab.views.core.drawing import diagram
+from kubelab.views.core.drawing.diagram import draw_card, draw_label
+from kubelab.views.core.drawing.evidence import cite_name, compute, constant, count_rest
+from kubelab.views.core.drawing.fonts import measure_text
+from kubelab.views.core.drawing.picture import HEIGHT, LINES, STACK_BELOW, Picture
 
 Row = dict[str, Any]
 

@@ -19,7 +19,7 @@ from kubelab.api.objects import get
 from kubelab.explain.index import index_of
 from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
-from kubelab.views.core.causes import format_elapsed
+from kubelab.views.core.inspection.causes import format_elapsed
 
 MANAGER = "controller-manager"
 # Each controller that is created with `c.operator` runs as a separate component.

@@ -31,8 +31,7 @@ from kubelab.views.controllers_view.loops import (
 )
 from kubelab.views.core.arguments import Misuse, require_cluster
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.decisions import describe_action
-from kubelab.views.core.evidence import (
+from kubelab.views.core.drawing.evidence import (
     Fact,
     cite,
     cite_fields,
@@ -41,9 +40,10 @@ from kubelab.views.core.evidence import (
     compute,
     count_events,
 )
+from kubelab.views.core.drawing.workload_colors import get_workload_tone
+from kubelab.views.core.frames.words import Table, Words, plural
+from kubelab.views.core.inspection.decisions import describe_action
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, plural
-from kubelab.views.core.workload_colors import get_workload_tone
 
 # The maximum number of controllers in a frame.
 MAX_CONTROLLERS = 9

@@ -23,7 +23,7 @@ from kubelab.sim.scans import Scan, resume_scan
 from kubelab.sim.trace import Trace
 
 if TYPE_CHECKING:
-    from kubelab.views.core.stages import Stages
+    from kubelab.views.core.stepping.stages import Stages
 
 # The garbage collector is paused while scanning more than this many events.
 GC_PAUSE_THRESHOLD = 10_000

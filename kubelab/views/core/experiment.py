@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Protocol
 
 from kubelab.api.objects import Obj
-from kubelab.views.core import header, headline
 from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.frames import header, headline
+from kubelab.views.core.frames.words import Words
 from kubelab.views.core.kind import BY_CHAPTER
-from kubelab.views.core.words import Words
 
 if TYPE_CHECKING:
     from kubelab.views.core.controls.cell import Passage

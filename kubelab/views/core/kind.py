@@ -16,8 +16,8 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.picture import Picture
-from kubelab.views.core.words import Words
+from kubelab.views.core.drawing.picture import Picture
+from kubelab.views.core.frames.words import Words
 
 if TYPE_CHECKING:
     from kubelab.api.clusterlike import ClusterLike
@@ -25,9 +25,9 @@ if TYPE_CHECKING:
     from kubelab.explain.chapter import Chapter
     from kubelab.explain.story import Story
     from kubelab.views.core.controls.control import Control
+    from kubelab.views.core.drawing.sweep import Sweep
     from kubelab.views.core.quiz import Quiz
-    from kubelab.views.core.stages import Stages
-    from kubelab.views.core.sweep import Sweep
+    from kubelab.views.core.stepping.stages import Stages
     from kubelab.views.core.view import View
 
 DETAIL_LEVELS = ("message", "decision", "outcome")

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING, Any, cast
 
 if TYPE_CHECKING:
     from kubelab.views.core.controls.control import Control
-    from kubelab.views.core.task_pane import TaskPane
     from kubelab.views.core.view import View
+    from kubelab.views.core.widgets.task_pane import TaskPane
 
 
 class Nesting:

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.views.core.arguments import Misuse
-from kubelab.views.core.palette import get_label
+from kubelab.views.core.drawing.palette import get_label
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View

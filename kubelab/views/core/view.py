@@ -21,7 +21,6 @@ from kubelab.sim.arguments import validate_number
 from kubelab.sim.kernel import Event
 from kubelab.sim.public import PublicApi
 from kubelab.sim.results import Text
-from kubelab.views.core import causes, header, still
 from kubelab.views.core.arguments import (
     Misuse,
     require_cluster,
@@ -34,7 +33,14 @@ from kubelab.views.core.controls.control import Control, Refused, Value
 from kubelab.views.core.controls.journal import get_journal, get_terminal, run_command
 from kubelab.views.core.cursor import Cursor, Stops
 from kubelab.views.core.desk import get_desk, lock_of
+from kubelab.views.core.drawing.picture import WIDTH, Picture
+from kubelab.views.core.drawing.workload_colors import inherit_colors
 from kubelab.views.core.experiment import get_open_experiment
+from kubelab.views.core.exports import still
+from kubelab.views.core.frames import header
+from kubelab.views.core.frames.rendering import Renderer
+from kubelab.views.core.frames.words import Words
+from kubelab.views.core.inspection import causes
 from kubelab.views.core.kind import (
     BY_CHAPTER,
     DETAIL_LEVELS,
@@ -43,15 +49,11 @@ from kubelab.views.core.kind import (
     get_detail_levels,
 )
 from kubelab.views.core.nesting import Nesting
-from kubelab.views.core.picture import WIDTH, Picture
 from kubelab.views.core.quiz import CHOOSE, NEXT_ACTOR_QUIZ, QuizSession
-from kubelab.views.core.rendering import Renderer
 from kubelab.views.core.stepping import cursors, moves, playback
 from kubelab.views.core.stepping.player import Player
 from kubelab.views.core.stepping.position import Position
 from kubelab.views.core.stepping.results import Arrival
-from kubelab.views.core.words import Words
-from kubelab.views.core.workload_colors import inherit_colors
 
 __all__ = ["DETAIL_LEVELS", "Kind", "View"]
 
@@ -814,7 +816,7 @@ class View(Nesting, PublicApi):
             >>> views.architecture(c).select("Node", "node-1").widget.selection  # doctest: +SKIP
             ('Node', 'node-1')
         """
-        from kubelab.views.core import widget as live
+        from kubelab.views.core.widgets import widget as live
 
         return live.embed(self)
 
@@ -827,7 +829,7 @@ class View(Nesting, PublicApi):
         Example:
             >>> views.cluster(c).dock()  # doctest: +SKIP
         """
-        from kubelab.views.core import widget as live
+        from kubelab.views.core.widgets import widget as live
 
         live.dock(self)
         return self
@@ -836,7 +838,7 @@ class View(Nesting, PublicApi):
         if os.environ.get("KUBELAB_STILL"):
             self.prepare_display()
             return still.render_bundle(self.innermost.state())
-        from kubelab.views.core import widget as live
+        from kubelab.views.core.widgets import widget as live
 
         return live.show(self)
 

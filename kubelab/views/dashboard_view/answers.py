@@ -24,9 +24,9 @@ from kubelab.sim.reasons import Subject
 from kubelab.views.controllers_view.view import KIND as CONTROLLERS
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
-from kubelab.views.core.etcd_journal import get_journal
+from kubelab.views.core.inspection.etcd_journal import get_journal
+from kubelab.views.core.inspection.topic import Topic
 from kubelab.views.core.kind import Kind
-from kubelab.views.core.topic import Topic
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view.reasons import KIND as REASONS
 from kubelab.views.etcd_view.story_keys import Opened, is_outside_story

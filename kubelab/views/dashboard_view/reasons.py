@@ -15,13 +15,13 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.outages import list_faults_until
 from kubelab.sim.kernel import Event
 from kubelab.views.architecture_view.stops import is_stop
-from kubelab.views.core.causes import format_elapsed
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.diagram import draw_card, draw_heading, draw_paragraph
-from kubelab.views.core.palette import get_actor, get_label
-from kubelab.views.core.picture import HEIGHT, STACK_BELOW, Picture
+from kubelab.views.core.drawing.diagram import draw_card, draw_heading, draw_paragraph
+from kubelab.views.core.drawing.palette import get_actor, get_label
+from kubelab.views.core.drawing.picture import HEIGHT, STACK_BELOW, Picture
+from kubelab.views.core.frames.words import Table, Words
+from kubelab.views.core.inspection.causes import format_elapsed
 from kubelab.views.core.view import Kind
-from kubelab.views.core.words import Table, Words
 
 MAX_EVENTS = 5
 

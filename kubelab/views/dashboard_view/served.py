@@ -17,13 +17,13 @@ from kubelab.api.clusterlike import ClusterLike, TerminalLike
 from kubelab.explain.story import get_story
 from kubelab.sim.interrupts import cancel_when
 from kubelab.sim.kernel import SECOND
-from kubelab.views.core import page
-from kubelab.views.core.bundling import bundle_module
 from kubelab.views.core.controls.journal import OPEN_REMOTE_TERMINAL
 from kubelab.views.core.desk import PRIVATE_DESKS
+from kubelab.views.core.drawing.palette import DARK, LIGHT
 from kubelab.views.core.errors import describe_internal_error
-from kubelab.views.core.palette import DARK, LIGHT
-from kubelab.views.core.widget import LiveView
+from kubelab.views.core.widgets import page
+from kubelab.views.core.widgets.bundling import bundle_module
+from kubelab.views.core.widgets.widget import LiveView
 from kubelab.views.dashboard_view.view import dashboard
 
 # Real clients have seen what `rewind` would discard. The others are for notebooks and old links.

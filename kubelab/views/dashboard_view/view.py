@@ -21,8 +21,8 @@ from kubelab.views.core.controls.control import Control, Value
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk, lock_of
-from kubelab.views.core.landing import are_alike
-from kubelab.views.core.picture import Picture
+from kubelab.views.core.drawing.picture import Picture
+from kubelab.views.core.stepping.landing import are_alike
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view import questions
 from kubelab.views.dashboard_view.attention import list_problems

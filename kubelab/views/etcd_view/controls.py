@@ -23,9 +23,9 @@ from kubelab.views.core.controls.control import (
 )
 from kubelab.views.core.controls.dispatch import show_action
 from kubelab.views.core.controls.objects import add_prefix, list_repairs
-from kubelab.views.core.etcd_journal import USER_CLIENT, get_journal, is_visible
-from kubelab.views.core.fonts import measure_text
-from kubelab.views.core.picture import STACK_BELOW
+from kubelab.views.core.drawing.fonts import measure_text
+from kubelab.views.core.drawing.picture import STACK_BELOW
+from kubelab.views.core.inspection.etcd_journal import USER_CLIENT, get_journal, is_visible
 from kubelab.views.core.view import View
 from kubelab.views.etcd_members import ANY_MEMBER, COLORS, DEMO_KEY, ELECTION_SECONDS, Members
 from kubelab.views.etcd_view.drawing import describe_scope

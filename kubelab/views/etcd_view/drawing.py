@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import Any, cast
 
-from kubelab.views.core.diagram import (
+from kubelab.views.core.drawing.diagram import (
     Point,
     build_route_path,
     draw_arrowhead,
@@ -17,10 +17,16 @@ from kubelab.views.core.diagram import (
     get_deep_shade,
     get_tint,
 )
-from kubelab.views.core.evidence import Fact, constant
-from kubelab.views.core.fonts import clip_end, clip_text, measure_text, shorten_name
-from kubelab.views.core.marks import NEW, REFUSED, draw_badge, draw_small_mark, measure_badge
-from kubelab.views.core.picture import (
+from kubelab.views.core.drawing.evidence import Fact, constant
+from kubelab.views.core.drawing.fonts import clip_end, clip_text, measure_text, shorten_name
+from kubelab.views.core.drawing.marks import (
+    NEW,
+    REFUSED,
+    draw_badge,
+    draw_small_mark,
+    measure_badge,
+)
+from kubelab.views.core.drawing.picture import (
     GROUND,
     HEIGHT,
     LINES,
@@ -32,8 +38,8 @@ from kubelab.views.core.picture import (
     draw_text,
     translate_markup,
 )
-from kubelab.views.core.scrolling import add_scrolling_list
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.scrolling import add_scrolling_list
+from kubelab.views.core.frames.words import plural
 from kubelab.views.etcd_view.browsing import BACK, ROUTINE
 from kubelab.views.etcd_view.grid import (
     GAP,

@@ -11,7 +11,7 @@ from kubelab.explain.cut import Cut
 from kubelab.explain.endings.record import Fate
 from kubelab.explain.endings.wording import describe_etcd
 from kubelab.sim.plurals import format_count, join_names
-from kubelab.views.core.etcd_journal import Entry, Journal, get_journal, is_visible
+from kubelab.views.core.inspection.etcd_journal import Entry, Journal, get_journal, is_visible
 from kubelab.views.etcd_view.ownership import narrow_options
 from kubelab.views.etcd_view.story_keys import StoryKeys
 from kubelab.views.etcd_view.summaries import ALLOCATION_KEYS, find_actor, summarize_write

@@ -6,8 +6,14 @@ import json
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple, TypedDict
 
-from kubelab.views.core.changes import BOOKKEEPING, IDENTITY_FIELDS, Change, decode_value, name_item
-from kubelab.views.core.evidence import Fact, cite_key
+from kubelab.views.core.drawing.evidence import Fact, cite_key
+from kubelab.views.core.inspection.changes import (
+    BOOKKEEPING,
+    IDENTITY_FIELDS,
+    Change,
+    decode_value,
+    name_item,
+)
 
 MAX_FIELDS = 12
 # Among all the fields of an object, these say the most about it.

@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
 from kubelab.sim.plurals import pluralize
-from kubelab.views.core.etcd_journal import Journal
-from kubelab.views.core.marks import GONE, NEW
+from kubelab.views.core.drawing.marks import GONE, NEW
+from kubelab.views.core.inspection.etcd_journal import Journal
 
 MAX_ROWS = 8
 # An open fold lists this many keys, and has another fold for the rest.

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from itertools import accumulate
 
-from kubelab.views.core.fonts import measure_text
-from kubelab.views.core.picture import STACK_BELOW
-from kubelab.views.core.scrolling import count_visible_rows
+from kubelab.views.core.drawing.fonts import measure_text
+from kubelab.views.core.drawing.picture import STACK_BELOW
+from kubelab.views.core.drawing.scrolling import count_visible_rows
 from kubelab.views.etcd_view.folding import MAX_ROWS
 from kubelab.views.etcd_view.history import Cell, Column, History
 

@@ -13,10 +13,10 @@ from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.cut import Cut
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.sim.plurals import format_count
-from kubelab.views.core import scrolling
-from kubelab.views.core.etcd_journal import NOISE, Entry, get_key_of, is_visible
-from kubelab.views.core.marks import CHANGED, GONE, NEW
-from kubelab.views.core.palette import get_actor
+from kubelab.views.core.drawing import scrolling
+from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
+from kubelab.views.core.drawing.palette import get_actor
+from kubelab.views.core.inspection.etcd_journal import NOISE, Entry, get_key_of, is_visible
 from kubelab.views.etcd_view.browsing import KEY_HISTORY, ROUTINE, Browsing
 from kubelab.views.etcd_view.folding import Group, fold_keys
 from kubelab.views.etcd_view.story_keys import StoryKeys, rank_key

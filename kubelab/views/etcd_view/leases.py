@@ -6,8 +6,8 @@ from bisect import bisect_right
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.views.core.etcd_journal import get_journal
-from kubelab.views.core.evidence import Fact, cite, compute, constant
+from kubelab.views.core.drawing.evidence import Fact, cite, compute, constant
+from kubelab.views.core.inspection.etcd_journal import get_journal
 
 
 def _find_last_event(cluster: ClusterLike, events: list[int], until: int) -> Event | None:

@@ -17,11 +17,19 @@ from kubelab.explain.past import read_key_at
 from kubelab.explain.story import get_story
 from kubelab.explain.writers import get_author, get_request
 from kubelab.sim.kernel import Event
-from kubelab.views.core import scrolling
-from kubelab.views.core.changes import diff_keys
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
-from kubelab.views.core.etcd_journal import (
+from kubelab.views.core.drawing import scrolling
+from kubelab.views.core.drawing.evidence import (
+    cite,
+    cite_key,
+    cite_revision,
+    compute,
+)
+from kubelab.views.core.drawing.marks import GONE, REFUSED
+from kubelab.views.core.drawing.stand_ins import get_stand_in_name
+from kubelab.views.core.inspection.changes import diff_keys
+from kubelab.views.core.inspection.etcd_journal import (
     NOISE,
     Entry,
     Journal,
@@ -31,14 +39,6 @@ from kubelab.views.core.etcd_journal import (
     is_expired_watch,
     is_visible,
 )
-from kubelab.views.core.evidence import (
-    cite,
-    cite_key,
-    cite_revision,
-    compute,
-)
-from kubelab.views.core.marks import GONE, REFUSED
-from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.etcd_view.browsing import get_browsing
 from kubelab.views.etcd_view.endings import describe_race, name_key
 from kubelab.views.etcd_view.history import HistoryBuilder, Write

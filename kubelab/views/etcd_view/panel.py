@@ -7,18 +7,25 @@ from collections.abc import Sequence
 from typing import Any, NamedTuple, cast
 
 from kubelab.explain.sentences import to_lower
-from kubelab.views.core.diagram import (
+from kubelab.views.core.drawing.diagram import (
     draw_label,
     draw_panel,
     draw_paragraph,
     draw_verdict,
     get_deep_shade,
 )
-from kubelab.views.core.evidence import Fact, constant
-from kubelab.views.core.fonts import clip_text, count_columns, measure_text, wrap_code
-from kubelab.views.core.picture import GROUND, HEIGHT, STACK_BELOW, Picture, draw_rect, draw_text
-from kubelab.views.core.scrolling import add_scrolling_list
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.evidence import Fact, constant
+from kubelab.views.core.drawing.fonts import clip_text, count_columns, measure_text, wrap_code
+from kubelab.views.core.drawing.picture import (
+    GROUND,
+    HEIGHT,
+    STACK_BELOW,
+    Picture,
+    draw_rect,
+    draw_text,
+)
+from kubelab.views.core.drawing.scrolling import add_scrolling_list
+from kubelab.views.core.frames.words import plural
 from kubelab.views.etcd_view.browsing import KEY_HISTORY, VALUE
 from kubelab.views.etcd_view.fields import ADDED, REMOVED, Field
 from kubelab.views.etcd_view.story_keys import Outcome

@@ -13,11 +13,16 @@ from kubelab.explain.cut import Cut
 from kubelab.explain.endings.record import Ending, Fate
 from kubelab.explain.past import read_key_at
 from kubelab.explain.story import get_story
-from kubelab.views.core.changes import diff_fields
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.etcd_journal import Entry, get_journal, get_kind_of_key, is_visible
-from kubelab.views.core.evidence import Fact, cite, cite_key, count_events
-from kubelab.views.core.marks import CHANGED, GONE, NEW
+from kubelab.views.core.drawing.evidence import Fact, cite, cite_key, count_events
+from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
+from kubelab.views.core.inspection.changes import diff_fields
+from kubelab.views.core.inspection.etcd_journal import (
+    Entry,
+    get_journal,
+    get_kind_of_key,
+    is_visible,
+)
 from kubelab.views.etcd_view.fields import Field, Version, describe_fields, rank_changes
 from kubelab.views.etcd_view.ownership import narrow_options
 from kubelab.views.etcd_view.summaries import find_actor

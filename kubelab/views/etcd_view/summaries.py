@@ -12,10 +12,10 @@ from kubelab.explain.past import read_key_at
 from kubelab.explain.writers import get_author, get_decision
 from kubelab.sim.links import get_role
 from kubelab.sim.plurals import format_count
-from kubelab.views.core.changes import Change, diff_fields
-from kubelab.views.core.etcd_journal import Entry, Journal
-from kubelab.views.core.evidence import OPERATIONS, read_field
-from kubelab.views.core.palette import get_label
+from kubelab.views.core.drawing.evidence import OPERATIONS, read_field
+from kubelab.views.core.drawing.palette import get_label
+from kubelab.views.core.inspection.changes import Change, diff_fields
+from kubelab.views.core.inspection.etcd_journal import Entry, Journal
 
 MAX_LENGTH = 40
 # The API server writes these on its own, when it allocates a Service's address and ports.

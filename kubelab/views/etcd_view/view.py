@@ -10,12 +10,12 @@ from kubelab.explain.story import get_story
 from kubelab.explain.writes import describe_woken
 from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import describe_component, format_subject
-from kubelab.views.core import health
 from kubelab.views.core.arguments import Misuse, require_cluster, require_string
-from kubelab.views.core.etcd_journal import get_journal, is_visible
-from kubelab.views.core.palette import get_actor
+from kubelab.views.core.drawing.palette import get_actor
+from kubelab.views.core.frames.words import Table, Words, plural
+from kubelab.views.core.inspection import health
+from kubelab.views.core.inspection.etcd_journal import get_journal, is_visible
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.entries import describe_key
 from kubelab.views.etcd_view import controls, drawing, model
 from kubelab.views.etcd_view.browsing import BACK, KEY_HISTORY, get_browsing

@@ -6,7 +6,7 @@ from typing import TypedDict
 
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.sim.plurals import format_count, join_names
-from kubelab.views.core.diagram import (
+from kubelab.views.core.drawing.diagram import (
     Point,
     add_arrow,
     draw_arrowhead,
@@ -14,10 +14,10 @@ from kubelab.views.core.diagram import (
     draw_label,
     get_deep_shade,
 )
-from kubelab.views.core.etcd_journal import USER_CLIENT
-from kubelab.views.core.evidence import Fact, constant
-from kubelab.views.core.fonts import measure_text
-from kubelab.views.core.picture import LINES, Picture, Piece, draw_line, draw_text
+from kubelab.views.core.drawing.evidence import Fact, constant
+from kubelab.views.core.drawing.fonts import measure_text
+from kubelab.views.core.drawing.picture import LINES, Picture, Piece, draw_line, draw_text
+from kubelab.views.core.inspection.etcd_journal import USER_CLIENT
 from kubelab.views.etcd_view.history import History
 
 CHIP_HEIGHT, ARROW_LENGTH = 18, 30

@@ -25,7 +25,9 @@ from kubelab.api.selectors import (
 from kubelab.explain.outages import list_stopped_components
 from kubelab.explain.past import find_object, read_key_at
 from kubelab.sim.plurals import join_names
-from kubelab.views.core.etcd_journal import (
+from kubelab.views.core.drawing.evidence import Fact, cite, compute, constant
+from kubelab.views.core.drawing.palette import get_actor, get_label
+from kubelab.views.core.inspection.etcd_journal import (
     TOO_OLD,
     USER_CLIENT,
     Journal,
@@ -33,8 +35,6 @@ from kubelab.views.core.etcd_journal import (
     get_kind_of_key,
     is_expired_watch,
 )
-from kubelab.views.core.evidence import Fact, cite, compute, constant
-from kubelab.views.core.palette import get_actor, get_label
 
 MAX_ROWS = 5
 REPLICA = re.compile(r"(apiserver|scheduler|controller-manager)(?:-(\d+))?")

@@ -8,12 +8,18 @@ from typing import TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.past import read_key_at
-from kubelab.views.core.diagram import draw_label, draw_panel
-from kubelab.views.core.evidence import cite_key, constant
-from kubelab.views.core.facts import format_yaml
-from kubelab.views.core.fonts import count_columns, wrap_code
-from kubelab.views.core.picture import GROUND, HEIGHT, STACK_BELOW, Picture, translate_markup
-from kubelab.views.core.scrolling import MAX_ROWS, add_scrolling_list
+from kubelab.views.core.drawing.diagram import draw_label, draw_panel
+from kubelab.views.core.drawing.evidence import cite_key, constant
+from kubelab.views.core.drawing.fonts import count_columns, wrap_code
+from kubelab.views.core.drawing.picture import (
+    GROUND,
+    HEIGHT,
+    STACK_BELOW,
+    Picture,
+    translate_markup,
+)
+from kubelab.views.core.drawing.scrolling import MAX_ROWS, add_scrolling_list
+from kubelab.views.core.inspection.facts import format_yaml
 from kubelab.views.etcd_view.fields import ADDED, REMOVED
 from kubelab.views.etcd_view.panel import LINE_HEIGHT, PADDING, add_footer, draw_diff_line
 from kubelab.views.etcd_view.yaml_diff import Line

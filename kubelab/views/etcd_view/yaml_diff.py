@@ -9,8 +9,8 @@ from difflib import SequenceMatcher
 from functools import lru_cache
 from typing import NamedTuple
 
-from kubelab.views.core.evidence import Fact, constant
-from kubelab.views.core.fonts import wrap_code
+from kubelab.views.core.drawing.evidence import Fact, constant
+from kubelab.views.core.drawing.fonts import wrap_code
 from kubelab.views.etcd_view.fields import ADDED, REMOVED, ROUTINE_FIELDS, Field, Level, is_item
 
 MAX_VALUE_LINES, MIN_COLUMNS = 3, 16

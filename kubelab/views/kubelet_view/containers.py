@@ -10,8 +10,8 @@ from kubelab.api.objects import Obj, get
 from kubelab.node.kubelet.pod.container_actions import is_sidecar
 from kubelab.sim.reasons import Hold
 from kubelab.sim.tree import EMPTY
-from kubelab.views.core.evidence import Fact, constant
-from kubelab.views.core.marks import CHANGED, GONE, NEW
+from kubelab.views.core.drawing.evidence import Fact, constant
+from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
 from kubelab.views.kubelet_view.life import ContainerRow, PodLifecycle, build_container_row
 
 # The lists of containers in a pod's spec, with the noun and the list of statuses for each.

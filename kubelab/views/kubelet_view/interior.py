@@ -13,7 +13,7 @@ from kubelab.api.objects import Obj, get
 from kubelab.explain.holds import describe_hold, get_reason, name_subject
 from kubelab.explain.sentences import to_upper
 from kubelab.sim.reasons import Hold
-from kubelab.views.core.marks import GONE, NEW, REFUSED
+from kubelab.views.core.drawing.marks import GONE, NEW, REFUSED
 from kubelab.views.kubelet_view.containers import Container, iter_containers
 from kubelab.views.kubelet_view.life import PodLifecycle
 from kubelab.views.kubelet_view.volumes import Volume, VolumeReader

@@ -14,7 +14,7 @@ from kubelab.api.status_conditions import get_condition, is_ready
 from kubelab.explain.event_reader import is_kill
 from kubelab.explain.writers import get_decision
 from kubelab.sim.kernel import Event
-from kubelab.views.core.evidence import Fact, cite, cite_fields, cite_object, compute
+from kubelab.views.core.drawing.evidence import Fact, cite, cite_fields, cite_object, compute
 
 STAGES = (
     "bound",

@@ -8,8 +8,8 @@ from kubelab.api.clusterlike import SnapshotLike
 from kubelab.api.objects import Obj, get, key_of
 from kubelab.explain.outages import Outages
 from kubelab.views.architecture_view.pod_rows import get_pod_state
-from kubelab.views.core.evidence import Fact, cite_object, compute, constant
-from kubelab.views.core.words import Table, Words, plural
+from kubelab.views.core.drawing.evidence import Fact, cite_object, compute, constant
+from kubelab.views.core.frames.words import Table, Words, plural
 
 # The states of a pod, from the most interesting to the least.
 INTEREST = {"failed": 0, "unknown": 1, "unreported": 1, "leaving": 2, "ready": 5, "stopped": 5}

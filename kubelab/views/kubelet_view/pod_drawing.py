@@ -5,12 +5,19 @@ from __future__ import annotations
 from collections.abc import Sequence
 from math import ceil
 
-from kubelab.views.core import diagram
-from kubelab.views.core.diagram import draw_label, draw_verdict
-from kubelab.views.core.evidence import constant
-from kubelab.views.core.fonts import measure_text
-from kubelab.views.core.marks import CHANGED, GONE, MARK_INKS, draw_badge, draw_marked_box
-from kubelab.views.core.picture import LINES, STACK_BELOW, Picture, Piece, draw_path, draw_rect
+from kubelab.views.core.drawing import diagram
+from kubelab.views.core.drawing.diagram import draw_label, draw_verdict
+from kubelab.views.core.drawing.evidence import constant
+from kubelab.views.core.drawing.fonts import measure_text
+from kubelab.views.core.drawing.marks import CHANGED, GONE, MARK_INKS, draw_badge, draw_marked_box
+from kubelab.views.core.drawing.picture import (
+    LINES,
+    STACK_BELOW,
+    Picture,
+    Piece,
+    draw_path,
+    draw_rect,
+)
 from kubelab.views.kubelet_view.containers import Container, Probe
 from kubelab.views.kubelet_view.interior import Interior
 from kubelab.views.kubelet_view.volumes import Volume

@@ -13,12 +13,12 @@ from typing import TYPE_CHECKING, Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import key_of
 from kubelab.node.runtime.cri.runtimes import RUNTIME_CLASSES
+from kubelab.views.comparing.sweeps import make_what_if_view
 from kubelab.views.core.arguments import Misuse, parse_pod_name
-from kubelab.views.core.causes import format_elapsed
 from kubelab.views.core.controls.control import Control, make_choice
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.inspection.causes import format_elapsed
 from kubelab.views.kubelet_view.strip import CHOICE_WIDTH, is_restored
-from kubelab.views.sweeps import make_what_if_view
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View

@@ -4,13 +4,26 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.views.core import diagram
 from kubelab.views.core.arguments import format_missing_pod
-from kubelab.views.core.diagram import draw_card, draw_label, draw_paragraph, draw_verdict, get_port
-from kubelab.views.core.evidence import compute, constant
-from kubelab.views.core.fonts import measure_text
-from kubelab.views.core.marks import CHANGED, GONE, MARK_INKS, REFUSED, draw_badge, draw_marked_box
-from kubelab.views.core.picture import (
+from kubelab.views.core.drawing import diagram
+from kubelab.views.core.drawing.diagram import (
+    draw_card,
+    draw_label,
+    draw_paragraph,
+    draw_verdict,
+    get_port,
+)
+from kubelab.views.core.drawing.evidence import compute, constant
+from kubelab.views.core.drawing.fonts import measure_text
+from kubelab.views.core.drawing.marks import (
+    CHANGED,
+    GONE,
+    MARK_INKS,
+    REFUSED,
+    draw_badge,
+    draw_marked_box,
+)
+from kubelab.views.core.drawing.picture import (
     GROUND,
     HEIGHT,
     LINES,
@@ -20,8 +33,8 @@ from kubelab.views.core.picture import (
     draw_rect,
     translate_markup,
 )
-from kubelab.views.core.shapes import draw_pod, get_pod_symbol
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.shapes import draw_pod, get_pod_symbol
+from kubelab.views.core.frames.words import plural
 from kubelab.views.kubelet_view.pod_drawing import add_interior
 
 Frame = dict[str, Any]

@@ -29,18 +29,18 @@ from kubelab.sim.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import EMPTY
 from kubelab.views.architecture_view.pod_rows import get_pod_state
-from kubelab.views.core import health
 from kubelab.views.core.arguments import find_similar_pods, resolve_pod_name
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor, get_time_ns
-from kubelab.views.core.decisions import is_decision
 from kubelab.views.core.desk import get_desk
-from kubelab.views.core.evidence import cite, cite_fields
-from kubelab.views.core.stand_ins import get_stand_in_name
-from kubelab.views.core.topic import Topic
+from kubelab.views.core.drawing.evidence import cite, cite_fields
+from kubelab.views.core.drawing.stand_ins import get_stand_in_name
+from kubelab.views.core.drawing.workload_colors import get_workload_colors
+from kubelab.views.core.frames.words import Table, Words, plural
+from kubelab.views.core.inspection import health
+from kubelab.views.core.inspection.decisions import is_decision
+from kubelab.views.core.inspection.topic import Topic
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, plural
-from kubelab.views.core.workload_colors import get_workload_colors
 from kubelab.views.kubelet_view import lives, station, strip
 from kubelab.views.kubelet_view.chapters import describe_pod, list_pod_chapters
 from kubelab.views.kubelet_view.containers import stop_container

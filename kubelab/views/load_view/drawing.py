@@ -8,11 +8,11 @@ from itertools import groupby
 from operator import itemgetter
 from typing import NamedTuple
 
-from kubelab.views.core import diagram
-from kubelab.views.core.diagram import draw_label, get_deep_shade, get_tint
-from kubelab.views.core.evidence import constant
-from kubelab.views.core.fonts import measure_text
-from kubelab.views.core.picture import (
+from kubelab.views.core.drawing import diagram
+from kubelab.views.core.drawing.diagram import draw_label, get_deep_shade, get_tint
+from kubelab.views.core.drawing.evidence import constant
+from kubelab.views.core.drawing.fonts import measure_text
+from kubelab.views.core.drawing.picture import (
     GROUND,
     LINES,
     STACK_BELOW,

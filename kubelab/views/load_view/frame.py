@@ -17,7 +17,7 @@ from kubelab.explain.index import Index, index_of
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
-from kubelab.views.core.evidence import cite
+from kubelab.views.core.drawing.evidence import cite
 from kubelab.views.load_view import markers
 
 Frame = dict[str, Any]

@@ -13,9 +13,9 @@ from kubelab.sim.kernel import Event
 from kubelab.views.core.arguments import Misuse, require_cluster, require_one_of
 from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.picture import STACK_BELOW
+from kubelab.views.core.drawing.picture import STACK_BELOW
+from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.load_view import markers
 from kubelab.views.load_view.drawing import (
     describe_caveats,

@@ -13,12 +13,12 @@ from typing import Any, NamedTuple
 from kubelab.views.architecture_view.column import draw_card_title
 from kubelab.views.architecture_view.pod_rows import tell_replicas_apart
 from kubelab.views.architecture_view.pods import identify_pod
-from kubelab.views.core import diagram
-from kubelab.views.core.diagram import draw_label, get_port
-from kubelab.views.core.evidence import Fact, cite_name, compute, constant
-from kubelab.views.core.fonts import get_workload_name, measure_text
-from kubelab.views.core.marks import GONE, NEW, draw_marked_box, draw_small_mark
-from kubelab.views.core.picture import (
+from kubelab.views.core.drawing import diagram
+from kubelab.views.core.drawing.diagram import draw_label, get_port
+from kubelab.views.core.drawing.evidence import Fact, cite_name, compute, constant
+from kubelab.views.core.drawing.fonts import get_workload_name, measure_text
+from kubelab.views.core.drawing.marks import GONE, NEW, draw_marked_box, draw_small_mark
+from kubelab.views.core.drawing.picture import (
     HEIGHT,
     LINES,
     STACK_BELOW,
@@ -27,13 +27,13 @@ from kubelab.views.core.picture import (
     draw_path,
     translate_markup,
 )
-from kubelab.views.core.shapes import (
+from kubelab.views.core.drawing.shapes import (
     draw_pod,
     draw_service_outline,
     draw_workload_stripe,
     get_pod_symbol,
 )
-from kubelab.views.core.words import plural
+from kubelab.views.core.frames.words import plural
 
 Row = dict[str, Any]
 

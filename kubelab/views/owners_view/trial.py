@@ -23,7 +23,7 @@ from kubelab.views.core.controls.control import Control, parse_labels
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.controls.objects import find_target
 from kubelab.views.core.desk import get_desk
-from kubelab.views.core.words import plural
+from kubelab.views.core.frames.words import plural
 from kubelab.views.owners_view.tree import iter_rows
 
 if TYPE_CHECKING:

@@ -29,13 +29,13 @@ from kubelab.views.architecture_view.story_state import Objects, StoryState, fin
 from kubelab.views.architecture_view.traffic import is_primary_slice
 from kubelab.views.core.arguments import require_string
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.evidence import Fact, cite_object, compute
-from kubelab.views.core.facts import list_other_owners
-from kubelab.views.core.stand_ins import get_stand_in_names
-from kubelab.views.core.stop_filter import StatefulFilter
+from kubelab.views.core.drawing.evidence import Fact, cite_object, compute
+from kubelab.views.core.drawing.stand_ins import get_stand_in_names
+from kubelab.views.core.drawing.workload_colors import WorkloadColors, get_workload_colors
+from kubelab.views.core.frames.words import Table, Words, plural
+from kubelab.views.core.inspection.facts import list_other_owners
+from kubelab.views.core.stepping.stop_filter import StatefulFilter
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, plural
-from kubelab.views.core.workload_colors import WorkloadColors, get_workload_colors
 from kubelab.views.owners_view import tree, trial, writes
 
 OWNER_KINDS = (

@@ -10,11 +10,11 @@ from kubelab.explain.writers import get_author, get_decision, get_request
 from kubelab.sim.kernel import Event
 from kubelab.sim.reasons import DECISION_KEY
 from kubelab.sim.trace import Trace
-from kubelab.views.core.decisions import (
+from kubelab.views.core.drawing.evidence import Fact, cite
+from kubelab.views.core.drawing.palette import get_actor, get_label
+from kubelab.views.core.inspection.decisions import (
     is_refusal,
 )
-from kubelab.views.core.evidence import Fact, cite
-from kubelab.views.core.palette import get_actor, get_label
 
 WRITES = ("txn", "put", "delete_range", "apply", "change")
 # Kinds that are never drawn: heartbeats, Events, and Endpoints, which mirror EndpointSlices.

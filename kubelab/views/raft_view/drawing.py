@@ -10,7 +10,7 @@ from itertools import groupby, pairwise
 from math import tau
 from typing import Any
 
-from kubelab.views.core.diagram import (
+from kubelab.views.core.drawing.diagram import (
     add_arrow,
     draw_card,
     draw_component,
@@ -20,9 +20,9 @@ from kubelab.views.core.diagram import (
     get_deep_shade,
     get_tint,
 )
-from kubelab.views.core.evidence import compute, constant
-from kubelab.views.core.fonts import measure_text
-from kubelab.views.core.picture import (
+from kubelab.views.core.drawing.evidence import compute, constant
+from kubelab.views.core.drawing.fonts import measure_text
+from kubelab.views.core.drawing.picture import (
     GROUND,
     HEIGHT,
     STACK_BELOW,
@@ -31,8 +31,8 @@ from kubelab.views.core.picture import (
     draw_rect,
     draw_text,
 )
-from kubelab.views.core.shapes import draw_disc
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.shapes import draw_disc
+from kubelab.views.core.frames.words import plural
 from kubelab.views.raft_view.logs import Cell, Column, select_columns
 
 TERM_TONES = ("teal", "violet", "etcd", "api")

@@ -5,8 +5,8 @@ from __future__ import annotations
 from itertools import groupby
 from typing import Any, NamedTuple, TypedDict
 
-from kubelab.views.core.evidence import Fact, cite_state, compute, constant
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.evidence import Fact, cite_state, compute, constant
+from kubelab.views.core.frames.words import plural
 
 RENEWAL_KEYS = (b"/registry/leases/", b"/registry/masterleases/")
 MAX_COLUMNS = 10

@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import combinations
 from typing import Any
 
-from kubelab.views.core.evidence import Fact, cite_state, compute, constant
+from kubelab.views.core.drawing.evidence import Fact, cite_state, compute, constant
 from kubelab.views.raft_view import motion
 from kubelab.views.raft_view.logs import Log
 

@@ -6,7 +6,7 @@ from typing import Any, TypedDict
 
 from kubelab.sim.kernel import SECOND, SENDER, TARGET, TIME, VERB, World
 from kubelab.sim.links import DEFAULT_NS, MS
-from kubelab.views.core.evidence import compute, constant
+from kubelab.views.core.drawing.evidence import compute, constant
 
 # At normal speed, a message travels for this many real seconds.
 TRAVEL_SECONDS = 0.8

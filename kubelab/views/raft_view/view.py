@@ -18,22 +18,22 @@ from kubelab.explain.chapter import STATE, STEP
 from kubelab.explain.past import inspect_at
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import join_names
-from kubelab.views import sweeps
-from kubelab.views.core import health
+from kubelab.views.comparing import sweeps
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.controls.dispatch import show_action
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.evidence import Fact, cite, cite_fields, compute, constant
-from kubelab.views.core.facts import HEAL
+from kubelab.views.core.drawing.evidence import Fact, cite, cite_fields, compute, constant
+from kubelab.views.core.drawing.palette import get_actor
+from kubelab.views.core.drawing.picture import STACK_BELOW, Picture
+from kubelab.views.core.drawing.stand_ins import get_stand_in_name
+from kubelab.views.core.frames.words import Table, Words, plural
+from kubelab.views.core.inspection import health
+from kubelab.views.core.inspection.facts import HEAL
 from kubelab.views.core.kind import BY_CHAPTER, Side
-from kubelab.views.core.palette import get_actor
-from kubelab.views.core.picture import STACK_BELOW, Picture
-from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.stepping import cursors
 from kubelab.views.core.stepping.results import Arrival
-from kubelab.views.core.stop_filter import StatefulFilter
+from kubelab.views.core.stepping.stop_filter import StatefulFilter
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.etcd_members import ANY_MEMBER, COLORS, DEMO_KEY, Members
 from kubelab.views.raft_view import drawing, motion
 from kubelab.views.raft_view.logs import Log, build_columns, summarize_entry

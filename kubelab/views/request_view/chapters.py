@@ -9,8 +9,8 @@ from kubelab.explain.packets import list_consequences
 from kubelab.explain.story import get_story
 from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.stages import Stages
 from kubelab.views.core.stepping import cursors
+from kubelab.views.core.stepping.stages import Stages
 from kubelab.views.core.view import View
 from kubelab.views.request_view.lookups import list_causes
 

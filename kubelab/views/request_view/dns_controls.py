@@ -44,7 +44,7 @@ from kubelab.views.core.controls.pod_edits import (
     format_kubectl,
     format_patch,
 )
-from kubelab.views.core.fonts import get_workload_name, measure_text
+from kubelab.views.core.drawing.fonts import get_workload_name, measure_text
 from kubelab.views.core.view import View
 from kubelab.views.request_view.lookups import TYPES, start_lookup
 from kubelab.views.request_view.query_path import get_recorded

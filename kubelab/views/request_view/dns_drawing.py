@@ -6,7 +6,7 @@ from itertools import groupby
 from typing import Any, NamedTuple
 
 from kubelab.sim.plurals import join_names
-from kubelab.views.core.diagram import (
+from kubelab.views.core.drawing.diagram import (
     Point,
     draw_card,
     draw_component,
@@ -16,16 +16,16 @@ from kubelab.views.core.diagram import (
     draw_paragraph,
     draw_verdict,
 )
-from kubelab.views.core.evidence import Fact, compute, constant
-from kubelab.views.core.fonts import (
+from kubelab.views.core.drawing.evidence import Fact, compute, constant
+from kubelab.views.core.drawing.fonts import (
     count_columns,
     measure_text,
     shorten_name,
     wrap_code,
 )
-from kubelab.views.core.picture import GROUND, HEIGHT, STACK_BELOW, Picture, draw_rect
-from kubelab.views.core.scrolling import add_scrolling_list
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.picture import GROUND, HEIGHT, STACK_BELOW, Picture, draw_rect
+from kubelab.views.core.drawing.scrolling import add_scrolling_list
+from kubelab.views.core.frames.words import plural
 from kubelab.views.request_view import dns_way
 from kubelab.views.request_view.hops import (
     OUTSIDE,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from kubelab.views.core.diagram import (
+from kubelab.views.core.drawing.diagram import (
     Point,
     draw_card,
     draw_heptagon,
@@ -12,10 +12,10 @@ from kubelab.views.core.diagram import (
     draw_link,
     draw_panel,
 )
-from kubelab.views.core.fonts import measure_text, shorten_host_name, shorten_name
-from kubelab.views.core.marks import GONE, draw_badge
-from kubelab.views.core.picture import GROUND, STACK_BELOW, Picture, Piece, draw_rect
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.fonts import measure_text, shorten_host_name, shorten_name
+from kubelab.views.core.drawing.marks import GONE, draw_badge
+from kubelab.views.core.drawing.picture import GROUND, STACK_BELOW, Picture, Piece, draw_rect
+from kubelab.views.core.frames.words import plural
 from kubelab.views.request_view.hops import Arrow, get_packet_patterns
 from kubelab.views.request_view.query_path import QueryPath
 from kubelab.views.request_view.records import CoreDnsPod, DnsService

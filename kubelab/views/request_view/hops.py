@@ -6,7 +6,7 @@ import glob
 from typing import TypedDict
 
 from kubelab.sim.kernel import Event
-from kubelab.views.core.evidence import Fact, cite
+from kubelab.views.core.drawing.evidence import Fact, cite
 from kubelab.views.request_view import rules
 
 # The name of the host outside the cluster.

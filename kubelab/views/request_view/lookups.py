@@ -17,9 +17,9 @@ from kubelab.network.payloads import describe_reply
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event
 from kubelab.views.core.arguments import Misuse
-from kubelab.views.core.evidence import Fact, cite, compute
-from kubelab.views.core.stop_filter import CopyableFilter
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.evidence import Fact, cite, compute
+from kubelab.views.core.frames.words import plural
+from kubelab.views.core.stepping.stop_filter import CopyableFilter
 from kubelab.views.request_view.records import get_service_label
 from kubelab.views.request_view.zones import LOOKUP_ENDS, get_dns_index
 

@@ -22,10 +22,10 @@ from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.plurals import join_names
 from kubelab.sim.reasons import Subject
 from kubelab.views.core.cursor import Cursor, get_time_ns
-from kubelab.views.core.evidence import Fact, cite
-from kubelab.views.core.marks import CHANGED, GONE, NEW
-from kubelab.views.core.topic import Topic
-from kubelab.views.core.words import Table, Words, plural
+from kubelab.views.core.drawing.evidence import Fact, cite
+from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
+from kubelab.views.core.frames.words import Table, Words, plural
+from kubelab.views.core.inspection.topic import Topic
 from kubelab.views.request_view.lookups import find_client, find_root
 from kubelab.views.request_view.record_chapters import describe_override, explain_target
 from kubelab.views.request_view.records import (

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from kubelab.network.addresses import is_address
 from kubelab.network.dns.zone import HEADLESS
-from kubelab.views.core.diagram import (
+from kubelab.views.core.drawing.diagram import (
     Point,
     add_arrow,
     build_route_path,
@@ -19,9 +19,9 @@ from kubelab.views.core.diagram import (
     draw_paragraph,
     draw_verdict,
 )
-from kubelab.views.core.evidence import compute, constant
-from kubelab.views.core.fonts import count_columns, measure_text, shorten_name, wrap_code
-from kubelab.views.core.marks import (
+from kubelab.views.core.drawing.evidence import compute, constant
+from kubelab.views.core.drawing.fonts import count_columns, measure_text, shorten_name, wrap_code
+from kubelab.views.core.drawing.marks import (
     CHANGED,
     GONE,
     MARK_INKS,
@@ -29,7 +29,7 @@ from kubelab.views.core.marks import (
     draw_marked_box,
     measure_badge,
 )
-from kubelab.views.core.picture import (
+from kubelab.views.core.drawing.picture import (
     GROUND,
     HEIGHT,
     LINES,
@@ -39,8 +39,8 @@ from kubelab.views.core.picture import (
     draw_path,
     draw_rect,
 )
-from kubelab.views.core.scrolling import FOOTER_HEIGHT, add_scrolling_list
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.scrolling import FOOTER_HEIGHT, add_scrolling_list
+from kubelab.views.core.frames.words import plural
 from kubelab.views.request_view.origin import Origin, Replica, Row, name_nodes
 from kubelab.views.request_view.records import CoreDnsPod, get_short_name
 from kubelab.views.request_view.shapes import get_top

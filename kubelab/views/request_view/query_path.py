@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Any, TypedDict
 
 from kubelab.sim.kernel import Event
-from kubelab.views.core.evidence import Fact, cite
+from kubelab.views.core.drawing.evidence import Fact, cite
 from kubelab.views.request_view.hops import (
     OUTSIDE,
     Arrow,

@@ -15,7 +15,7 @@ from kubelab.network.dns.zone import HEADLESS
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.plurals import join_names
 from kubelab.sim.reasons import Subject
-from kubelab.views.core.words import plural
+from kubelab.views.core.frames.words import plural
 from kubelab.views.request_view.records import get_hostname, get_short_name
 from kubelab.views.request_view.zones import list_zone_events
 

@@ -16,8 +16,8 @@ from kubelab.explain.outages import Outages
 from kubelab.explain.packets import find_service
 from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
-from kubelab.views.core.evidence import Fact, cite, cite_object, compute
-from kubelab.views.core.workload_colors import get_workload_tone
+from kubelab.views.core.drawing.evidence import Fact, cite, cite_object, compute
+from kubelab.views.core.drawing.workload_colors import get_workload_tone
 from kubelab.views.request_view.hops import (
     OUTSIDE,
     Arrow,

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from kubelab.views.core.controls.control import Control
-from kubelab.views.core.diagram import (
+from kubelab.views.core.drawing.diagram import (
     Point,
     add_arrow,
     build_route_path,
@@ -17,8 +17,15 @@ from kubelab.views.core.diagram import (
     draw_panel,
     draw_verdict,
 )
-from kubelab.views.core.fonts import measure_text
-from kubelab.views.core.picture import GROUND, HEIGHT, STACK_BELOW, Picture, Piece, draw_path
+from kubelab.views.core.drawing.fonts import measure_text
+from kubelab.views.core.drawing.picture import (
+    GROUND,
+    HEIGHT,
+    STACK_BELOW,
+    Picture,
+    Piece,
+    draw_path,
+)
 from kubelab.views.request_view.hops import OUTSIDE, Arrow, PolicyVerdict, shorten_policy_names
 
 GATE_WIDTH, GATE_HEIGHT = 128, 40

@@ -25,7 +25,7 @@ from kubelab.explain.requests import describe_request
 from kubelab.explain.writers import iter_causes
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event
-from kubelab.views import sweeps
+from kubelab.views.comparing import sweeps
 from kubelab.views.core.arguments import (
     Misuse,
     parse_pod_name,
@@ -33,14 +33,14 @@ from kubelab.views.core.arguments import (
     require_string,
     resolve_pod_name,
 )
-from kubelab.views.core.causes import format_elapsed
 from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.evidence import Fact, cite, compute
-from kubelab.views.core.palette import get_label
-from kubelab.views.core.stop_filter import CopyableFilter
+from kubelab.views.core.drawing.evidence import Fact, cite, compute
+from kubelab.views.core.drawing.palette import get_label
+from kubelab.views.core.frames.words import Table, Words, plural
+from kubelab.views.core.inspection.causes import format_elapsed
+from kubelab.views.core.stepping.stop_filter import CopyableFilter
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.entries import describe_hop, get_last_rule_change
 from kubelab.views.request_view import play
 from kubelab.views.request_view.chapters import PROGRAMS, get_request_stages, open_at

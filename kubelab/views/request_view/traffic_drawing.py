@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kubelab.views.core.diagram import (
+from kubelab.views.core.drawing.diagram import (
     draw_card,
     draw_heading,
     draw_heptagon,
@@ -12,11 +12,11 @@ from kubelab.views.core.diagram import (
     draw_paragraph,
     draw_verdict,
 )
-from kubelab.views.core.evidence import compute, constant
-from kubelab.views.core.fonts import measure_text, shorten_host_name, shorten_name
-from kubelab.views.core.picture import GROUND, STACK_BELOW, Picture, draw_rect
-from kubelab.views.core.scrolling import add_scrolling_list
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.evidence import compute, constant
+from kubelab.views.core.drawing.fonts import measure_text, shorten_host_name, shorten_name
+from kubelab.views.core.drawing.picture import GROUND, STACK_BELOW, Picture, draw_rect
+from kubelab.views.core.drawing.scrolling import add_scrolling_list
+from kubelab.views.core.frames.words import plural
 from kubelab.views.request_view.hops import (
     OUTSIDE,
     get_gate_key,

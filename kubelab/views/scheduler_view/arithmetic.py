@@ -21,7 +21,7 @@ from kubelab.control_plane.scheduler.plugins import imagelocality, interpodaffin
 from kubelab.control_plane.scheduler.plugins.balancedallocation import compute_balance_score
 from kubelab.control_plane.scheduler.plugins.podtopologyspread import PodTopologySpread
 from kubelab.explain.scheduling import format_amount
-from kubelab.views.core.words import plural
+from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view.record import DecisionRecord
 from kubelab.views.scheduler_view.requirements import format_selector, name_domain
 

@@ -18,12 +18,12 @@ from kubelab.explain.past import find_object
 from kubelab.explain.story import find_story_span, get_story
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
-from kubelab.views.core import health
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.inspection import health
+from kubelab.views.core.inspection.topic import Topic
 from kubelab.views.core.kind import SWEEP
-from kubelab.views.core.stages import Stages
 from kubelab.views.core.stepping import by_stage, cursors
-from kubelab.views.core.topic import Topic
+from kubelab.views.core.stepping.stages import Stages
 from kubelab.views.core.view import View
 from kubelab.views.scheduler_view import replicas
 from kubelab.views.scheduler_view.model import count_steps, find_subject

@@ -12,14 +12,14 @@ from kubelab.control_plane.scheduler.config.configuration import SCORING_STRATEG
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.explain.past import find_object
 from kubelab.explain.scheduling import format_amount
-from kubelab.views import sweeps
+from kubelab.views.comparing import sweeps
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
 from kubelab.views.core.controls import pod_edits
 from kubelab.views.core.controls.control import Control, apply_manifest, make_choice, make_menu
 from kubelab.views.core.controls.dispatch import show_action
 from kubelab.views.core.controls.objects import add_prefix
-from kubelab.views.core.fonts import get_workload_name
-from kubelab.views.core.picture import STACK_BELOW
+from kubelab.views.core.drawing.fonts import get_workload_name
+from kubelab.views.core.drawing.picture import STACK_BELOW
 from kubelab.views.core.view import View
 from kubelab.views.scheduler_view import draft, rules
 from kubelab.views.scheduler_view.bars import Frame

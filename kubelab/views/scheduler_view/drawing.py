@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kubelab.sim.plurals import join_names
-from kubelab.views.core.diagram import (
+from kubelab.views.core.drawing.diagram import (
     draw_heptagon,
     draw_label,
     draw_panel,
     draw_paragraph,
     draw_verdict,
 )
-from kubelab.views.core.evidence import Fact, constant
-from kubelab.views.core.fonts import measure_text, shorten_name, wrap_text
-from kubelab.views.core.picture import GROUND, HEIGHT, STACK_BELOW, Picture, draw_rect
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.evidence import Fact, constant
+from kubelab.views.core.drawing.fonts import measure_text, shorten_name, wrap_text
+from kubelab.views.core.drawing.picture import GROUND, HEIGHT, STACK_BELOW, Picture, draw_rect
+from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view import queue
 from kubelab.views.scheduler_view.arithmetic import DEFAULT_REQUESTS
 from kubelab.views.scheduler_view.bars import Frame, has_replicas

@@ -33,12 +33,12 @@ from kubelab.views.core.arguments import find_similar_pods
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
-from kubelab.views.core.evidence import Fact, compute, constant
-from kubelab.views.core.stand_ins import get_stand_in_name
+from kubelab.views.core.drawing.evidence import Fact, compute, constant
+from kubelab.views.core.drawing.stand_ins import get_stand_in_name
+from kubelab.views.core.drawing.workload_colors import get_workload_tone
+from kubelab.views.core.inspection.topic import Topic, get_app
 from kubelab.views.core.stepping.position import get_subject
-from kubelab.views.core.stop_filter import StatefulFilter
-from kubelab.views.core.topic import Topic, get_app
-from kubelab.views.core.workload_colors import get_workload_tone
+from kubelab.views.core.stepping.stop_filter import StatefulFilter
 from kubelab.views.scheduler_view import draft, needs, preview, queue, replicas
 from kubelab.views.scheduler_view.arithmetic import name_fit_strategy
 from kubelab.views.scheduler_view.bars import Frame

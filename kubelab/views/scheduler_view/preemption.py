@@ -13,8 +13,8 @@ from kubelab.control_plane.scheduler.preemption.select_victims import (
 )
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import get_natural_sort_key, join_names
-from kubelab.views.core.evidence import cite, compute, constant
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.evidence import cite, compute, constant
+from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view.nodes import (
     Scene,
     describe_node,

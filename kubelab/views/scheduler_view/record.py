@@ -17,7 +17,7 @@ from kubelab.control_plane.scheduler.decision import MAX_TRIMMED_NODES, Decision
 from kubelab.control_plane.scheduler.narration import build_event_detail
 from kubelab.explain.index import index_of
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.views.core.evidence import Fact, read_field
+from kubelab.views.core.drawing.evidence import Fact, read_field
 
 if TYPE_CHECKING:
     from kubelab.views.scheduler_view.nodes import Scene

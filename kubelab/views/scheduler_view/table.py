@@ -7,17 +7,17 @@ the verdict and the score move below the node.
 from __future__ import annotations
 
 from kubelab.explain.scheduling import format_amount
-from kubelab.views.core.diagram import (
+from kubelab.views.core.drawing.diagram import (
     draw_card,
     draw_heading,
     draw_label,
     draw_paragraph,
     draw_verdict,
 )
-from kubelab.views.core.evidence import compute, constant
-from kubelab.views.core.fonts import clip_end, measure_text, shorten_host_name, wrap_text
-from kubelab.views.core.picture import GROUND, HEIGHT, STACK_BELOW, Picture, draw_rect
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.evidence import compute, constant
+from kubelab.views.core.drawing.fonts import clip_end, measure_text, shorten_host_name, wrap_text
+from kubelab.views.core.drawing.picture import GROUND, HEIGHT, STACK_BELOW, Picture, draw_rect
+from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view.bars import (
     Box,
     Frame,

@@ -16,13 +16,13 @@ from kubelab.explain.scheduling import (
 from kubelab.explain.sentences import to_lower
 from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import format_subject
-from kubelab.views import sweeps
-from kubelab.views.core import health
+from kubelab.views.comparing import sweeps
 from kubelab.views.core.arguments import Misuse, resolve_pod_name
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.fonts import get_workload_name
+from kubelab.views.core.drawing.fonts import get_workload_name
+from kubelab.views.core.frames.words import Table, Words, plural
+from kubelab.views.core.inspection import health
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.scheduler_view import controls, drawing, model, needs, play, queue
 from kubelab.views.scheduler_view.arithmetic import explain_score
 from kubelab.views.scheduler_view.bars import Frame, get_usage

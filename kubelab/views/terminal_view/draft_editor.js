@@ -1,5 +1,5 @@
 // The editor that every host uses. It keeps its text in the browser until the kernel has confirmed
-// a save (see views/core/editing.py), and offers what the browser has kept of the file.
+// a save (see views/core/widgets/editing.py), and offers what the browser has kept of the file.
 
 import { button, make, removeListeners } from "../core/web/dom.js";
 import { offerFile } from "../core/web/download.js";

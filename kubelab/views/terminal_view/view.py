@@ -16,12 +16,12 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim import arguments, reruns
-from kubelab.views.core import widget
-from kubelab.views.core.bundling import bundle_module
 from kubelab.views.core.controls.journal import CONTINUED, FILES, Journal, Mark, get_journal
-from kubelab.views.core.editing import close_editor
-from kubelab.views.core.palette import build_theme_css
-from kubelab.views.core.saved_output import Still, advise_on_cluster, define_widget
+from kubelab.views.core.drawing.palette import build_theme_css
+from kubelab.views.core.widgets import widget
+from kubelab.views.core.widgets.bundling import bundle_module
+from kubelab.views.core.widgets.editing import close_editor
+from kubelab.views.core.widgets.saved_output import Still, advise_on_cluster, define_widget
 
 HERE = Path(__file__).parent
 # The number of characters that stay on the screen, and the most that one tick may advance.

@@ -11,11 +11,11 @@ from itertools import pairwise
 from typing import Any
 
 from kubelab.sim.kernel import SECOND
-from kubelab.views.core import diagram
-from kubelab.views.core.diagram import Point, draw_label, get_deep_shade
-from kubelab.views.core.evidence import compute, constant, count_events
-from kubelab.views.core.fonts import measure_text
-from kubelab.views.core.picture import (
+from kubelab.views.core.drawing import diagram
+from kubelab.views.core.drawing.diagram import Point, draw_label, get_deep_shade
+from kubelab.views.core.drawing.evidence import compute, constant, count_events
+from kubelab.views.core.drawing.fonts import measure_text
+from kubelab.views.core.drawing.picture import (
     GROUND,
     HEIGHT,
     LINES,
@@ -24,8 +24,8 @@ from kubelab.views.core.picture import (
     draw_path,
     draw_rect,
 )
-from kubelab.views.core.shapes import draw_disc
-from kubelab.views.core.words import plural
+from kubelab.views.core.drawing.shapes import draw_disc
+from kubelab.views.core.frames.words import plural
 
 Row = dict[str, Any]
 

@@ -17,17 +17,21 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.etcd_events import changes_keys
 from kubelab.explain.index import index_of
 from kubelab.sim.kernel import Event
-from kubelab.views import sweeps
 from kubelab.views.architecture_view.stops import is_stop as cluster_stop
+from kubelab.views.comparing import sweeps
 from kubelab.views.core.arguments import Misuse, require_cluster, require_string
-from kubelab.views.core.causes import EFFECT_SEARCH_WINDOW, format_elapsed, summarize_event
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
-from kubelab.views.core.evidence import cite, cite_fields
-from kubelab.views.core.palette import get_actor
+from kubelab.views.core.drawing.evidence import cite, cite_fields
+from kubelab.views.core.drawing.palette import get_actor
+from kubelab.views.core.frames.words import Table, Words, plural
+from kubelab.views.core.inspection.causes import (
+    EFFECT_SEARCH_WINDOW,
+    format_elapsed,
+    summarize_event,
+)
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.timeline_view import score
 
 # The maximum numbers of causes and effects to collect.

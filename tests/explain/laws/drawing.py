@@ -5,8 +5,8 @@ from itertools import combinations
 from xml.etree import ElementTree
 
 from kubelab.sim.links import get_role
-from kubelab.views.core.fonts import measure_text
-from kubelab.views.core.picture import MIN_FONT_SIZE
+from kubelab.views.core.drawing.fonts import measure_text
+from kubelab.views.core.drawing.picture import MIN_FONT_SIZE
 
 # The share of a text's width that lies to the left of its anchor.
 ANCHORS = {None: 0, "middle": 0.5, "end": 1}

@@ -6,7 +6,7 @@ import pytest
 
 from kubelab import learn
 from kubelab.learn.tasks import attempts
-from kubelab.views.core.widget import LiveView
+from kubelab.views.core.widgets.widget import LiveView
 
 POD = "shop/pod.yaml"
 

@@ -8,8 +8,8 @@ from kubelab.learn.packs.lesson_file import OPENED
 from kubelab.learn.packs.stage import Stage
 from kubelab.learn.whatif import experiment
 from kubelab.learn.whatif.cell import open_cell
-from kubelab.views.core import still
 from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.exports import still
 from tests.learn.core.lesson import tell
 from tests.views.test_controls import Page
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kubelab import Cluster, views
 from kubelab.explain.story import get_story
-from kubelab.views.core.widget import LiveView
+from kubelab.views.core.widgets.widget import LiveView
 from tests.project.bench.bench_views import Page
 from tests.project.bench.harness import Result, sizes, stopwatch
 

@@ -7,7 +7,7 @@ It also compares a preview of twelve pods with booting a default cluster, where 
 from __future__ import annotations
 
 from kubelab import Cluster, views
-from kubelab.views.core.widget import LiveView
+from kubelab.views.core.widgets.widget import LiveView
 from tests.project.bench.bench_views import Page
 from tests.project.bench.harness import Result, sizes, stopwatch
 from tests.views.scheduler_scenes import uneven

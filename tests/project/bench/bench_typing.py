@@ -8,7 +8,7 @@ from __future__ import annotations
 import sys
 
 from kubelab import Cluster
-from kubelab.views.core.widget import LiveView
+from kubelab.views.core.widgets.widget import LiveView
 from tests.project.bench.bench_cluster import bench_boot
 from tests.project.bench.bench_views import Page
 from tests.project.bench.harness import Result, sizes, stopwatch

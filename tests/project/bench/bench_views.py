@@ -15,7 +15,7 @@ from math import ceil
 from typing import Any, NamedTuple
 
 from kubelab import views
-from kubelab.views.core.widget import LiveView
+from kubelab.views.core.widgets.widget import LiveView
 from tests.project.bench.bench_cluster import booted, deploy, nodes_for
 from tests.project.bench.harness import Result, sizes, stopwatch
 from tests.views.browser.cast import client, deployment, service

@@ -30,7 +30,7 @@ show(c).picture().svg()
 times["import, boot and first picture"] = process_time() - start
 times["drawing the first picture"] = process_time() - loaded
 
-from kubelab.views.core.widget import LiveView
+from kubelab.views.core.widgets.widget import LiveView
 
 class Page:
     def on_msg(self, handler):

@@ -17,9 +17,9 @@ import shutil
 from itertools import count
 from pathlib import Path
 
-from kubelab.views.core import page as assets
-from kubelab.views.core.picture import MIN_FONT_SIZE
-from kubelab.views.core.widget import LiveView
+from kubelab.views.core.drawing.picture import MIN_FONT_SIZE
+from kubelab.views.core.widgets import page as assets
+from kubelab.views.core.widgets.widget import LiveView
 from tests.views.browser.lab import FLAGS, Lab
 
 # The width and height of the window. A view on a phone may be taller than the screen.

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from kubelab.views.core.picture import MIN_FONT_SIZE
+from kubelab.views.core.drawing.picture import MIN_FONT_SIZE
 from tests.views.browser.notebook import Notebook
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]

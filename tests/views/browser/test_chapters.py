@@ -8,9 +8,9 @@ from dataclasses import replace
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.views.core.picture import Picture, draw_text
+from kubelab.views.core.drawing.picture import Picture, draw_text
+from kubelab.views.core.drawing.scrolling import add_scrolling_list
 from kubelab.views.core.quiz import ACTORS
-from kubelab.views.core.scrolling import add_scrolling_list
 from tests.views.stories import build_cluster
 from tests.views.test_chapters import begin, step_until
 

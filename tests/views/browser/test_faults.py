@@ -16,9 +16,9 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.control_plane.etcd import EtcdCluster
-from kubelab.views.core import page as files
 from kubelab.views.core.controls.plain import PLAIN_CONTROL
-from kubelab.views.core.export import iter_states
+from kubelab.views.core.exports.export import iter_states
+from kubelab.views.core.widgets import page as files
 from tests.support.tiers import mark_others
 from tests.views.browser.cast import client, deployment, pod, service
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.views.core.picture import HEIGHT, MIN_FONT_SIZE, Picture, draw_text
+from kubelab.views.core.drawing.picture import HEIGHT, MIN_FONT_SIZE, Picture, draw_text
 from tests.views.browser.notebook import write
 from tests.views.browser.stage import Stage, find_layout_problems
 from tests.views.stories import build_cluster

@@ -5,7 +5,7 @@ from random import Random
 import pytest
 
 from kubelab.network.dns import wire
-from kubelab.views.core.picture import HEIGHT
+from kubelab.views.core.drawing.picture import HEIGHT
 from tests.support.tiers import mark_others
 from tests.views.browser.cast import deployment, service
 from tests.views.request_stories import cut_off_coredns

@@ -7,7 +7,7 @@ from random import Random
 import pytest
 
 from kubelab import Cluster, editable, views
-from kubelab.views.core.fonts import measure_text
+from kubelab.views.core.drawing.fonts import measure_text
 from tests.control_plane.scheduler.model import ZONE, counted, labels, name
 from tests.control_plane.scheduler.model_preemption import Candidate, dry_run, preempt, priority
 from tests.control_plane.scheduler.model_scores import WEIGHTS

@@ -22,8 +22,8 @@ from kubelab.views.core.controls.journal import Journal, get_journal
 from kubelab.views.core.controls.objects import list_selection_controls
 from kubelab.views.core.controls.plain import add_plain_control
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.drawing.picture import Picture, Piece
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP
-from kubelab.views.core.picture import Picture, Piece
 from kubelab.views.core.stepping import moves
 
 if TYPE_CHECKING:

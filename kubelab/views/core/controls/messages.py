@@ -9,10 +9,10 @@ from kubelab.views.core.controls import dispatch, long_wait
 from kubelab.views.core.controls.cell import format_cell
 from kubelab.views.core.controls.control import Control, Refused, Value
 from kubelab.views.core.controls.journal import Journal, get_journal
-from kubelab.views.core.editing import close_editor
+from kubelab.views.core.widgets.editing import close_editor
 
 if TYPE_CHECKING:
-    from kubelab.views.core.widget import LiveView
+    from kubelab.views.core.widgets.widget import LiveView
 
 Content = dict[str, Any]
 

@@ -28,7 +28,7 @@ from kubelab.views.core.controls.manifest_files import pass_text
 from kubelab.views.core.controls.pod_edits import build_patch_pipeline
 from kubelab.views.core.controls.target import Target
 from kubelab.views.core.controls.traffic import list_running_loads, list_traffic_controls
-from kubelab.views.core.facts import HEAL, format_taint, format_yaml
+from kubelab.views.core.inspection.facts import HEAL, format_taint, format_yaml
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View

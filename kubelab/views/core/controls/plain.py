@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from kubelab.views.core.controls.control import Control, format_value
-from kubelab.views.core.diagram import draw_label, draw_meter
-from kubelab.views.core.fonts import measure_text
-from kubelab.views.core.picture import Picture, draw_rect
+from kubelab.views.core.drawing.diagram import draw_label, draw_meter
+from kubelab.views.core.drawing.fonts import measure_text
+from kubelab.views.core.drawing.picture import Picture, draw_rect
 
 # The kind of these pieces. A live page leaves them out, because it shows the real controls.
 PLAIN_CONTROL = "control"

@@ -13,9 +13,9 @@ from typing import TYPE_CHECKING
 from kubelab.explain.chapter import Chapter
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.stages import MAX_STOPS, Stages, list_stage_chapters
 from kubelab.views.core.stepping import by_stop, by_story, cursors, search
 from kubelab.views.core.stepping.results import Arrival, Stepping, stay_at_end
+from kubelab.views.core.stepping.stages import MAX_STOPS, Stages, list_stage_chapters
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View

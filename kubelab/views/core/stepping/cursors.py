@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from kubelab.explain.chapter import STATE, STEP
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.kind import BY_CHAPTER
-from kubelab.views.core.landing import DecisionEffects
+from kubelab.views.core.stepping.landing import DecisionEffects
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View

@@ -1,0 +1,1 @@
+"""Views without a kernel: stills, images, animations and pages that step by themselves."""

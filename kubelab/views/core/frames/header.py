@@ -1,0 +1,175 @@
+"""The data that accompanies every picture: time, sentence, causes, selection and controls."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.control_plane.controllers.narration import ACTORS
+from kubelab.explain.chapter import CHAPTER, ENDING, STATE, STEP
+from kubelab.explain.decisions import describe_actor
+from kubelab.explain.endings.wording import describe_traffic
+from kubelab.explain.story import get_story
+from kubelab.explain.writers import get_decision
+from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.frames import headline
+from kubelab.views.core.frames.words import Words
+from kubelab.views.core.inspection import causes
+from kubelab.views.core.inspection.facts import describe_selection
+from kubelab.views.core.kind import BY_CHAPTER, SWEEP, get_detail_levels
+from kubelab.views.core.stepping import moves
+from kubelab.views.core.stepping.position import get_subject
+
+if TYPE_CHECKING:
+    from kubelab.views.core.view import View
+
+
+def build_header(
+    view: View, frame: dict[str, Any], words: Words, *, has_causes: bool
+) -> dict[str, Any]:
+    """Build the header for a view at its current cursor."""
+    cluster, cursor, stops, kind = view.cluster, view.cursor, view.stops, view.kind
+    size, subject = len(cluster.trace), get_subject(cursor)
+    before = stops.previous(cursor.focus) if cursor.focus else None
+    between = cursor.focus - (before or cursor.focus) - 1
+    swept = view.by == SWEEP
+    is_hypothetical = bool(frame.get("preview") or frame.get("what_if"))
+    out: dict[str, Any] = {
+        "kind": kind.name,
+        "title": f"{kind.name} · sweep" if swept else kind.title(frame),
+        "clock": causes.format_clock(cluster, cursor),
+        "revision": frame.get("revision"),
+        "event": cursor.event,
+        "focus": cursor.focus,
+        "subject": subject.key if subject else cursor.pod,
+        "total": size,
+        "mode": "now" if view.is_present else "past",
+        "part": cursor.part + 1,
+        "parts": view.parts(cursor.focus),
+        "position": stops.count_stops_until(cursor.focus),
+        "stops": len(stops.ids),
+        "chapters": headline.build_track(view) if kind.has_chapters else None,
+        "summary": cursor.shows == STATE,
+        "between_steps": view.player.is_between_steps,
+        "by": view.by,
+        "rungs": list(get_detail_levels(kind)),
+        "between": max(between, 0),
+        "sentence": describe_step(
+            view, words, is_preview=is_hypothetical or bool(frame.get("explains"))
+        )
+        if cursor.shows == STEP or frame.get("explains") or is_hypothetical
+        else headline.describe_moment(view, words),
+        "alt": words.alt,
+        **(causes.describe_why(cluster, cursor) if has_causes else causes.NO_CAUSES),
+        "alert": view.alert,
+        "searching": view.player.pending is not None,
+        "tables": [table.to_json() for table in words.tables],
+        "action": kind.action[0] if kind.action else "",
+        "selected": _build_side_panel(view, frame),
+        "strokes": (kind.cut or kind.span) is not None and not swept,
+        "desk": view.desk.number,
+        "pinned": view.pinned,
+        "projector": view.projector,
+        "seed": str(getattr(cluster.world, "seed", "")),
+    }
+    if swept:
+        # A sweep is hypothetical, so its sentence does not describe an event in the trace.
+        sentence = words.sentence
+        narration = {"actor": "you", "who": "", "text": sentence, **causes.split_sentence(sentence)}
+        out |= {"sentence": narration, "parts": 1}
+        out |= {"part": 1, "between": 0}
+    elif (
+        kind.explain
+        and not view.player.has_moved
+        and (text := kind.explain(cluster, cursor, view.options))
+    ):
+        out["sentence"] = {"actor": "", "who": "", "text": text, **causes.split_sentence(text)}
+    elif view.has_acted and kind.related and cursor.shows != STEP:
+        sentence, story = out["sentence"], get_story(cluster, cursor.event)
+        if cursor.shows == CHAPTER and view.is_present and not out["chapters"]["at"]:
+            sentence["why"] = "Press Step to see what follows, or End for the outcome."
+        elif (traffic := describe_traffic(cluster, story.start, cursor.event)) and (
+            traffic[:-1] not in sentence["text"] and "details" not in sentence
+        ):
+            # The reason for a wait continues its headline.
+            why = sentence["why"]
+            parts = (why, traffic) if headline.find_wait(view) else (traffic, why)
+            sentence["why"] = " ".join(parts).strip()
+    out |= _describe_end(view)
+    out["outage"] = "" if swept or is_hypothetical else _find_outage(view, frame)
+    if out["outage"] and not out["sentence"]["what"].startswith(out["outage"]):
+        out["sentence"] = _put_first(out["outage"], out["sentence"])
+    out["headline"] = headline.color_sentence(out["sentence"])
+    game = view.game.to_json() if view.game is not None else {}
+    return {**out, "question": None, "verdict": None, "score": "", **game}
+
+
+def _describe_end(view: View) -> dict[str, object]:
+    """At the end of a story, the player offers Replay, and no notice covers the reason."""
+    if not moves.is_over(view) or all(one.kind == ENDING for one in moves.locate(view)[0]):
+        return {"is_over": False}
+    is_end_notice = view.player.arrival.is_over and view.alert == view.player.arrival.notice
+    return {"is_over": True, "alert": "" if is_end_notice else view.alert}
+
+
+def _find_outage(view: View, frame: dict[str, Any]) -> str:
+    """Say what is wrong with a tab's own component, until the user moves the tab."""
+    if view.kind.outage is None or view.cursor != view.player.opening or frame.get("explains"):
+        return ""
+    # In a task, finding the cause is the learner's job.
+    if get_journal(view.cluster).is_task or view.cluster.history.followed:
+        return ""
+    return view.kind.outage(view.cluster, view.cursor, frame)
+
+
+def _put_first(outage: str, sentence: dict[str, str]) -> dict[str, str]:
+    why = f"{sentence['what']} {sentence.get('age', '')}".strip()
+    return headline.Headline(outage, why, is_failure=True).to_sentence()
+
+
+def describe_words(cluster: ClusterLike, focus: int, words: Words, by: str) -> dict[str, str]:
+    """Choose between the sentence of a step and the result of its stage, and name the actor."""
+    result = words.result if by == BY_CHAPTER or not words.sentence else None
+    description = causes.describe_event(cluster, focus, result.text if result else words.sentence)
+    if result:
+        description |= {"what": f"{result.title}.", "why": result.why}
+        description |= headline.FAILED if result.is_failure else {}
+    # A result can begin with another actor than the sentence that it replaces.
+    if words.actor and not (result and result.title.startswith(f"{description['who']} ")):
+        description |= {"actor": words.actor, "who": words.who}
+    decision = get_decision(cluster.trace[focus - 1]) if result and focus else None
+    if decision and decision.actor in ACTORS:
+        # The result of a write names the controller, and not the manager that runs it.
+        description["who"] = describe_actor(decision.actor)
+    return description | {"why": f"{description['why']} {words.why}".strip()}
+
+
+def describe_step(view: View, words: Words, *, is_preview: bool = False) -> dict[str, str]:
+    """Describe what happened in the current step, and why."""
+    description = describe_words(view.cluster, view.cursor.focus, words, view.by)
+    is_stage = moves.shows_stage(view)
+    can_be_old = is_stage or view.kind.name in ("timeline", "controllers")
+    # The load view's own sentence describes the latest second rather than the step.
+    can_be_old = can_be_old or (view.kind.name == "load" and not words.sentence)
+    age = headline.describe_age(view) if can_be_old and not is_preview else ""
+    fault = headline.describe_later_fault(view) if is_stage and not is_preview else ""
+    is_success = is_stage and not is_preview and "tone" not in description
+    failure = headline.describe_later_failure(view) if is_success else ""
+    why = " ".join(filter(None, (description["why"], age, fault, failure)))
+    since = f"{age} {fault}".strip()
+    return {**description, "why": why, **({"age": since} if since else {})}
+
+
+def _build_side_panel(view: View, frame: dict[str, Any]) -> dict[str, Any] | None:
+    """Build the side panel. For items other than API objects, the view can supply the rows."""
+    cursor, selection = view.cursor, view.desk.selection
+    if view.by == SWEEP:
+        return None
+    if selection is not None and (describe := view.kind.panels.get(selection[0])):
+        return describe(view.cluster, cursor.event, selection[1])
+    panel = describe_selection(view.cluster, cursor, selection)
+    if panel is None or selection is None or panel["rows"]:
+        return panel
+    details = view.kind.details
+    rows = details(view.cluster, cursor, frame, *selection) if details is not None else []
+    return {**panel, "rows": rows}

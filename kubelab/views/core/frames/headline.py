@@ -1,0 +1,335 @@
+"""The sentence, the countdown and the time track for a frame that is more than one step."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from kubelab.control_plane.controllers.narration import ACTORS
+from kubelab.explain.bystanders import WORKLOAD_KINDS
+from kubelab.explain.chapter import CHAPTER, ENDING, STEP, WAIT, Chapter
+from kubelab.explain.decisions import describe_actor
+from kubelab.explain.endings.comparison import is_system
+from kubelab.explain.endings.record import Rank
+from kubelab.explain.endings.wording import MAX_LENGTH, MAX_SENTENCES, SENTENCE_END, list_details
+from kubelab.explain.grouping import MAX_TOLD_WORKLOADS
+from kubelab.explain.milestone_kinds import DETAIL
+from kubelab.explain.naming import name_leader
+from kubelab.explain.outages import find_last_link_change, list_faults_until
+from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper
+from kubelab.explain.story import get_story
+from kubelab.explain.summary import summarize
+from kubelab.explain.titles import MAX_REASON_LENGTH
+from kubelab.explain.waits import Wait, format_duration, list_pending_waits
+from kubelab.sim.kernel import SECOND
+from kubelab.sim.reasons import Subject
+from kubelab.views.core.cursor import get_time_ns
+from kubelab.views.core.drawing.palette import get_actor
+from kubelab.views.core.inspection.topic import Topic
+from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.stepping import moves
+from kubelab.views.core.stepping.landing import is_part_of
+
+if TYPE_CHECKING:
+    from kubelab.views.core.frames.words import Words
+    from kubelab.views.core.view import View
+
+# Marks a step that falls within a chapter, but does not lead to what the chapter's title tells.
+MEANWHILE = "meanwhile"
+# Requests are counted once a second, so failures that are this close form one period.
+MAX_FAILURE_GAP_SECONDS = 2.5
+# The field that marks a sentence about a failure.
+FAILED = {"tone": "alarm"}
+# For the tabs of one component: its name, its actor, and what concerns it besides workloads.
+TAB_SCOPES = {
+    "scheduler": ("The scheduler", "scheduler", ("Node", "Service")),
+    "kubelet": ("The kubelet", "kubelet", ("Node", "Service")),
+    "dns": ("DNS", "coredns", ("Service", "EndpointSlice", "Endpoints", "NetworkPolicy")),
+}
+
+
+class Headline(NamedTuple):
+    """A clause and its reason. `actor` is a component or controller, and `who` is its name."""
+
+    what: str
+    why: str = ""
+    actor: str = ""
+    who: str = ""
+    is_failure: bool = False
+    # Only an ending has details, one on each line.
+    details: str | None = None
+
+    def to_sentence(self) -> dict[str, str]:
+        what = f"{self.what}."
+        return {
+            "actor": "controllers" if self.actor in ACTORS else get_actor(self.actor),
+            "who": self.who if what.startswith(f"{self.who} ") else "",
+            "what": what,
+            "why": self.why,
+            "text": f"{what} {self.why}".strip(),
+            **(FAILED if self.is_failure else {}),
+            **({} if self.details is None else {"details": self.details}),
+        }
+
+
+def color_sentence(sentence: dict[str, str]) -> list[list[tuple[str, str]]]:
+    """Split a sentence into colored spans. Its actor leads in color, or else its failure in red."""
+    what, who, actor = sentence["what"], sentence["who"], sentence["actor"]
+    spans = [(what, "")]
+    if who and actor not in ("", "you") and what.startswith(f"{who} "):
+        name = who.removeprefix("The ")
+        spans = [(who.removesuffix(name), ""), (name, actor), (what.removeprefix(who), "")]
+    elif "tone" in sentence:
+        clause = what.removesuffix(".").partition(", ")[0]
+        spans = [(clause, sentence["tone"]), (what.removeprefix(clause), "")]
+    return [spans, [(sentence["why"], "")]]
+
+
+def find_wait(view: View) -> Wait | None:
+    """Return the timer that is running at a moment between steps."""
+    cluster, cursor = view.cluster, view.cursor
+    if cursor.shows in (STEP, CHAPTER):
+        return None
+    if cursor.chapter and cursor.chapter.kind == WAIT:
+        return cursor.chapter.wait
+    if cursor.event == len(cluster.trace) and not list_pending_waits(cluster.world):
+        return None
+    now_ns = get_time_ns(cluster.trace, cursor)
+    return get_story(cluster, cursor.event).find_wait_at(cluster, cursor.event, now_ns)
+
+
+def describe_moment(view: View, words: Words) -> dict[str, str]:
+    """Describe the chapter that a view shows, or else the state of its cluster."""
+    chapters, index = moves.locate(view)
+    chapter = view.cursor.chapter or (chapters[index] if index < len(chapters) else None)
+    if chapter is not None and view.cursor.shows == CHAPTER:
+        headline = _describe_aside(view, chapter) or _describe_chapter(view, chapter, words)
+    elif chapter is not None and chapter.kind == ENDING and chapter.end == view.cursor.event:
+        headline = _describe_ending(view, chapter)
+    elif wait := find_wait(view):
+        headline = _describe_wait(view, wait)
+    else:
+        headline = _describe_state(view, words, chapters[index - 1] if index else None)
+    if view.cursor.chapter and (aside := (view.kind.aside or _describe_absence)(view)):
+        cause = SENTENCE_END.split(headline.why)[0] if headline.is_failure else ""
+        headline = Headline(aside, f"{headline.what}. {cause}".strip(), details=headline.details)
+    return headline.to_sentence()
+
+
+def _describe_absence(view: View) -> str:
+    """Say so if a chapter is only about objects that a tab neither draws nor acts on."""
+    chapter = view.cursor.chapter
+    if chapter is None or view.kind.name not in TAB_SCOPES or not view.follows_story:
+        return ""
+    # A question has chosen its tab because of what its commands do there.
+    if chapter.is_failure or view.desk.experiment:
+        return ""
+    name, actor, kinds = TAB_SCOPES[view.kind.name]
+    milestones, part = list(chapter.milestones), "step"
+    if chapter.kind == ENDING and view.player.stepper.is_bystander:
+        waves = get_story(view.cluster, view.cursor.event).waves
+        milestones, part = [one for wave in waves for one in wave.milestones], "story"
+    # A fault has no kind, and can affect any component.
+    takes_part = any(
+        one.target.kind in ("", "Key", *WORKLOAD_KINDS, *kinds)
+        or is_system(one.target)
+        or one.actor.startswith(actor)
+        for one in milestones
+    )
+    return f"{name} has no part in this {part}" if milestones and not takes_part else ""
+
+
+def _describe_aside(view: View, chapter: Chapter) -> Headline | None:
+    """Keep a tab's headline with the clicked item while the story is about other apps."""
+    if not view.follows_story or view.kind.summarizes or not view.desk.clicked:
+        return None
+    if view.kind.aside and view.kind.aside(view):
+        return None
+    topic = Topic(view.cluster, view.cursor._replace(chapter=chapter))
+    pod = view.options.get("pod") if view.player.narrow else None
+    subject = Subject("Pod", pod) if pod else topic.clicked
+    if subject is None or not topic.is_aside(subject):
+        return None
+    name = f"{subject.kind} {subject.key.removeprefix('default/')}"
+    return Headline(f"{name} has no part in this step", f"{chapter.title}.")
+
+
+def _describe_chapter(view: View, chapter: Chapter, words: Words) -> Headline:
+    why = chapter.why
+    if view.kind.name == "etcd" and view.cursor.focus not in chapter.events:
+        why = f"{why} The picture shows another write.".strip()
+    elif view.kind.name == "etcd" and words.result:
+        why = words.result.why
+    group = [one for one in chapter.milestones if one.key == chapter.milestones[0].key]
+    actor, who = name_leader(group) if group else (chapter.actor, describe_actor(chapter.actor))
+    return Headline(chapter.title, why, actor, who, chapter.is_failure)
+
+
+def _describe_ending(view: View, ending: Chapter) -> Headline:
+    why = ending.why
+    # A request sets no timer, so a countdown would be about an earlier action.
+    is_response = ending.ending and ending.ending.headline.rank is Rank.RESPONSE
+    if not is_response and (wait := find_wait(view)):
+        countdown = wait.describe(get_time_ns(view.cluster.trace, view.cursor))
+        has_room = len(SENTENCE_END.split(why)) < MAX_SENTENCES
+        if has_room and len(ending.title + why + countdown) < MAX_LENGTH:
+            why = f"{why} {countdown}.".strip()
+    details = "\n".join(list_details(ending.ending)) if ending.ending else None
+    if details and view.kind.answer:
+        # The details continue the story's own ending, which this view replaces with its answer.
+        details = ""
+    return Headline(ending.title, why, is_failure=ending.is_failure, details=details)
+
+
+def _describe_wait(view: View, wait: Wait) -> Headline:
+    summary = summarize(view.cluster, view.cursor.event)
+    troubles = _introduce(summary.describe_troubles())
+    if len(troubles) + len(wait.timer.why) > MAX_REASON_LENGTH:
+        troubles = _introduce(summary.describe_troubles(1))
+    what = wait.describe(get_time_ns(view.cluster.trace, view.cursor))
+    why = f"{wait.timer.why} {troubles}".strip()
+    return Headline(what, why, wait.actor, describe_actor(wait.actor))
+
+
+def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
+    latest = last.title if last else ""
+    summary = summarize(view.cluster, view.cursor.event)
+    troubles = summary.describe_troubles()
+    if view.kind.name == "etcd" and words.result:
+        return Headline(words.result.title, f"{describe_age(view)} {_introduce(troubles)}".strip())
+    if troubles and last and _is_following(view, last):
+        why = _introduce(summary.describe_troubles(1))
+        return Headline(latest, why, is_failure=last.is_failure)
+    if troubles:
+        # What is wrong matters more than the counts, which can hide a stopped component.
+        first, _, rest = troubles.partition("; ")
+        title, cause = split_title(first)
+        return Headline(to_upper(title), join_sentences([cause, rest, summary.counts]))
+    why = f"Latest: {to_lower(latest)}." if 0 < len(latest) < MAX_REASON_LENGTH else ""
+    return Headline(to_upper(summary.counts), why)
+
+
+def _is_following(view: View, chapter: Chapter) -> bool:
+    """Check whether a component's tab follows a chapter about an app that has just happened."""
+    if view.kind.name not in TAB_SCOPES or not view.follows_story or view.desk.clicked:
+        return False
+    is_recent = get_time_ns(view.cluster.trace, view.cursor) - chapter.ns < SECOND
+    return is_recent and any(one.workload for one in chapter.milestones)
+
+
+def _introduce(troubles: str) -> str:
+    return f"For now, {troubles}." if troubles else ""
+
+
+def describe_age(view: View) -> str:
+    """Say how long before the clock's time the step in the picture happened, if it is old."""
+    trace, cursor = view.cluster.trace, view.cursor
+    age_ns = get_time_ns(trace, cursor) - trace[cursor.focus - 1].ns if cursor.focus else 0
+    return f"This was {format_duration(age_ns)} ago." if age_ns >= SECOND else ""
+
+
+def describe_later_failure(view: View) -> str:
+    """Tell a story's failed ending, with its cause, in a tab that stays on a decision."""
+    ending = view.player.shared.chapter
+    has_own_result = view.kind.action or view.desk.experiment or view.desk.clicked
+    if has_own_result or not (view.follows_story and ending and ending.kind == ENDING):
+        return ""
+    cause = SENTENCE_END.split(ending.why)[0]
+    return f"{ending.title}. {cause}".strip() if ending.is_failure else ""
+
+
+def describe_later_fault(view: View) -> str:
+    """Name the last stop, start, partition or heal that the step in the picture precedes."""
+    cluster, cursor = view.cluster, view.cursor
+    stops = list_faults_until(cluster, cursor.event)
+    last = max((find_last_link_change(cluster, cursor.event), *stops[-1:]))
+    if not 0 < cursor.focus < last:
+        return ""
+    return f"After this step, {to_lower(cluster.tell(cluster.trace[last - 1]))}"
+
+
+def build_track(view: View) -> dict[str, object]:
+    """Return the chapters for the page, and the view's progress through the current one."""
+    chapters, index = moves.locate(view)
+    cursor, progress, note = view.cursor, 1.0, ""
+    if 0 < index < len(chapters) and not _has_begun(view, chapters[index]):
+        index -= 1
+    if index < len(chapters):
+        progress, note = _measure_progress(view, chapters[index])
+        note = MEANWHILE if _is_meanwhile(view, chapters[index]) else note
+    now_ns = get_time_ns(view.cluster.trace, cursor)
+    start_ns = chapters[0].ns if chapters else now_ns
+    last_event = max([cursor.event, *(one.end for one in chapters)])
+    failures = [] if moves.shows_stage(view) else _list_failures(view, start_ns, last_event)
+    failed_ns = round(sum(end - start for start, end in failures) * SECOND)
+    return {
+        "items": [_describe_stop(one, start_ns) for one in chapters],
+        "now": (now_ns - start_ns) / SECOND,
+        "failures": failures,
+        "failing": f"requests fail for {format_duration(failed_ns)}",
+        "at": index,
+        "progress": round(progress, 3),
+        "note": note,
+        "open": not moves.shows_stage(view) and not (chapters and chapters[-1].kind == ENDING),
+    }
+
+
+def _has_begun(view: View, chapter: Chapter) -> bool:
+    if chapter.kind == WAIT and chapter.wait:
+        # The quick retries before a long back-off are not part of it.
+        return get_time_ns(view.cluster.trace, view.cursor) >= chapter.wait.since_ns
+    # Nothing is done while steps remain.
+    return chapter.kind != ENDING or chapter.is_failure or view.cursor.shows != STEP
+
+
+def _measure_progress(view: View, chapter: Chapter) -> tuple[float, str]:
+    """Return the share of a chapter that has passed, and a note that counts its steps."""
+    if chapter.kind == WAIT and (wait := chapter.wait):
+        passed_ns = get_time_ns(view.cluster.trace, view.cursor) - wait.since_ns
+        return passed_ns / (wait.until_ns - wait.since_ns), ""
+    if view.cursor.shows != STEP or (steps := _count_steps(view, chapter, chapter.end)) <= 1:
+        return 1.0, ""
+    done = min(_count_steps(view, chapter, view.cursor.focus), steps)
+    # After a whole stage, "step 2 of 2" would read as the end of the story.
+    is_whole_stage = moves.shows_stage(view) and view.by == BY_CHAPTER and done == steps
+    return done / steps, "" if is_whole_stage else f"step {done} of {steps}"
+
+
+def _is_meanwhile(view: View, chapter: Chapter) -> bool:
+    cursor = view.cursor
+    if cursor.shows != STEP or moves.shows_stage(view) or not (cursor.focus and chapter.events):
+        return False
+    return not is_part_of(view.cluster.trace, cursor.focus, chapter)
+
+
+def _describe_stop(chapter: Chapter, start_ns: int) -> list[object]:
+    """Return a chapter for the track, with its time and with how much it deserves a label."""
+    label = chapter.label
+    if chapter.kind == WAIT and (wait := chapter.wait):
+        name = wait.timer.label
+        name = name.lower() if name == name.capitalize() else name
+        label = f"{format_duration(wait.until_ns - wait.since_ns)}: {name}"
+    seconds = (chapter.ns - start_ns) / SECOND
+    weight = min(chapter.importance, DETAIL + 1)
+    # A step that a whole crowd takes matters more than the peculiarities of one workload.
+    if len({one.workload for one in chapter.milestones}) > MAX_TOLD_WORKLOADS:
+        weight += 2
+    return [label, chapter.title, chapter.kind, chapter.start, seconds, weight]
+
+
+def _list_failures(view: View, start_ns: int, last_event: int) -> list[list[float]]:
+    """Return the periods in which requests failed, in seconds since the start of the story."""
+    trace, periods = view.cluster.trace, list[list[float]]()
+    loads = getattr(view.cluster.world.components.get("load"), "loads", {}).values()
+    seconds = (second for load in loads for second in load.recorder.seconds if second.failures)
+    for event in sorted(one.event for one in seconds if trace.begins < one.event <= last_event):
+        end = (trace[event - 1].ns - start_ns) / SECOND
+        if periods and end - periods[-1][1] < MAX_FAILURE_GAP_SECONDS:
+            periods[-1][1] = end
+        elif end > 0:
+            periods.append([max(end - 1, 0), end])
+    return periods
+
+
+def _count_steps(view: View, chapter: Chapter, until: int) -> int:
+    stops = view.stops
+    return stops.count_stops_until(until) - stops.count_stops_until(chapter.start - 1)

@@ -1,0 +1,1 @@
+"""The facts that views read from the trace and the store: causes, authors, changes and subjects."""

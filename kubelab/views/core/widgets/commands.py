@@ -1,0 +1,233 @@
+"""Handle the commands that the page sends when a button or key is pressed.
+
+Simple moves call the view's method of the same name, and every other command has a function here.
+The page then receives one reply, with the new picture and whatever was put into `live.reply`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
+
+from kubelab.explain.chapter import STATE
+from kubelab.views.core.arguments import Misuse
+from kubelab.views.core.controls import messages
+from kubelab.views.core.controls.control import Control, join_command
+from kubelab.views.core.exports import images
+from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.stepping import moves
+from kubelab.views.core.widgets import actions
+
+if TYPE_CHECKING:
+    from kubelab.views.core.widgets.widget import LiveView
+
+Content = dict[str, Any]
+
+MAX_TICK_SECONDS = 10
+MOVES = ("step", "back", "replay", "first", "mine", "now", "settle", "act", "pin", "rewind")
+
+
+def handle_command(live: LiveView, content: Content) -> None:
+    """Dispatch a command from the page to its handler."""
+    command = str(content.get("command"))
+    if command in MOVES:
+        getattr(live.view, command)()
+    elif command in COMMANDS:
+        COMMANDS[command](live, content)
+    else:
+        raise Misuse(
+            f"the page sent the command {command!r}, which this version of kubelab does not know; "
+            "reload the page and run the cell again"
+        )
+
+
+def _on_task(live: LiveView, content: Content) -> None:
+    if live.root.task_pane is None:
+        raise Misuse("This view does not belong to a task.")
+    fields = live.root.task_pane.handle(content)
+    live.reply |= fields
+
+
+def _on_tick(live: LiveView, content: Content) -> None:
+    live.view.play(min(max(float(content["seconds"]), 0), MAX_TICK_SECONDS))
+
+
+def _on_chapter(live: LiveView, content: Content) -> None:
+    live.view.go_to_chapter(int(content["index"]))
+
+
+def _on_zoom(live: LiveView, content: Content) -> None:
+    """Open the current chapter into its steps, or return from them to the chapters."""
+    view = live.view
+    view.climb(view.step_size if view.by == BY_CHAPTER else BY_CHAPTER)
+    chapters, index = moves.locate(view)
+    if index < len(chapters) and view.cursor.shows != STATE:
+        view.go_to_chapter(index)
+
+
+def _on_run(live: LiveView, content: Content) -> None:
+    live.view.run(float(content.get("seconds", 10)))
+
+
+def _on_until(live: LiveView, content: Content) -> None:
+    live.view.until(str(content.get("text", "")).strip())
+
+
+def _on_jump(live: LiveView, content: Content) -> None:
+    live.view.jump(int(content["event"]))
+
+
+def _on_climb(live: LiveView, content: Content) -> None:
+    live.view.climb(str(content["by"]))
+
+
+def _on_scrub(live: LiveView, content: Content) -> None:
+    ids = live.view.stops.ids
+    at = int(content["position"])
+    if 1 <= at <= len(ids):
+        live.view.scrub(ids[at - 1])
+
+
+def _on_fork(live: LiveView, content: Content) -> None:
+    live.show_result(live.view.fork())
+
+
+def _on_open(live: LiveView, content: Content) -> None:
+    """Record that a section was opened or closed. Its contents are only sent while it is open."""
+    live.opened[str(content.get("name"))] = bool(content.get("open"))
+    live.refresh()
+
+
+def _on_compare(live: LiveView, content: Content) -> None:
+    live.view.compare(live.view.cursor.event if content.get("on") else None)
+
+
+def _on_guess(live: LiveView, content: Content) -> None:
+    live.view.owner.guess(str(content.get("value", "")), int(content.get("sure", 1)))
+
+
+def _on_use(live: LiveView, content: Content) -> None:
+    name, value = str(content.get("name", "")), str(content.get("value", ""))
+    live.show_result(live.view.use(name, value))
+
+
+def _on_select(live: LiveView, content: Content) -> None:
+    kind, name = str(content.get("kind", "")), str(content.get("name", ""))
+    if kind == "outcome":
+        live.show_result(live.view.descend(name))
+    elif kind in ("tab", "question") and live.root.describe_tabs():
+        live.root.select(kind, name)
+    else:
+        live.view.select(kind, name)
+        live.view.owner.desk.selection = live.view.desk.selection
+
+
+def _on_point(live: LiveView, content: Content) -> None:
+    """Select the item at a point inside a piece that contains many items."""
+    view, at = live.view, live.view.kind.at
+    place = str(content["key"]), float(content["x"]), float(content["y"])
+    kind, name = at(view.frame, view.picture(), *place) if at is not None else ("", "")
+    view.select(kind, name)
+
+
+def _on_action(live: LiveView, content: Content) -> None:
+    """Replay an action from an old playground link."""
+    words = {key: str(content.get(key, "")) for key in ("what", "kind", "name", "text")}
+    if words["what"] != "open":
+        live.show_result(actions.perform_action(live.view, **words))
+
+
+def _on_leave(live: LiveView, content: Content) -> None:
+    """Close the what-if or the preview that is displayed."""
+    view, outer = live.view, live.view.outer
+    if view is not live.root and outer is not None:
+        outer.show_inside(None)
+        if view.desk.experiment and view.cluster is not outer.cluster:
+            live.root.select("tab", "map")
+
+
+def _on_finish(live: LiveView, content: Content) -> None:
+    """Go toward the end of the story. While a search is under way, the page asks again."""
+    live.view.end()
+    live.reply["resume"] = "finish"
+
+
+def _on_stroke(live: LiveView, content: Content) -> None:
+    """Handle a line drawn across the picture: select a time range, or else partition the
+    network.
+    """
+    line = [float(number) for number in content["line"]]
+    span = live.view.kind.span
+    if span is not None:
+        live.view.between(*span(live.view, line[0], line[2]))
+    else:
+        one, other = actions.split_by_line(live.view, line)
+        command = join_command("partition", *one, "from", *other)
+        messages.run_control(live, Control("cut", "", run=command), content)
+
+
+def _on_dock(live: LiveView, content: Content) -> None:
+    live.root.dock()
+    live.refresh()
+
+
+def _on_save(live: LiveView, content: Content) -> None:
+    """Send an image for the page to download. The page itself converts it if it wants a PNG."""
+    view, form = live.view, str(content.get("format"))
+    theme = "dark" if content.get("dark") else "light"
+    draw = images.render_animation_svg if form == "animation" else images.render_frame_svg
+    name = f"{view.kind.name}-{'story' if form == 'animation' else view.cursor.event}"
+    live.reply["download"] = {"name": name, "format": form, "svg": draw(view, theme=theme)}
+
+
+def _on_side_by_side(live: LiveView, content: Content) -> None:
+    """Compare a fork with the cluster that it was made from."""
+    # Imported here, because that view is built on this package.
+    from kubelab.views.comparing.futures_view import side_by_side
+
+    if live.view.origin is None:
+        raise Misuse(
+            "this view does not show a fork; choose 'Fork the cluster from here' in its menu first"
+        )
+    live.show_result(side_by_side(live.view.origin.cluster, live.view.cluster))
+
+
+def _on_story(live: LiveView, content: Content) -> None:
+    live.reply["story"] = live.view.story()
+
+
+COMMANDS: dict[str, Callable[[LiveView, Content], None]] = {
+    "control": messages.on_control,
+    "type": messages.on_type,
+    "task": _on_task,
+    "wait": messages.on_wait,
+    "stop": lambda live, _: live.stop_waiting(),
+    "check": messages.on_check,
+    "complete": messages.on_complete,
+    "undo": messages.on_undo_or_redo,
+    "redo": messages.on_undo_or_redo,
+    "copy": messages.on_copy,
+    "leave": _on_leave,
+    "finish": _on_finish,
+    "tick": _on_tick,
+    "chapter": _on_chapter,
+    "zoom": _on_zoom,
+    "run": _on_run,
+    "until": _on_until,
+    "jump": _on_jump,
+    "climb": _on_climb,
+    "scrub": _on_scrub,
+    "fork": _on_fork,
+    "open": _on_open,
+    "compare": _on_compare,
+    "guess": _on_guess,
+    "use": _on_use,
+    "select": _on_select,
+    "do": _on_action,
+    "point": _on_point,
+    "stroke": _on_stroke,
+    "dock": _on_dock,
+    "story": _on_story,
+    "save": _on_save,
+    "side_by_side": _on_side_by_side,
+}

@@ -5,7 +5,7 @@ import pytest
 from kubelab import Cluster
 from kubelab.explain.actions import has_changes
 from kubelab.explain.story import get_story
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
 

@@ -6,8 +6,8 @@ import pytest
 
 from kubelab import views
 from kubelab.explain.milestone_kinds import MilestoneKind
+from tests.views.core.stepping.test_chapters import step_until
 from tests.views.stories import manifest, prepare, service
-from tests.views.test_chapters import step_until
 
 pytestmark = pytest.mark.slow
 

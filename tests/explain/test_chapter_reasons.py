@@ -4,8 +4,8 @@ import pytest
 
 from kubelab import Cluster, views
 from tests.explain.hold_checker import check_story
+from tests.views.core.stepping.test_chapters import assert_tells, get_sentence, step_until
 from tests.views.stories import CLAIM, build_cluster, manifest, prepare, service
-from tests.views.test_chapters import assert_tells, get_sentence, step_until
 
 pytestmark = pytest.mark.slow
 

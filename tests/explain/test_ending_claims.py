@@ -7,8 +7,8 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.explain.endings.wording import list_details
+from tests.views.core.controls.test_controls import Page
 from tests.views.stories import build_cluster
-from tests.views.test_controls import Page
 
 
 def tell(c, command):

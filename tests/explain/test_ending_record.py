@@ -14,8 +14,8 @@ from kubelab.explain.problems import REMEDIES
 from kubelab.explain.story import get_story
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Subject
+from tests.views.core.stepping.test_chapters import step_until
 from tests.views.stories import manifest, resource
-from tests.views.test_chapters import step_until
 
 pytestmark = pytest.mark.slow
 

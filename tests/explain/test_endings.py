@@ -8,8 +8,8 @@ from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Subject
 from kubelab.tools.kubectl.errors import KubectlError
 from tests.explain.hold_checker import check_story
+from tests.views.core.stepping.test_chapters import assert_tells, step_until
 from tests.views.stories import build_cluster, manifest, resource, run
-from tests.views.test_chapters import assert_tells, step_until
 
 WEB = Subject("Deployment", "default/web")
 CLAIM = {"storageClassName": "fast", "accessModes": ["ReadWriteOnce"]}

@@ -19,7 +19,7 @@ from tests.explain.nonsense import (
     read_again,
 )
 from tests.support.tiers import mark_others
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 FOLDER = Path(__file__).with_name("menu")
 QUESTIONS = [one for group in menu.GROUPS.values() for one in group.questions]

@@ -5,7 +5,7 @@ import pytest
 from kubelab.explain.story import get_story
 from tests.explain.laws.laws import press
 from tests.explain.test_ending_record import boot, finish
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
 

@@ -13,7 +13,9 @@ from kubelab.learn import worlds
 HERE = Path(__file__).parent
 # All tests of exercises and incidents run in one process, whichever file they are in.
 GROUP = "exercises"
-FILES = [HERE / f"test_{name}.py" for name in (GROUP, "incidents")]
+FILES = [HERE / GROUP / f"test_{name}.py" for name in (GROUP, "incidents")]
+# The tests in these folders boot their clusters as a learner's kernel does.
+OWN_BOOTS = {"core", "diy", "grading", "packs", "project"}
 
 
 @lru_cache(maxsize=48)
@@ -29,7 +31,7 @@ def fork_booted(build, nodes=3, seed=0, **options):
 @pytest.fixture(autouse=True)
 def shared_boots(request, monkeypatch):
     """Boot each kind of cluster once, and give every question, solution and check a fork of it."""
-    if request.path.parent != HERE:
+    if request.path.parent.name in OWN_BOOTS:
         return
     for name in ("build_cluster", "build_hidden_cluster"):
         monkeypatch.setattr(worlds, name, partial(fork_booted, getattr(worlds, name)))

@@ -11,7 +11,7 @@ from kubelab import Cluster, views
 from kubelab.learn.whatif.cell import open_cell
 from tests.learn.core.lesson import tell
 from tests.support.tidy import ROOT
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 pytest.importorskip("mkdocs", reason="no MkDocs: pip install -e '.[site]'")
 

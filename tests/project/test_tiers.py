@@ -109,7 +109,7 @@ def test_a_question_or_a_solution_of_every_lesson_runs(collected):
 
 def test_the_explanations_main_views_and_core_lessons_are_tested(collected):
     expected = ["test_a_story_matches_its_transcript[", "explain/laws/"]
-    expected += [f"tests/views/test_{view}.py" for view in ("scheduler", "etcd", "dns")]
+    expected += [f"/test_{view}.py" for view in ("scheduler", "etcd", "dns")]
     expected += [f"test_the_task_accepts_only_its_solutions[{name}]" for name in CORE_LESSONS]
     assert [name for name in expected if name not in collected] == []
 

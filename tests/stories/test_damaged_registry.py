@@ -12,7 +12,7 @@ from tests.explain.laws import cases
 from tests.explain.laws.laws import TABS
 from tests.support import damage
 from tests.support.tiers import mark_others
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
 EVERY = bool(os.environ.get("KUBELAB_EVERY"))

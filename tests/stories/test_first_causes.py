@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster
-from tests.views.test_owners import web
+from tests.views.owners_view.test_owners import web
 
 pytestmark = pytest.mark.slow
 

@@ -10,8 +10,8 @@ from kubelab import Cluster, views
 from kubelab.explain.endings.wording import list_details
 from kubelab.views.core.controls.pauses import TYPING_SECONDS
 from tests.views.browser import cast
+from tests.views.core.controls.test_controls import Page
 from tests.views.laws.claims import SEEDS, Claims, Screen
-from tests.views.test_controls import Page
 
 TYPING = timedelta(seconds=TYPING_SECONDS)
 

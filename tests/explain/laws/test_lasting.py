@@ -8,7 +8,7 @@ from kubelab.sim.idle import QuietRun
 from kubelab.sim.kernel import SECOND
 from tests.explain.laws import cases, histories
 from tests.support.tiers import mark_others
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
 

@@ -12,7 +12,7 @@ from tests.learn.core.playing import (
     read_output,
     type_command,
 )
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
 

@@ -14,7 +14,7 @@ from kubelab.learn.tasks import selftest
 from tests.learn.core.lesson import NOTEBOOKS, find_experiments, read_cells, tell
 from tests.learn.student_shell import open_shell
 from tests.learn.whatif.test_questions import QUESTIONS, load
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 MAX_WORDS = 1600
 FOLD = "<details>\n<summary>Conclusion (open it after the experiment)</summary>\n\n"

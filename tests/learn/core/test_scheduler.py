@@ -5,7 +5,7 @@ import pytest
 from kubelab import learn
 from tests.learn.core.lesson import run_cell, tell
 from tests.learn.core.playing import follow_suggestion, type_command
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
 

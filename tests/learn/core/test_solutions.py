@@ -18,7 +18,7 @@ from kubelab.learn.packs.checks import iter_checks
 from kubelab.learn.playground.practice import describe_results
 from tests.support.checklist import assert_one_visible_failure
 from tests.support.tiers import mark_others
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
 

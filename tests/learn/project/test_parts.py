@@ -15,7 +15,7 @@ from kubelab.learn.packs.progress import get_progress_store
 from kubelab.learn.tasks import attempts, selftest
 from tests.learn.core.playing import press_end
 from tests.learn.project.student import list_buttons, open_with_working_copy, press, solve, write
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
 

@@ -28,7 +28,7 @@ from kubelab.learn.saved_work import work
 from kubelab.learn.tasks import attempts, practice_widget
 from kubelab.learn.tasks.folder import TaskFolder
 from kubelab.learn.workspace import student
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 ID = "pack/setting"
 TASK = """\

@@ -10,7 +10,7 @@ from kubelab.learn.packs.source import PackError
 from kubelab.learn.packs.stage import Stage
 from kubelab.learn.whatif import menu
 from tests.learn.core.playing import press_end
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 QUESTION = {
     "kind": "Question",

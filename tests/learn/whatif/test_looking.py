@@ -13,7 +13,7 @@ from kubelab.learn.packs import packs
 from kubelab.learn.packs.course import CORE_LESSONS
 from kubelab.views.dashboard_view.tabs import TABS
 from tests.learn.whatif.test_questions import QUESTIONS, load
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
 

@@ -11,7 +11,7 @@ from tests.learn.core.lesson import find_experiments, tell
 from tests.learn.student_shell import open_shell
 from tests.learn.whatif.test_questions import QUESTIONS
 from tests.support.tiers import mark_others
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 pytestmark = [pytest.mark.native, pytest.mark.slow]
 

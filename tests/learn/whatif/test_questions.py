@@ -12,7 +12,7 @@ from kubelab.learn.packs.items import QUESTION
 from kubelab.learn.packs.stage import Stage
 from kubelab.learn.whatif import menu
 from kubelab.views.core.controls.journal import get_journal
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 MAX_EVIDENCE_LINES = 9
 # What Kubernetes does, as the letter of the option that says so.

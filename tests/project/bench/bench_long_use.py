@@ -14,7 +14,7 @@ from kubelab.explain.story import get_story
 from tests.explain.laws import cases, histories
 from tests.project.bench import bench_cluster
 from tests.project.bench.harness import stopwatch
-from tests.views.test_controls import Page
+from tests.views.core.controls.test_controls import Page
 
 MAX_BOOTS, MAX_GROWTH = 2, 1.5
 ROUNDS, OPERATIONS = 7, 100

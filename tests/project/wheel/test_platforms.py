@@ -36,7 +36,7 @@ if os.environ.get("KUBELAB_EVERY"):
 USES_DEPENDENCIES = [
     "tests/node/programs/apps/test_tutorials.py",
     "tests/tools/serve/test_access.py",
-    "tests/views/test_plots.py",
+    "tests/views/plotting/test_plots.py",
 ]
 # WebDriver's code for the key.
 ENTER = "\ue007"

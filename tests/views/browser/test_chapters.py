@@ -11,8 +11,8 @@ from kubelab import Cluster, views
 from kubelab.views.core.drawing.picture import Picture, draw_text
 from kubelab.views.core.drawing.scrolling import add_scrolling_list
 from kubelab.views.core.quiz import ACTORS
+from tests.views.core.stepping.test_chapters import begin, step_until
 from tests.views.stories import build_cluster
-from tests.views.test_chapters import begin, step_until
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 

@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab.learn.decks import slides
-from tests.learn.test_slides import write_lesson
+from tests.learn.decks.test_slides import write_lesson
 from tests.support.tidy import ROOT
 
 pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]

@@ -8,11 +8,11 @@ from kubelab.network.dns import wire
 from kubelab.views.core.drawing.picture import HEIGHT
 from tests.support.tiers import mark_others
 from tests.views.browser.cast import deployment, service
+from tests.views.core.controls.test_controls import Page
+from tests.views.core.stepping.test_position import press, type_line
 from tests.views.request_stories import cut_off_coredns
-from tests.views.test_controls import Page
-from tests.views.test_dns_controls import build_scene
-from tests.views.test_position import press, type_line
-from tests.views.test_request_truth import read
+from tests.views.request_view.test_dns_controls import build_scene
+from tests.views.request_view.test_request_truth import read
 from tests.views.truth import find_problems
 
 pytestmark = pytest.mark.slow

@@ -1,0 +1,165 @@
+"""The dashboard lists what needs attention and explains each item when it is clicked."""
+
+from __future__ import annotations
+
+import pytest
+
+from kubelab import Cluster, views
+from tests.views.browser.cast import client, deployment, service
+from tests.views.owners_view.test_owners import web
+
+pytestmark = pytest.mark.slow
+
+
+def pod(name: str, cpu: str) -> dict[str, object]:
+    container = {"name": "main", "image": "nginx", "resources": {"requests": {"cpu": cpu}}}
+    return {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {"name": name},
+        "spec": {"containers": [container]},
+    }
+
+
+def test_a_pending_pod_is_one_click_from_its_reasons() -> None:
+    """Selecting the alert opens a panel that says why each node was rejected."""
+    cluster = Cluster(nodes=3, dns=False)
+    cluster.apply([pod("big", "30"), pod("small", "1")])
+    cluster.settle()
+    view = views.dashboard(cluster)
+    (row,) = view.frame["attention"]
+    assert row["text"] == "pod big is Pending, because no node fits: 3 Insufficient cpu"
+    view.select(row["kind"], row["name"])
+    panel = view.frame["panel"]
+    assert panel["kind"] == "scheduler"
+    svg = view.select("tab", "why").picture().svg()
+    for number in (1, 2, 3):
+        assert f"node-{number}" in svg
+    # The scheduler decided before it had placed the small pod.
+    assert svg.count(">has 4 CPU free, needs 30<") == 3
+
+
+def test_a_tab_keeps_what_is_selected() -> None:
+    cluster = Cluster(nodes=1, seed=0)
+    cluster.apply(pod("big", "30"))
+    cluster.settle()
+    view = views.dashboard(cluster).select("Pod", "default/big")
+    for tab, key in (
+        ("etcd", "title"),
+        ("scheduler", "message"),
+        ("cluster", "apiserver-1"),
+        ("why", "message"),
+    ):
+        view.select("tab", tab)
+        assert view.desk.selection == ("Pod", "default/big")
+        assert view.picture().piece(key) is not None
+    view.select("tab", "etcd")
+    stored = view.picture().piece("title")
+    assert stored is not None
+    assert stored.name == "/registry/pods/default/big"
+    # The pod has no node, so no kubelet watches it.
+    watchers = view.picture().piece("watchers").label
+    assert "scheduler" in watchers and "kubelet" not in watchers
+
+
+def test_a_running_pod_shows_its_life() -> None:
+    """For a scheduled pod, the panel shows the kubelet view."""
+    cluster = Cluster(nodes=1, dns=False)
+    cluster.apply(pod("small", "1"))
+    cluster.settle()
+    view = views.dashboard(cluster).select("Pod", "default/small")
+    assert view.frame["panel"]["kind"] == "kubelet"
+    assert view.frame["attention"] == []
+
+
+def test_stopped_parts_and_empty_services_need_attention() -> None:
+    cluster = Cluster(nodes=1, dns=False)
+    cluster.apply(web(selector="wbe"))
+    cluster.settle()
+    cluster.faults.stop("scheduler")
+    said = [row["text"] for row in views.dashboard(cluster).frame["attention"]]
+    assert said == [
+        "the scheduler is stopped",
+        "Service web has no endpoints, because no pod matches app=wbe",
+    ]
+
+
+def test_a_node_that_is_off_is_explained_and_can_be_mended() -> None:
+    """The panel starts with the user's action, and the bar offers to power the node on."""
+    cluster = Cluster(nodes=2, dns=False)
+    cluster.settle()
+    view = views.dashboard(cluster)
+    view.use("power-node-2", "")
+    cluster.run(60)
+    (row,) = view.now().frame["attention"]
+    assert row["text"] == "node-2 is powered off"
+    panel = view.select(row["kind"], row["name"]).frame["panel"]
+    assert panel["kind"] == "reasons"
+    said = [line["text"] for line in panel["frame"]["rows"]]
+    assert said[0] == "You power off node-2."
+    assert "The node controller" in said[-1] and "node-2" in said[-1]
+    assert view.use("selected-start_node").run(20).frame["attention"] == []
+
+
+def test_a_service_shows_the_last_request_to_it() -> None:
+    """The panel shows the Service's pods at first, and the path of the last request afterward."""
+    cluster = Cluster(nodes=1)
+    cluster.settle()
+    cluster.apply([deployment("web", 1), service("web"), client()])
+    cluster.settle()
+    view = views.dashboard(cluster).select("Service", "default/web")
+    assert view.frame["panel"]["kind"] == "owners"
+    cluster.curl("default/client", "http://web/")
+    panel = view.frame["panel"]
+    assert panel["kind"] == "traffic"
+    assert panel["frame"]["end"] == "answer 200"
+    pod = panel["frame"]["answered_by"]
+    assert "node-1" in view.select("Pod", pod).frame["panel"]["verdict"]
+
+
+def test_every_selection_can_be_drawn() -> None:
+    cluster = Cluster(nodes=2, dns=False)
+    cluster.apply(web())
+    cluster.settle()
+    view = views.dashboard(cluster)
+    things = {(p.kind, p.name) for p in view.picture().pieces if p.name}
+    for kind, name in sorted(things):
+        assert view.select(kind, name).state()["picture"].pieces, (kind, name)
+
+
+def test_an_empty_cluster_says_what_to_do() -> None:
+    view = views.dashboard(Cluster(nodes=1, dns=False))
+    (add,) = view.state()["head"]["controls"]["header"]
+    assert (add["label"], add["fields"][0]["label"]) == ("+ Add", "App (Deployment)…")
+    view.step(5)
+    assert view.cursor.event > 0
+
+
+def test_a_node_is_found_among_many_and_cuts_are_healed() -> None:
+    """The dashboard has the same controls as the cluster view."""
+    cluster = Cluster(nodes=14, dns=False)
+    cluster.settle()
+    view = views.dashboard(cluster).use("find", "node-13")
+    assert view.desk.selection == ("Node", "node-13")
+    assert "Nothing has 'nope'" in view.select("", "").use("find", "nope").alert
+    cluster.faults.partition(["node-1"], ["apiserver-1"])
+    assert view.now().frame["attention"]
+    assert view.use("heal").frame["attention"] == []
+
+
+def test_an_owner_is_shown_with_what_belongs_to_it() -> None:
+    """The panel for a Deployment or Service omits unrelated objects in the namespace."""
+    cluster = Cluster(nodes=2, dns=False)
+    cluster.apply([deployment("web", 1), deployment("db", 1), service("web"), client()])
+    cluster.apply(service("typo", selector="wbe"))
+    cluster.settle()
+    for kind, name, services in (
+        ("Deployment", "web", ["default/web"]),
+        ("Deployment", "db", []),
+        ("Service", "web", ["default/web"]),
+        ("Service", "typo", ["default/typo"]),
+    ):
+        view = views.dashboard(cluster).select(kind, f"default/{name}")
+        data = view.frame["panel"]["frame"]
+        assert [row["name"] for row in data["services"]] == services
+        assert len(data["trees"]) == 1

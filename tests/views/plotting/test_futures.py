@@ -1,0 +1,184 @@
+"""Sweeps, which apply a change to one fork for each of several values."""
+
+from __future__ import annotations
+
+from statistics import fmean
+from typing import Any
+
+import pytest
+
+from kubelab import Cluster
+from tests.addons.load import apps
+from tests.views.browser.cast import pod
+from tests.views.owners_view.test_owners import web
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(scope="module")
+def c() -> Cluster:
+    """A single node with limited room for more pods."""
+    cluster = Cluster(nodes=1, dns=False)
+    cluster.apply(web())
+    cluster.settle()
+    return cluster
+
+
+def scaled(cluster: Any, replicas: int) -> None:
+    cluster.kubectl(f"scale deployment web --replicas={replicas}")
+
+
+def test_each_value_has_a_future(c: Cluster) -> None:
+    """Each row matches a fork with the same change, and the original cluster does not advance."""
+    before = (len(c.trace), c.now)
+    found = c.sweep(scaled, (1, 4, 150), seconds=200)
+    assert (len(c.trace), c.now) == before
+    assert [row.value for row in found] == [1, 4, 150]
+    assert [row.pods["ready"] for row in found[:2]] == [1, 4]
+    assert found[2].pods["waiting"] > 30
+    twin = c.fork()
+    scaled(twin, 4)
+    twin.run(200 - (twin.now - c.now).total_seconds())
+    assert len(twin.trace) - before[0] == found[1].events
+    assert found[1].cluster.trace == twin.trace
+    assert {row.cluster.now for row in found} == {twin.now}
+
+
+def test_futures_are_a_table_and_a_chart(c: Cluster) -> None:
+    """The table escapes the values, and the chart has one line for each value."""
+    pytest.importorskip("matplotlib")
+    found = c.sweep(lambda cluster, value: scaled(cluster, len(value)), ["<b>", "four"], 60)
+    assert "&lt;b&gt;" in found._repr_html_() and "<b>" not in found._repr_html_()
+    assert repr(found).splitlines()[0].split()[:3] == ["value", "settled", "after"]
+    lines = found.chart().axes[0].lines
+    assert [line.get_label() for line in lines] == ["<b>", "four"]
+    assert [line.get_ydata()[-1] for line in lines] == [3, 4]
+    # The default chart omits the long period in which nothing changes.
+    assert lines[0].get_xdata()[-1] < 5
+    assert [round(line.get_xdata()[-1]) for line in found.chart("Ready").axes[0].lines] == [60, 60]
+    with pytest.raises(ValueError, match=r"cannot chart 'cats'; choose one of .*'settled'"):
+        found.chart("cats")
+
+
+def test_wrong_arguments_are_named(c: Cluster) -> None:
+    with pytest.raises(TypeError, match="a function that takes a cluster and a value"):
+        c.sweep("scale", [1])  # type: ignore[arg-type]
+    with pytest.raises(ValueError, match="seconds"):
+        c.sweep(scaled, [1], seconds=-1)
+
+
+def test_the_default_chart_shows_what_differs(c: Cluster) -> None:
+    pytest.importorskip("matplotlib")
+
+    def add_pods(cluster: Cluster, count: int) -> None:
+        cluster.apply([pod(f"huge-{number}", "64") for number in range(count)])
+
+    axes = c.sweep(add_pods, [1, 2], 10).chart().axes[0]
+    assert axes.get_title("left") == "Pending pods by count"
+    assert [line.get_ydata()[-1] for line in axes.lines] == [1, 2]
+
+
+def test_a_what_if_of_the_scheduler_is_a_short_table(c: Cluster) -> None:
+    c.apply(pod("one", "100m"))
+    c.settle()
+    result = c.scheduler.what_if(
+        "one", lambda fork: fork.kubectl("taint node --all a=b:NoSchedule")
+    )
+    title, _, *rows = repr(result).splitlines()
+    assert title.endswith(
+        f"assigned to {result.before.node} without the change, unschedulable with it"
+    )
+    assert len(rows) == len(c.list("Node")) and all("rejected: " in row for row in rows)
+
+
+def test_seeds_repeat_each_value_and_the_chart_shows_their_spread(c: Cluster) -> None:
+    url = f"http://{c.list('Pod', 'default')[0]['status']['podIP']}/"
+    options = {"measure": lambda fork: fork.load.stats(), "label": "load (requests/s)"}
+
+    def send(fork: Cluster, rps: int) -> None:
+        fork.load.start(url, rps=rps)
+
+    runs = c.sweep(send, [90, 10, 80], 5, seeds=3, **options)
+    assert [(row.value, row.seed) for row in runs[2:4]] == [(90, 2), (10, 0)]
+    rates = [row.measures["measure"].throughput for row in runs[:3]]
+    assert len(set(rates)) == 3 and len(runs.table()) == 4 and "±" in runs.table()[1][-2]
+    assert c.sweep(send, [90], 5, seeds=[2], **options).to_records() == runs.to_records()[2:3]
+    rewound = runs[2].cluster.fork()
+    rewound.rewind(len(rewound.trace) - 1)
+    assert rewound.load.stats().history[:3] == runs[2].cluster.load.stats().history[:3]
+    assert not rewound.world.is_reopened
+    pytest.importorskip("matplotlib")
+    axes = runs.chart("throughput").axes[0]
+    curve, spread = axes.lines[:2]
+    assert list(curve.get_xdata()) == [10, 80, 90] and curve.get_ydata()[2] == fmean(rates)
+    assert list(spread.get_ydata()) == [min(rates), max(rates)]
+    assert axes.get_title("left") == "throughput by load"
+    assert (axes.get_xlabel(), axes.get_ylabel()) == (options["label"], "throughput (requests/s)")
+
+
+def test_missing_results_are_reported_instead_of_counting_as_zero(c: Cluster) -> None:
+    results = iter([1, None, 3, None, None, None])
+    runs = c.sweep(lambda *_: None, "ab", 0, seeds=3, measure=lambda _: next(results))
+    assert runs.table()[1][-1] == "2.0 ± 1.4 (2 of 3)"
+    pytest.importorskip("matplotlib")
+    figure = runs.chart()
+    assert figure.axes[0].patches[0].get_height() == 2
+    assert "no result for a (1 of 3 runs), b." in figure.texts[0].get_text()
+
+
+@pytest.mark.parametrize("seeds", [0, [], [1, 1], "5", True, 2.5, [None], 10**30])
+def test_invalid_seeds_are_rejected(c: Cluster, seeds: Any) -> None:
+    with pytest.raises((TypeError, ValueError), match="seed"):
+        c.sweep(scaled, [1], seeds=seeds)
+
+
+def test_a_chart_over_time_shades_the_range_between_seeds() -> None:
+    pytest.importorskip("matplotlib")
+
+    def drain(fork: Cluster, node: str) -> None:
+        fork.kubectl("run one --image=nginx")
+        fork.run(5)
+        fork.kubectl(f"drain {node} --force")
+
+    cluster = Cluster(nodes=2, dns=False)
+    cluster.settle()
+    runs = cluster.sweep(drain, ["node-1"], 15, seeds=6)
+    ready = [row.pods["Ready"] for row in runs]
+    axes = runs.chart("Ready").axes[0]
+    assert 0 < axes.lines[0].get_ydata()[-1] == fmean(ready) < 1
+    assert {y for x, y in axes.collections[0].get_paths()[0].vertices if x > 14} == {0, 1}
+
+
+@pytest.fixture(scope="module")
+def loaded() -> Any:
+    """A sweep in which one value starts its load six seconds late."""
+
+    def start(fork: Cluster, is_late: bool) -> None:
+        fork.run(6 * is_late)
+        fork.load.start(apps.URL)
+
+    return apps.web(nodes=1).sweep(start, [False, True], 10, measure=lambda f: f.load.stats())
+
+
+def test_a_latency_is_charted_by_its_name_in_the_statistics(loaded: Any) -> None:
+    pytest.importorskip("matplotlib")
+    assert loaded.chart("p95").axes[0].get_ylabel() == "p95 latency (ms)"
+
+
+def test_loads_of_different_lengths_get_a_note(loaded: Any) -> None:
+    assert "continued for 4 to 10 s after the change" in str(loaded)
+
+
+def test_a_bar_of_zero_is_labeled(loaded: Any) -> None:
+    pytest.importorskip("matplotlib")
+    assert [text.get_text() for text in loaded.chart("errors").axes[0].texts] == ["0", "0"]
+
+
+def test_a_failed_sweep_names_the_value(c: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
+    with pytest.raises(ZeroDivisionError):
+        c.sweep(lambda fork, share: 1 / share, [1, 0], 1)
+    assert capsys.readouterr().err == "kubelab: the sweep stopped at share = 0.\n"
+
+
+def test_equal_settling_times_have_no_deviation(c: Cluster) -> None:
+    assert c.sweep(lambda *_: None, [1], 0, seeds=2).table()[1][1] == "0.0 s"

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from itertools import filterfalse
+from itertools import filterfalse, islice, pairwise
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain import waits
@@ -43,8 +43,10 @@ from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.reasons import Hold
 from kubelab.sim.trace import Trace
 
-# A chain of the user's actions within this time, such as several kubectl commands, is one story.
+# The user has waited if more than this passes between two commands. Otherwise, they share a story.
 SAME_STORY_NS = 100_000_000
+# Reads that go on for longer than this are a way of waiting.
+MAX_READING_NS = SECOND
 # `kubectl drain` repeats a refused eviction within this time.
 EVICTION_RETRY_NS = 6 * SECOND
 # etcd grows by one member at a time, and each has this long to catch up.
@@ -308,7 +310,7 @@ def _list_starts(cluster: ClusterLike) -> list[int]:
     # A command can turn out to be an action after later ones have been read.
     if readings.starts is None or not readings.starts.is_prefix_of(actions):
         readings.starts = StoryStarts(actions, readings.action_starts)
-    return readings.starts.update(get_action_log(cluster).events)
+    return readings.starts.update(cluster, get_action_log(cluster).events)
 
 
 def find_latest_start(cluster: ClusterLike) -> int:
@@ -352,6 +354,29 @@ def _adds_next_member(last: Event, event: Event) -> bool:
     )
 
 
+def _has_waited(cluster: ClusterLike, last: Event, event: Event) -> bool:
+    """Check whether time has passed between two actions, apart from the boot and from reads."""
+    if event.ns - last.ns <= SAME_STORY_NS:
+        return False
+    start_ns = _find_return_time(cluster.trace, last, event)
+    if event.ns - start_ns > MAX_READING_NS:
+        return True
+    inputs = cluster.history.inputs
+    first, end = (bisect_left(inputs, ns, key=lambda one: one.now) for ns in (start_ns, event.ns))
+    reads = [one.now for one in inputs[first:end] if one.actor == last.actor]
+    times = [start_ns, *reads, event.ns]
+    return any(later - earlier > SAME_STORY_NS for earlier, later in pairwise(times))
+
+
+def _find_return_time(trace: Trace, action: Event, following: Event) -> int:
+    """Return when the user could go on. A request to a new cluster lasts until it has booted."""
+    if action.verb != "ask" or following.ns - trace[0].ns > BOOT_NS:
+        return action.ns
+    between = islice(trace.iter_from(action.id), following.id - action.id)
+    responses = (one for one in between if (one.target, one.verb) == (action.target, "response"))
+    return next(responses, action).ns
+
+
 class StoryStarts:
     """Selects the actions that begin a story, from a list that grows."""
 
@@ -366,12 +391,13 @@ class StoryStarts:
             return False
         return self.last is None or actions[self.count - 1] == self.last.id
 
-    def update(self, events: dict[int, Event]) -> list[int]:
-        self.ids += [one for one in self.actions[self.count :] if self._is_start(events[one])]
+    def update(self, cluster: ClusterLike, events: dict[int, Event]) -> list[int]:
+        unread = self.actions[self.count :]
+        self.ids += [one for one in unread if self._is_start(cluster, events[one])]
         self.count = len(self.actions)
         return self.ids
 
-    def _is_start(self, event: Event) -> bool:
+    def _is_start(self, cluster: ClusterLike, event: Event) -> bool:
         last, self.last = self.last, event
         # A story tells its actions first, which would put a change before an earlier response.
         if last is None or (
@@ -382,5 +408,6 @@ class StoryStarts:
             return True
         if is_same_invocation(last, event) or _adds_next_member(last, event):
             return False
-        is_retry = all(one.detail.get("path", "").endswith("/eviction") for one in (last, event))
-        return event.ns - last.ns > (EVICTION_RETRY_NS if is_retry else SAME_STORY_NS)
+        if all(one.detail.get("path", "").endswith("/eviction") for one in (last, event)):
+            return event.ns - last.ns > EVICTION_RETRY_NS
+        return _has_waited(cluster, last, event)

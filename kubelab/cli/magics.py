@@ -22,6 +22,7 @@ import re
 import shlex
 import sys
 from collections.abc import Mapping
+from contextlib import nullcontext
 from itertools import takewhile
 from typing import Any
 
@@ -146,15 +147,20 @@ def run_kubectl(
     if cell and not line.strip():
         sys.stderr.write(NO_ARGUMENTS)
         return 1
+    with cluster.startup.track_call(cluster):
+        return _run_line(variables, cluster, line, cell or "")
+
+
+def _run_line(variables: dict[str, Any], cluster: Cluster, line: str, cell: str) -> int:
     arguments = _find_plain_arguments(variables, line)
     if arguments is None:
-        return _run_in_shell(variables, cluster, line, cell or "")
+        return _run_in_shell(variables, cluster, line, cell)
     try:
-        sys.stdout.write(commands.run(cluster, arguments, cell or ""))
+        sys.stdout.write(commands.run(cluster, arguments, cell))
     except KubectlError as error:
         sys.stdout.write(error.stdout)
         sys.stderr.write(error.stderr)
-        _name_pasted_characters(f"{line}\n{cell or ''}")
+        _name_pasted_characters(f"{line}\n{cell}")
         return error.code
     return 0
 
@@ -218,13 +224,15 @@ def run_terminal(variables: dict[str, Any], line: str, cell: str | None = None) 
             experiments.experiment(options.get("x", ""), options.get("s", ""))
             cluster = find_current_cluster(variables)
         before = cluster.terminal_session.cluster
-        result = cluster.terminal(
-            line if cell is None else cell,
-            pause=float(options.get("p", "1")),
-            timeout=float(options.get("t", "900")),
-            echo="e" in options,
-            files=options.get("f") or None,
-        )
+        pause = float(options.get("p", "1"))
+        with cluster.startup.track_call(cluster) if pause else nullcontext():
+            result = cluster.terminal(
+                line if cell is None else cell,
+                pause=pause,
+                timeout=float(options.get("t", "900")),
+                echo="e" in options,
+                files=options.get("f") or None,
+            )
     except (LookupError, ValueError, OSError) as error:
         sys.stderr.write(f"%%terminal: {error}\n")
         return

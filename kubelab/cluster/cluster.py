@@ -12,6 +12,7 @@ import dataclasses
 import sys
 import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import nullcontext
 from datetime import datetime
 from functools import partial
 from pathlib import Path
@@ -43,6 +44,7 @@ from kubelab.cluster.listing import WatchEvents, build_list
 from kubelab.cluster.options import ClusterOptions
 from kubelab.cluster.preregistered import are_hollow
 from kubelab.cluster.scheduling import SchedulerClient
+from kubelab.cluster.startup import MAX_BOOT_NS, Startup, track_user_calls
 from kubelab.control_plane.apiserver import routes
 from kubelab.control_plane.apiserver.handlers import decoding
 from kubelab.control_plane.apiserver.schemas import strict
@@ -91,7 +93,8 @@ class Cluster(InspectionMixin):
     """A complete Kubernetes cluster, simulated in memory.
 
     Simulated time advances only when you call a method such as `step`, `run` or `settle`, or send a
-    request. The same arguments and calls always produce the same events.
+    request. The same arguments and calls always produce the same events. A new cluster has yet to
+    boot, so your first request about nodes waits until they are Ready.
 
     The examples throughout the API assume the cluster `c` that is created below.
 
@@ -146,6 +149,7 @@ class Cluster(InspectionMixin):
         "operator",
         "private_registry",
         "recipe",
+        "startup",
         "whereabouts",
     )
     # The call that creates the same cluster, if its arguments are simple enough to write down.
@@ -196,6 +200,10 @@ class Cluster(InspectionMixin):
         if control_plane:
             # Like `kubeadm init`, return only when the control plane is ready.
             self.settle()
+            self.startup.note_rest(world)
+        else:
+            self.startup.nodes = tuple(map(name_of, manifests))
+            self.startup.deadline_ns = world.now + MAX_BOOT_NS
 
     @classmethod
     def from_dump(
@@ -337,6 +345,7 @@ class Cluster(InspectionMixin):
         self.lock = threading.RLock()
         self.etcd: Etcd = Etcd(history)
         self.faults: Faults = Faults(self)
+        self.startup = Startup(rest=(len(history.world.trace), history.world.now))
         self._acts: int | None = None
         self._condition = False
         self._tokens = 0
@@ -410,6 +419,7 @@ class Cluster(InspectionMixin):
     def act(self, target: str, verb: str, *args: Any) -> int:
         """Inject an event from the actor `you`, handle it, and return its ID."""
         with self.lock, self.history.batch_run():
+            self.startup.check_clock(self.world)
             # A real program acts for itself.
             actor = target if target.startswith(OUTSIDE) else "you"
             if actor == "you" and not (verb == "ask" and args[1].method == "GET"):
@@ -418,6 +428,7 @@ class Cluster(InspectionMixin):
             seq = self.history.inject(target, verb, *args, cause=self._acts, actor=actor)
             while self.world.handled != seq:
                 self.history.step()
+            self.startup.note_rest(self.world)
             return len(self.world.trace)
 
     def await_answer(self, token: int, minutes: int = 2, client: str = "you") -> Any:
@@ -432,6 +443,7 @@ class Cluster(InspectionMixin):
                 long = "two" if minutes == 2 else minutes
                 raise TimeoutError(f"no answer within {long} minutes of virtual time: {why}")
             self.history.step()
+        self.startup.note_rest(self.world)
         return you.answers.pop(token)
 
     def new_token(self) -> int:
@@ -439,6 +451,7 @@ class Cluster(InspectionMixin):
         self._tokens += 1
         return self._tokens
 
+    @track_user_calls
     def request(
         self, method: str, path: str, body: object = None, headers: Mapping[str, str] | None = None
     ) -> Response:
@@ -473,6 +486,8 @@ class Cluster(InspectionMixin):
                 client = outside.identify_client(self.world, request)
                 if client not in self.world.components:
                     self.act("you", "attach", outside.OutsideProgram, client)
+            if not is_outside:
+                self.startup.prepare_request(self, request)
             token = self.new_token()
             watch = routes.is_watch(request)
             stream = not watch and is_streaming_request(request)
@@ -500,6 +515,7 @@ class Cluster(InspectionMixin):
             raise ApiError(response.body)
         return response.body
 
+    @track_user_calls
     def apply(self, manifest: Document | Sequence[Mapping[str, Any]]) -> results.ApplyResult:
         """Create or update objects, as `kubectl apply` does.
 
@@ -537,6 +553,7 @@ class Cluster(InspectionMixin):
                 raise failed
             return applied
 
+    @track_user_calls
     def get(self, kind: NameOrObject, name: str | None = None, namespace: str = "default") -> Obj:
         """Get an object from the API server.
 
@@ -564,6 +581,7 @@ class Cluster(InspectionMixin):
         body: Obj = self._call("GET", self._get_object_path(kind, name, namespace))
         return body
 
+    @track_user_calls
     def list(
         self, kind: str, namespace: str | None = None, selector: str | dict[str, str] | None = None
     ) -> results.ListResult:
@@ -596,6 +614,7 @@ class Cluster(InspectionMixin):
         head = {"apiVersion": row.api_version, "kind": row.kind}
         return build_list(row, (Obj({**head, **item}) for item in body["items"]), self.world.now)
 
+    @track_user_calls
     def delete(
         self, kind: NameOrObject, name: str | None = None, namespace: str = "default"
     ) -> Obj:
@@ -620,6 +639,7 @@ class Cluster(InspectionMixin):
         body: Obj = self._call("DELETE", self._get_object_path(kind, name, namespace), options)
         return body
 
+    @track_user_calls
     def add_nodes(
         self,
         count: int = 1,
@@ -655,6 +675,8 @@ class Cluster(InspectionMixin):
             >>> c.add_nodes(1, zone="b", labels={"disk": "ssd"})
             ('node-6',)
         """
+        if like:
+            self.startup.wait_for_nodes(self)
         return provisioning.add_nodes(
             self, count, like, cpu=cpu, memory=memory, zone=zone, labels=labels
         )
@@ -1165,6 +1187,7 @@ class Cluster(InspectionMixin):
             raise TypeError(f"text must be a string, or None to delete the file, got {text!r}")
         self.act(f"runtime/{node}", "write_file", path, text)
 
+    @track_user_calls
     def kubectl(self, args: str | builtins.list[str]) -> str:
         """Run a kubectl command.
 
@@ -1228,7 +1251,10 @@ class Cluster(InspectionMixin):
         arguments.validate_flag(echo, "echo")
         if files is not None:
             self.terminal_session.copy_files(files)
-        return self.terminal_session.run(script, pause=pause, timeout=timeout, echo=echo)
+        # Generated code passes `pause=0`, and has to keep the timing of what it repeats.
+        is_own = pause > 0 and notices.is_called_by_user()
+        with self.startup.track_call(self) if is_own else nullcontext():
+            return self.terminal_session.run(script, pause=pause, timeout=timeout, echo=echo)
 
     @property
     def terminal_session(self) -> TerminalSession:
@@ -1617,7 +1643,7 @@ class Cluster(InspectionMixin):
                 return type(self).from_dump(dump, scheduler_config=settings)
             twin = type(self).__new__(type(self))
             twin._adopt(self.history.fork())
-            twin._tokens = self._tokens
+            twin._tokens, twin.startup = self._tokens, self.startup.fork()
             twin._report, twin.recipe = self._report, self.recipe
             twin.kubeconfig = self.kubeconfig
             if self._terminal is not None:

@@ -6,6 +6,7 @@ that treat them as errors, and would store the kernel's process ID in the notebo
 
 from __future__ import annotations
 
+import contextlib
 import sys
 from types import FrameType
 
@@ -37,6 +38,18 @@ def is_called_by_cell() -> bool:
         has_cell = has_cell or "_oh" in frame.f_globals
         frame = frame.f_back
     return has_cell
+
+
+def is_called_back(package: str) -> bool:
+    """Check whether the user's code that has called kubelab was itself called by a package."""
+    frame: FrameType | None = sys._getframe(1)
+    while frame is not None and (_is_library(frame) or frame.f_globals is vars(contextlib)):
+        frame = frame.f_back
+    while frame is not None:
+        if str(frame.f_globals.get("__name__")).startswith(package):
+            return True
+        frame = frame.f_back
+    return False
 
 
 def show_notice(topic: str, text: str) -> None:

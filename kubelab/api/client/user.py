@@ -46,7 +46,7 @@ class UserClient(Client):
         self.note(method=request.method, path=request.path)
         _note_target(self, request)
         _note_invocation(self, request)
-        if request.method != "GET" and not _asks_to_store(request):
+        if request.method != "GET" and not asks_to_store(request):
             self.note(stores_nothing=True)
         if watch:
             self.streams[token] = []
@@ -335,7 +335,7 @@ SUBRESOURCE_DESCRIPTIONS = {
 }
 
 
-def _asks_to_store(request: Request) -> bool:
+def asks_to_store(request: Request) -> bool:
     """Check that a request with a body is neither a dry run, a review, a token nor a stream."""
     body = request.body if isinstance(request.body, dict) else EMPTY
     if request.query.get("dryRun") or (request.method == "DELETE" and body.get("dryRun")):

@@ -1,0 +1,167 @@
+"""Help for the first calls on a new cluster, before the user knows that time stands still.
+
+A request about nodes waits until the first boot has made them Ready, and a read that finds work
+pending gets one notice. Both apply only to the user's own calls. Replays, setups and checks call
+the same methods from inside kubelab, and keep their exact timing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, field, replace
+from functools import wraps
+from typing import TYPE_CHECKING, TypeVar, cast
+
+from kubelab.api.client.user import asks_to_store
+from kubelab.api.objects import get
+from kubelab.api.podstatus import is_true
+from kubelab.api.rest import Request
+from kubelab.control_plane.apiserver import routes
+from kubelab.control_plane.apiserver.storage import etcd_keys
+from kubelab.sim import notices
+from kubelab.sim.kernel import SECOND, World
+from kubelab.sim.settling import next_work_time
+
+if TYPE_CHECKING:
+    from kubelab.cluster.cluster import Cluster
+
+_Method = TypeVar("_Method")
+
+# A single etcd member needs 27 ms. Several members first spend about a second on an election.
+MAX_BOOT_NS = 2 * SECOND
+NOT_READY_TAINT = "node.kubernetes.io/not-ready"
+NOTICE = (
+    "Note: the cluster still has work to do, and simulated time stands still between your calls. "
+    "To let it finish, call c.settle()."
+)
+
+
+@dataclass
+class _Call:
+    """What the requests of one of the user's calls have done so far."""
+
+    has_read: bool = False
+    has_written: bool = False
+    is_about_nodes: bool = False
+
+
+@dataclass
+class Startup:
+    """The state of a cluster's first boot, and of its clock.
+
+    Attributes:
+        nodes: The nodes that register during the boot.
+        deadline_ns: The time after which nothing waits for them.
+        rest: The number of events and the time at which the last request ended. It is None once
+            the user has run the clock, or has been told how to.
+    """
+
+    nodes: tuple[str, ...] = ()
+    deadline_ns: int = 0
+    rest: tuple[int, int] | None = None
+    has_changes: bool = False
+    call: _Call | None = field(default=None, repr=False)
+
+    def fork(self) -> Startup:
+        return replace(self, call=None)
+
+    @contextmanager
+    def track_call(self, cluster: Cluster) -> Iterator[None]:
+        """Treat the requests of a block as the user's own."""
+        self.check_clock(cluster.world)
+        is_over = self.rest is None and cluster.world.now >= self.deadline_ns
+        if is_over or self.call is not None or notices.is_called_back("kubelab.learn."):
+            yield
+            return
+        call = self.call = _Call()
+        try:
+            yield
+        finally:
+            self.check_clock(cluster.world)
+            self.call = None
+            if self._needs_notice(cluster.world, call):
+                self.rest = None
+                notices.show_notice("standing time", NOTICE)
+
+    def _needs_notice(self, world: World, call: _Call) -> bool:
+        if self.rest is None or call.has_written or not call.has_read:
+            return False
+        # The rest of the boot does not change the answer to a question about nodes.
+        misses_boot = world.now < self.deadline_ns and not call.is_about_nodes
+        if not (self.has_changes or misses_boot):
+            return False
+        return next_work_time(world) is not None and not notices.is_called_back("kubelab.")
+
+    def check_clock(self, world: World) -> None:
+        """Find out whether the clock has run since the last request."""
+        if self.rest is not None:
+            events, ns = self.rest
+            # A shell handles the events that are already due, even if no time passes.
+            if world.now != ns or (self.call is None and len(world.trace) != events):
+                self.rest = None
+
+    def note_rest(self, world: World) -> None:
+        """Record how far a request has advanced the simulation."""
+        if self.rest is not None:
+            self.rest = len(world.trace), world.now
+
+    def prepare_request(self, cluster: Cluster, request: Request) -> None:
+        """Record a request that is about to be sent, and wait for the nodes if it is about them."""
+        is_write = request.method != "GET" and asks_to_store(request)
+        self.has_changes |= is_write
+        if self.call is None:
+            return
+        route = routes.parse(request)
+        self.call.has_written |= is_write
+        self.call.has_read |= request.path.startswith("/api") and not routes.is_watch(request)
+        # A watch sees the nodes arrive.
+        if route is not None and route.kind.kind == "Node" and not routes.is_watch(request):
+            self.wait_for_nodes(cluster)
+
+    def wait_for_nodes(self, cluster: Cluster) -> None:
+        """During one of the user's calls, advance the first boot until its nodes are Ready."""
+        if self.call is None:
+            return
+        self.call.is_about_nodes = True
+        history, world = cluster.history, cluster.world
+        if world.now >= self.deadline_ns or any(one.target == "faults" for one in history.inputs):
+            return
+        with cluster.lock, history.batch_run():
+            self.check_clock(world)
+            waiting = [name for name in self.nodes if _is_booting(cluster, name)]
+            while waiting and world.is_due(self.deadline_ns):
+                event = history.step()
+                if event is not None and event.target.startswith("etcd-"):
+                    waiting = [name for name in waiting if _is_booting(cluster, name)]
+            if waiting:
+                world.now = self.deadline_ns
+            self.note_rest(world)
+
+
+def _is_booting(cluster: Cluster, name: str) -> bool:
+    """Check whether a node has yet to register, or to become Ready for pods."""
+    moment = cluster.moment()
+    kind = moment.row_of("Node")
+    node = moment.find(kind, name)
+    if node is None:
+        # A node that has been deleted does not come back.
+        key = etcd_keys.build_key_path(kind, "", name).encode()
+        return key not in cluster.world.components["etcd-1"].store.past
+    taints = [taint["key"] for taint in get(node, "spec", "taints") or ()]
+    return NOT_READY_TAINT in taints or not is_true(node.get("status"), "Ready")
+
+
+def track_user_calls(method: _Method) -> _Method:
+    """Make a method of a cluster, or of one of its clients, count as the user's own call."""
+    call = cast("Callable[..., object]", method)
+
+    @wraps(call)
+    def tracked(self: object, *args: object, **kwargs: object) -> object:
+        if not notices.is_called_by_user():
+            return call(self, *args, **kwargs)
+        cluster = cast("Cluster", getattr(self, "_cluster", self))
+        with cluster.startup.track_call(cluster):
+            return call(self, *args, **kwargs)
+
+    return cast(_Method, tracked)

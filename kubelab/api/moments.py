@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import wraps
 from numbers import Integral
-from typing import Protocol, TypeVar, cast
+from typing import Any, Protocol, TypeVar, cast
 
 from kubelab.sim import arguments, notices
 from kubelab.sim.kernel import Event
@@ -36,10 +36,13 @@ def resolve_moment(
     return event.id if isinstance(event, Event) else arguments.check_integer(event, "event")
 
 
-def warn_about_revisions(**keywords: str) -> Callable[[_Method], _Method]:
+def warn_about_revisions(
+    on_warning: Callable[[Any, int], None] | None = None, /, **keywords: str
+) -> Callable[[_Method], _Method]:
     """Make a method of a cluster or a view warn about an event ID that may be a revision.
 
     `keywords` maps the method's first parameters, in order, to those that take revisions instead.
+    `on_warning` is called with the object and the doubtful number, before the method runs.
     """
 
     def decorate(method: _Method) -> _Method:
@@ -51,7 +54,9 @@ def warn_about_revisions(**keywords: str) -> Callable[[_Method], _Method]:
                 # A number that is passed as `event=` is not in doubt.
                 given = {**kwargs, "event": None, **dict(zip(keywords, args, strict=False))}
                 values = {keyword: given.get(name) for name, keyword in keywords.items()}
-                _warn_if_ambiguous(getattr(self, "cluster", self), call.__name__, values)
+                number = _warn_if_ambiguous(getattr(self, "cluster", self), call.__name__, values)
+                if number and on_warning:
+                    on_warning(self, number)
             return call(self, *args, **kwargs)
 
         return cast(_Method, checked)
@@ -59,12 +64,13 @@ def warn_about_revisions(**keywords: str) -> Callable[[_Method], _Method]:
     return decorate
 
 
-def _warn_if_ambiguous(cluster: object, method: str, values: dict[str, object]) -> None:
+def _warn_if_ambiguous(cluster: object, method: str, values: dict[str, object]) -> int:
+    """Print the warning if a number is in doubt. Return that number, or else 0."""
     could_be_revision = getattr(cluster, "could_be_revision", lambda _: False)
     numbers = {name: int(one) for name, one in values.items() if isinstance(one, Integral)}
     doubtful = {name: number for name, number in numbers.items() if could_be_revision(number)}
+    number = max(doubtful.values(), default=0)
     if doubtful:
-        number = max(doubtful.values())
         advice = ", ".join(f"{name}={one}" for name, one in doubtful.items())
         notices.show_notice(
             method,
@@ -72,3 +78,4 @@ def _warn_if_ambiguous(cluster: object, method: str, values: dict[str, object]) 
             f"revision. For a revision, write {method}({advice}). "
             f"If you mean the event, pass c.trace[{number - 1}].",
         )
+    return number

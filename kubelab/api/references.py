@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from kubelab.api import selectors
 from kubelab.api.errors import ApiError
 from kubelab.api.kinds import Kind
-from kubelab.api.objects import Obj, get, labels_of, name_of
+from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
 from kubelab.api.status_conditions import is_ready
 from kubelab.sim import arguments
 
@@ -35,6 +35,8 @@ SELECTING_KINDS = (
     "Service",
     "StatefulSet",
 )
+# The name of the pod that does lookups by default.
+CLIENT = "client"
 
 
 class ObjectReference(NamedTuple):
@@ -129,6 +131,29 @@ def choose_pod(
         wanted = "running pod" if running else "pod"
         raise ValueError(f"{text!r} has no {wanted}; call c.settle() first, or check its pods")
     return f"pod/{namespace}/{name_of(pods[0])}"
+
+
+def list_clients(pods: list[Obj]) -> dict[str, Obj]:
+    """Return the running pods by their keys, with those that are Ready first."""
+    return {
+        key_of(pod): pod
+        for pod in sorted(pods, key=is_ready, reverse=True)
+        if get(pod, "status", "phase") == "Running" and not _is_over(pod)
+    }
+
+
+def choose_client(snapshot: SnapshotLike, namespace: str | None = None) -> str:
+    """Return the key of the pod that does a lookup if the user names none.
+
+    This is `client`, unless it does not exist and another of the user's pods is running.
+    """
+    home = namespace or "default"
+    if snapshot.find(snapshot.row_of("Pod"), CLIENT, home) is None:
+        pods = sorted(snapshot.list("Pod", namespace), key=lambda pod: namespace_of(pod) != home)
+        for key, pod in list_clients(pods).items():
+            if namespace or namespace_of(pod) != "kube-system":
+                return key
+    return f"{home}/{CLIENT}"
 
 
 def _is_over(pod: Obj) -> bool:

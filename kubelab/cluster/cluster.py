@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api import condition as conditions
-from kubelab.api import references
+from kubelab.api import kinds, references
 from kubelab.api.client.events import BUFFER_COMPONENT as SHARED
 from kubelab.api.client.operator import validate_controller
 from kubelab.api.client.user import (
@@ -87,6 +87,8 @@ if TYPE_CHECKING:
 
 # A path, YAML text, or the parsed document.
 Document = str | Path | Mapping[str, Any]
+# The characters that a label selector can contain, and a namespace cannot.
+SELECTOR_SIGNS = frozenset("=!(,")
 
 
 class Cluster(InspectionMixin):
@@ -157,6 +159,7 @@ class Cluster(InspectionMixin):
     has_terminal = True
     _report: ImportReport | None = None
     _terminal: TerminalSession | None = None
+    _last_selector = ""
 
     def __init__(
         self,
@@ -575,6 +578,11 @@ class Cluster(InspectionMixin):
             >>> c.get("Service", "kube-dns", namespace="kube-system")["spec"]["clusterIP"]
             '10.96.0.10'
         """
+        if name is None and isinstance(kind, str) and kinds.resolve(kind):
+            raise ValueError(
+                f"expected a kind and a name, as in 'pod/web', got only {kind!r}; "
+                f"for all objects of a kind, write c.list({kind!r})"
+            )
         kind, name, namespace = self.moment().resolve_reference(kind, name, namespace)
         if self._condition:
             return self.moment().get(kind, name, namespace)
@@ -604,6 +612,8 @@ class Cluster(InspectionMixin):
             2
         """
         row = self.row_of(kind)
+        if isinstance(namespace, str) and SELECTOR_SIGNS.intersection(namespace):
+            self._warn_about_selector(kind, namespace)
         if self._condition:
             return build_list(row, self.moment().list(row, namespace, selector), self.world.now)
         path = build_url(
@@ -613,6 +623,16 @@ class Cluster(InspectionMixin):
         body = self._call("GET", f"{path}?labelSelector={chosen}" if chosen else path)
         head = {"apiVersion": row.api_version, "kind": row.kind}
         return build_list(row, (Obj({**head, **item}) for item in body["items"]), self.world.now)
+
+    def _warn_about_selector(self, kind: str, text: str) -> None:
+        # The condition of `run_until` repeats its call after every event.
+        if not (self._condition and text == self._last_selector):
+            self._last_selector = text
+            notices.show_notice(
+                "list",
+                f"Warning: list() takes {text!r} as a namespace, but it looks like a label "
+                f"selector. For a selector, write list({kind!r}, selector={text!r}).",
+            )
 
     @track_user_calls
     def delete(
@@ -1582,7 +1602,7 @@ class Cluster(InspectionMixin):
 
     # Rewinding and forking.
 
-    @warn_about_revisions(event="revision")
+    @warn_about_revisions(InspectionMixin._keep_for_rewind, event="revision")
     def rewind(self, event: int | Event | None = None, *, revision: int | None = None) -> None:
         """Return to the state just after an event, and discard everything that happened later.
 
@@ -1602,7 +1622,12 @@ class Cluster(InspectionMixin):
         """
         self._check_simulated_store("rewound")
         with self.lock:
-            self.history.rewind(resolve_moment(self, event, revision))
+            self._rewind(event, revision)
+
+    def _has_changes(self, event: int) -> bool:
+        from kubelab.explain.actions import has_changes
+
+        return has_changes(self, event)
 
     def restore(self, twin: Cluster) -> None:
         """Take over the state of an earlier fork, which must not be used afterward."""
@@ -1673,6 +1698,14 @@ class Cluster(InspectionMixin):
     def _check_simulated_store(self, done: str) -> None:
         if hasattr(self.world.components["etcd-1"], "address"):
             raise ValueError(f"a cluster whose store is a real etcd cannot be {done}")
+
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, name: str) -> object:
+            if kinds.resolve(name) is None:
+                return object.__getattribute__(self, name)
+            # Without a `name`, Python adds no guess of its own.
+            raise AttributeError(f"a cluster has no {name!r}; write c.list({name!r})", name=None)
 
     def __repr__(self) -> str:
         trace = self.world.trace

@@ -81,6 +81,10 @@ def get_pod_cidrs(families: tuple[str, ...]) -> str:
 
 # The pod CIDR ranges have room for a few more nodes than this.
 MAX_NODES = 19_000
+WITHOUT_MANIFESTS = (
+    "to describe nodes without manifests, use Cluster(nodes=0) and "
+    "c.add_nodes(2, cpu=8, zone='a', labels={'disk': 'ssd'})"
+)
 
 
 def build_node_manifests(nodes: int | list[Any]) -> list[Obj]:
@@ -99,12 +103,15 @@ def build_node_manifests(nodes: int | list[Any]) -> list[Obj]:
         return [_build_default_node(f"node-{number}") for number in range(1, nodes + 1)]
     result = []
     for manifest in nodes:
-        for obj in manifests.expand_list(freeze(manifest)):
+        try:
+            objects = manifests.expand_list(freeze(manifest))
+        except manifests.ManifestError as error:
+            raise manifests.ManifestError(f"{error}; {WITHOUT_MANIFESTS}") from None
+        for obj in objects:
             if obj.get("kind") != "Node" or not name_of(obj):
                 raise ValueError(
                     f"nodes must contain only named Node manifests, got {obj.get('kind')} "
-                    f"{name_of(obj)!r}; to describe nodes without manifests, use "
-                    "Cluster(nodes=0) and c.add_nodes(2, cpu=8, zone='a', labels={'disk': 'ssd'})"
+                    f"{name_of(obj)!r}; {WITHOUT_MANIFESTS}"
                 )
             # A manifest exported from another cluster still has its server-assigned fields.
             for field in SERVER_ASSIGNED_FIELDS:

@@ -11,9 +11,9 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import EMPTY, Obj
-from kubelab.api.references import NameOrObject
+from kubelab.api.references import CLIENT, NameOrObject, choose_client
 from kubelab.network.payloads import Exchange, Resolution
-from kubelab.sim import arguments
+from kubelab.sim import arguments, notices
 from kubelab.sim.public import PublicApi
 
 TYPES = ("A", "AAAA", "SRV", "PTR", "CNAME", "TXT", "SOA", "NS", "MX", "HINFO", "ANY")
@@ -121,7 +121,7 @@ class DnsClient(PublicApi):
         self,
         name: str,
         type: str = "A",
-        pod: NameOrObject = "client",
+        pod: NameOrObject | None = None,
         *,
         namespace: str | None = None,
     ) -> Resolution:
@@ -131,8 +131,8 @@ class DnsClient(PublicApi):
             name: The name to look up.
             type: The record type, such as `A`, `AAAA` or `SRV`.
             pod: The existing pod that does the lookup, as `web`, `shop/web`, `deploy/web` or the
-                object. To create the default one, use
-                `kubectl run client --image=busybox -- sleep 86400`.
+                object. The default is the pod `client`. If that does not exist, it is the running
+                pod that the DNS view would choose, and a note names it.
             namespace: The namespace, if the name does not include one. The default is `default`.
 
         Returns:
@@ -152,11 +152,18 @@ class DnsClient(PublicApi):
         record_type = arguments.validate_text(type, "type", "A").upper()
         if record_type not in TYPES:
             raise ValueError(f"type must be one of {', '.join(TYPES)}, got {type!r}")
+        if pod is None:
+            key = choose_client(self._cluster.moment(), namespace)
+            pod = f"pod/{key}"
+            if key.partition("/")[2] != CLIENT and notices.is_called_by_user():
+                text = f"Note: the lookup runs in the pod {key}. To choose another, pass pod=."
+                notices.show_notice("resolve", text)
         try:
             pod_key, node = _locate_pod(self._cluster, pod, namespace)
         except ApiError as error:
             message = (
-                f"{error}. A lookup runs inside a pod: name one with pod=, or create one with "
+                f"{error}. A lookup needs a running pod: call c.settle() to let yours start, name "
+                "one with pod=, or create one with "
                 'c.kubectl("run client --image=busybox -- sleep 86400") and c.settle()'
             )
             raise ApiError(Obj(error.status, message=message)) from None

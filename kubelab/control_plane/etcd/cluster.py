@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Any, cast
 
-from kubelab.api.moments import resolve_moment, warn_about_revisions
+from kubelab.api.moments import warn_about_revisions
 from kubelab.control_plane.etcd import admin, records
 from kubelab.control_plane.etcd.arguments import (
     build_method_request,
@@ -33,6 +33,7 @@ from kubelab.control_plane.etcd.status import (
     find_leader,
     list_statuses,
 )
+from kubelab.control_plane.etcd.timeline import Timeline
 from kubelab.sim import arguments
 from kubelab.sim.history import History
 from kubelab.sim.kernel import SECOND, Component, Event, World
@@ -141,6 +142,30 @@ class Etcd(PublicApi):
             records.RangeRequest, {"key": key, "range_end": range_end, "prefix": prefix, **fields}
         )
         return cast(records.RangeResponse, self._call("range", request))
+
+    @suggest_usage("KEY", "PREFIX, prefix=True")
+    def get(
+        self, key: bytes | str, *, prefix: bool = False, **fields: Any
+    ) -> records.RangeResponse:
+        """Read a key, as `etcdctl get` does. In etcd's API, this request is called `range`.
+
+        Args:
+            key: The key.
+            prefix: Whether to include every key that starts with `key`.
+            **fields: Other RangeRequest fields, such as `revision`, `limit` or `keys_only`.
+
+        Returns:
+            The same response as `range`. Its `kvs` is empty if the key does not exist.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> _ = c.etcd.put("color", "blue")
+            >>> c.etcd.get("color").kvs[0].value
+            b'blue'
+        """
+        return self.range(key, prefix=prefix, **fields)
 
     def put(
         self, key: bytes | str, value: bytes | str = b"", lease: int = 0, **fields: Any
@@ -958,7 +983,7 @@ class EtcdCluster(EtcdInspection, Etcd):
             )
         return self.history.run_until(lambda: bool(condition(self)), timeout)
 
-    @warn_about_revisions(event="revision")
+    @warn_about_revisions(Timeline._keep_for_rewind, event="revision")
     def rewind(self, event: int | Event | None = None, *, revision: int | None = None) -> None:
         """Return to the state just after an event, and discard everything that happened later.
 
@@ -976,7 +1001,7 @@ class EtcdCluster(EtcdInspection, Etcd):
             >>> etcd.range(b"color").count
             0
         """
-        self.history.rewind(resolve_moment(self, event, revision))
+        self._rewind(event, revision)
 
     def restore(self, twin: EtcdCluster) -> None:
         """Take over the state of an earlier fork, which must not be used afterward."""

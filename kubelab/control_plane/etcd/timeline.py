@@ -6,7 +6,7 @@ import bisect
 from contextlib import nullcontext
 from datetime import datetime
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.api.moments import resolve_moment
 from kubelab.control_plane.etcd.mvcc import Store
@@ -25,6 +25,8 @@ BOOT_NS = SECOND
 FAILURE_TIMEOUT_SECONDS = 900
 # Long enough for a probe with the default settings to fail three times.
 FAILURE_CHECK_SECONDS = 30
+# The calls to etcd that change nothing.
+READ_METHODS = ("range", "watch", "status", "member_list", "lease_leases", "lease_time_to_live")
 
 
 class _Default(int):
@@ -32,6 +34,13 @@ class _Default(int):
 
 
 SETTLE_TIMEOUT_SECONDS = _Default(300)
+
+
+class _Discarded(NamedTuple):
+    """The history before a rewind to an event whose ID was probably meant as a revision."""
+
+    history: History
+    number: int
 
 
 class Timeline(PublicApi):
@@ -44,6 +53,7 @@ class Timeline(PublicApi):
     # The actions taken in a notebook's views and in the dashboard. The views create both records.
     journal: object = None
     remote_journal: object = None
+    _discarded: _Discarded | None = None
     _internal: tuple[str, ...] = (
         "could_be_revision",
         "event",
@@ -225,6 +235,41 @@ class Timeline(PublicApi):
             return False
         actions = (one.position for one in self.history.inputs if one.actor == "you")
         return trace[number - 1].ns - trace[0].ns < BOOT_NS or number < next(actions, len(trace))
+
+    def _keep_for_rewind(self, number: int) -> None:
+        """Keep what a doubtful rewind is about to discard, so that its warning can be followed."""
+        # A cell that runs again repeats its mistake, on what the first rewind has left.
+        if self._find_discarded(number) is None:
+            self._discarded = _Discarded(self.history.fork(), number)
+
+    def _find_discarded(self, revision: int) -> History | None:
+        """Return the history that the last rewind has kept, if a revision refers to it."""
+        kept = self._discarded
+        if kept is None or self._has_changes(kept.number):
+            self._discarded = None
+            return None
+        return kept.history if revision == kept.number or revision > self.revision else None
+
+    def _has_changes(self, event: int) -> bool:
+        """Check whether the user has changed anything since an event."""
+        inputs = (one for one in self.history.inputs if one.position >= event)
+        return any(
+            one.target == "faults" or (one.verb == "call" and one.args[2] not in READ_METHODS)
+            for one in inputs
+        )
+
+    def _rewind(self, event: int | Event | None, revision: int | None) -> None:
+        source = self
+        if isinstance(revision, int) and (history := self._find_discarded(revision)):
+            source = Timeline()
+            source.history = history
+        number = resolve_moment(source, event, revision)
+        if source is self:
+            self.history.rewind(number)
+        else:
+            self.history.restore(source.history.replay(number))
+        if self._discarded and event != self._discarded.number:
+            self._discarded = None
 
     @property
     def revision(self) -> int:

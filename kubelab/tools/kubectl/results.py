@@ -9,6 +9,7 @@ Upstream: k8s.io/cli-runtime/pkg/printers/name.go.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from typing import TYPE_CHECKING
 
 from kubelab.api.objects import Obj, name_of, namespace_of
 from kubelab.sim import results
@@ -22,6 +23,14 @@ class CommandOutput(results.Text):
     """The output of a kubectl command."""
 
     __slots__ = ()
+
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, name: str) -> object:
+            if name not in ("to_pandas", "to_records"):
+                return object.__getattribute__(self, name)
+            advice = f"write c.list(KIND).{name}(), as in c.list('pods').{name}()"
+            raise AttributeError(f"kubectl's output is plain text; {advice}", name=None)
 
 
 class ApplyResult(Convertible, ResultList[Obj]):

@@ -7,6 +7,7 @@ from functools import partial
 
 from kubelab import views
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.references import list_clients
 from kubelab.api.status_conditions import is_ready
 from kubelab.explain.past import find_object
 from kubelab.views.core.controls.traffic import get_service_url
@@ -105,8 +106,6 @@ def _choose_options(tab: str, view: View) -> Mapping[str, object]:
 
 def _open_request(cluster: ClusterLike, kind: str, name: str) -> View:
     """Open the traffic view with a running client, and the URL of the selected Service."""
-    from kubelab.views.request_view.dns_controls import list_clients
-
     clients = list_clients(cluster.moment().list("Pod"))
     apps = (key for key in clients if not key.startswith("kube-system/"))
     running = [key for key in ("default/client", *apps) if key in clients]

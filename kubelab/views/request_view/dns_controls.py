@@ -27,7 +27,7 @@ from kubelab.api.objects import (
     name_of,
     namespace_of,
 )
-from kubelab.api.status_conditions import is_ready
+from kubelab.api.references import choose_client, list_clients
 from kubelab.explain.chapter import STEP
 from kubelab.explain.past import find_object
 from kubelab.network import resolvconf
@@ -103,15 +103,6 @@ def build_selection_controls(
         )
 
     return [follow(control) for control in standard]
-
-
-def list_clients(pods: list[Obj]) -> dict[str, Obj]:
-    """Return the running pods by their keys, with those that are Ready first."""
-    return {
-        key_of(pod): pod
-        for pod in sorted(pods, key=is_ready, reverse=True)
-        if get(pod, "status", "phase") == "Running" and "deletionTimestamp" not in pod["metadata"]
-    }
 
 
 def _find_successor(cluster: ClusterLike, key: str) -> str:
@@ -193,8 +184,9 @@ class DnsControls:
         self.moment = shown.cluster.at(event=shown.cursor.event)
         self.clients = list_clients(self.moment.list("Pod"))
         self.own = [key for key in self.clients if not key.startswith("kube-system/")]
-        pod = data["pod"] if data["pod"] in self.clients else next(iter(self.own), "")
-        pod = pod or self._choose_client_name("default")
+        pod = data["pod"] if data["pod"] in self.clients else choose_client(self.moment)
+        if pod not in self.clients:
+            pod = next(iter(self.own), "") or self._choose_client_name("default")
         self.pod, self.namespace = self.clients.get(pod, EMPTY), pod.partition("/")[0]
         self.services: list[Obj] = self.moment.list("Service")
         self.names = self._suggest_names()

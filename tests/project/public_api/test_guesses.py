@@ -109,6 +109,75 @@ def test_a_bare_revision_stays_an_event_and_gets_a_warning(c, capsys):
     assert len(c.trace) == revision and "rewind(revision=" in capsys.readouterr().err
 
 
+def test_the_advice_of_a_rewind_works_until_the_next_change(c, capsys):
+    before, event = c.revision, c.why(revision=c.revision)[-1]
+    c.delete("deploy/web")
+    for _ in range(2):
+        c.rewind(before)
+        assert c.revision < before and "rewind(revision=" in capsys.readouterr().err
+    c.kubectl("get pods")
+    c.settle()
+    c.rewind(revision=before)
+    assert c.trace[-1] == event and c.revision == before and c.get("deploy/web")
+
+    c.rewind(before)
+    c.kubectl("create namespace shop")
+    with pytest.raises(ValueError, match="there is no revision"):
+        c.rewind(revision=before)
+
+
+def test_the_advice_of_a_rewind_works_in_a_standalone_etcd(etcd):
+    for value in "ab":
+        etcd.put("key", value)
+    before = etcd.revision
+    etcd.put("key", "c")
+    etcd.rewind(before)
+    etcd.run(3)
+    assert not etcd.get("key").kvs
+    etcd.rewind(revision=before)
+    assert etcd.get("key").kvs[0].value == b"b"
+
+
+def test_a_lookup_without_a_pod_uses_the_one_that_the_view_shows(c, capsys):
+    assert c.dns.resolve("web").addresses and not capsys.readouterr().err
+    c.kubectl("delete pod client --now")
+    c.settle()
+    pod = views.dns(c, "web").options["pod"]
+    assert pod.startswith("default/web-")
+    assert c.fork().dns.resolve("web") == c.dns.resolve("web", pod=pod)
+    assert pod in capsys.readouterr().err
+    for guess in ({"pod": "client"}, {"namespace": "kube-public"}):
+        with pytest.raises(ApiError, match="run client --image"):
+            c.dns.resolve("web", **guess)
+
+
+def test_get_reads_etcd_like_range(c):
+    key = "/registry/pods/default/"
+    assert c.etcd.get(f"{key}client").kvs == c.etcd.range(f"{key}client").kvs != ()
+    assert c.etcd.get(key, prefix=True, limit=1).count == 3
+
+
+def test_a_guess_at_a_list_names_the_method(c):
+    for kind in ("pods", "nodes", "deployments", "svc"):
+        assert not hasattr(c, kind)
+        with pytest.raises(AttributeError, match=rf"c.list\('{kind}'\)"):
+            getattr(c, kind)
+        with pytest.raises(ValueError, match=rf"c.list\('{kind}'\)"):
+            c.get(kind)
+    with pytest.raises(AttributeError, match="no attribute 'setle'"):
+        c.setle()
+    with pytest.raises(AttributeError, match=r"c.list\('pods'\).to_pandas"):
+        c.kubectl("get pods").to_pandas()
+    with pytest.raises(ValueError, match="add_nodes"):
+        Cluster(nodes=[{"name": "a", "cpu": 2}])
+
+
+def test_a_selector_in_the_place_of_a_namespace_gets_a_warning(c, capsys):
+    assert not c.run_until(lambda c: c.list("pods", "app=web"), 3)
+    assert capsys.readouterr().err.count("list('pods', selector='app=web')") == 1
+    assert c.list("pods", "app in (web)") == [] and "selector=" in capsys.readouterr().err
+
+
 def test_settle_tells_only_a_cell_about_an_unnoticed_failure(c, capsys):
     run_cell("c.settle()", c)
     node = c.scheduler.explain("deploy/web").node

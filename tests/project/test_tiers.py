@@ -31,8 +31,8 @@ absent = "jupyterlite_core jupytext kopf kr8s kubernetes lightkube mkdocs playwr
 sys.modules.update(dict.fromkeys(absent.split()))
 sys.exit(pytest.main(["--collect-only", "-qq", "--disable-plugin-autoload"], [Listing()]))
 """
-# These fixtures need a program that pip does not install, or a download.
-EXTERNAL_FIXTURES = {"chromium", "fetched", "node", "npm"}
+# These fixtures need a browser or a download.
+EXTERNAL_FIXTURES = {"chromium", "fetched", "npm"}
 # The tests of the packages that have no test folder of the same name.
 TESTED_IN = {
     "_compat": "compat/",

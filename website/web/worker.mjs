@@ -70,7 +70,8 @@ const answer = (message) => {
 };
 try {
   const python = await loading;
-  if (self.name === "lesson") python.pyimport("kubelab.learn.playground.lesson_page").start("/home/course");
+  if (self.name === "lesson")
+    python.pyimport("kubelab.learn.playground.lesson_page").start("/home/course");
   take = python.pyimport("kubelab.learn.playground.worker").take;
   postMessage({ ready: [SNAPSHOT, "data.zip"] });
   waiting.splice(0).forEach(answer);

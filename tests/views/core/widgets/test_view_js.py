@@ -10,8 +10,6 @@ import pytest
 
 from kubelab.views.core.widgets import page
 
-pytestmark = pytest.mark.slow
-
 HERE = Path(__file__).parent
 
 

@@ -134,7 +134,6 @@ def read_changes(
     cluster: InspectionMixin, since: int, until: int, prefix: str = ""
 ) -> Iterator[Change]:
     """Yield the writes under a key prefix after revision `since`, up to and including `until`."""
-    # `at` replays the past if etcd has already compacted a revision.
     previous = cluster.at(revision=since)
     for revision in range(since + 1, until + 1):
         current = cluster.at(revision=revision)

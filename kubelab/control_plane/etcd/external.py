@@ -21,6 +21,7 @@ from functools import cache
 from typing import Any, NamedTuple
 
 from kubelab.control_plane.etcd import explain, lost_writes, records
+from kubelab.control_plane.etcd.archive import Archive
 from kubelab.control_plane.etcd.connection import (
     AMBIGUOUS_CODES,
     AUTHENTICATION_REQUIRED,
@@ -192,7 +193,9 @@ class ExternalEtcdProxy(Member):
         if self._detect_conflict(snapshot.kvs):
             return
         if snapshot.header.revision < self.store.revision:
-            self.written = AppendOnlyLog()
+            self.written, self.archive = AppendOnlyLog(), Archive()
+        elif len(self.written):
+            self.archive = self.archive.add(self.store)
         self.store = create_mirror(snapshot)
         self.store.raft_term = snapshot.header.raft_term
         self._send_responses(self.watchers.end_compacted(self.store))

@@ -16,7 +16,7 @@ from kubelab.control_plane.etcd.member import Member
 from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.status import find_freshest_member
 from kubelab.control_plane.etcd.timeline import Timeline
-from kubelab.sim.kernel import Event, World
+from kubelab.sim.kernel import Event
 from kubelab.sim.results import RecordTuple
 from kubelab.sim.trace import Events
 from kubelab.sim.usage import suggest_usage
@@ -90,8 +90,8 @@ class EtcdInspection(Timeline):
         """
         return KeySnapshot(*self._find_store(revision if event is None else None, event))
 
-    def _get_latest_member(self, world: World | None = None) -> Member:
-        return find_freshest_member(world or self.world)
+    def _get_latest_member(self) -> Member:
+        return find_freshest_member(self.world)
 
     def _get_first_revision(self) -> int:
         # A restored snapshot includes the revisions that had not been compacted.

@@ -18,6 +18,7 @@ from typing import Any, NamedTuple
 
 from kubelab.api.etcd_events import changes_keys
 from kubelab.control_plane.etcd import admin, hashing, records, snapshot
+from kubelab.control_plane.etcd.archive import Archive
 from kubelab.control_plane.etcd.entries import Entry
 from kubelab.control_plane.etcd.errors import (
     BAD_LEADER_TRANSFEREE,
@@ -74,6 +75,7 @@ class ReplicatedState(NamedTuple):
     cluster_id: int
     image: Any
     attributes: tuple[Attributes, ...] = ()
+    archive: Archive = Archive()
 
 
 class MaintenanceMixin(Peer):

@@ -20,6 +20,7 @@ from typing import Any
 
 from kubelab.api.etcd_events import changes_keys
 from kubelab.control_plane.etcd import explain, narration, records, snapshot, txn, validation
+from kubelab.control_plane.etcd.archive import Archive
 from kubelab.control_plane.etcd.entries import Entry, validate_entry
 from kubelab.control_plane.etcd.errors import NO_SPACE, NOT_FOR_LEARNER
 from kubelab.control_plane.etcd.maintenance import QUOTA_BYTES, STORAGE_VERSION, ReplicatedState
@@ -54,6 +55,7 @@ class Member(WatchServer):
         super().__init__(name, members=members, joining=joining, quota_bytes=quota_bytes)
         # Pairs of a revision and the event that wrote it, for inspecting the past.
         self.written: AppendOnlyLog[tuple[int, int]] = AppendOnlyLog()
+        self.archive = Archive()
         # The store's revision before the first event.
         self.first_revision = 1
         # The event in which this member's data took the place of other data, as after a restore,
@@ -284,7 +286,10 @@ class Member(WatchServer):
             if method == "delete_range":
                 return self.store.delete_range(request)
             if method == "compact":
-                return self.store.compact(request)
+                archive = self.archive.add(self.store)
+                response = self.store.compact(request)
+                self.archive = archive
+                return response
             if method == "lease_revoke":
                 return self.store.revoke(request)
             if method == "lease_grant":
@@ -391,6 +396,7 @@ class Member(WatchServer):
             self.store.cluster_id,
             snapshot.capture_image(self.store),
             tuple(self.attributes.values()),
+            self.archive,
         )
 
     def load_state(self, state: ReplicatedState) -> None:
@@ -403,7 +409,7 @@ class Member(WatchServer):
         self.attributes = {one.component: one for one in state.attributes}
         self.alarms = dict.fromkeys(state.alarms)
         self.cluster_version = state.version
-        self.store = snapshot.restore_image(state.image)
+        self.store, self.archive = snapshot.restore_image(state.image), state.archive
         self.store.cluster_id, self.store.member_id = state.cluster_id, self.ids.get(self.name, 0)
         self.store.raft_term = self.raft.term
         self.watchers.switch_store(self.store, before)
@@ -424,6 +430,8 @@ class Member(WatchServer):
         # The last write up to the event is kept, because it gives the revision at that event.
         count = bisect_right(self.written, event, key=lambda row: row[1])
         self.written = AppendOnlyLog(self.written[max(count - 1, 0) :])
+        if count:
+            self.archive = self.archive.discard_before(self.written[0][0])
 
     # Leases.
 

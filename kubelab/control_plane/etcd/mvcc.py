@@ -23,6 +23,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Sequence
+from itertools import chain
 
 from kubelab.control_plane.etcd import txn
 from kubelab.control_plane.etcd.errors import (
@@ -212,8 +213,36 @@ class Store:
             else:
                 latest.pop(key, None)
                 past[key] = append_version(past.get(key, NO_PAST), version)
-        self.revision += 1
         self.changes = tuple(changes)
+        self._advance_revision()
+
+    def catch_up(self, later: Store) -> None:
+        """Add the revisions of a later copy of this store, which may have compacted older ones.
+
+        Unlike `commit`, this shares the records without unpacking them, and ignores leases.
+        """
+        for key, later_past in later.past.items():
+            past = self.past.get(key, NO_PAST)
+            last = past[-1][-1] if past[-1] else None
+            for version in chain.from_iterable(later_past):
+                # One transaction can change a key twice, so equal revisions are added too.
+                if last is None or (
+                    version.mod_revision >= last.mod_revision and version is not last
+                ):
+                    past = append_version(past, version)
+            if key not in self.past and key not in self.latest:
+                self.keys.add(key)
+            self.past[key] = past
+        for key in later.latest:
+            if key not in self.past and key not in self.latest:
+                self.keys.add(key)
+        self.latest = later.latest.copy()
+        while self.revision < later.revision:
+            self.log.append(later._get_versions_at(self.revision + 1))
+            self._advance_revision()
+
+    def _advance_revision(self) -> None:
+        self.revision += 1
         if not self.revision % PACK_BATCH_SIZE:
             self._pack_superseded_records(self.revision - UNPACKED_REVISIONS)
 

@@ -296,9 +296,9 @@ class Timeline(PublicApi):
     def _get_write_log(self) -> AppendOnlyLog[tuple[int, int]]:
         return self._get_latest_member().written  # type: ignore[no-any-return]
 
-    def _get_latest_member(self, world: World | None = None) -> Any:
+    def _get_latest_member(self) -> Any:
         """Return the etcd member with the highest revision, preferring those that are running."""
-        components: Any = (world or self.world).components
+        components: Any = self.world.components
         first = components["etcd-1"]
         if first.raft.alone:
             return first
@@ -355,24 +355,19 @@ class Timeline(PublicApi):
             raise ValueError("at() needs exactly one of revision= and event=")
         if replaced := self._find_replaced_timeline(revision, event):
             return replaced._find_store(revision, event)
-        written = self._get_write_log()
         if event is not None:
             revision = self._get_revision_after(self.history.resolve_retained_event(event))
         revision = arguments.check_integer(revision, "revision")
-        store = self._get_latest_member().store
-
-        def still_has(world: World) -> bool:
-            kept = self._get_latest_member(world).store
-            return bool(kept.compacted <= revision <= kept.revision)
-
         self._check_revision(revision)
-        if revision < store.compacted:
-            # etcd has compacted this revision, so replay the simulation to recover it.
-            first = bisect.bisect_left(written, revision, key=lambda row: row[0])
-            first_event = written[first][1]
-            store = self._get_latest_member(
-                self.history.find_past_world(first_event, still_has)
-            ).store
+        member = self._get_latest_member()
+        if revision >= member.store.compacted:
+            return member.store, revision
+        store = member.archive.find_store(revision)
+        if store is None:
+            raise ValueError(
+                f"revision {revision} was compacted before this cluster read it from etcd; "
+                "choose a later one"
+            )
         return store, revision
 
     def _check_revision(self, revision: int) -> None:

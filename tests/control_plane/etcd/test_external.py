@@ -110,6 +110,7 @@ def test_cluster_can_be_created_before_etcd_starts() -> None:
 def test_external_compaction_closes_watches_and_reloads_the_mirror(etcd: RealEtcd) -> None:
     c = quiet(etcd.store)
     c.apply(config("web"))
+    before = c.revision
     key = b"/registry/configmaps/default/web"
     value = c.etcd.range(key).kvs[0].value
     theirs = records.encode(value).replace(b'"a":"1"', b'"a":"theirs"')
@@ -122,6 +123,7 @@ def test_external_compaction_closes_watches_and_reloads_the_mirror(etcd: RealEtc
     assert c.get("ConfigMap", "web")["data"] == {"a": "theirs"}
     c.apply(config("web", "ours"))
     assert c.moment().get("ConfigMap", "web")["data"] == {"a": "ours"}
+    assert c.at(revision=before).get("ConfigMap", "web")["data"] == {"a": "1"}
 
 
 def test_a_store_larger_than_a_message_is_read_in_pages(etcd: RealEtcd) -> None:

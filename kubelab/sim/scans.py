@@ -104,6 +104,8 @@ def resume_scan(scans: list[S], trace: Trace, create: Callable[[], S]) -> S:
         return scans[-1]
     else:
         scan = fork.copy(scans[-1], fork.make_memo((scans[-1].trace, trace)))
-    scan.next_copy = len(trace) + max(COPY_EVENTS, len(trace) // COPY_FRACTION)
+    interval = max(COPY_EVENTS, len(trace) // COPY_FRACTION)
+    # After a long read, a copy is due with the next event, so that Undo does not repeat that read.
+    scan.next_copy = len(trace) + (1 if len(trace) - scan.seen > interval else interval)
     scans[:] = [*scans[-MAX_COPIES:], scan]
     return scan

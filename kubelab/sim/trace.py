@@ -13,7 +13,7 @@ from __future__ import annotations
 from array import array
 from collections.abc import Callable, Iterable, Iterator
 from datetime import datetime
-from functools import singledispatch
+from functools import partial, singledispatch
 from typing import NamedTuple, overload
 
 from kubelab.sim.log import AppendOnlyLog
@@ -25,7 +25,7 @@ from kubelab.sim.tree import EMPTY, Obj
 
 # The number of recent chunks that stay unpacked, and the size of the cache of older ones.
 UNPACKED_CHUNKS = 16
-MAX_CACHED_CHUNKS = 32
+MAX_CACHED_CHUNKS = 128
 # Causal chains can be thousands of events long, so `Trace.get_root_cause_id` caches its result for
 # the
 # requested event and for every `STRIDE`th event on the chain.
@@ -148,16 +148,19 @@ class PackedChunk(NamedTuple):
     rest: bytes
 
 
+# Recently unpacked chunks, by their `id`, which stays in use while the entry holds the chunk. Forks
+# share their chunks, so one cache serves all of them and limits their memory together.
+_UNPACKED: dict[int, tuple[PackedChunk, list[Event]]] = {}
+
+
 class Trace(Convertible, AppendOnlyLog[Event]):
     """All events so far."""
 
     CHUNK = 512
-    __slots__ = ("begins", "firsts", "freed", "horizon", "lasting", "read", "start_ns")
+    __slots__ = ("begins", "firsts", "freed", "horizon", "lasting", "start_ns")
 
     def __init__(self) -> None:
         super().__init__()
-        # Recently unpacked chunks, by chunk number.
-        self.read: dict[int, list[Event]] = {}
         # The root causes of recently requested events.
         self.firsts: dict[int, int] = {}
         # The number of events that have been discarded.
@@ -200,7 +203,8 @@ class Trace(Convertible, AppendOnlyLog[Event]):
         self.lasting = {number: self[number - 1] for number in lasting if number}
         self.start_ns, self.begins = self[0].ns, count
         del self.chunks[: unneeded // self.CHUNK - self.freed]
-        self.freed, self.read = unneeded // self.CHUNK, {}
+        self.freed = unneeded // self.CHUNK
+        _UNPACKED.clear()
 
     def build_placeholder(self, number: int) -> Event:
         """Return a stand-in for a discarded event. It has the time of the very first event."""
@@ -262,12 +266,14 @@ class Trace(Convertible, AppendOnlyLog[Event]):
         chunk = self.chunks[number - self.freed]
         if type(chunk) is list:
             return chunk
-        events = self.read.get(number)
-        if events is None:
-            while len(self.read) >= MAX_CACHED_CHUNKS:
-                self.read.pop(next(iter(self.read)), None)
-            events = self.read[number] = _unpack_chunk(chunk, number * self.CHUNK + 1)
-        return events
+        entry = _UNPACKED.get(id(chunk))
+        if entry is None:
+            if len(_UNPACKED) >= MAX_CACHED_CHUNKS:
+                # Another thread may be reading another cluster, so work on a copy of the keys.
+                for key in list(_UNPACKED)[: 1 - MAX_CACHED_CHUNKS]:
+                    _UNPACKED.pop(key, None)
+            entry = _UNPACKED[id(chunk)] = chunk, _unpack_chunk(chunk, number * self.CHUNK + 1)
+        return entry[1]
 
     def cause(self, number: int) -> int:
         """Return the ID of an event's cause, or 0 if it came from outside or is unknown."""
@@ -320,8 +326,7 @@ def pack_chunk(events: list[Event]) -> PackedChunk:
 def _unpack_chunk(chunk: PackedChunk, first: int) -> list[Event]:
     """Restore a chunk of events, numbering them from `first`."""
     columns, details = unpack_value(chunk.rest)
-    rows = enumerate(zip(*columns, details, chunk.causes, strict=True), first)
-    return [
-        Event(number, ns, actor, verb, target, Obj(detail), cause or None)
-        for number, (ns, actor, verb, target, detail, cause) in rows
-    ]
+    ids = range(first, first + len(details))
+    causes = [cause or None for cause in chunk.causes]
+    rows = zip(ids, *columns, map(Obj, details), causes, strict=True)
+    return list(map(partial(tuple.__new__, Event), rows))

@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 
 from kubelab import Cluster
 from kubelab.sim.trace import (
+    _UNPACKED,
     MAX_CACHED_CHUNKS,
     UNPACKED_CHUNKS,
     Event,
@@ -64,6 +65,14 @@ def test_packing_converts_subclasses_to_plain_types() -> None:
     assert repr(trace[0].detail) == "{'colour': 'red', 'counts': [3]}"
 
 
+def test_forks_unpack_a_shared_chunk_only_once() -> None:
+    trace = Trace()
+    for number in range(1, OLD + 1):
+        trace.append(event(number))
+    assert type(trace.chunks[0]) is PackedChunk
+    assert trace.fork()[0] is trace[0]
+
+
 def test_trace_indexes_slices_and_iterates_like_a_list() -> None:
     trace = Trace()
     size = Trace.CHUNK * (UNPACKED_CHUNKS + MAX_CACHED_CHUNKS + 3) + 5
@@ -72,7 +81,7 @@ def test_trace_indexes_slices_and_iterates_like_a_list() -> None:
     assert [item.id for item in trace] == list(range(1, size + 1))
     assert trace[-1].id == size and trace[4].detail["list"] == [5, True, 1.0]
     assert type(trace[4].detail["list"]) is Arr
-    assert len(trace.read) <= MAX_CACHED_CHUNKS
+    assert len(_UNPACKED) <= MAX_CACHED_CHUNKS
     for end in (0, 3, Trace.CHUNK, OLD + 3, size - 2, size):
         part = trace.copy_prefix(end)
         assert len(part) == end and part == trace[:end]

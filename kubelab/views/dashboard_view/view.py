@@ -12,6 +12,7 @@ from functools import partial
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.sim.gc_pause import pause_gc
 from kubelab.views.architecture_view.drawing import draw
 from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter
 from kubelab.views.architecture_view.view import KIND as ARCHITECTURE
@@ -41,6 +42,7 @@ from kubelab.views.dashboard_view.tabs import (
 NARROWING_TABS = (*SUBJECT_TABS, "request")
 
 
+@pause_gc()
 def dashboard(
     cluster: ClusterLike, *, by: str | None = None, play: bool = False, projector: bool = False
 ) -> View:

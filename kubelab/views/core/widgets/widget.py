@@ -172,6 +172,7 @@ class LiveView:
         finally:
             self._update_traits()
 
+    @pause_gc()
     def build_full_update(self) -> dict[str, Any]:
         """Build a numbered update that contains the complete picture."""
         frame = self.view.frame if self._small_width else None

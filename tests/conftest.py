@@ -88,6 +88,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         help="same as --tier=default",
     )
     parser.addoption(
+        "--time-by-folder", action="store_true", help="print how long each folder's tests took"
+    )
+    parser.addoption(
         "--share",
         default="0/1",
         metavar="I/N",
@@ -114,6 +117,14 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
                 item.add_marker(pytest.mark.skip(reason="no processes or sockets in a browser"))
     if config.pluginmanager.hasplugin("xdist"):
         group_for_xdist(items)
+
+
+def pytest_terminal_summary(terminalreporter, config: pytest.Config) -> None:
+    if config.getoption("time_by_folder"):
+        reports = [report for group in terminalreporter.stats.values() for report in group]
+        terminalreporter.section("seconds by folder, added up over all processes")
+        for folder, seconds in tiers.sum_by_folder(reports).most_common():
+            terminalreporter.line(f"{seconds:7.0f}  {folder}")
 
 
 def group_for_xdist(items: list[pytest.Item]) -> None:

@@ -1,4 +1,6 @@
-"""Read a test's tier from its markers, and mark some cases of a parametrized test."""
+"""Read a test's tier from its markers, mark some cases of a test, and add up their cost."""
+
+from collections import Counter
 
 import pytest
 
@@ -10,6 +12,16 @@ def get_tier(item):
     if "sweep" in markers:
         return "sweep"
     return "rest" if markers & {"slow", "browser"} else "default"
+
+
+def sum_by_folder(reports):
+    """Add up the seconds of pytest's reports, for the first two levels of folders in `tests`."""
+    seconds = Counter()
+    for report in reports:
+        if isinstance(report, pytest.TestReport):
+            folders = report.nodeid.partition("::")[0].split("/")[:-1]
+            seconds["/".join(folders[:3])] += report.duration
+    return seconds
 
 
 def mark_others(cases, marker, keep):

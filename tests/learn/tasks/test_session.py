@@ -189,6 +189,19 @@ def test_a_typed_solution_is_recorded_and_says_what_it_costs(open_task):
     assert open_task(ID).again().session.attempt.solution_shown
 
 
+@each_widget
+def test_switching_attempts_remembers_a_shown_solution(open_task):
+    older, newer = open_task(ID), open_task(ID)
+    enter(newer, "kubectl create namespace second-tab")
+    enter(older, "kubectl create namespace first-tab")
+    enter(older, "solution")
+    assert "--from-literal" in enter(older, "solution")
+    bring_back(older, "second-tab")
+    for task in (older, open_task(ID)):
+        assert "second-tab" in str(task.session.attempt.commands)
+        assert task.session.attempt.solution_shown
+
+
 def test_the_self_test_names_a_solution_that_a_learner_cannot_type():
     Path("week/one.yaml").write_text(TASK.replace("allow: [etcdctl]\n", ""))
     report = selftest.check_item(*packs.resolve_location(ID), seeds=1)

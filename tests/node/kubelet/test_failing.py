@@ -60,6 +60,15 @@ def test_backoff_resets_after_ten_minutes() -> None:
     ]
 
 
+def test_backoff_keeps_growing_for_a_container_that_runs_less_than_ten_minutes() -> None:
+    lab = Lab()
+    lab.pod(app("kubelab/crash:1", env=variables(CRASH_AFTER=560)))
+    lab.run(1800)
+    starts = [seconds for seconds, _, _ in lab.happened("Started")]
+    first, second, third = (after - before for before, after in pairwise(starts))
+    assert first + 5 < second < third - 5
+
+
 @pytest.mark.parametrize(
     ("policy", "code", "phase", "restarts"),
     [("Never", 0, "Succeeded", 0), ("Never", 3, "Failed", 0), ("OnFailure", 0, "Succeeded", 0)],
@@ -207,6 +216,7 @@ def test_backoff_doubles_to_its_limit_and_expires() -> None:
         seen.append(backoff.wait_seconds("a"))
     assert seen == [10, 20, 40, 80, 160, 300, 300]
     assert backoff.get_remaining_ns("a", 0, 100 * SECOND) == 200 * SECOND
+    assert backoff.get_remaining_ns("a", 600 * SECOND, 601 * SECOND) == 299 * SECOND
     assert backoff.get_remaining_ns("a", 601 * SECOND, 602 * SECOND) == 0
     assert [durations.format_go(n) for n in (10, 80, 160, 300, 3700)] == [
         "10s",

@@ -43,6 +43,22 @@ def test_usage_counts_what_is_asked_for(cluster: Any) -> None:
     assert 25 <= cpu < 30
 
 
+@pytest.mark.parametrize("exit_code", [0, 1])
+def test_a_pod_that_has_ended_requests_nothing(cluster: Any, exit_code: int) -> None:
+    before = views.series(cluster, "usage").lines["cpu"][-1]
+    container = {
+        "name": "main",
+        "image": "busybox",
+        "command": ["sh", "-c", f"sleep 2; exit {exit_code}"],
+        "resources": {"requests": {"cpu": "1"}},
+    }
+    spec = {"restartPolicy": "Never", "containers": [container]}
+    cluster.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "once"}, "spec": spec})
+    cluster.run(15)
+    cpu = views.series(cluster, "usage").lines["cpu"]
+    assert max(cpu) > cpu[-1] == before
+
+
 def test_a_chart_without_pods_counts_in_whole_numbers(cluster: Any) -> None:
     pytest.importorskip("matplotlib")
     assert list(views.chart(cluster, namespace="empty").axes[0].get_yticks()) == [0, 1]

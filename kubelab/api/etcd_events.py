@@ -2,9 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 
 def changes_keys(detail: Mapping[str, object]) -> bool:
     """Check whether an event's detail describes a write. A membership event has `change` too."""
     return detail.get("change") in ("create", "update", "delete")
+
+
+def record_range(key: bytes, range_end: bytes) -> tuple[str, str]:
+    """Return a request's range for an event's detail, with one character for each byte."""
+    return key.decode("latin-1"), range_end.decode("latin-1")
+
+
+def is_in_range(key: str, key_range: Sequence[str]) -> bool:
+    """Check whether a key is in a range that `record_range` has returned."""
+    start, end = key_range
+    key = key.encode("utf-8", "replace").decode("latin-1")
+    if not end:
+        return key == start
+    return start <= key and (end == "\0" or key < end)

@@ -119,6 +119,10 @@ class LookupRecord:
         responses = [one for one in self.responses[::-1] if one.get("name") == name]
         return max(responses, key=lambda one: bool(one.get("answers")), default={})
 
+    def is_answered_by_coredns(self) -> bool:
+        """Check whether CoreDNS has responded for the name that the last event is about."""
+        return bool(self._find_response(self.events[-1].detail.get("name", "")))
+
     def describe_query(self) -> Caption | None:
         """Sum up the queries for one name, if the last event finished them."""
         detail = self.events[-1].detail

@@ -161,13 +161,16 @@ def _is_permitted(kernel: Kernel, walk: RuleTraversal) -> bool:
         verdicts.append(policies.check_egress(*where))
     if packet.destination in kernel.pods and not kernel.is_own(packet.source):
         verdicts.append(policies.check_ingress(*where))
+    gates: list[dict[str, object]] = []
     for verdict in verdicts:
         if verdict.words:
             ends, target = packet.format_ends(), "ACCEPT" if verdict.allowed else "DROP"
             hop = Hop(kernel.node, "NetworkPolicy", verdict.words, target, ends, ends)
             walk.packet = walk.packet._replace(hops=(*walk.packet.hops, hop))
+            gates.append(verdict.to_record())
+            kernel.note(gates=gates)
         if not verdict.allowed:
-            kernel.note(denied_by=verdict.policy)
+            kernel.note(denied_by=verdict.policies[0])
             return False
     return True
 

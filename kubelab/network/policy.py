@@ -71,8 +71,19 @@ class Verdict(NamedTuple):
 
     allowed: bool
     words: str = ""
-    # The first of the policies that deny the packet.
-    policy: str = ""
+    # The policy that allows the packet, or the first few of those that select the pod.
+    policies: tuple[str, ...] = ()
+    direction: str = ""
+    pod: str = ""
+
+    def to_record(self) -> dict[str, object]:
+        """Return the decision for an event's detail."""
+        return {
+            "policies": self.policies,
+            "direction": self.direction,
+            "pod": self.pod,
+            "passed": self.allowed,
+        }
 
 
 PASSED = Verdict(True)
@@ -164,14 +175,13 @@ class PolicyStore:
             selecting.append(policy.key)
             for rule in rules:
                 if self._is_allowed_by_rule(rule, policy.namespace, peer, server, port, protocol):
-                    return Verdict(
-                        True, f"{policy.key} allows this {direction} traffic for {pod.key}"
-                    )
+                    words = f"{policy.key} allows this {direction} traffic for {pod.key}"
+                    return Verdict(True, words, (policy.key,), direction, pod.key)
         if not selecting:
             return PASSED
         names = " and ".join(selecting[:3])
         words = f"no rule in {names} allows this {direction} traffic for {pod.key}"
-        return Verdict(False, words, selecting[0])
+        return Verdict(False, words, tuple(selecting[:3]), direction, pod.key)
 
     def _is_allowed_by_rule(
         self, rule: PolicyRule, namespace: str, peer: str, server: str, port: int, protocol: str

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
+from kubelab.api.etcd_events import record_range
 from kubelab.control_plane.etcd import explain, narration
 from kubelab.control_plane.etcd.arguments import (
     build_method_request,
@@ -77,6 +78,7 @@ class EtcdClient(Component):
         if method == "watch":
             self.streams[call_id] = []
             self.watches[call_id] = Watch(member, request, extra)
+            self.note(key_range=record_range(request.key, request.range_end))
         elif not method.startswith("watch_"):
             self.calls[call_id] = method, member
         self.note(method=method, member=member)

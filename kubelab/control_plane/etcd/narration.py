@@ -306,6 +306,11 @@ CALLS = {
 WRITES = {"create": "creates", "update": "updates", "delete": "deletes"}
 
 
+def name_member(event: Event) -> str:
+    """Name the member that handled an event. In the store's own work, members act as one."""
+    return event.target if event.verb in RAFT else "etcd"
+
+
 def tell(event: Event) -> str:
     """Describe an event that an etcd member handled."""
     if event.detail.get("said"):

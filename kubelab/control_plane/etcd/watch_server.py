@@ -9,6 +9,7 @@ server/v3/storage/mvcc/watchable_store.go.
 
 from __future__ import annotations
 
+from kubelab.api.etcd_events import record_range
 from kubelab.control_plane.etcd import explain, records
 from kubelab.control_plane.etcd.errors import NO_LEADER
 from kubelab.control_plane.etcd.maintenance import MaintenanceMixin
@@ -58,6 +59,7 @@ class WatchServer(MaintenanceMixin):
         response = answers[0].response
         self.note(
             key=explain.format_range(request.key, request.range_end),
+            key_range=record_range(request.key, request.range_end),
             start=request.start_revision,
             revision=self.store.revision,
             watch_id=response.watch_id,

@@ -98,6 +98,12 @@ def write_ending(ending: Ending) -> Caption:
     return Caption(title, shorten_note(why, MAX_REASON_LENGTH))
 
 
+def describe_cause(ending: Ending) -> str:
+    """Return the sentence that explains the headline, unless the headline explains itself."""
+    causes = [text for need, text in _list_sentences(ending)[1] if need is Need.CAUSE]
+    return shorten_note(causes[0], MAX_REASON_LENGTH) if causes else ""
+
+
 def list_details(ending: Ending) -> list[str]:
     """Return what did not fit, the problems that the action found, and what was not tested."""
     shown = write_ending(ending).text

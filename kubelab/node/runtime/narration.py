@@ -148,16 +148,16 @@ RUNTIME: Table = {
 # Templates for the programs that the user runs in pods, such as curl and nslookup.
 PROGRAMS: Table = {
     "start": {"": "Client programs can now run on {place}."},
-    "benchmark": {"": "{tool} {where} starts a load test of {url:…}."},
+    "benchmark": {"": "{program} {where} starts a load test of {url:…}."},
     "curl": {
-        "error": "curl {where} fails to start: {error:…}.",
-        "": "curl {where} starts fetching {url}.",
+        "error": "{program} {where} fails to start: {error:…}.",
+        "": "{program} {where} starts fetching {url}.",
     },
     "connect": {
-        "port": "A program {where} connects to {host} on port {port}.",
-        "": "A program {where} tries to reach {host}.",
+        "port": "{program} {where} connects to {host} on port {port}.",
+        "": "{program} {where} tries to reach {host}.",
     },
-    "resolve": {"": "A program {where} looks up the {type} records for {name}."},
+    "resolve": {"": "{program} {where} looks up the {type} records for {name}."},
     "resolved": {
         "error": "{program} fails because it could not resolve {name}.",
         "port": "{program} resolves {name} to {connects} and tries port {port}.",
@@ -212,9 +212,17 @@ def tell(event: Event) -> str:
     return sentence or default_sentence(event)
 
 
+def name_program(event: Event) -> str:
+    """Name the client program that handled an event, to start a sentence."""
+    if event.actor == "load" or event.detail.get("for_load"):
+        return "The load generator"
+    is_known = event.verb in ("resolved", "answered")
+    return str(event.detail.get("tool") or ("The program" if is_known else "A program"))
+
+
 def describe_program_event(event: Event) -> str:
     """Describe an event that a client program in a pod handled."""
-    program = "curl" if event.detail.get("program") == "curl" else "The program"
+    program = name_program(event)
     place = format_subject(event.target).rpartition(" on ")[2]
     connected = event.detail.get("answered_by") and not event.detail.get("status")
     pod = str(event.detail.get("pod") or "").removeprefix("default/")
@@ -231,6 +239,6 @@ def describe_program_event(event: Event) -> str:
     }
     if event.actor == "load" or event.detail.get("for_load"):
         error = re.sub(r"^curl: \(\d+\) ", "", str(event.detail.get("error", "")))
-        values |= {"program": "The load generator", "load_error": error}
+        values["load_error"] = error
         return from_table(LOAD_PROGRAMS, event, **values) or "The load generator continues."
     return from_table(PROGRAMS, event, **values) or f"{program} continues."

@@ -11,6 +11,7 @@ every certificate or none).
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
@@ -35,7 +36,16 @@ from kubelab.sim.tree import EMPTY, Obj
 
 CONNECT_SECONDS = 5.0
 A_AND_AAAA = "A+AAAA"
+CURL_ERROR = re.compile(r"^curl: \((\d+)\) ")
 ERRORS = {"refused": "Connection refused", "unreachable": "Network is unreachable"}
+
+
+class Requester(NamedTuple):
+    """The token of a request from a container. `tool` is empty unless a shell command sent it."""
+
+    container_id: str
+    key: str
+    tool: str
 
 
 class ClientRequest(NamedTuple):
@@ -116,6 +126,7 @@ class PodClients(Component):
         """
         text = url if "://" in url else f"http://{url}"
         self.note(program="curl", pod=pod, url=url)
+        self._note_tool("curl", reply_to, token)
         if pod.startswith("/"):
             # The request comes from the node's own shell.
             from kubelab.network.plugin_manifests import serve_manifest
@@ -173,6 +184,7 @@ class PodClients(Component):
     ) -> None:
         """Open a connection or send a datagram. `reply_to` receives `finished(token, Exchange)`."""
         self.note(program="connect", pod=pod, host=host, port=port, protocol=protocol)
+        self._note_tool("connect", reply_to, token)
         source, conf = self._get_pod_network(pod, source_ip, resolv_conf)
         errand = ClientRequest(
             "connect", reply_to, token, pod, source, host, port, protocol, payload
@@ -192,6 +204,7 @@ class PodClients(Component):
     ) -> None:
         """Look up a name, and send `finished(token, Resolution)` to `reply_to`."""
         self.note(program="resolve", pod=pod, name=name, type=type_)
+        self._note_tool("resolve", reply_to, token)
         if resolv_conf.get("has_answer"):
             self.note(has_answer=True)
         source, conf = self._get_pod_network(pod, source_ip, resolv_conf)
@@ -256,6 +269,7 @@ class PodClients(Component):
         if errand is None:
             return
         self.note(name=errand.host, rcode=resolution.rcode, program=errand.program)
+        self._note_tool(errand.program, errand.reply_to, errand.token)
         if resolution.rcode == "NOERROR" and not resolution.answers:
             self.note(missing_type=resolution.type)
         elif resolution.rcode in NO_REPLY and resolution.reply != resolution.rcode:
@@ -280,7 +294,7 @@ class PodClients(Component):
             words = f"Could not resolve host: {errand.host}"
             text = f"curl: (6) {words}" if errand.program == "curl" else words
             exchange = Exchange(0, "", None, _build_dns_hops(self.node, resolution), text)
-            self.note(error=text)
+            self._note_error(errand.token, text, errand.host)
             self.send(
                 errand.reply_to, "finished", errand.token, exchange._replace(resolution=resolution)
             )
@@ -346,7 +360,9 @@ class PodClients(Component):
             )
         exchange = exchange._replace(elapsed_ns=outcome.elapsed_ns)
         self.note(program=errand.program, pod=errand.pod, host=errand.host, port=errand.port)
-        self.note(status=exchange.status, answered_by=exchange.pod, error=exchange.error)
+        self.note(status=exchange.status, answered_by=exchange.pod)
+        self._note_tool(errand.program, errand.reply_to, errand.token)
+        self._note_error(errand.token, exchange.error, errand.host, errand.addresses[0])
         servers = [hop.rule for hop in outcome.hops if hop.chain == "endpoint"]
         if servers[1:] and "/" in servers[-1]:
             # An ingress controller has passed the request on.
@@ -357,13 +373,29 @@ class PodClients(Component):
         self._note_load(errand)
         self.send(errand.reply_to, "finished", errand.token, exchange)
 
+    def _note_tool(self, program: str, reply_to: str, token: object) -> None:
+        """Record the command that sent a request. The user's own HTTP requests are curl's."""
+        if isinstance(token, Requester) and token.tool:
+            self.note(tool=token.tool)
+        elif (program, reply_to) == ("curl", "you"):
+            self.note(tool="curl")
+
+    def _note_error(self, token: object, error: str, host: str = "", address: str = "") -> None:
+        """Record an error in the words of the program that sent the request."""
+        tool = token.tool if isinstance(token, Requester) else "curl"
+        if error and tool == "wget" and host:
+            error = format_wget_error(error, host, address)
+        elif tool != "curl":
+            error = CURL_ERROR.sub("", error)
+        self.note(error=error)
+
     def _note_load(self, errand: ClientRequest) -> None:
         """Record that the load generator made a request, so that it is not described as curl's."""
         if errand.reply_to == "load":
             self.note(for_load=True)
 
     def _send_failure(self, reply_to: str, token: Any, text: str) -> None:
-        self.note(error=text)
+        self._note_error(token, text)
         self.send(reply_to, "finished", token, Exchange(0, "", None, (), text))
 
     @staticmethod
@@ -431,3 +463,14 @@ def _format_connect_error(errand: ClientRequest, outcome: RequestOutcome) -> str
             "Couldn't connect to server"
         )
     return f"curl: (28) Connection timed out after {elapsed_ms} milliseconds"
+
+
+def format_wget_error(error: str, host: str, address: str) -> str:
+    """Return the message of BusyBox's wget for a failure that curl reports as `error`."""
+    match = CURL_ERROR.match(error)
+    code = match[1] if match else ""
+    if code == "6":
+        return f"wget: bad address '{host}'"
+    if code == "7":
+        return f"wget: can't connect to remote host ({address or host}): Connection refused"
+    return "wget: download timed out"

@@ -196,7 +196,7 @@ class Laboratory:
         if watch.state == "watching":
             title = "Disconnect the watcher. It resumes from the first revision that it has missed."
             return _as_write(Control("pause", "Pause watch", run=STOP_WATCHES, title=title))
-        subject = "*" if watch.subject == "every key" else watch.subject
+        subject = "*" if watch.key_range == ("\0", "\0") else watch.subject
         if watch.state == "paused":
             start = str(watch.next_revision)
             label = f"Resume from revision {start}"

@@ -14,6 +14,7 @@ from functools import lru_cache
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.etcd_events import is_in_range
 from kubelab.api.objects import get
 from kubelab.api.selectors import (
     FieldSelector,
@@ -65,16 +66,6 @@ class Watcher:
     is_stopped: bool = False
 
 
-def is_in_range(key: str, span: str) -> bool:
-    """Return whether a key is in a range, as `etcd.explain.span` formats it."""
-    if span.endswith("*"):
-        return key.startswith(span[:-1])
-    if span.endswith(" and all after it"):
-        return key >= span.removesuffix(" and all after it")
-    start, to, end = span.partition(" to ")
-    return span in (key, "every key") or bool(to and start <= key < end)
-
-
 @lru_cache(maxsize=8192)
 def _parse_selector(text: str) -> FieldSelector | LabelSelector:
     try:
@@ -120,7 +111,7 @@ def _find_last_event_id(events: list[int], until: int) -> int:
 @lru_cache(maxsize=256)
 def _select_ranges(key: str, watches: tuple[tuple[str, ...], ...]) -> list[tuple[str, ...]]:
     """Select the watches on etcd, each identified by its client and range, that include a key."""
-    return [watch for watch in watches if is_in_range(key, watch[1])]
+    return [watch for watch in watches if is_in_range(key, watch[-2:])]
 
 
 def _find_watches(journal: Journal, key: str) -> Iterator[tuple[Watch, str]]:
@@ -179,7 +170,7 @@ def _track_watchers(
             column["revision"]
             for column in columns
             if column["verb"] == "write"
-            and any(is_in_range(key, command.subject) for key in column["changes"])
+            and any(is_in_range(key, command.key_range) for key in column["changes"])
         }
         missed = {revision for revision in revisions if 0 < command.next_revision <= revision}
         seen = {one for one in revisions if command.first_revision <= one < command.next_revision}
@@ -198,7 +189,7 @@ def count_received(journal: Journal, event: int) -> Fact | None:
         return None
     entries = map(journal.by_revision.get, range(command.first_revision, command.next_revision))
     keys = (key for entry in entries if entry for key in entry.keys)
-    return constant(sum(is_in_range(key, command.subject) for key in keys))
+    return constant(sum(is_in_range(key, command.key_range) for key in keys))
 
 
 def name_component(name: str) -> str:

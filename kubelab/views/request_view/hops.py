@@ -50,6 +50,7 @@ class PolicyVerdict(TypedDict):
     """The decision of the NetworkPolicies that select one pod."""
 
     policy: str
+    policies: list[str]
     direction: str
     pod: str
     passed: bool
@@ -99,23 +100,21 @@ def cite_origin(event: Event) -> Fact:
 
 def read_gates(event: Event, last_part: int | None = None) -> list[PolicyVerdict]:
     """Return the NetworkPolicy decisions in an event, up to one of its parts."""
-    gates: list[PolicyVerdict] = []
-    for part, (chain, rule, packet, _) in enumerate(event.detail.get("rules") or ()):
-        decision = rules.read_policy(rule) if chain == "NetworkPolicy" else None
-        if decision is not None and (last_part is None or part <= last_part):
-            policy, direction, pod, passed = decision
-            fact = cite(event, "rules", part, 1)
-            gates.append(
-                PolicyVerdict(
-                    policy=policy,
-                    direction=direction,
-                    pod=pod,
-                    passed=passed,
-                    fact=fact,
-                    source=parse_packet_hosts(packet)[0],
-                )
-            )
-    return gates
+    matched = event.detail.get("rules") or ()
+    parts = [part for part, rule in enumerate(matched) if rule[0] == "NetworkPolicy"]
+    return [
+        PolicyVerdict(
+            policy=" and ".join(gate["policies"]),
+            policies=list(gate["policies"]),
+            direction=gate["direction"],
+            pod=gate["pod"],
+            passed=gate["passed"],
+            fact=cite(event, "rules", part, 1),
+            source=parse_packet_hosts(matched[part][2])[0],
+        )
+        for part, gate in zip(parts, event.detail.get("gates", ()), strict=False)
+        if last_part is None or part <= last_part
+    ]
 
 
 def get_gate_key(gate: PolicyVerdict, client: str) -> str:
@@ -126,7 +125,7 @@ def get_gate_key(gate: PolicyVerdict, client: str) -> str:
 
 def shorten_policy_names(decision: PolicyVerdict) -> str:
     """Return the names of a gate's policies without their namespace."""
-    return ", ".join(key.rpartition("/")[2] for key in decision["policy"].split(" and "))
+    return ", ".join(key.rpartition("/")[2] for key in decision["policies"])
 
 
 def describe_drop(decision: PolicyVerdict, packet: str) -> str:

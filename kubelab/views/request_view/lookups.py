@@ -16,9 +16,10 @@ from kubelab.explain.writers import find_request_start
 from kubelab.network.payloads import describe_reply
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event
+from kubelab.sim.templates import format_subject
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.drawing.evidence import Fact, cite, compute
-from kubelab.views.core.frames.words import plural
+from kubelab.views.core.frames.words import Narration, plural
 from kubelab.views.core.stepping.stop_filter import CopyableFilter
 from kubelab.views.request_view.records import get_service_label
 from kubelab.views.request_view.zones import LOOKUP_ENDS, get_dns_index
@@ -183,14 +184,18 @@ def describe_rcode(rcode: str, origin: str) -> str:
     return failures.get(rcode, rcode) if rcode == "TIMEOUT" or not origin else rcode
 
 
-def describe_event(cluster: ClusterLike, event: Event, pod: str) -> str:
+def name_resolver(pod: str) -> str:
+    """Name the resolver after the pod that it runs in, to start a sentence."""
+    return f"The resolver in pod {pod.rpartition('/')[2]}"
+
+
+def describe_event(cluster: ClusterLike, event: Event, pod: str) -> Narration:
     """Return an event's sentence, in which the resolver is named after the pod that it runs in."""
     sentence = str(cluster.tell(event))
     if not event.target.startswith("resolver/"):
-        return sentence
-    node = event.target.partition("/")[2]
-    _, separator, rest = sentence.partition(f" on {node} ")
-    return f"The resolver in pod {pod.rpartition('/')[2]} {rest}" if separator else sentence
+        return Narration(sentence)
+    who = name_resolver(pod)
+    return Narration(sentence.replace(format_subject(event.target), who, 1), "dns", who)
 
 
 def new_query(name: str, record_type: str, state: str, server: str = "") -> Query:

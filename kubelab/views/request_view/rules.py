@@ -88,7 +88,6 @@ _LEADS = re.compile(r'(?:->|--to-destination|dnat to) +(?:endpoint-\S*__)?([^\s"
 _CHANCE = re.compile(r"--probability ([0-9.]+)")
 _OF = re.compile(r"numgen random mod (\d+)")
 _TURN = re.compile(r"^IPVS \S+ \S+ (\w+) -> ")
-_POLICY = re.compile(r"(no rule in )?(.+) allows this (\w+) traffic for (\S+)")
 # Descriptions of the common IPVS schedulers.
 _SCHEDULERS = {
     "rr": "in turn",
@@ -114,12 +113,6 @@ def explain_rule(chain: str, rule: str, before: str, after: str) -> RuleEffect:
     names = {"leads": leads, "source": source, "place": place, "why": rule}
     phrase, more = (words.format(**names) for words in PHRASES[does])
     return RuleEffect(does, f"{phrase} ({how})" if how else phrase, more, leads, how)
-
-
-def read_policy(rule: str) -> tuple[str, str, str, bool] | None:
-    """Parse a NetworkPolicy decision into the policies, direction, pod and whether it allows."""
-    match = _POLICY.fullmatch(rule)
-    return (match[2], match[3], match[4], not match[1]) if match else None
 
 
 def _describe_choice(line: str) -> str:

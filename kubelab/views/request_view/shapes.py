@@ -96,7 +96,7 @@ def add_gate(picture: Picture, key: str, decision: PolicyVerdict, x: float, y: f
         GATE_HEIGHT,
         draw_gate(GATE_WIDTH, names, passed=passed, caption="NetworkPolicy"),
         kind="NetworkPolicy",
-        name=decision["policy"].partition(" and ")[0],
+        name=decision["policies"][0],
         state="ready" if passed else "failed",
         label=f"NetworkPolicy: {decision['fact']['value']}",
         facts=(decision["fact"],),

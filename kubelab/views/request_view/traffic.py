@@ -37,7 +37,7 @@ from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.evidence import Fact, cite, compute
 from kubelab.views.core.drawing.palette import get_label
-from kubelab.views.core.frames.words import Table, Words, plural
+from kubelab.views.core.frames.words import Narration, Table, Words, plural
 from kubelab.views.core.inspection.causes import format_elapsed
 from kubelab.views.core.stepping.stop_filter import CopyableFilter
 from kubelab.views.core.view import Kind, View
@@ -234,6 +234,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         # During the DNS lookup, this is `asks` in the first step and `knows` in the second.
         "naming": "",
         "sentence": "",
+        "who": "",
         # The result of the stage that ends with this step, as a title and its reason.
         "stage": None,
     }
@@ -282,7 +283,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         event = trace[cursor.focus - 1]
         data["sentence"] = describe_refusal(event)
         if event.verb == "lookup":
-            data["sentence"] = describe_event(cluster, event, options["pod"])
+            data["sentence"], _, data["who"] = describe_event(cluster, event, options["pod"])
         if event == result or (event.verb == "resolved" and "error" in event.detail):
             verdict = describe_request(cluster, root, event.id)
             why = verdict.why if verdict.is_failure else verdict.why + _describe_path(data, scene)
@@ -463,17 +464,17 @@ def _get_host(event: Event) -> str:
     return str(event.detail.get("host") or "") if done else ""
 
 
-def describe_step(data: dict[str, Any]) -> str:
+def describe_step(data: dict[str, Any]) -> Narration:
     """Describe the rule that is shown. For other steps, the event's own sentence is used."""
     last = data["hops"][-1] if data["hops"] else None
     if last is None or last["event"] != data["focus"] or not last["rule"]:
-        return str(data["sentence"])
+        return Narration(data["sentence"], who=data["who"])
     if last["what"] == "NetworkPolicy" and data["scene"]["gates"]:
         gate = data["scene"]["gates"][-1]
-        return f"NetworkPolicy {last['rule']}." if gate["passed"] else describe_drop(gate, "packet")
-    if last["what"] == "conntrack":
-        return f"Connection tracking on {last['where']} {last['says']}{last['more']}."
-    return f"The rule in {last['what']} on {last['where']} {last['says']}{last['more']}."
+        text = f"NetworkPolicy {last['rule']}." if gate["passed"] else describe_drop(gate, "packet")
+        return Narration(text, "api", "NetworkPolicy")
+    who = "Connection tracking" if last["what"] == "conntrack" else f"The rule in {last['what']}"
+    return Narration(f"{who} on {last['where']} {last['says']}{last['more']}.", who=who)
 
 
 def _describe_readiness(scene: Scene, row: Backend) -> str:
@@ -513,13 +514,12 @@ def describe_frame(data: dict[str, Any]) -> Words:
         Table("Hops", ("where", "what", "addresses before", "addresses after", "rule"), hops),
         Table("Endpoints", ("pod", "address", "state", "responses so far"), endpoints),
     )
-    text = describe_step(data)
-    is_policy = text.startswith("NetworkPolicy ")
+    text, actor, who = describe_step(data)
     return Words(
         alt=alt,
         sentence=text,
-        actor="api" if is_policy else "",
-        who="NetworkPolicy" if is_policy else "",
+        actor=actor,
+        who=who,
         tables=tuple(table for table in tables if table.rows),
         result=Caption(*data["stage"]) if data["stage"] else None,
     )

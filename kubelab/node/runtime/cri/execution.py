@@ -390,14 +390,14 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
     def finished(self, token: tuple[str, str], result: object) -> None:
         """Pass a result from the network tools to the command or program that requested it."""
         if token[1].startswith(PROGRAM_KEY_PREFIX):
-            self.deliver_response(*token, result)
+            self.deliver_response(token[0], token[1], result)
         else:
             self.resume(token, lambda script: script.accept_response(result))
 
     def network_failed(self, token: tuple[str, str]) -> None:
         """Fail a network request that could not be carried out."""
         if token[1].startswith(PROGRAM_KEY_PREFIX):
-            self.deliver_response(*token, None)
+            self.deliver_response(token[0], token[1], None)
         else:
             self.resume(token, lambda script: 1)
 

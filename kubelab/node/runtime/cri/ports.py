@@ -15,6 +15,7 @@ from kubelab.network.kernel import ANY_PORT
 from kubelab.network.payloads import HttpRequest
 from kubelab.node.runtime import cpu, resource_usage
 from kubelab.node.runtime.cri.container import Container
+from kubelab.node.runtime.pod_clients import Requester
 from kubelab.node.runtime.process import (
     PROGRAM_KEY_PREFIX,
     Deferred,
@@ -217,12 +218,19 @@ class PortsMixin(Component):
             self.respond(int(key.removeprefix(FLOW_PREFIX)), reply)
 
     def ask(
-        self, process: Process, key: str, verb: str, name: str, *more: Any, conf: Obj = EMPTY
+        self,
+        process: Process,
+        key: str,
+        verb: str,
+        name: str,
+        *more: Any,
+        conf: Obj = EMPTY,
+        tool: str = "",
     ) -> None:
         """Send a request from a program or command to the node's network tools.
 
         The verb is `curl` (a URL), `resolve` (a name and record type) or `connect` (a host, port
-        and protocol). `conf` overrides the pod's resolv.conf.
+        and protocol). `conf` overrides the pod's resolv.conf, and `tool` names a shell command.
         """
         config = process.sandbox.config
         pod = f"{config.namespace}/{config.name}"
@@ -230,7 +238,7 @@ class PortsMixin(Component):
             f"tools/{self.node}",
             verb,
             self.name,
-            (process.container_id, key),
+            Requester(process.container_id, key, tool),
             pod,
             process.ip,
             conf or process.lookup(),

@@ -134,9 +134,10 @@ def describe_words(cluster: ClusterLike, focus: int, words: Words, by: str) -> d
     if result:
         description |= {"what": f"{result.title}.", "why": result.why}
         description |= headline.FAILED if result.is_failure else {}
-    # A result can begin with another actor than the sentence that it replaces.
-    if words.actor and not (result and result.title.startswith(f"{description['who']} ")):
-        description |= {"actor": words.actor, "who": words.who}
+    if words.actor or words.who:
+        description |= {"actor": words.actor or description["actor"], "who": words.who}
+    if result and words.result_who:
+        description["who"] = words.result_who
     decision = get_decision(cluster.trace[focus - 1]) if result and focus else None
     if decision and decision.actor in ACTORS:
         # The result of a write names the controller, and not the manager that runs it.

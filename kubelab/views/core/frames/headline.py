@@ -10,7 +10,13 @@ from kubelab.explain.chapter import CHAPTER, ENDING, STEP, WAIT, Chapter
 from kubelab.explain.decisions import describe_actor
 from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.endings.record import Rank
-from kubelab.explain.endings.wording import MAX_LENGTH, MAX_SENTENCES, SENTENCE_END, list_details
+from kubelab.explain.endings.wording import (
+    MAX_LENGTH,
+    MAX_SENTENCES,
+    SENTENCE_END,
+    describe_cause,
+    list_details,
+)
 from kubelab.explain.grouping import MAX_TOLD_WORKLOADS
 from kubelab.explain.milestone_kinds import DETAIL
 from kubelab.explain.naming import name_leader
@@ -110,9 +116,13 @@ def describe_moment(view: View, words: Words) -> dict[str, str]:
     else:
         headline = _describe_state(view, words, chapters[index - 1] if index else None)
     if view.cursor.chapter and (aside := (view.kind.aside or _describe_absence)(view)):
-        cause = SENTENCE_END.split(headline.why)[0] if headline.is_failure else ""
+        cause = _describe_cause(view.cursor.chapter) if headline.is_failure else ""
         headline = Headline(aside, f"{headline.what}. {cause}".strip(), details=headline.details)
     return headline.to_sentence()
+
+
+def _describe_cause(chapter: Chapter) -> str:
+    return describe_cause(chapter.ending) if chapter.ending else chapter.why
 
 
 def _describe_absence(view: View) -> str:
@@ -233,8 +243,7 @@ def describe_later_failure(view: View) -> str:
     has_own_result = view.kind.action or view.desk.experiment or view.desk.clicked
     if has_own_result or not (view.follows_story and ending and ending.kind == ENDING):
         return ""
-    cause = SENTENCE_END.split(ending.why)[0]
-    return f"{ending.title}. {cause}".strip() if ending.is_failure else ""
+    return f"{ending.title}. {_describe_cause(ending)}".strip() if ending.is_failure else ""
 
 
 def describe_later_fault(view: View) -> str:

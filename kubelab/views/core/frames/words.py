@@ -6,7 +6,7 @@ Everything that a drawing shows should also be available as text, for readers wh
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import Any, NamedTuple
 
 from kubelab.explain.captions import Caption
 from kubelab.sim.plurals import format_count
@@ -60,6 +60,14 @@ def _index_rows(table: Table) -> dict[tuple[str, int], tuple[str, ...]]:
     return out
 
 
+class Narration(NamedTuple):
+    """A view's own sentence for a step, with the `actor` and `who` for its `Words`."""
+
+    text: str
+    actor: str = ""
+    who: str = ""
+
+
 @dataclass(frozen=True)
 class Words:
     """The text of one frame. If `sentence` is empty, the event's own description is used.
@@ -67,6 +75,7 @@ class Words:
     `why` is appended to the reason that the sentence gives. `actor` and `who` set the actor's color
     and name if the actor is not the component that handled the event. `result` sums up the stage
     that ends with this step. It replaces an empty `sentence`, and any other in a step by chapter.
+    `result_who` names its actor, if that differs from the step's.
     """
 
     alt: str
@@ -76,6 +85,7 @@ class Words:
     who: str = ""
     tables: tuple[Table, ...] = field(default=())
     result: Caption | None = None
+    result_who: str = ""
 
 
 plural = format_count

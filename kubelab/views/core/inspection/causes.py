@@ -11,10 +11,13 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.control_plane.controllers.narrator import format_controller_subject
+from kubelab.control_plane.etcd.narration import name_member
 from kubelab.explain.actions import is_user_action
 from kubelab.explain.sentences import mask_quotes
-from kubelab.sim import templates
+from kubelab.node.runtime.narration import name_program
 from kubelab.sim.kernel import Event
+from kubelab.sim.links import get_role
+from kubelab.sim.templates import format_subject
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing.fonts import clip_text
@@ -100,10 +103,9 @@ def describe_event(cluster: ClusterLike, focus: int, sentence: str = "") -> dict
         return {"actor": "you", "who": "", "text": text, **split_sentence(text)}
     event = cluster.trace[focus - 1]
     text = sentence or cluster.tell(event)
-    who = find_subject(event, text)
     return {
         "actor": get_actor(event.target),
-        "who": who,
+        "who": name_actor(event),
         "text": text,
         **split_sentence(text),
     }
@@ -128,28 +130,17 @@ def split_sentence(text: str) -> dict[str, str]:
     return {"what": text, "why": ""}
 
 
-def find_subject(event: Any, text: str) -> str:
-    """Return the name of the actor, spelled as it is at the start of the sentence if possible."""
-    who = event.target
-    if (stand_in := event.detail.get("stand_in")) and text.startswith(f"{stand_in} "):
+def name_actor(event: Event) -> str:
+    """Name the component, controller or program that handled an event, to start a sentence."""
+    if stand_in := event.detail.get("stand_in"):
         return str(stand_in)
-    loop = ACTORS.get(str(event.detail.get("controller")), "")
-    if text.startswith("The rule in "):
-        return text.partition(" on ")[0]
-    controller = format_controller_subject(str(event.detail.get("controller")))
-    for name in (
-        controller,
-        loop,
-        templates.format_subject(who),
-        get_label(who),
-        who,
-        "CoreDNS",
-        "curl",
-        "The program",
-    ):
-        if name and text.startswith(f"{name} "):
-            return name
-    return loop or get_label(who)
+    if event.detail.get("controller") in ACTORS:
+        return format_controller_subject(event.detail["controller"])
+    if event.target.startswith("tools/"):
+        return name_program(event)
+    if get_role(event.target) == "etcd":
+        return name_member(event)
+    return "CoreDNS" if event.target.startswith("coredns/") else format_subject(event.target)
 
 
 def describe_why(cluster: ClusterLike, cursor: Cursor) -> dict[str, object]:

@@ -65,6 +65,7 @@ class Watch:
     is_direct: bool
     namespace: str = ""
     selector: str = ""
+    key_range: tuple[str, ...] = ()
     opened: list[int] = field(default_factory=list)
     closed: list[int] = field(default_factory=list)
 
@@ -79,6 +80,7 @@ class CommandWatch(NamedTuple):
     next_revision: int
     # The revision at which it began. A resumed watch keeps this.
     first_revision: int
+    key_range: tuple[str, ...]
 
 
 class WatchProgress:
@@ -224,7 +226,9 @@ class Journal(Scan):
         detail, last = event.detail, self.find_command_watch(event.id)
         if event.verb == "relay" and detail.get("method") == "watch":
             subject, start = detail.get("key", ""), detail["start"]
-            watch = CommandWatch(event.id, "watching", subject, start, start)
+            watch = CommandWatch(
+                event.id, "watching", subject, start, start, tuple(detail["key_range"])
+            )
             if last and (last.subject, last.next_revision) == (subject, start):
                 watch = watch._replace(first_revision=last.first_revision)
         elif last is None or last.state != "watching" or detail.get("watched") != last.subject:
@@ -278,7 +282,7 @@ class Journal(Scan):
             if self._is_first(event):
                 self.leases.setdefault(detail["lease"], []).append(event.id)
         elif event.verb == "watch" and "watch_id" in detail and "error" not in detail:
-            watch = Watch(event.actor, detail["key"], True)
+            watch = Watch(event.actor, detail["key"], True, key_range=tuple(detail["key_range"]))
             self._open_watch(event, "", watch, detail["watch_id"])
         elif event.verb == "watch_cancel":
             self._close((event.actor, detail.get("watch_id"), True), event)
@@ -314,7 +318,7 @@ class Journal(Scan):
                 self._append(Entry(event.id, "conflict", self._revision, (key,)))
 
     def _open_watch(self, event: Event, kind: str, watch: Watch, watch_id: int) -> None:
-        key = (watch.client, watch.subject, watch.namespace, watch.selector)
+        key = (watch.client, watch.subject, watch.namespace, watch.selector, *watch.key_range)
         watch = self.watches.setdefault(kind, {}).setdefault(key, watch)
         watch.opened.append(event.id)
         self._open[watch.client, watch_id, watch.is_direct] = watch

@@ -164,7 +164,9 @@ def agnhost(script: Script, args: list[str]) -> Any:
     if not port.isdecimal():
         raise ValueError("usage: agnhost connect HOST:PORT")
     script.pending = ("connect", "agnhost", host)
-    script.process.runtime.ask(script.process, script.key, "connect", host, int(port), "TCP", None)
+    script.process.runtime.ask(
+        script.process, script.key, "connect", host, int(port), "TCP", None, tool="agnhost"
+    )
     return WAIT
 
 

@@ -242,7 +242,9 @@ def _read_line(script: Script, session: Session, prompt: str) -> str | None:
 def _send(script: Script, session: Session, payload: object) -> type[AGAIN]:
     script.pending = ("again", "again")
     process, port = script.process, int(session.port)
-    process.runtime.ask(process, script.key, "connect", session.host, port, "TCP", payload)
+    process.runtime.ask(
+        process, script.key, "connect", session.host, port, "TCP", payload, tool=session.name
+    )
     return AGAIN
 
 

@@ -78,8 +78,9 @@ def _start_lookup(
     script: Script, words: tuple[str, ...], name: str, type_: str, conf: Any
 ) -> type[WAIT]:
     script.pending = ("resolve", *words)
+    tool = "nslookup" if words[0] in ("old", "busybox") else words[0]
     script.process.runtime.ask(
-        script.process, script.key, "resolve", name, type_, conf=freeze(conf)
+        script.process, script.key, "resolve", name, type_, conf=freeze(conf), tool=tool
     )
     return WAIT
 

@@ -44,7 +44,7 @@ def nc(script: Script, args: list[str]) -> Any:
     NC.report_ignored(options, "nc", script.error)
     script.pending = ("connect", "nc", host, port, "w" * ("w" in options), "v" * ("v" in options))
     more = (int(port), "UDP" if "u" in options else "TCP", text or None)
-    script.process.runtime.ask(script.process, script.key, "connect", host, *more)
+    script.process.runtime.ask(script.process, script.key, "connect", host, *more, tool="nc")
     return WAIT
 
 

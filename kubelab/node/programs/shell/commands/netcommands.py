@@ -23,6 +23,7 @@ from kubelab.node.programs.shell.commands.nc import finish_nc, nc
 from kubelab.node.programs.shell.commands.textcommands import NO_SUCH_FILE, resolve_path
 from kubelab.node.programs.shell.language.control import READ, WAIT, parse_seconds
 from kubelab.node.programs.shell.language.operands import describe_error, write_file
+from kubelab.node.runtime.pod_clients import format_wget_error
 
 if TYPE_CHECKING:
     from kubelab.node.programs.shell.language.script import Script
@@ -61,7 +62,7 @@ def _send_request(
     script: Script, verb: str, name: str, *words: str, more: tuple[Any, ...] = ()
 ) -> type[WAIT]:
     script.pending = (verb, *words)
-    script.process.runtime.ask(script.process, script.key, verb, name, *more)
+    script.process.runtime.ask(script.process, script.key, verb, name, *more, tool=words[0])
     return WAIT
 
 
@@ -279,15 +280,7 @@ def _finish_wget(
     if mode != "quiet" and address:
         script.error(f"Connecting to {host} ({join_host_port(address, port)})")
     if exchange.error:
-        code = re.match(r"curl: \((\d+)\)", exchange.error)
-        number = code[1] if code else ""
-        if number == "6":
-            script.error(f"wget: bad address '{host}'")
-        elif number == "7":
-            at = address or host
-            script.error(f"wget: can't connect to remote host ({at}): Connection refused")
-        else:
-            script.error("wget: download timed out")
+        script.error(format_wget_error(exchange.error, host, address))
         return 1
     line = f"HTTP/1.1 {exchange.status} {_REASONS.get(exchange.status, 'Unknown')}"
     if headers:

@@ -83,7 +83,9 @@ def ping(script: Script, args: list[str]) -> int | type[control.AGAIN]:
         return control.AGAIN
     progress.last_sent, script.pending = process.now, ("again", "again")
     target = progress.address or host
-    process.runtime.ask(process, script.key, "connect", target, 0, "ICMP", None, timeout)
+    process.runtime.ask(
+        process, script.key, "connect", target, 0, "ICMP", None, timeout, tool="ping"
+    )
     return control.AGAIN
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Callable
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
@@ -23,6 +24,8 @@ class Summary(NamedTuple):
     counts: str
     problems: list[str]
     faults: list[str]
+    # Whether there are problems, and all of them are beside the caller's subject.
+    is_aside: bool = False
 
     def describe_troubles(self, most: int = MAX_PROBLEMS) -> str:
         shown = self.problems[:most]
@@ -32,11 +35,15 @@ class Summary(NamedTuple):
         return "; ".join(troubles) + (f"; and {format_count(rest, 'more problem')}" if rest else "")
 
 
-def summarize(cluster: ClusterLike, event: int) -> Summary:
-    """Summarize the state just after an event."""
+def summarize(
+    cluster: ClusterLike, event: int, is_aside: Callable[[Problem], bool] = lambda _: False
+) -> Summary:
+    """Summarize the state just after an event. The problems that are aside come last."""
     problems = Problems(cluster, event)
-    texts = [one.text for one in list_troubles(problems) if one.reason != "left over"]
-    return Summary(describe_counts(problems), texts, [one.text for one in problems.faults])
+    troubles = [one for one in list_troubles(problems) if one.reason != "left over"]
+    troubles.sort(key=is_aside)
+    texts, faults = [one.text for one in troubles], [one.text for one in problems.faults]
+    return Summary(describe_counts(problems), texts, faults, any(map(is_aside, troubles[:1])))
 
 
 def describe_counts(problems: Problems) -> str:

@@ -13,6 +13,7 @@ from kubelab.explain.faults import lacks_majority
 from kubelab.explain.holds import find_subject
 from kubelab.explain.inference import get_subject, is_active
 from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.problems import IN_PROGRAM
 from kubelab.explain.settings import get_pod_component, is_static
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Subject
@@ -134,9 +135,12 @@ def _list_failures(story: Comparison, results: list[Effect]) -> list[Effect]:
     ]
     changed = {app.subject for app in story.changed if not story.is_unrelated(app.subject)}
     changed |= {one.subject for one in results if one.rank is not Rank.ASIDE}
+    is_about_node = any(one.kind == "Node" for one in story.writes)
     effects = []
     for problem in problems:
-        is_news = problem.subject in changed or not story.is_unchanged(problem)
+        # A drain moves a crashing pod along with the others, and is not expected to repair it.
+        is_moved = is_about_node and problem.root.reason in IN_PROGRAM
+        is_news = (problem.subject in changed and not is_moved) or not story.is_unchanged(problem)
         if is_news and not _is_incidental(story, story.get_owner(problem.subject), changed):
             facts = apps.list_failure_facts(story, problem)
             effects.append(Effect(EffectKind.BROKEN, problem.subject, Rank.BROKEN, facts, problem))

@@ -263,7 +263,7 @@ def _iter_results(ending: Ending) -> Iterator[Sentence]:
     headline, change = ending.headline, ending.change
     if change.fate is Fate.REFUSED and headline is not change:
         yield Need.OUTAGE, describe_fact(change.facts[0], change.subject)
-    if change.rank is Rank.RESPONSE and headline is not change and not change.written:
+    if change.rank is Rank.RESPONSE and headline is not change:
         yield Need.OUTAGE, describe_fact(change.facts[0]._replace(name="earlier response"))
     if (total := _count_results(ending)) and headline.rank is not Rank.APP:
         yield Need.DETAIL, describe_fact(total)

@@ -63,7 +63,8 @@ MAX_WAITS = 5_000
 # The time that a background job on a script's last line gets to print its first output.
 JOB_START_NS = SECOND // 5
 NO_KEYBOARD = "a cell cannot run an interactive command. Type it in the command line instead."
-KEEP_FORWARDING = "to keep the port open while you run other commands, end the line with &"
+KEEP_RUNNING = "to keep it running while you type other commands, end the line with &"
+RUN_LONGER = "to wait for longer, begin the command with `timeout 120`"
 _COLOR = re.compile(r"\x1b\[[0-9;]*m")
 _UNPRINTABLE = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff]")
 
@@ -802,25 +803,20 @@ class TerminalSession:
         seconds = round((self.elapsed_ns - started_ns) / SECOND)
         if self._is_following():
             self._report(f"pressed Ctrl-C after {seconds} s, because the command does not end")
-            if self._is_forwarding():
-                self._report(KEEP_FORWARDING)
+            self._report(RUN_LONGER)
         elif computer.wake_count > last_wake:
             self._report(f"pressed Ctrl-C, because the command exceeded {MAX_WAITS:,} steps")
         else:
             self._report(
                 f"pressed Ctrl-C, because the command exceeded its timeout of {timeout:g} s"
             )
+        self._report(KEEP_RUNNING)
         if computer.remote is not None:
             self._send_keys(INTERRUPT)
             started_ns = self.elapsed_ns
             run_for(FOLLOW_SECONDS, self._is_reading)
         if not self._is_reading():
             self._abort_command()
-
-    def _is_forwarding(self) -> bool:
-        """Check whether the current command listens on a local port."""
-        keys = [script.key for script in jobs.list_foreground(self._computer.shell)]
-        return any(port.key in keys for port in self._computer.forwarded_ports.values())
 
     def _is_following(self) -> bool:
         """Check whether the current command would run until it is interrupted."""

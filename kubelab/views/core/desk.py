@@ -57,7 +57,7 @@ class Desk:
 
     @property
     def selection(self) -> tuple[str, str] | None:
-        """The item whose controls and details are shown. It stays selected after an action."""
+        """The item whose controls and details are shown. Its own controls leave it selected."""
         return self.click.item
 
     @selection.setter

@@ -24,6 +24,7 @@ from kubelab.explain.scheduling import (
     explain_pass,
     format_resource,
 )
+from kubelab.explain.story import find_story_span
 from kubelab.explain.subjects import list_pods
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import get_natural_sort_key
@@ -179,12 +180,16 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     focus = cluster.trace[cursor.focus - 1] if cursor.focus else None
     pod = options.get("pod") or (get_event_pod(focus) if focus else cursor.pod)
     subject = ""
-    if cursor.chapter and not (focus or options.get("pod")):
+    is_told = cursor.chapter and not (focus or options.get("pod"))
+    if is_told:
         pod, subject = find_subject(cluster, cursor)
-    obj = find_object(moment, "Pod", pod) if pod else None
     event = find_decision(cluster, pod, cursor.focus or cursor.event) if pod else None
     if event and not focus and not cursor.get_cut().includes(event.id):
         event = None
+    if event and is_told and event.id < find_story_span(cluster, cursor.event)[0]:
+        # An earlier story's decision would put the nodes of that time under today's headline.
+        pod, event = "", None
+    obj = find_object(moment, "Pod", pod) if pod else None
     record = None
     if event is not None:
         record, scene = _load_decision(cluster, event, cursor.event, obj, options)

@@ -179,8 +179,11 @@ class PortForwarder(KubeletServer):
             return
         self.note(pod=self.forwards[connection.session].pod, port=connection.port)
         if not outcome.ok:
+            self.note(http_status=0)
             self._on_connection_failed(key, outcome)
             return
+        if isinstance(outcome.payload, HttpResponse):
+            self.note(http_status=outcome.payload.status)
         if connection.busy != OPENING:
             reply = outcome.payload
             if connection.request is not None:

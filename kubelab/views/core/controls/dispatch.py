@@ -21,10 +21,10 @@ from kubelab.views.core.controls.control import (
 from kubelab.views.core.controls.journal import Journal, get_journal
 from kubelab.views.core.controls.objects import list_selection_controls
 from kubelab.views.core.controls.plain import add_plain_control
-from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.picture import Picture, Piece
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP
 from kubelab.views.core.stepping import moves
+from kubelab.views.core.stepping.verdicts import find_verdict
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -33,7 +33,6 @@ if TYPE_CHECKING:
 COPY, NOW = "copy", "now"
 MAX_ERROR_LENGTH = 2000
 AHEAD = "(The cluster is ahead of the picture, so this output may show later steps.)\n"
-UNSEEN_STEPS = "Your last change comes later. Press Step to get there, or End for its outcome."
 FOLLOWED = "This view follows a real cluster, which kubelab never changes."
 
 
@@ -201,12 +200,11 @@ def run_control(view: View, control: Control, value: Value, where: str) -> tuple
     if control.seconds:
         view.cluster.run(control.seconds)
     if control.then is None:
-        # A switch on the picture has to show its new state.
-        show_action(view, start, None if control.at else seen)
+        show_action(view, start)
     else:
         control.then(view.now(), start)
         view.position.is_stepping = False
-    if view.player.stepper.find_unseen(seen, start):
+    if has_changes(view.cluster, start):
         view.position.remember_passed(seen)
     return view, error
 
@@ -236,8 +234,14 @@ def type_input(view: View, kind: str, text: str | None, *, in_notebook: bool) ->
         journal.type(kind, text, in_notebook=in_notebook, stops_clock=bool(note))
     start = journal.input_start.events
     has_effect, is_ahead = len(view.cluster.trace) > start, False
-    if has_effect and not journal.was_look:
-        show_action(view, start, seen)
+    # A request through a forwarded port is a look, which leaves a user who is stepping in place.
+    keeps_place = view.pinned or (journal.was_look and note)
+    verdict = None if keeps_place or not _tells_story(view) else find_verdict(view.cluster, start)
+    if verdict:
+        player.show_verdict(verdict)
+    elif has_effect and not journal.was_look:
+        show_action(view, start)
+        view.position.remember_passed(seen)
     elif has_paused():
         player.pass_to_present(seen, was_over=was_over)
     elif journal.was_look:
@@ -257,25 +261,17 @@ def note_if_ahead(view: View, start: int) -> bool:
     return is_ahead
 
 
-def show_action(view: View, start: int, seen: Cursor | None = None) -> None:
-    """Show the beginning of the story that an action has started after the event `start`.
+def _tells_story(view: View) -> bool:
+    return (view.by == BY_CHAPTER or view.follows_story) and not view.cluster.history.is_served
 
-    After a change, the view stays at the chapter `seen` if it would otherwise skip later ones.
-    """
+
+def show_action(view: View, start: int) -> None:
+    """Show the beginning of the story that an action has started after the event `start`."""
     with view.player.moving():
         view.player.go_to_present()
-        tells_story = view.by == BY_CHAPTER or view.follows_story
-        if not tells_story or view.cluster.history.is_served:
-            return
-        if earlier := view.player.stepper.find_unseen(seen, start):
-            view.position.remember_passed(seen)
-            view.player.go(earlier, is_news=True)
-            view.alert = UNSEEN_STEPS
-        elif beginning := moves.find_beginning(view, start):
+        if _tells_story(view) and (beginning := moves.find_beginning(view, start)):
             view.player.go(beginning, is_news=True)
             view.player.is_fresh = True
-        else:
-            view.position.remember_passed(seen)
         view.position.is_stepping = False
 
 

@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager, nullcontext
 from typing import TYPE_CHECKING, Any
 
+from kubelab.explain.story import find_latest_start
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls import dispatch, long_wait
 from kubelab.views.core.controls.cell import format_cell
-from kubelab.views.core.controls.control import Control, Refused, Value
+from kubelab.views.core.controls.control import Control, Refused, Value, iter_controls
 from kubelab.views.core.controls.journal import Journal, get_journal
 from kubelab.views.core.widgets.editing import close_editor
 
 if TYPE_CHECKING:
+    from kubelab.views.core.view import View
     from kubelab.views.core.widgets.widget import LiveView
 
 Content = dict[str, Any]
@@ -49,11 +53,24 @@ def run_control(live: LiveView, control: Control, content: Content) -> None:
     value, where = content.get("value", ""), str(content.get("where", ""))
     if isinstance(control.run, str) and _begin_long_wait(live, control.run, where):
         return
-    view, error = dispatch.run_control(live.view.owner, control, value, where)
+    owner = live.view.owner
+    menu = [one for one in owner.drawn_controls.values() if one.place == "selection"]
+    is_in_menu = any(one.name == control.name for one in iter_controls(menu))
+    with nullcontext() if is_in_menu else _clearing_selection(owner):
+        view, error = dispatch.run_control(owner, control, value, where)
     live.show_result(view)
     live.reply["shows_output"] = control.shows_output
     if error:
         live.report_refusal(error, content)
+
+
+@contextmanager
+def _clearing_selection(view: View) -> Iterator[None]:
+    """Clear an earlier click if the block begins a story, which has a subject of its own."""
+    start, click = find_latest_start(view.cluster), view.desk.click
+    yield
+    if find_latest_start(view.cluster) != start and view.desk.click is click:
+        view.desk.selection = None
 
 
 def on_type(live: LiveView, content: Content) -> None:
@@ -75,7 +92,8 @@ def _type(live: LiveView, content: Content) -> None:
     view = dispatch.choose_target(view, str(content.get("where", dispatch.NOW)))
     missed_downloads = _count_missed_downloads(get_journal(view.cluster))
     kind, text = str(content.get("kind")), None if text is None else str(text)
-    has_note = dispatch.type_input(view, kind, text, in_notebook=live.in_notebook)
+    with _clearing_selection(view):
+        has_note = dispatch.type_input(view, kind, text, in_notebook=live.in_notebook)
     journal = get_journal(view.cluster)
     # A command that never reaches the cluster leaves the open output in place.
     has_effect = len(view.cluster.trace) != journal.input_start.events

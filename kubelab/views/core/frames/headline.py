@@ -21,19 +21,22 @@ from kubelab.explain.grouping import MAX_TOLD_WORKLOADS
 from kubelab.explain.milestone_kinds import DETAIL
 from kubelab.explain.naming import name_leader
 from kubelab.explain.outages import find_last_link_change, list_faults_until
+from kubelab.explain.problems import Problem
 from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper
 from kubelab.explain.story import get_story
-from kubelab.explain.summary import summarize
+from kubelab.explain.summary import Summary, summarize
 from kubelab.explain.titles import MAX_REASON_LENGTH
 from kubelab.explain.waits import Wait, format_duration, list_pending_waits
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Subject
+from kubelab.views.core.controls.pauses import TYPING_SECONDS
 from kubelab.views.core.cursor import get_time_ns
 from kubelab.views.core.drawing.palette import get_actor
 from kubelab.views.core.inspection.topic import Topic
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.stepping import moves
 from kubelab.views.core.stepping.landing import is_part_of
+from kubelab.views.core.stepping.verdicts import is_verdict
 
 if TYPE_CHECKING:
     from kubelab.views.core.frames.words import Words
@@ -107,6 +110,9 @@ def describe_moment(view: View, words: Words) -> dict[str, str]:
     """Describe the chapter that a view shows, or else the state of its cluster."""
     chapters, index = moves.locate(view)
     chapter = view.cursor.chapter or (chapters[index] if index < len(chapters) else None)
+    event, verdict = view.position.verdict or (0, None)
+    if verdict and event == view.player.shared.event:
+        return Headline(verdict.title, verdict.why, is_failure=verdict.is_failure).to_sentence()
     if chapter is not None and view.cursor.shows == CHAPTER:
         headline = _describe_aside(view, chapter) or _describe_chapter(view, chapter, words)
     elif chapter is not None and chapter.kind == ENDING and chapter.end == view.cursor.event:
@@ -183,6 +189,10 @@ def _describe_ending(view: View, ending: Chapter) -> Headline:
         has_room = len(SENTENCE_END.split(why)) < MAX_SENTENCES
         if has_room and len(ending.title + why + countdown) < MAX_LENGTH:
             why = f"{why} {countdown}.".strip()
+    story = get_story(view.cluster, view.cursor.event)
+    age_ns = get_time_ns(view.cluster.trace, view.cursor) - story.quiet_ns
+    if is_verdict(ending) and age_ns >= TYPING_SECONDS * SECOND:
+        why = f"{why} {_format_age(age_ns)}".strip()
     details = "\n".join(list_details(ending.ending)) if ending.ending else None
     if details and view.kind.answer:
         # The details continue the story's own ending, which this view replaces with its answer.
@@ -191,7 +201,7 @@ def _describe_ending(view: View, ending: Chapter) -> Headline:
 
 
 def _describe_wait(view: View, wait: Wait) -> Headline:
-    summary = summarize(view.cluster, view.cursor.event)
+    summary = _summarize(view)
     troubles = _introduce(summary.describe_troubles())
     if len(troubles) + len(wait.timer.why) > MAX_REASON_LENGTH:
         troubles = _introduce(summary.describe_troubles(1))
@@ -202,11 +212,11 @@ def _describe_wait(view: View, wait: Wait) -> Headline:
 
 def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
     latest = last.title if last else ""
-    summary = summarize(view.cluster, view.cursor.event)
+    summary = _summarize(view)
     troubles = summary.describe_troubles()
     if view.kind.name == "etcd" and words.result:
         return Headline(words.result.title, f"{describe_age(view)} {_introduce(troubles)}".strip())
-    if troubles and last and _is_following(view, last):
+    if last and summary.is_aside:
         why = _introduce(summary.describe_troubles(1))
         return Headline(latest, why, is_failure=last.is_failure)
     if troubles:
@@ -218,12 +228,15 @@ def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
     return Headline(to_upper(summary.counts), why)
 
 
-def _is_following(view: View, chapter: Chapter) -> bool:
-    """Check whether a component's tab follows a chapter about an app that has just happened."""
-    if view.kind.name not in TAB_SCOPES or not view.follows_story or view.desk.clicked:
-        return False
-    is_recent = get_time_ns(view.cluster.trace, view.cursor) - chapter.ns < SECOND
-    return is_recent and any(one.workload for one in chapter.milestones)
+def _summarize(view: View) -> Summary:
+    """Summarize the moment, with the problems of the subject before those of other apps."""
+    topic = Topic(view.cluster, view.cursor)
+
+    def is_aside(problem: Problem) -> bool:
+        apps = topic.list_apps(problem.subject)
+        return bool(apps and topic.subject) and set(apps).isdisjoint(topic.apps)
+
+    return summarize(view.cluster, view.cursor.event, is_aside)
 
 
 def _introduce(troubles: str) -> str:
@@ -234,7 +247,11 @@ def describe_age(view: View) -> str:
     """Say how long before the clock's time the step in the picture happened, if it is old."""
     trace, cursor = view.cluster.trace, view.cursor
     age_ns = get_time_ns(trace, cursor) - trace[cursor.focus - 1].ns if cursor.focus else 0
-    return f"This was {format_duration(age_ns)} ago." if age_ns >= SECOND else ""
+    return _format_age(age_ns) if age_ns >= SECOND else ""
+
+
+def _format_age(age_ns: int) -> str:
+    return f"This was {format_duration(age_ns)} ago."
 
 
 def describe_later_failure(view: View) -> str:

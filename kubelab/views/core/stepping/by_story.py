@@ -4,11 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.explain.actions import has_changes
 from kubelab.explain.chapter import ACTION, CHAPTER, ENDING, STATE, STEP, WAIT, Chapter
 from kubelab.explain.story import Story, get_story
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.stepping import cursors, notices, projection, search
 from kubelab.views.core.stepping.position import build_chapter_cursor
 from kubelab.views.core.stepping.results import Arrival, Stepping, halt, stay_at_end
@@ -59,22 +57,6 @@ def arrive_at_action(view: View, start: int) -> Arrival | None:
     while [one.kind for one in chapters[index : index + 2]] == [ACTION, ACTION]:
         index += 1
     return arrive(view, story, index)
-
-
-def arrive_before_unseen(view: View, seen: Cursor | None, start: int) -> Arrival | None:
-    """Go to where Step tells the chapters between `seen` and a change after `start`, if any."""
-    if seen is None or view.by != BY_CHAPTER:
-        return None
-    following = find_following(view, seen)
-    if following is None or not has_changes(view.cluster, start):
-        return None
-    story, index = following
-    if story.is_latest or story.start > start:
-        return None
-    if not has_changes(view.cluster, story.start - 1, start):
-        # The output of a request has already told its result.
-        return None
-    return arrive(view, story, max(index - 1, 0))
 
 
 def arrive_at_ending(view: View, cursor: Cursor) -> Arrival:

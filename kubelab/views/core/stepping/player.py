@@ -18,6 +18,7 @@ from kubelab.views.core.stepping.position import Position
 from kubelab.views.core.stepping.results import Arrival, Stepping
 from kubelab.views.core.stepping.steppers import choose_stepper
 from kubelab.views.core.stepping.trail import Trail
+from kubelab.views.core.stepping.verdicts import Verdict
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -136,6 +137,20 @@ class Player:
                 stage = result.cursor._replace(ns=view.cluster.world.now)
                 self.arrival = result._replace(cursor=stage, shared=position.cursor)
             position.remember_passed(seen)
+
+    def show_verdict(self, verdict: Verdict) -> None:
+        """Show how a request went. Replay has its hops."""
+        position = self.position
+        with self.moving():
+            self.go_to_present()
+            if verdict.cursor:
+                position.move(verdict.cursor, is_news=True)
+            position.verdict = verdict.caption and (position.cursor.event, verdict.caption)
+            self.show_subject()
+            if self.stepper.is_bystander and self.stepper.shows_stage:
+                # An earlier decision or lookup would take the headline.
+                chapter = position.find_chapter_cursor()._replace(focus=0)
+                self.arrival = Arrival(chapter, self.shared)
 
     def step(self) -> None:
         if not self.pending and (known := self._trail.find_next(self.arrival.cursor)):

@@ -13,9 +13,10 @@ from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.actions import has_actions, has_changes
+from kubelab.explain.captions import Caption
 from kubelab.explain.chapter import ENDING, STATE, STEP, Chapter
 from kubelab.explain.cut import Cut, find_cut
-from kubelab.explain.story import Story, get_story
+from kubelab.explain.story import Story, find_story_span, get_story
 from kubelab.explain.subjects import find_followed_pod, list_pods
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Subject
@@ -44,6 +45,7 @@ class Position:
         present: The event that stands for the present until the trace grows.
         furthest: The furthest cursor that the user has seen, if chapters beyond it are hidden.
         is_stepping: Whether the user has moved here, rather than been brought here by a command.
+        verdict: The event at which a typed request is shown, and how the request went.
     """
 
     def __init__(self, cluster: ClusterLike) -> None:
@@ -65,6 +67,7 @@ class Position:
         self.cursor = Cursor(self.size, 0, shows=STATE, ns=self.cluster.world.now)
         self.is_past = self.is_stepping = False
         self.furthest: Cursor | None = None
+        self.verdict: tuple[int, Caption] | None = None
 
     def move(self, cursor: Cursor, *, is_news: bool = False) -> None:
         """Go to a cursor. With `is_news`, it becomes the present, even if the cluster is ahead."""
@@ -86,7 +89,9 @@ class Position:
     def remember_passed(self, seen: Cursor | None) -> None:
         """Note that the position has come here from a chapter, without the steps in between."""
         if seen is not None:
-            self._passed = get_story(self.cluster, seen.event).start, self.story.start
+            first, last = self._passed
+            start = find_story_span(self.cluster, seen.event)[0]
+            self._passed = first if last == start else start, self.story.start
 
     def find_passed_story(self) -> Story | None:
         """Return the first of the earlier stories that were passed on the way to this one."""

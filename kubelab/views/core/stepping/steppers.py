@@ -68,10 +68,6 @@ class StoryStepper:
     def find_previous(self) -> Arrival | None:
         return by_story.find_previous(self.view, self.view.cursor)
 
-    def find_unseen(self, seen: Cursor | None, start: int) -> Arrival | None:
-        """Return where Step tells the chapters between `seen` and a change after `start`."""
-        return by_story.arrive_before_unseen(self.view, seen, start)
-
     def show_ending(self, last: Cursor, ending: Arrival) -> Arrival:
         """Return what follows the view's last step."""
         return ending
@@ -227,9 +223,6 @@ class StageStepper(_OwnStepper):
         if self.shows_stage and self.view.cursor.focus:
             return by_stage.find_previous(self.view, self.view.cursor)
         return by_story.find_previous(self.view, self._story_cursor) if self.tells_story else None
-
-    def find_unseen(self, seen: Cursor | None, start: int) -> Arrival | None:
-        return None
 
     def show_ending(self, last: Cursor, ending: Arrival) -> Arrival:
         """Keep the last stage on the screen, because it is the view's result."""

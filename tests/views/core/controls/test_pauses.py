@@ -138,10 +138,11 @@ def test_the_clock_stands_until_the_verdict_which_then_stays(id):
 
 
 @pytest.mark.slow
-def test_step_tells_several_changes_in_order_but_no_request_before_them(page):
+def test_each_change_is_shown_and_replay_tells_them_in_order_but_no_request_before_them(page):
     enter(page, CLIENT, LOOKUP, WEB, "kubectl scale deployment web --replicas=4", EXPOSE)
-    assert "create Deployment web" in page.head["sentence"]["what"]
-    told = ""
+    assert page.head["sentence"]["what"] == "You create Service web." and not page.head["alert"]
+    told = press(page, "replay")
+    assert "create Deployment web" in told
     for _ in range(30):
         told += press(page, "step")
     places = [told.index(one) for one in ("3 new pods", "You scale", "1 new pod", "Service web")]

@@ -25,4 +25,4 @@ options:
   when: {shows: '(Address: 10\.244\..*){3}'}
   because: The Service hides its pods behind one address, which stays the same when they are replaced.
 conclusion: The name of a Service resolves to its ClusterIP.
-try: Press Send a request and Step, to see the rules choose a pod.
+try: Send a request to web, and step through it. Where is a pod chosen?

@@ -352,9 +352,9 @@ def test_the_command_line_shows_what_an_action_did_without_its_waits(page):
 
 
 def test_each_action_has_its_own_story_even_after_undo(c, page):
-    page.select(*WEB)
     starts = []
     for action in (("selected-replicas", "4"), ("add-node", ""), ("selected-replicas", "5")):
+        page.select(*WEB)
         size = len(c.trace)
         assert page.use(*action) == ""
         starts.append(get_story(c, len(c.trace)).start)
@@ -621,6 +621,7 @@ def test_a_menu_starts_with_the_likeliest_question_and_its_answer_is_drawn(c, pa
     page.select("tab", page.head["tabs"][-1]["target"])
     assert (page.head["tab"], len(page.head["tabs"])) == ("map", 5)
     assert page.use(f"power-{node}") == page.use("skip-6m") == ""
+    page.select("Pod", name)
     assert list_menu(page) == [
         "Why is it still here?",
         "Force delete",

@@ -152,8 +152,9 @@ def test_each_change_is_shown_and_replay_tells_them_in_order_but_no_request_befo
 @pytest.mark.slow
 @pytest.mark.parametrize("control", [("power-node-1", False), ("add-deployment", {"name": "api"})])
 def test_a_switch_or_a_new_app_is_shown_at_once_and_replay_tells_the_rest(page, control):
-    enter(page, WEB, EXPOSE)
+    enter(page, WEB)
     first = page.head["sentence"]["what"]
+    enter(page, EXPOSE)
     assert page.use(*control) == "" and page.head["sentence"]["what"] != first
     press(page, "finish")
     assert press(page, "replay") == first

@@ -103,7 +103,7 @@ class Challenge(Renderable):
         self.session.open(resume=resume and not is_static())
         self._checked = self._get_last_action(), self.journal.mark(), self.journal.files
         if self.session.attempt.claims_solved:
-            self._show_results(sitting.stage.run_checks())
+            self._show_results(self.session.recall_results())
         self.session.on_change, self.session.on_request = self._on_action, self._on_request
         practice_widget.register_session(self)
 

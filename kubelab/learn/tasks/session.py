@@ -18,7 +18,7 @@ from kubelab.learn.packs.items import QUESTION, Item
 from kubelab.learn.packs.labels import load_labels
 from kubelab.learn.packs.rendering import Renderable, is_static
 from kubelab.learn.packs.session import PracticeSession
-from kubelab.learn.tasks import attempts
+from kubelab.learn.tasks import attempts, passed_checks
 from kubelab.learn.tasks.attempts import Attempt
 from kubelab.learn.tasks.folder import TaskFolder
 from kubelab.learn.tasks.folder_journal import find_changes
@@ -162,7 +162,19 @@ class TaskSession:
         # A command that a check suggests counts on its pause.
         get_desk(self.journal.cluster).position.is_stepping = False
         results = self.sitting.run_checks()
-        self.record(all(result.holds for result in results))
+        is_solved = all(result.holds for result in results)
+        self.record(is_solved)
+        if is_solved and self._is_kept and self.in_workbench:
+            passed_checks.record_pass(self.journal)
+        return results
+
+    def recall_results(self) -> list[CheckResult]:
+        """Return the results of resumed work. The checks run only if their record is outdated."""
+        if passed_checks.has_passed(self.journal):
+            return [CheckResult(check) for check in self.item.checks]
+        results = self.stage.run_checks()
+        if all(result.holds for result in results):
+            passed_checks.record_pass(self.journal)
         return results
 
     def show_solution(self) -> Renderable:
@@ -310,7 +322,10 @@ class TaskSession:
     def read_previous_files(self, previous: Item) -> dict[str, str]:
         """Return the latest manifests of the previous task, or none if it has not been begun."""
         session = TaskSession(self._open_sitting(previous.id.rpartition("/")[2]), in_workbench=True)
-        session.open(resume=True)
+        # The commands are repeated only for files that the folder lacks.
+        stored = attempts.list_stored(previous.id, self.sitting.seed).values()
+        has_unsaved_files = any(attempt.unsaved_files for attempt in stored)
+        session.open(resume=has_unsaved_files or not session.folder.has_adopted(OWN_FILES))
         files = session.journal.read_manifests()
         is_untouched = files.items() <= session.folder.starting.items()
         return {} if is_untouched and not self.is_solved(previous) else files

@@ -5,6 +5,7 @@ import io
 import json
 import shutil
 import zipfile
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -12,7 +13,9 @@ import pytest
 from kubelab import learn
 from kubelab.learn.packs import course, packs
 from kubelab.learn.packs.progress import get_progress_store
-from kubelab.learn.tasks import attempts, selftest
+from kubelab.learn.packs.stage import Stage
+from kubelab.learn.tasks import attempts, passed_checks, selftest
+from kubelab.learn.tasks.journal import TaskJournal
 from tests.learn.core.playing import press_end
 from tests.learn.project.student import list_buttons, open_with_working_copy, press, solve, write
 from tests.views.core.controls.test_controls import Page
@@ -49,6 +52,47 @@ def test_own_files_survive_restarts_and_each_part_replays_alone(restart_kernel):
     stage = attempts.replay(attempt, *packs.resolve_location(second.id)).stage
     assert all(result.holds for result in stage.run_checks())
     assert list_buttons(second.again()) == ["bring", "copy"]
+
+
+@pytest.mark.parametrize("change", ["nothing", "release", "task", "setup", "file", "commands"])
+def test_a_solved_part_is_checked_again_only_after_a_change(change, restart_kernel, monkeypatch):
+    shutil.copytree(course.CORE_FOLDER / "project", "mine", ignore=lambda *_: ["lesson.yaml"])
+    task = learn.challenge("mine/pod")
+    solve(task)
+    assert task.check()
+    goals = task.get_state()["goals"]
+    edited = {
+        "task": "mine/pod.yaml",
+        "setup": "mine/client.yaml",
+        "file": f"{task.session.folder.location}/shop/pod.yaml",
+    }
+    if change == "release":
+        monkeypatch.setattr(passed_checks, "VERSION", "99")
+    elif change == "commands":
+        attempts.save(replace(task.session.attempt, commands=()), task.session.attempt)
+    elif change in edited:
+        path = Path(edited[change])
+        text = path.read_text("utf-8")
+        path.write_text(text.replace("- that:", "- points: 2\n  that:") + "# New\n", "utf-8")
+    runs, run_checks = [], Stage.run_checks
+    monkeypatch.setattr(Stage, "run_checks", lambda stage: runs.append(1) or run_checks(stage))
+    for _ in range(1 if change == "commands" else 2):
+        restart_kernel()
+        state = learn.challenge("mine/pod").get_state()
+        assert (state["goals"] == goals) == bool(state["solved"]) == (change != "commands")
+        assert len(runs) == (change != "nothing")
+
+
+def test_files_are_brought_from_their_folder_or_else_from_the_commands(restart_kernel, monkeypatch):
+    first = learn.challenge("project/pod")
+    solve(first)
+    files, session = first.journal.read_manifests(), learn.challenge("project/deployment").session
+    with monkeypatch.context() as patch:
+        patch.delattr(TaskJournal, "repeat")
+        assert session.read_previous_files(first.item) == files
+    shutil.rmtree("my-tasks")
+    restart_kernel()
+    assert session.read_previous_files(first.item) == files
 
 
 def test_a_working_copy_costs_only_the_unsolved_parts_and_asks_first():

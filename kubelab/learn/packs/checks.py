@@ -132,7 +132,9 @@ def iter_checks(
             continue
         error = run_check(later, check, runner, before)
         if error is not None and explains and not has_failed:
-            error.finding = _choose_finding(error.finding, check, runner, before)
+            fork = error.finding.fork
+            finding = _choose_finding(error.finding, check, runner, before)
+            error.finding = observations.describe_new_pods(finding, fork, runner.cluster)
         has_failed |= error is not None
         yield CheckResult(check, error)
 

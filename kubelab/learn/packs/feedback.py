@@ -22,7 +22,7 @@ State = Literal["open", "met", "failed"]
 
 
 class Goal(NamedTuple):
-    """One line of the checklist. Only the failed goal has more than a text and a state."""
+    """One line of the checklist. Only the failed goal has a reason and a command."""
 
     text: str
     state: State = "open"
@@ -30,6 +30,8 @@ class Goal(NamedTuple):
     command: str = ""
     # The label of a button for `CheckResult.open_fork`, if the command shows the reason only there.
     fork: str = ""
+    # What the checklist says below its goals, once they have been checked.
+    note: str = ""
 
 
 def list_goals(
@@ -49,6 +51,7 @@ def list_goals(
             if fork and not opens_forks:
                 reason, command, fork = describe_evidence(finding, labels), "", ""
             goals[number] = Goal(result.check.that, state, reason, command, fork)
+        goals[number] = goals[number]._replace(note=labels["checked_on_fork"])
     return goals
 
 

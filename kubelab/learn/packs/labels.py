@@ -69,6 +69,7 @@ DEFAULT_LABELS = {
     "check_saw_after": "After {commands} on a fork, the check saw {saw}.",
     "check_saw_on_fork": "On a fork, the check saw {saw}.",
     "check_saw_later": "Looking ahead, the check saw {saw}.",
+    "checked_on_fork": "The checks ran on a later copy of your cluster.",
     "open_fork": "Open that fork",
     "to_look": "To look, type {command}.",
     "looked_with": "It looked with {command}.",
@@ -172,5 +173,8 @@ def _add_defaults(given: Mapping[str, str]) -> Labels:
         labels.update(not_true="{condition}", to_look="· {command}", looked_with="· {command}")
     if given.get("check_saw", DEFAULT_LABELS["check_saw"]) != DEFAULT_LABELS["check_saw"]:
         labels["check_saw_later"] = given["check_saw"]
+    if given.get("check", labels["check"]) != labels["check"]:
+        # A lesson that was translated before this note existed keeps its language.
+        labels["checked_on_fork"] = ""
     labels.update(given)
     return labels

@@ -69,6 +69,19 @@ def describe_reports(runner: Runner, reports: Iterable[Report]) -> Finding | Non
     return Finding(", and ".join(one.observation for one in values), values[0].command)
 
 
+def describe_new_pods(finding: Finding, fork: Cluster | None, own: Cluster) -> Finding:
+    """Leave out the generated names of pods that only a check's fork has."""
+    if fork is None:
+        return finding
+    known, saw = {name_of(pod) for pod in own.moment().list("Pod")}, finding.observation
+    for pod in fork.moment().list("Pod"):
+        name, prefix = name_of(pod), get(pod, "metadata", "generateName")
+        if prefix and name not in known:
+            app = prefix[:-1].removesuffix(f"-{labels_of(pod).get('pod-template-hash')}")
+            saw = re.sub(rf"\bpod[ /]{re.escape(name)}\b", f"a new pod of {app}", saw)
+    return finding._replace(observation=saw)
+
+
 def _describe_absence(target: str) -> Finding:
     what = target.replace(" -l ", " with the label ").replace(" -n ", " in the namespace ")
     # The list shows an object that has another name, label or namespace.

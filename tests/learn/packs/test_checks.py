@@ -116,6 +116,7 @@ def test_only_the_first_failure_is_explained_and_later_checks_still_count(tmp_pa
     assert [one.state for one in list_goals(item, (), labels)] == ["open"] * 4
     goals = list_goals(item, results, labels)
     assert [one.state for one in goals] == ["failed", "open", "met", "open"]
+    assert "later copy" in goals[0].note and not list_goals(item, (), labels)[0].note
     assert (goals[0].command, goals[0].fork) == ("kubectl get pod web", "")
 
 
@@ -133,6 +134,15 @@ def test_what_only_the_future_shows_comes_with_its_fork(tmp_path):
     finding = run_check(tmp_path, f"{check}\n  says: a Running pod", script).finding
     assert finding.observation == "a Succeeded pod"
     assert "Succeeded" in str(finding.fork.kubectl(finding.command.removeprefix("kubectl ")))
+
+
+@pytest.mark.parametrize("after", ["settle", "kubectl delete pods --all"])
+def test_a_pod_is_named_only_if_the_learners_cluster_has_it(tmp_path, after):
+    check = f"that: runs\n  after: {after}\n  wait: deployment/web condition=Available"
+    script = "kubectl create deployment web --image=nginx:1.277\nskip 20s"
+    saw = run_check(tmp_path, f"{check}\n  report: pods -l app=web", script).finding.observation
+    who = "pod web-" if after == "settle" else "a new pod of web:"
+    assert saw.startswith(f"a problem with {who}")
 
 
 def test_a_higher_age_alone_needs_no_fork(tmp_path):

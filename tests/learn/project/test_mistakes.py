@@ -142,6 +142,16 @@ def test_a_liveness_probe_without_http_is_reported_with_its_port():
     assert "port 81" in check_until_failure("probes", runner)[-1].failed.finding.observation
 
 
+@pytest.mark.parametrize("seconds", mark_others([0, 45, 75, 150, 400], "sweep", keep=2))
+def test_a_liveness_probe_that_keeps_restarting_the_pods_fails_the_first_goal(seconds):
+    probe = "livenessProbe: {httpGet: {port: 80}}"
+    runner = change_deployment("probes", r"livenessProbe:.*?port: \d+", probe)
+    runner.cluster.run(seconds)
+    [result] = check_until_failure("probes", runner)
+    assert_one_visible_failure(runner, [result])
+    assert re.search("liveness probe.*80", result.failed.finding.observation)
+
+
 def observe_failure(part, runner):
     results = check_until_failure(part, runner)
     assert_one_visible_failure(runner, results)

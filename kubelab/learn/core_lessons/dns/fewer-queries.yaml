@@ -19,10 +19,12 @@ checks:
     skip 20s
   kubectl: exec deployment/client -- dig +showsearch +noall +question www.example.com
   count: 1
+  report: &setting deployment client {.spec.template.spec.dnsConfig.options}
 - that: api.shop takes no more than two
   after: *new-pod
   kubectl: exec deployment/client -- dig +showsearch +noall +question api.shop
   matches: ^[^\n]+(\n[^\n]+)?$
+  report: *setting
 - that: both names are still found
   after: *new-pod
   kubectl: exec deployment/client -- sh -c 'host www.example.com && host api.shop'

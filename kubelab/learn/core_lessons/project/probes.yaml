@@ -13,13 +13,13 @@ text: |
 start:
   apply: [client.yaml]
 checks:
-- that: every pod with the label app=$app is Ready
+- that: every pod with the label app=$app is Ready, without restarts
   after: settle
-  kubectl: get pods -l app=$app -o jsonpath='{range .items[*]}{.status.containerStatuses[*].ready},{end}'
-  matches: ^(true( true)*,)+$
+  kubectl: get pods -l app=$app -o jsonpath='{range .items[*]}{.status.containerStatuses[*].ready} {.status.containerStatuses[*].restartCount},{end}'
+  matches: ^((true )+0( 0)*,)+$
   report:
   - pods -l app=$app
-  - pods -l app=$app {READY} {STATUS}
+  - pods -l app=$app {READY} {STATUS} {RESTARTS}
 - that: PAYMENT_KEY follows the key $key of the Secret $secret
   after: |
     kubectl delete secret $secret

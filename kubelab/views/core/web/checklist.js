@@ -30,5 +30,6 @@ export function renderChecklist(goals, actions) {
       );
     return row;
   });
-  return make("ul", { class: "kl-goals", "aria-label": "Goals" }, ...rows);
+  const note = goals[0]?.note || false;
+  return make("ul", { class: "kl-goals", "aria-label": "Goals", "data-note": note }, ...rows);
 }

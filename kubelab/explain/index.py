@@ -32,6 +32,8 @@ class Readings:
         self.stories: dict[int, Story] = {}
         # The length of the trace before each action in a view, which begins a story of its own.
         self.action_starts: list[int] = []
+        # The first event of a story that ends as it stands, because its question has been decided.
+        self.closed_story = 0
 
 
 _READINGS: weakref.WeakKeyDictionary[ClusterLike, Readings] = weakref.WeakKeyDictionary()

@@ -236,6 +236,8 @@ class Story:
         world, trace, patience = cluster.world, cluster.trace, self.quiet_ns + MIN_WAIT_NS
         if self.is_cycling(cluster):
             return self._build_ending(cluster, [], Outlook())
+        if self.start == get_readings(cluster).closed_story:
+            return self._build_ending(cluster, self.list_waits(cluster), Outlook())
         if world.now < patience and idle.has_work_before(world, patience):
             return None
         # A timer that was set again without any result will not bring the story any further.

@@ -16,6 +16,7 @@ from kubelab.views.core.controls.control import (
     make_menu,
     parse_count,
 )
+from kubelab.views.core.controls.journal import get_journal
 
 ANY_MEMBER, EVERY_MEMBER = "any member", "every member"
 MAX_MEMBERS = 7
@@ -30,6 +31,7 @@ class Members:
     """The members as they are now, which is what a command would meet."""
 
     def __init__(self, cluster: ClusterLike) -> None:
+        self.cluster = cluster
         self.world = world = cluster.world
         names = (f"etcd-{number}" for number in range(1, MAX_MEMBERS + 1))
         self.parts = {name: world.components[name] for name in names if name in world.components}
@@ -133,7 +135,10 @@ class Members:
         if len(self.ids) > 1:
             yield build_form("move-leader", "Move the leader…", "move-leader")
             yield build_form("remove-member", "Remove a member…", "member", "remove")
-        yield from self.list_growth_controls()
+        # In a task, the number of members is for the learner to work out.
+        is_task = get_journal(self.cluster).is_task
+        for control in self.list_growth_controls():
+            yield replace(control, place="unlisted") if is_task else control
         if self.can_grow and len(self.ids) < MAX_MEMBERS:
             yield Control("add-member", "Add a member", run=self.list_growth(len(self.ids) + 1))
         health = "etcdctl endpoint health"

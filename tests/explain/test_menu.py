@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from kubelab import learn
 from kubelab.explain.story import get_story
 from kubelab.learn.whatif import menu
 from tests.explain.nonsense import (
@@ -18,56 +17,45 @@ from tests.explain.nonsense import (
     get_facts,
     read_again,
 )
+from tests.learn.whatif.plays import list_cases, play
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page
 
 FOLDER = Path(__file__).with_name("menu")
 QUESTIONS = [one for group in menu.GROUPS.values() for one in group.questions]
 QUICK = [one for one in QUESTIONS if one.startswith(("scheduler/", "dns/"))]
-MAX_PRESSES = 60
+CASES = mark_others(list_cases(QUESTIONS), "slow", keep=list_cases(QUICK))
 
 
 def get_path(id):
     return FOLDER / f"{id.replace('/', '.')}.txt"
 
 
-def write_transcript(page):
+def write_transcript(played):
     """Return each headline of the question's own tab, and then the chapters of the map."""
     lines = ["# Headlines"]
-    for _ in range(MAX_PRESSES):
-        page.ask("step")
-        while page.head["searching"]:
-            page.ask("step")
-        spans = page.head["headline"][0]
-        what = "".join(f"<{color}: {text}>" if color else text for text, color in spans)
-        lines += [what, f"    {page.head['sentence']['why']}"]
-        if "answer" in page.head["experiment"]:
-            break
-    else:
-        pytest.fail(f"no verdict after {MAX_PRESSES} steps")
-    cluster = page.live.view.cluster
+    for head in played.heads:
+        what = "".join(
+            f"<{color}: {text}>" if color else text for text, color in head["headline"][0]
+        )
+        lines += [what, f"    {head['sentence']['why']}"]
+    cluster = played.cluster
     lines.append("# Chapters")
     for one in get_story(cluster, len(cluster.trace)).list_chapters(cluster):
         lines += [f"{one.kind} [{one.label}] {one.title}", f"    {one.why}"]
     return "".join(f"{line}\n" for line in lines if line.strip())
 
 
-@pytest.fixture(scope="module", params=mark_others(QUESTIONS, "slow", keep=QUICK))
-def played(request):
-    """Return a question's ID, its transcript, and its cluster at the end of the story."""
-    page = Page(learn.what_if(request.param, tabs=False))
-    return request.param, write_transcript(page), page.live.view.cluster
-
-
-def test_a_story_matches_its_transcript(played, update_golden):
-    question, transcript, _ = played
+@pytest.mark.parametrize("question", CASES)
+def test_a_story_matches_its_transcript(question, update_golden):
+    transcript = write_transcript(play(question))
     if update_golden:
         get_path(question).write_text(transcript, encoding="utf-8", newline="\n")
     assert transcript == get_path(question).read_text(encoding="utf-8")
 
 
-def test_no_logic_reads_a_label_or_a_sentence(played, monkeypatch):
-    cluster = played[2]
+@pytest.mark.parametrize("question", CASES)
+def test_no_logic_reads_a_label_or_a_sentence(question, monkeypatch):
+    cluster = play(question).cluster
     story = get_story(cluster, len(cluster.trace))
     chapters, told = story.list_chapters(cluster), story.outline.chapters
     garble(monkeypatch, ["label"])

@@ -38,12 +38,14 @@ def shared_boots(request, monkeypatch):
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Sort the tests in these files by exercise or incident."""
+    """Sort the tests in these files by exercise or incident, and those of questions by lesson."""
     places: dict[Path | str, int] = {}
 
     def place(item: pytest.Item) -> tuple[int, str]:
         if item.path not in FILES:
-            return places.setdefault(item.path, len(places)), ""
+            group = item.get_closest_marker("xdist_group")
+            is_lesson = group and group.args[0].startswith("lesson-")
+            return places.setdefault(group.args[0] if is_lesson else item.path, len(places)), ""
         item.add_marker(pytest.mark.xdist_group(GROUP))
         tried = getattr(item, "callspec", None)
         number = str(tried.params.get("number", "")) if tried else ""

@@ -100,6 +100,7 @@ class Challenge(Renderable):
         self.results: list[str] = []
         # The checklist outlasts `results`, because the learner reads it while fixing a file.
         self._last_check: list[CheckResult] = []
+        self.journal.task_tab = tab
         self.session.open(resume=resume and not is_static())
         self._checked = self._get_last_action(), self.journal.mark(), self.journal.files
         if self.session.attempt.claims_solved:

@@ -1,22 +1,25 @@
 """A question in a view: its prediction, its commands and its verdict.
 
 The commands run in the packs' sandbox. The checks decide the answer on a fork, so that the learner
-can step through the story before seeing it. At the ending, the evidence is collected again from the
-cluster in the picture, so that its names and ages are those that the learner sees.
+can step through the story before seeing it. The verdict comes at the later of the story's ending
+and the question's last wait, with evidence from the cluster in the picture. If the answer would no
+longer be true at a later ending, the story ends with the waits.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from copy import copy
 from dataclasses import replace
 
 from kubelab import views
 from kubelab.explain.actions import has_actions
-from kubelab.explain.chapter import ENDING, STATE
-from kubelab.explain.story import get_story
+from kubelab.explain.chapter import ENDING, STATE, STEP
+from kubelab.explain.index import get_readings
+from kubelab.explain.story import find_story_span, get_story
+from kubelab.explain.waits import format_duration
 from kubelab.learn.packs.items import Evidence, Item, Script
 from kubelab.learn.packs.predictions import record_choice, record_result
 from kubelab.learn.packs.progress import get_progress_store
@@ -29,6 +32,8 @@ from kubelab.learn.whatif.cell_text import CellCommand
 from kubelab.learn.whatif.files import is_question, read_files, read_script_files
 from kubelab.learn.whatif.subject import Options, choose_subject, rehearse_pod
 from kubelab.learn.workspace import latest
+from kubelab.sim.history import EventLimitReached
+from kubelab.sim.kernel import SECOND
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core.arguments import Misuse, require_one_of
 from kubelab.views.core.controls.cell import Passage
@@ -36,7 +41,8 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.kind import BY_CHAPTER
-from kubelab.views.core.stepping import by_stage, moves
+from kubelab.views.core.stepping import by_stage, moves, search
+from kubelab.views.core.stepping.results import Stepping
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view.tabs import open_tab
 
@@ -107,6 +113,14 @@ def _format_commands(runner: Runner, script: Script) -> str:
     return "\n".join(lines)
 
 
+def _format_evidence(evidence: Evidence, age_ns: int) -> dict[str, str]:
+    """Return evidence for the page. If it is not from the picture's moment, a comment says so."""
+    command = evidence.command
+    if abs(age_ns) >= SECOND and not evidence.is_result:
+        command += f"  # {format_duration(abs(age_ns))} {'earlier' if age_ns > 0 else 'later'}"
+    return {"command": command, "output": evidence.output}
+
+
 class QuestionExperiment:
     """The state of one question. Its cluster's desk holds it, so it must not hold that cluster."""
 
@@ -132,9 +146,9 @@ class QuestionExperiment:
         self.decided_ns = 0
         self.has_given_verdict = False
         self.results: list[CommandResult] = []
-        # The evidence after all of the question's waits, and the evidence at the story's ending.
-        self.rehearsed: list[Evidence] = []
-        self.evidence: list[Evidence] | None = None
+        # The evidence and its time. Until the verdict, they are those of the fork that decided.
+        self.evidence: list[Evidence] = []
+        self.evidence_ns = 0
         # The code of the setup, and that of the question's commands once they have run.
         mark = get_journal(stage.cluster).mark()
         self._setup = Passage(["# The setup", *setup_code.iter_setup(stage)], mark, mark)
@@ -162,12 +176,17 @@ class QuestionExperiment:
 
     def begin(self, view: View) -> View:
         """Run the commands, and return the view that tells their story."""
-        cluster = view.cluster
+        cluster, readings = view.cluster, view.desk.readings
+        ends_early = False
         if not self.is_edited:
-            self._decide(Runner(fork_cluster(cluster), self.item))
+            rehearsal = Runner(fork_cluster(cluster), self.item)
+            get_readings(rehearsal.cluster).action_starts.append(len(cluster.trace))
+            self._decide(rehearsal)
+            ends_early = len(self.answer) == 1 and not self._holds_at_ending(rehearsal)
         start = view.now().cursor
-        view.desk.readings.action_starts.append(len(cluster.trace))
-        self._run_commands(view)
+        readings.action_starts.append(len(cluster.trace))
+        self._run_commands(view, runs_waits=ends_early or not view.player.stepper.tells_waits)
+        readings.closed_story = find_story_span(cluster, len(cluster.trace))[0] if ends_early else 0
         cluster.history.end = float("inf")
         self.end = len(cluster.history.inputs)
         if self.is_edited:
@@ -179,12 +198,12 @@ class QuestionExperiment:
         view.player.begin_after(start.event)
         return view
 
-    def _run_commands(self, view: View) -> None:
+    def _run_commands(self, view: View, *, runs_waits: bool) -> None:
         runner, journal = Runner(view.cluster, self.item), get_journal(view.cluster)
         steps = self.cell if self.is_edited else self.item.broken.steps
         count = len(steps)
         # Step crosses the last wait, so that a control still acts at the moment that is shown.
-        while count and steps[count - 1].is_wait and view.player.stepper.tells_waits:
+        while count and steps[count - 1].is_wait and not runs_waits:
             count -= 1
         if self.is_edited:
             result = cell_script.run_commands(runner, self.cell[:count])
@@ -199,6 +218,22 @@ class QuestionExperiment:
         output = "".join(done.out + done.err for done in runner.done)
         error = "".join(done.err for done in runner.done[-1:] if done.status)
         journal.show_command(self.commands, output, error.strip())
+
+    def extend(self, view: View, steps: Stepping, move: Callable[[View], Stepping]) -> Stepping:
+        cluster = view.cluster
+        arrival = yield from steps
+        if not self.decided_ns or get_journal(cluster).has_changes(self.end or self.start):
+            return arrival
+        is_ending = (arrival.shared or arrival.cursor).is_ending
+        if is_ending and cluster.world.now < self.decided_ns and not self.is_open(view):
+            cluster.history.run_to(self.decided_ns, quick=True)
+            arrival = yield from move(view)
+        cursor = arrival.cursor
+        is_stage = view.kind.stages and cursor.shows == STEP
+        if is_stage and cluster.world.now >= self.decided_ns and by_stage.is_last(view, cursor):
+            # The last stage stays on the screen, with its age at the moment of the verdict.
+            arrival = arrival._replace(cursor=cursor._replace(ns=cluster.world.now))
+        return arrival
 
     def list_passages(self, view: View) -> list[Passage]:
         trace, now = view.cluster.trace, get_journal(view.cluster).mark()
@@ -221,18 +256,31 @@ class QuestionExperiment:
             self.answer = find_true_options(rehearsal, self.before)
         except CommandFailedError as error:
             raise Misuse(f"{self.item.id} cannot be run: {error}") from None
-        self.decided_ns = rehearsal.cluster.world.now
-        self.results, self.rehearsed, self.evidence = rehearsal.done, rehearsal.evidence, None
+        self.decided_ns = self.evidence_ns = rehearsal.cluster.world.now
+        self.results, self.evidence = list(rehearsal.done), rehearsal.evidence
+        self.has_given_verdict = False
 
-    def _collect_evidence(self, view: View) -> list[Evidence]:
-        """Return the evidence of the cluster in the picture, if that settles the question."""
+    def _holds_at_ending(self, rehearsal: Runner) -> bool:
+        """Finish the story on the fork that has decided, and check that the answer is the same."""
+        cluster = rehearsal.cluster
+        with suppress(EventLimitReached):
+            search.complete(search.run_story(cluster, lambda: False))
+        cluster.history.end = float("inf")
+        return cluster.world.now == self.decided_ns or self._shows_answer(rehearsal)
+
+    def _shows_answer(self, runner: Runner) -> bool:
+        """Collect the evidence in `runner.evidence`, and check that it leads to the answer."""
+        try:
+            return check_options(runner, self.before) == self.answer
+        except CommandFailedError:
+            return False
+
+    def _collect_evidence(self, view: View) -> None:
         runner = Runner(view.cluster, self.item)
         runner.done = self.results
-        with suppress(CommandFailedError):
-            if self.item.evidence and check_options(runner, self.before) == self.answer:
-                return runner.evidence
-        # The story ended before the question's waits, or the learner has skipped far beyond them.
-        return self.rehearsed
+        # A cell may have run the cluster so far that the answer is no longer true.
+        if self.item.evidence and self._shows_answer(runner):
+            self.evidence, self.evidence_ns = runner.evidence, view.cluster.world.now
 
     def describe(self, view: View) -> dict[str, object]:
         if self.is_open(view):
@@ -257,22 +305,22 @@ class QuestionExperiment:
             return {}
         if len(self.answer) != 1:
             return {"no_verdict": UNDECIDED_NOTE}
-        self.has_given_verdict = True
-        if self.evidence is None:
-            self.evidence = self._collect_evidence(view)
+        if not self.has_given_verdict:
+            self._collect_evidence(view)
+            self.has_given_verdict = True
         options = self.item.lettered
+        age_ns = get_time_ns(view.cluster.trace, view.cursor) - self.evidence_ns
         return {
-            "evidence": [{"command": one.command, "output": one.output} for one in self.evidence],
-            "conclusion": self.item.conclusion,
+            "evidence": [_format_evidence(one, age_ns) for one in self.evidence],
             "answer": options[self.answer].says,
             "choice": self.choice and options[self.choice].says,
-            "because": options[self.choice or self.answer].because,
+            "because": options[self.choice or self.answer].because or self.item.conclusion,
             "suggestion": self.item.suggestion,
         }
 
     def _is_at_ending(self, view: View) -> bool:
         cursor = view.cursor
-        if view.player.pending:
+        if view.player.pending or view.cluster.world.now < self.decided_ns:
             return False
         if moves.shows_stage(view):
             return by_stage.is_last(view, cursor)

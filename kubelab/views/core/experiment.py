@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, Protocol
 
 from kubelab.api.objects import Obj
+from kubelab.explain.endings.comparison import is_system
+from kubelab.explain.sentences import to_upper
+from kubelab.explain.summary import summarize
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.frames import header, headline
 from kubelab.views.core.frames.words import Words
@@ -13,6 +16,7 @@ from kubelab.views.core.kind import BY_CHAPTER
 
 if TYPE_CHECKING:
     from kubelab.views.core.controls.cell import Passage
+    from kubelab.views.core.stepping.results import Stepping
     from kubelab.views.core.view import View
 
 
@@ -39,6 +43,9 @@ class Experiment(Protocol):
     def run(self, view: View, choice: str = "") -> None:
         """Record the letter of the prediction, if any, and begin the story."""
 
+    def extend(self, view: View, steps: Stepping, move: Callable[[View], Stepping]) -> Stepping:
+        """Take a move's steps. If the story ends before the question's waits, go on after them."""
+
     def list_passages(self, view: View) -> list[Passage]:
         """Return the code of the setup, and of the commands unless the journal has them."""
 
@@ -54,7 +61,7 @@ def get_open_experiment(view: View) -> Experiment | None:
 def add_experiment(head: dict[str, Any], view: View, words: Words) -> None:
     """Add a question or its verdict to a header. A question replaces the headline."""
     if view.desk.experiment is None:
-        _hide_cause(head, view)
+        _hide_cause(head, view, words)
         return
     state = head["experiment"] = view.desk.experiment.describe(view)
     if "options" in state and not head["preview"]:
@@ -75,9 +82,21 @@ def add_experiment(head: dict[str, Any], view: View, words: Words) -> None:
         head["headline"] = headline.color_sentence(step)
 
 
-def _hide_cause(head: dict[str, Any], view: View) -> None:
+def _is_about_endpoints(view: View) -> bool:
+    chapter = view.position.chapter
+    subject = chapter.subject if chapter and chapter.is_failure else None
+    return subject is not None and subject.kind == "Service" and not is_system(subject)
+
+
+def _hide_cause(head: dict[str, Any], view: View, words: Words) -> None:
     """Open a task with its symptom alone, because finding the cause is the learner's job."""
     journal = get_journal(view.cluster)
     if journal.is_task and view.is_present and journal.is_at_start and not view.desk.selection:
+        if journal.task_tab == "dns" and _is_about_endpoints(view):
+            # A Service's name resolves without endpoints, so that is no symptom of this task.
+            counts = to_upper(summarize(view.cluster, view.cursor.event).counts)
+            what = words.alt.partition(". ")[0] if view.kind.name == "dns" else counts
+            head["sentence"] = headline.Headline(what.removesuffix(".")).to_sentence()
+            head["headline"] = headline.color_sentence(head["sentence"])
         head["sentence"] = {**head["sentence"], "why": "", "text": head["sentence"]["what"]}
         head["headline"] = [head["headline"][0], []]

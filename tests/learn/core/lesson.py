@@ -9,7 +9,7 @@ from kubelab.learn.whatif.cell import open_cell
 from tests.views.core.controls.test_controls import Page
 
 NOTEBOOKS = Path(__file__).parents[3] / "notebooks"
-MAX_STEPS = 40
+MAX_STEPS = 60
 
 
 def read_cells(lesson):
@@ -36,14 +36,19 @@ def run_cell(id, lesson=None):
         os.chdir(before)
 
 
-def tell(page, choice="a"):
-    """Choose an answer, press Step until the verdict appears, and return the headlines."""
+def iter_steps(page, choice="a"):
+    """Choose an answer, press Step until the verdict appears, and yield each header."""
     page.ask("guess", value=choice)
-    headlines = []
     for _ in range(MAX_STEPS):
-        if not page.head["searching"]:
-            headlines.append(page.head["sentence"]["text"])
-            if "answer" in page.head["experiment"]:
-                return headlines
+        while page.head["searching"]:
+            page.ask("step")
+        yield page.head
+        if "answer" in page.head["experiment"]:
+            return
         page.ask("step")
-    raise AssertionError(f"there is no verdict after {MAX_STEPS} steps: {headlines}")
+    raise AssertionError(f"there is no verdict after {MAX_STEPS} steps: {page.head['sentence']}")
+
+
+def tell(page, choice="a"):
+    """Step to the verdict, and return the headlines."""
+    return [head["sentence"]["text"] for head in iter_steps(page, choice)]

@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab import learn
-from tests.learn.core.lesson import run_cell, tell
+from tests.learn.core.lesson import run_cell
 from tests.learn.core.playing import (
     assert_in_order,
     follow_suggestion,
@@ -11,14 +11,15 @@ from tests.learn.core.playing import (
     read_output,
     type_command,
 )
+from tests.learn.whatif.plays import group_by_lesson, take_page
 from tests.views.core.controls.test_controls import Page
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, group_by_lesson("api-server")]
 
 
 def test_a_pod_is_created_although_its_image_does_not_exist():
-    page = run_cell("api-server/accepted")
-    assert_in_order(tell(page), "You create pod hello", "fails to pull", "ImagePullBackOff")
+    page, headlines = take_page("api-server/accepted")
+    assert_in_order(headlines, "You create pod hello", "fails to pull", "ImagePullBackOff")
     assert read_output(page).strip() == "pod/hello created"
     assert_in_order([follow_suggestion(page).replace("\n", " ")], "spec:", "status:", "waiting:")
 
@@ -35,9 +36,9 @@ def test_a_forbidden_request_ends_at_authorization():
 
 
 def test_admission_refuses_the_controllers_requests():
-    page = run_cell("api-server/quota")
+    page, headlines = take_page("api-server/quota")
     refusal = "refuses a request from the ReplicaSet controller"
-    assert_in_order(tell(page), "creates 1 new pod", refusal, "tries again", "4 of 6 pods")
+    assert_in_order(headlines, "creates 1 new pod", refusal, "tries again", "4 of 6 pods")
     assert "exceeded quota: budget" in follow_suggestion(page).partition("Events:")[2]
 
 
@@ -54,9 +55,9 @@ def test_three_watches_get_a_pod_its_node_within_a_second():
 
 
 def test_any_api_server_can_take_over():
-    page = run_cell("api-server/replicas")
+    page, headlines = take_page("api-server/replicas")
     phrases = "You stop API server 1", "creates ReplicaSet", "running with 2 Ready pods"
-    assert_in_order(tell(page), *phrases)
+    assert_in_order(headlines, *phrases)
     writes = [one for one in page.live.view.cluster.trace if one.verb == "request"]
     servers = [one.target for one in writes if one.detail.get("stores", "").endswith("default/web")]
     assert servers[0] == "apiserver-1" != servers[-1]
@@ -64,8 +65,8 @@ def test_any_api_server_can_take_over():
 
 
 def test_apps_outlive_the_api_server():
-    page = run_cell("api-server/off")
-    assert_in_order(tell(page), "lose their leader Leases", "All requests to the app succeed")
+    page, headlines = take_page("api-server/off")
+    assert_in_order(headlines, "lose their leader Leases", "All requests to the app succeed")
     assert "refused" in follow_suggestion(page)
 
 

@@ -5,11 +5,12 @@ import re
 import pytest
 
 from kubelab import learn
-from tests.learn.core.lesson import find_experiments, run_cell, tell
+from tests.learn.core.lesson import find_experiments, run_cell
 from tests.learn.core.playing import assert_in_order, follow_suggestion, press_end, type_command
+from tests.learn.whatif.plays import group_by_lesson, take_page
 from tests.views.core.controls.test_controls import Page
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, group_by_lesson("assemble")]
 
 # Captions that would blame the wrong component, or tell of faults and timers that do not matter.
 MISLEADING = re.compile(r"is stopped|API server 192|kubelet-login|are evicted|waits .* probe\.")
@@ -17,8 +18,8 @@ CURL = "kubectl exec client -- curl -sS -m 2"
 
 
 def finish(name, *phrases):
-    page = run_cell(f"assemble/{name}")
-    headlines = [*tell(page), press_end(page)]
+    page, headlines = take_page(f"assemble/{name}")
+    headlines = [*headlines, press_end(page)]
     assert_in_order(headlines, *phrases)
     assert not any(map(MISLEADING.search, headlines)) and len(set(headlines)) <= 10, headlines
     return page

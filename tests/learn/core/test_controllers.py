@@ -3,16 +3,17 @@
 import pytest
 
 from kubelab import learn
-from tests.learn.core.lesson import run_cell, tell
+from tests.learn.core.lesson import run_cell
 from tests.learn.core.playing import follow_suggestion, press_end, type_command
+from tests.learn.whatif.plays import group_by_lesson, take_page
 from tests.views.core.controls.test_controls import Page
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, group_by_lesson("controllers")]
 
 
 def finish(name):
-    page = run_cell(f"controllers/{name}")
-    return page, " ".join(tell(page))
+    page, headlines = take_page(f"controllers/{name}")
+    return page, " ".join(headlines)
 
 
 def list_pods(page):
@@ -60,7 +61,8 @@ def test_the_garbage_collector_follows_owners():
     page = run_cell("controllers/delete-owner")
     [replica_set] = page.live.view.cluster.list("replicasets", "default")
     assert set(replica_set["spec"]["selector"]["matchLabels"]) == {"app", "pod-template-hash"}
-    story = " ".join(tell(page))
+    page, headlines = take_page("controllers/delete-owner")
+    story = " ".join(headlines)
     assert story.index("collector deletes ReplicaSet") < story.index("collector deletes 2 pods")
     assert [pod["name"] for pod in list_pods(page)] == ["my-pod"]
     assert try_suggestion(page) == []

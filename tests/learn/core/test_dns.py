@@ -11,14 +11,15 @@ from tests.learn.core.playing import (
     read_output,
     type_command,
 )
+from tests.learn.whatif.plays import group_by_lesson, take_page
 from tests.views.core.controls.test_controls import Page
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, group_by_lesson("dns")]
 
 
 def test_a_short_name_is_completed_and_resolves_to_the_cluster_ip():
-    page = run_cell("dns/service-name")
-    assert_in_order(tell(page), "web.default.svc.cluster.local", "ClusterIP of Service web")
+    page, headlines = take_page("dns/service-name")
+    assert_in_order(headlines, "web.default.svc.cluster.local", "ClusterIP of Service web")
     assert all(word in page.live.view.picture().svg() for word in ("DNAT", "TTL"))
     assert page.use("request") == ""
     assert "The response comes from pod web-" in press_end(page)
@@ -36,8 +37,8 @@ def test_another_namespace_must_be_named():
 
 
 def test_ndots_or_a_final_dot_saves_three_queries():
-    page = run_cell("dns/outside-name")
-    assert tell(page)[-1].endswith("took 4 queries.")
+    page, headlines = take_page("dns/outside-name")
+    assert headlines[-1].endswith("took 4 queries.")
     assert page.use("name", "www.example.com.") == ""
     assert press_end(page).endswith("took 1 query.")
     assert page.use("name", "www.example.com") == page.use("ndots", "2") == ""
@@ -45,8 +46,7 @@ def test_ndots_or_a_final_dot_saves_three_queries():
 
 
 def test_a_headless_service_follows_its_pods():
-    page = run_cell("dns/headless")
-    tell(page)
+    page, _ = take_page("dns/headless")
     assert read_output(page).count("Address: 10.244.") == 3
     assert follow_suggestion(page).count("Address: 10.244.") == 2
 
@@ -54,7 +54,8 @@ def test_a_headless_service_follows_its_pods():
 def test_a_pod_has_a_name_only_below_its_service():
     page = run_cell("dns/pod-name")
     address = page.live.view.cluster.get("pod", "web-1")["status"]["podIP"]
-    assert f"answers {address} for web-1.peers.default.svc.cluster.local" in " ".join(tell(page))
+    page, headlines = take_page("dns/pod-name")
+    assert f"answers {address} for web-1.peers.default.svc.cluster.local" in " ".join(headlines)
     assert page.use("name", "web-1") == ""
     assert press_end(page).startswith("web-1 is not found")
 
@@ -62,14 +63,14 @@ def test_a_pod_has_a_name_only_below_its_service():
 def test_coredns_is_replaced_like_any_other_pod():
     page = run_cell("dns/ordinary-pod")
     assert "CoreDNS" in page.live.view.picture().svg()
-    assert_in_order(tell(page), "The ReplicaSet controller", "The scheduler", "The kubelets")
+    page, headlines = take_page("dns/ordinary-pod")
+    assert_in_order(headlines, "The ReplicaSet controller", "The scheduler", "The kubelets")
     output = follow_suggestion(page)
     assert "10.96.0.10#53" in output and "web.default.svc.cluster.local" in output
 
 
 def test_without_coredns_only_addresses_work():
-    page = run_cell("dns/coredns-down")
-    tell(page)
+    page, _ = take_page("dns/coredns-down")
     assert press_end(page).startswith("No name can be resolved")
     follow_suggestion(page)
     assert "succeed again" in press_end(page)
@@ -89,6 +90,16 @@ def test_the_task_is_solved_by_the_slider_at_the_value_with_the_fewest_queries()
     assert task.results[-1] == "Solved."
 
 
+def test_the_task_opens_on_a_name_and_its_check_tells_of_the_setting():
+    task = learn.challenge("dns/fewer-queries", tab="dns", resume=False)
+    page = Page(task.view)
+    assert page.head["sentence"]["text"].startswith("The name api.shop resolves to")
+    page.select("tab", "map")
+    assert page.head["sentence"]["text"].endswith("are Ready.")
+    task.check()
+    assert "saw deployment client with no dnsConfig." in task.results[0]
+
+
 def test_a_resumed_task_shows_a_typed_command_but_not_the_wait_of_a_control(monkeypatch):
     monkeypatch.delenv("KUBELAB_STILL", raising=False)
     page = Page(learn.challenge("dns/fewer-queries", tab="dns", resume=False).view)
@@ -101,13 +112,11 @@ def test_a_resumed_task_shows_a_typed_command_but_not_the_wait_of_a_control(monk
 
 
 def test_an_answer_leads_to_its_endpoints_and_a_record_goes_with_its_service():
-    page = run_cell("dns/headless")
-    tell(page)
+    page, _ = take_page("dns/headless")
     answer = page.live.view.picture().piece("response/0")
     page.select(answer.kind, answer.name)
     assert "EndpointSlice" in page.live.view.picture().svg()
-    page = run_cell("dns/service-name")
-    tell(page)
+    page, _ = take_page("dns/service-name")
     type_command(page, "kubectl delete service web")
     page.ask("step")
     assert page.head["sentence"]["what"] == "CoreDNS removes the name web."

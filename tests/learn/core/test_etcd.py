@@ -3,16 +3,17 @@
 import pytest
 
 from kubelab import learn
-from tests.learn.core.lesson import run_cell, tell
+from tests.learn.core.lesson import read_cells, run_cell
 from tests.learn.core.playing import press_end
+from tests.learn.whatif.plays import group_by_lesson, play, take_page
 from tests.views.core.controls.test_controls import Page
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, group_by_lesson("etcd")]
 
 
 def finish(name):
-    page = run_cell(f"etcd/{name}")
-    return page, " ".join(tell(page))
+    page, headlines = take_page(f"etcd/{name}")
+    return page, " ".join(headlines)
 
 
 def describe(page):
@@ -31,6 +32,24 @@ def test_deleting_the_key_deletes_the_pod():
     cluster.run(5)
     assert cluster.list("pods") == []
     assert any(event.verb == "stop_container" for event in cluster.trace)
+
+
+def test_the_text_agrees_with_the_first_picture_and_with_the_leader():
+    text = " ".join(cell["source"] for cell in read_cells("etcd"))
+    pod = run_cell("etcd/delete-key").live.view.cluster.get("pod", "my-pod")
+    assert f'resourceVersion: "{pod["metadata"]["resourceVersion"]}"' in text
+    leader = play("etcd/leader-dies").question["commands"].removeprefix("stop ")
+    assert f"it stops the leader, {leader}," in text
+
+
+def test_each_write_can_be_clicked_after_an_earlier_one():
+    page = run_cell("etcd/delete-key")
+    view = page.live.view
+    writes = [piece.name for piece in view.picture().pieces if piece.kind == "write"]
+    for name in writes:
+        page.select("write", name)
+        assert [piece.name for piece in view.picture().pieces if piece.kind == "write"] == writes
+    assert len(writes) > 2
 
 
 def test_the_slider_reads_a_deleted_key_at_earlier_revisions():
@@ -82,13 +101,14 @@ def test_the_app_works_without_etcd():
 
 
 def test_the_story_of_a_restore_tells_which_pods_are_lost():
-    story = " ".join(tell(Page(learn.what_if("etcd/restore", tabs=False))))
+    story = " ".join(play("etcd/restore").headlines)
     assert "The kubelets on node-1 and node-2 stop 2 pods." in story
 
 
 def test_the_task_needs_five_running_members():
     task = learn.challenge("etcd/survive-two", tab="raft", resume=False)
     page = Page(task.view)
+    assert "five" not in str(page.head["controls"])
     assert page.use("start-etcd-2") == ""
     press_end(page)
     assert not task.check().good

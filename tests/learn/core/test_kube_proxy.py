@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab import learn
-from tests.learn.core.lesson import run_cell, tell
+from tests.learn.core.lesson import run_cell
 from tests.learn.core.playing import (
     assert_in_order,
     follow_suggestion,
@@ -11,14 +11,15 @@ from tests.learn.core.playing import (
     read_output,
     type_command,
 )
+from tests.learn.whatif.plays import group_by_lesson, take_page
 from tests.views.core.controls.test_controls import Page
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, group_by_lesson("kube-proxy")]
 
 
 def test_the_pod_sees_the_client_and_the_rules_choose_at_random():
-    page = run_cell("kube-proxy/request")
-    assert tell(page)[0].startswith("The rules on node-1 send the request to pod web-")
+    page, headlines = take_page("kube-proxy/request")
+    assert headlines[0].startswith("The rules on node-1 send the request to pod web-")
     assert read_output(page).startswith(page.live.view.frame["client"] + ":")
     assert page.use("hundred") == ""
     counts = [row["count"] for row in page.live.view.frame["endpoints"]]
@@ -26,8 +27,8 @@ def test_the_pod_sees_the_client_and_the_rules_choose_at_random():
 
 
 def test_the_news_of_a_failed_probe_reaches_the_rules():
-    page = run_cell("kube-proxy/not-ready")
-    assert_in_order(tell(page), "The kubelet", "The EndpointSlice controller", "kube-proxy updates")
+    page, headlines = take_page("kube-proxy/not-ready")
+    assert_in_order(headlines, "The kubelet", "The EndpointSlice controller", "kube-proxy updates")
     assert "2 endpoints" in page.live.view.picture().svg()
     follow_suggestion(page)
     press_end(page)
@@ -35,24 +36,22 @@ def test_the_news_of_a_failed_probe_reaches_the_rules():
 
 
 def test_a_wrong_port_fails_with_three_ready_endpoints():
-    page = run_cell("kube-proxy/wrong-port")
-    tell(page)
+    page, _ = take_page("kube-proxy/wrong-port")
     assert_in_order([press_end(page)], "port 8080", "listen on 80", "100% of the requests fail")
     assert "3 endpoints" in page.live.view.picture().svg()
     assert follow_suggestion(page).count("1/1") == 3
 
 
 def test_a_udp_port_forwards_udp_but_not_tcp():
-    page = run_cell("kube-proxy/udp")
-    assert_in_order(tell(page), "The rules on node-1", "port 8081", "gets a reply")
+    page, headlines = take_page("kube-proxy/udp")
+    assert_in_order(headlines, "The rules on node-1", "port 8081", "gets a reply")
     assert ">UDP<" in page.live.view.picture().svg()
     assert page.use("hundred") == ""
     assert "times out, because Service web has no port 7/TCP" in page.head["sentence"]["what"]
 
 
 def test_only_a_new_container_has_the_variables_of_a_new_service():
-    page = run_cell("kube-proxy/variables")
-    tell(page)
+    page, _ = take_page("kube-proxy/variables")
     page.select("Pod", "default/client")
     assert page.use("selected-env") == ""
     assert "WEB_SERVICE_HOST=10.96.0.80" in read_output(page)
@@ -65,7 +64,8 @@ def test_only_a_new_container_has_the_variables_of_a_new_service():
 def test_the_rules_outlive_kube_proxy_until_the_pods_change():
     page = run_cell("kube-proxy/stopped")
     assert "only writes" not in page.live.view.picture().svg()
-    assert "gets HTTP 200" in tell(page)[-1]
+    page, headlines = take_page("kube-proxy/stopped")
+    assert "gets HTTP 200" in headlines[-1]
     follow_suggestion(page)
     assert page.use("hundred") == ""
     assert "the rules on node-1 are out of date" in page.head["sentence"]["what"]

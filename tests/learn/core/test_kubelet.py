@@ -4,7 +4,7 @@ import pytest
 
 from kubelab import learn
 from kubelab.views.core.stepping import moves
-from tests.learn.core.lesson import run_cell, tell
+from tests.learn.core.lesson import run_cell
 from tests.learn.core.playing import (
     assert_in_order,
     follow_suggestion,
@@ -12,9 +12,10 @@ from tests.learn.core.playing import (
     read_output,
     type_command,
 )
+from tests.learn.whatif.plays import group_by_lesson, take_page
 from tests.views.core.controls.test_controls import Page
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, group_by_lesson("kubelet")]
 
 
 def read_pod(page):
@@ -24,8 +25,9 @@ def read_pod(page):
 def test_a_pod_gets_its_secret_one_sandbox_and_two_containers():
     page = run_cell("kubelet/start")
     assert "no sandbox" in page.live.view.picture().svg()
+    page, headlines = take_page("kubelet/start")
     assert_in_order(
-        tell(page),
+        headlines,
         "fetches Secret db",
         "mounts Secret db",
         "gets a sandbox",
@@ -44,8 +46,8 @@ def test_a_pod_gets_its_secret_one_sandbox_and_two_containers():
 
 
 def test_a_pod_waits_for_its_secret_without_a_sandbox():
-    page = run_cell("kubelet/no-secret")
-    assert tell(page)[-1].count("cannot mount") == 1
+    page, headlines = take_page("kubelet/no-secret")
+    assert headlines[-1].count("cannot mount") == 1
     assert page.live.view.frame["stored"][1] == "ContainerCreating"
     assert 'secret "db" not found' in read_pod(page)["note"]
     assert read_pod(page)["sandbox"] == "no sandbox"
@@ -56,7 +58,8 @@ def test_a_pod_waits_for_its_secret_without_a_sandbox():
 def test_only_the_first_restart_is_immediate():
     page = run_cell("kubelet/crash")
     sandbox = read_pod(page)["sandbox"]
-    assert "CrashLoopBackOff" not in " ".join(tell(page))
+    page, headlines = take_page("kubelet/crash")
+    assert "CrashLoopBackOff" not in " ".join(headlines)
     assert [one["text"] for one in read_pod(page)["containers"]] == ["exit code 137", "running"]
     assert read_pod(page)["sandbox"] == sandbox
     follow_suggestion(page)
@@ -66,22 +69,22 @@ def test_only_the_first_restart_is_immediate():
 
 
 def test_the_kernel_enforces_the_memory_limit():
-    page = run_cell("kubelet/out-of-memory")
-    assert_in_order(tell(page), "OOMKilled", "The kernel killed it", "restarts the container")
+    page, headlines = take_page("kubelet/out-of-memory")
+    assert_in_order(headlines, "OOMKilled", "The kernel killed it", "restarts the container")
     assert "OOMKilled" in follow_suggestion(page)
 
 
 def test_three_failed_probes_restart_the_container_without_its_file():
-    page = run_cell("kubelet/liveness")
-    assert_in_order(tell(page), "failed 3 times in a row", "restarts the container")
+    page, headlines = take_page("kubelet/liveness")
+    assert_in_order(headlines, "failed 3 times in a row", "restarts the container")
     assert "stuck" not in follow_suggestion(page)
     press_end(page)
     assert read_pod(page)["containers"][-1]["probes"][0]["results"][-1]
 
 
 def test_the_status_is_stale_until_the_kubelet_returns():
-    page = run_cell("kubelet/stale-status")
-    assert_in_order(tell(page), "marks node-1 NotReady", "50 s ago", "pod web as not Ready")
+    page, headlines = take_page("kubelet/stale-status")
+    assert_in_order(headlines, "marks node-1 NotReady", "50 s ago", "pod web as not Ready")
     assert "keeps its last reported phase, Running" in page.head["sentence"]["what"]
     assert "Running" in read_output(page)
     assert read_pod(page)["containers"][0]["text"] == "exit code 137"

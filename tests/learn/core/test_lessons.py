@@ -11,15 +11,16 @@ from kubelab.learn.packs import packs
 from kubelab.learn.packs.course import CORE_LESSONS
 from kubelab.learn.packs.items import TASK
 from kubelab.learn.tasks import selftest
-from tests.learn.core.lesson import NOTEBOOKS, find_experiments, read_cells, tell
+from tests.learn.core.lesson import NOTEBOOKS, find_experiments, read_cells
 from tests.learn.student_shell import open_shell
+from tests.learn.whatif.plays import list_cases, play
 from tests.learn.whatif.test_questions import QUESTIONS, load
 from tests.views.core.controls.test_controls import Page
 
 MAX_WORDS = 1600
 FOLD = "<details>\n<summary>Conclusion (open it after the experiment)</summary>\n\n"
 MAX_HEADLINES = 16
-pytestmark = pytest.mark.parametrize("lesson", CORE_LESSONS)
+pytestmark = pytest.mark.parametrize("lesson", list_cases(CORE_LESSONS))
 
 
 def list_code(lesson):
@@ -74,7 +75,7 @@ def test_no_hint_or_suggestion_quotes_a_command_of_the_solution(lesson):
 
 
 @pytest.mark.slow
-def test_cells_run_in_any_order_and_twice_and_each_experiment_reaches_its_verdict(lesson, tmp_path):
+def test_cells_run_in_any_order_and_twice_and_each_experiment_asks_its_question(lesson, tmp_path):
     shutil.copytree(NOTEBOOKS / "manifests", tmp_path / "manifests")
     first, *others = list_code(lesson)
     with open_shell(tmp_path) as shell:
@@ -86,9 +87,14 @@ def test_cells_run_in_any_order_and_twice_and_each_experiment_reaches_its_verdic
             if source.startswith("%%experiment"):
                 question, page = source.split()[1], Page(twice.value)
                 assert "options" in page.head["experiment"], f"the cell differs from {question}"
-                assert len(tell(page)) <= MAX_HEADLINES
-                answer = load(question).lettered[QUESTIONS[question]].says
-                assert page.head["experiment"]["answer"] == answer
+
+
+@pytest.mark.slow
+def test_each_experiment_soon_reaches_its_verdict(lesson):
+    for question in find_experiments(lesson):
+        heads, answer = play(question).heads, load(question).lettered[QUESTIONS[question]]
+        assert len(heads) <= MAX_HEADLINES
+        assert heads[-1]["experiment"]["answer"] == answer.says
 
 
 def test_the_task_accepts_only_its_solutions(lesson):

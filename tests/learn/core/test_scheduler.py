@@ -3,16 +3,17 @@
 import pytest
 
 from kubelab import learn
-from tests.learn.core.lesson import run_cell, tell
+from tests.learn.core.lesson import run_cell
 from tests.learn.core.playing import follow_suggestion, type_command
+from tests.learn.whatif.plays import group_by_lesson, take_page
 from tests.views.core.controls.test_controls import Page
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, group_by_lesson("scheduler")]
 
 
 def finish(name):
-    page = run_cell(f"scheduler/{name}")
-    return page, " ".join(tell(page))
+    page, headlines = take_page(f"scheduler/{name}")
+    return page, " ".join(headlines)
 
 
 def drag_cpu(page, cpus):
@@ -61,7 +62,8 @@ def test_the_lowest_priority_is_preempted():
     page = run_cell("scheduler/preemption")
     pods = page.live.view.cluster.list("pods", "default")
     assert sorted(pod["spec"]["priority"] for pod in pods) == [200, 400, 600]
-    story = " ".join(tell(page))
+    page, headlines = take_page("scheduler/preemption")
+    story = " ".join(headlines)
     assert "preempts low-pod on node-2" in story and "nominated for it" in story
     assert page.live.view.frame["priority"] == 1000
     assert "FailedScheduling" in follow_suggestion(page)

@@ -5,11 +5,12 @@ import re
 import pytest
 
 from kubelab import learn
-from tests.learn.core.lesson import run_cell, tell
+from tests.learn.core.lesson import run_cell
 from tests.learn.core.playing import assert_in_order, follow_suggestion, press_end, type_command
+from tests.learn.whatif.plays import group_by_lesson, play, take_page
 from tests.views.core.controls.test_controls import Page
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, group_by_lesson("tour")]
 
 
 def list_pods(page):
@@ -23,8 +24,9 @@ def test_each_component_does_its_part_to_start_the_app():
     svg = page.live.view.picture().svg()
     for name in ("API server", "revision", "Controller manager", "Scheduler", "containerd"):
         assert name in svg
+    page, headlines = take_page("tour/deploy")
     assert_in_order(
-        tell(page),
+        headlines,
         "Deployment controller creates ReplicaSet",
         "ReplicaSet controller creates 3 new pods",
         "scheduler spreads",
@@ -38,7 +40,8 @@ def test_each_component_does_its_part_to_start_the_app():
 def test_deleted_pods_are_replaced_until_their_deployment_is_deleted():
     page = run_cell("tour/delete-pods")
     old = list_pods(page)
-    assert_in_order(tell(page), "Terminating, with a grace period of 30 s", "creates 3 new pods")
+    page, headlines = take_page("tour/delete-pods")
+    assert_in_order(headlines, "Terminating, with a grace period of 30 s", "creates 3 new pods")
     assert len(list_pods(page).keys() - old.keys()) == 3
     follow_suggestion(page)
     press_end(page)
@@ -46,9 +49,9 @@ def test_deleted_pods_are_replaced_until_their_deployment_is_deleted():
 
 
 def test_new_pods_join_the_service_when_they_are_ready():
-    page = run_cell("tour/scale")
+    page, headlines = take_page("tour/scale")
     phrases = "Ready", "adds 2 ready endpoints", "kube-proxy updates its rules", "All requests"
-    assert_in_order(tell(page), *phrases)
+    assert_in_order(headlines, *phrases)
     assert "3 endpoints" in page.live.view.picture().svg()
     page.select("Pod", f"default/{min(list_pods(page))}")
     assert page.use("selected-delete") == ""
@@ -56,7 +59,7 @@ def test_new_pods_join_the_service_when_they_are_ready():
 
 
 def test_a_dead_node_loses_its_traffic_long_before_its_pod():
-    headlines = tell(run_cell("tour/power-cut"))
+    headlines = play("tour/power-cut").headlines
     assert_in_order(
         headlines,
         "NotReady. Its last heartbeat was 50 s ago",
@@ -72,8 +75,8 @@ def test_a_dead_node_loses_its_traffic_long_before_its_pod():
 
 
 def test_a_repaired_node_gets_only_new_pods():
-    page = run_cell("tour/node-returns")
-    assert "The kubelet on node-1 removes 1 pod of web" in " ".join(tell(page))
+    page, headlines = take_page("tour/node-returns")
+    assert "The kubelet on node-1 removes 1 pod of web" in " ".join(headlines)
     assert "node-1" not in list_pods(page).values()
     follow_suggestion(page)
     press_end(page)

@@ -119,15 +119,56 @@ def test_the_evidence_decides_and_leaves_the_cluster_alone(write):
     options = [{"say": word, "when": {"shows": word}} for word in ("NotFound", "HOME")]
     page = finish(write(evidence=[1, create], options=options, conclusion="So it is."))
     verdict = page.head["experiment"]
-    assert (verdict["answer"], verdict["conclusion"]) == ("HOME", "So it is.")
+    assert (verdict["answer"], verdict["because"]) == ("HOME", "So it is.")
     result, filtered = verdict["evidence"]
     assert result["command"] == "kubectl get pod web" and "NotFound" in result["output"]
     assert filtered == {"command": create, "output": '  k: $HOME `id` \\n %s "'}
     assert "configmap/a" not in page.live.view.cluster.kubectl("get configmaps -o name")
 
 
-def test_a_story_that_ends_before_the_waits_shows_the_evidence_after_them(write):
-    options = [{"say": age, "when": {"shows": f"{age}$"}} for age in ("s", "20m")]
-    item = write(then="kubectl create cm a\nskip 20m", evidence="kubectl get cm a", options=options)
-    verdict = finish(item).head["experiment"]
-    assert verdict["answer"] == "20m" and verdict["evidence"][0]["output"].endswith("20m")
+def ask(write, then, evidence, right, wrong):
+    options = [{"say": text, "when": {"shows": text}} for text in (right, wrong)]
+    return write(then=then, evidence=evidence, options=options)
+
+
+def list_kinds(page):
+    return [item[2] for item in page.head["chapters"]["items"]]
+
+
+def test_a_quiet_wait_moves_the_verdict_and_adds_no_chapter(write):
+    page = finish(
+        ask(write, "kubectl create cm a\nskip 20m", "kubectl get cm a", "a +0", "NotFound")
+    )
+    [evidence] = page.head["experiment"]["evidence"]
+    assert evidence["command"] == "kubectl get cm a" and evidence["output"].endswith("20m")
+    assert round(page.head["chapters"]["now"]) == 1200
+    assert list_kinds(page) == ["action", "ending"] and "min" not in page.head["sentence"]["text"]
+
+
+@pytest.mark.slow
+def test_a_wait_reaches_the_progress_deadline_although_the_answer_stays_the_same(write):
+    then = "kubectl create deployment web --image=nginx:1.277\nskip 11m"
+    evidence = ["kubectl get deployment web", "kubectl describe deployment web | grep Progressing"]
+    page = finish(ask(write, then, evidence, "0/1", "1/1"))
+    table, condition = (one["output"] for one in page.head["experiment"]["evidence"])
+    assert table.endswith("11m") and "ProgressDeadlineExceeded" in condition
+    assert round(page.head["chapters"]["now"]) == 660
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("right", "wrong", "is_cut"), [("0/3", "3/3", True), ("/3", "/4", False)])
+def test_a_story_outlasts_the_waits_only_if_the_answer_does(write, right, wrong, is_cut):
+    then = "kubectl create deployment web --image=nginx:1.27 --replicas=3\nskip 1s"
+    page = finish(ask(write, then, "kubectl get deployment web", right, wrong))
+    [evidence] = page.head["experiment"]["evidence"]
+    assert ("0/3" if is_cut else "3/3") in evidence["output"]
+    assert ("0 of 3 pods Ready" if is_cut else "3 Ready pods") in page.head["sentence"]["what"]
+    assert (round(page.head["chapters"]["now"]) == 1) == is_cut
+
+
+def test_evidence_from_another_moment_says_so(write):
+    item = ask(write, "kubectl create cm a\nskip 5s", "kubectl get cm a", r"\ds$", r"\dm$")
+    view = learn.what_if(item.folder / "mine.yaml", tabs=False).guess("a")
+    view.cluster.run(1205, quick=True)
+    [evidence] = Page(view.end()).head["experiment"]["evidence"]
+    assert evidence["command"] == "kubectl get cm a  # 20 min earlier"

@@ -1,26 +1,30 @@
 """Every What if… question gives its answer, and its story leads to the verdict."""
 
 import re
-from pathlib import Path
 
 import pytest
 
 from kubelab import Cluster, learn
+from kubelab.explain.chapter import ENDING
+from kubelab.explain.story import get_story
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.course import CORE_LESSONS
+from kubelab.learn.packs.evidence import collect_evidence
 from kubelab.learn.packs.items import QUESTION
+from kubelab.learn.packs.runner import Runner
 from kubelab.learn.packs.stage import Stage
 from kubelab.learn.whatif import menu
+from kubelab.sim.kernel import SECOND
 from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.cursor import get_time_ns
+from tests.learn.core.playing import press_end
+from tests.learn.whatif.plays import QUESTIONS, list_cases, play
+from tests.support.tiers import mark_others
 from tests.views.core.controls.test_controls import Page
 
 MAX_EVIDENCE_LINES = 9
-# What Kubernetes does, as the letter of the option that says so.
-QUESTIONS = dict(
-    f"{path.stem}/{line}".split()
-    for path in sorted(Path(__file__).with_name("answers").iterdir())
-    for line in path.read_text().splitlines()
-)
+# One question for each way of stepping.
+ENDED_AT_ONCE = ["controllers/configmap", "etcd/lease", "scheduler/preemption"]
 
 
 def load(id, seed=0):
@@ -43,33 +47,56 @@ def test_a_question_gives_its_answer_on_two_more_seeds(id):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("id", QUESTIONS)
+@pytest.mark.parametrize("id", list_cases(QUESTIONS))
 def test_the_story_ends_in_the_verdict_and_the_suggestion_runs(id):
-    item, page = load(id), Page(learn.what_if(id, tabs=False))
-    assert 2 <= len(page.head["experiment"]["options"]) <= 4
+    item, played = load(id), play(id)
+    assert 2 <= len(played.question["options"]) <= 4
     assert all(option.because for option in item.options)
-    page.ask("guess", value="a")
-    page.ask("finish")
-    while page.head["searching"]:
-        page.ask("finish")
-    experiment = page.live.view.desk.experiment
-    assert experiment.evidence is not experiment.rehearsed, "the last picture does not settle it"
-    evidence = page.head["experiment"]["evidence"]
+    verdict = played.heads[-1]["experiment"]
+    evidence = verdict["evidence"]
     assert len(evidence) == len(item.evidence)
     assert sum(1 + len(one["output"].splitlines()) for one in evidence) <= MAX_EVIDENCE_LINES
     assert not any("kubelab:" in one["output"] for one in evidence)
-    assert page.head["experiment"] == {
+    assert verdict == {
         "evidence": evidence,
-        "conclusion": item.conclusion,
         "answer": item.lettered[QUESTIONS[id]].says,
         "choice": item.options[0].says,
         "because": item.options[0].because,
         "suggestion": item.suggestion,
     }
-    journal = get_journal(page.live.view.cluster)
+    cluster = played.cluster.fork()
     for command in re.findall("`(.*?)`", item.suggestion):
-        output, status = journal.perform("run", command)
+        output, status = get_journal(cluster).perform("run", command)
         assert bool(status) == (id == "api-server/off"), output
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("id", list_cases(QUESTIONS))
+def test_the_evidence_the_ending_and_the_last_picture_share_their_moment(id):
+    item, played = load(id), play(id)
+    cluster = played.cluster
+    assert played.decided_ns <= played.evidence_ns == cluster.world.now
+    # A view that goes write by write stops at the write, a little before its effects.
+    assert 0 <= played.evidence_ns - played.picture_ns < SECOND // 10
+    last = get_story(cluster, len(cluster.trace)).list_chapters(cluster)[-1]
+    if played.heads[-1]["summary"]:
+        assert (last.kind, last.ns) == (ENDING, played.evidence_ns)
+    assert not any(one.step.is_wait for one in item.evidence if not isinstance(one, int))
+    runner = Runner(cluster, item)
+    shown = zip(item.evidence, played.heads[-1]["experiment"]["evidence"], strict=True)
+    outputs = [one["output"] for entry, one in shown if not isinstance(entry, int)]
+    assert outputs == [one.output for one in collect_evidence(runner)]
+
+
+@pytest.mark.parametrize("id", mark_others(QUESTIONS, "sweep", keep=ENDED_AT_ONCE))
+@pytest.mark.slow
+def test_end_leads_to_the_same_verdict_as_step(id):
+    page = Page(learn.what_if(id, tabs=False))
+    page.ask("guess", value="a")
+    press_end(page)
+    verdict, view = page.head["experiment"], page.live.view
+    assert verdict["answer"] == load(id).lettered[QUESTIONS[id]].says
+    assert get_time_ns(view.cluster.trace, view.cursor) == view.desk.experiment.evidence_ns
 
 
 @pytest.mark.slow

@@ -12,7 +12,6 @@ then: |
   kubectl patch configmap settings -p '{"data": {"COLOR": "blue"}}'
   skip 2m
 evidence:
-- skip 2m
 - kubectl get pods
 - kubectl exec deploy/web -- printenv COLOR
 options:

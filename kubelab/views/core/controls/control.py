@@ -127,7 +127,8 @@ class Control:
         if self.type in ("range", "stepper"):
             data |= {"min": self.min, "max": self.max, "step": self.step}
         if self.type == "menu":
-            data["fields"] = [entry.to_json() for entry in self.list_fields()]
+            entries = (entry for entry in self.list_fields() if entry.place != "unlisted")
+            data["fields"] = [entry.to_json() for entry in entries]
         elif self.type == "stepper":
             values = (float(self.value or 0) + change for change in (-self.step, self.step))
             data["hints"] = [self.describe(f"{value:g}") for value in values]

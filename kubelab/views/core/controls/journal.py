@@ -129,6 +129,7 @@ class Journal:
         is_task: Whether the cluster belongs to a task, whose workbench has no start screen.
         task_folder: The folder of that task's manifests, which the editor applies together.
         task_key: That task and its seed, under which the browser keeps the editor's drafts.
+        task_tab: The tab that the task is about, if it names one.
         input_start: The point at which the last input was given, after its pause.
         was_look: Whether the last input changed nothing, did not wait, and began no story.
     """
@@ -145,7 +146,7 @@ class Journal:
         self.undo_refusal = ""
         self.has_command_line = cluster.has_terminal
         self.downloads = self.is_task = False
-        self.task_folder = self.task_key = ""
+        self.task_folder = self.task_key = self.task_tab = ""
         self.screen = self.last_command = self.last_output = self.last_error = ""
         self.prompt, self.saved_as = "$ ", ""
         # The path and the text of the file that a typed command wants to edit.

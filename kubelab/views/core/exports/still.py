@@ -60,8 +60,10 @@ def _render_result(experiment: dict[str, Any]) -> str:
         f"<b>$ {escape(one['command'])}</b>\n{escape(one['output'].rstrip())}</pre>"
         for one in experiment.get("evidence", ())
     )
-    conclusion = escape(experiment.get("conclusion", "").replace("`", ""))
-    verdict = f"<b>The answer: {escape(experiment['answer'])}</b> {conclusion}"
+    choice, answer = experiment["choice"], experiment["answer"]
+    mistake = f"You chose “{choice}” " if choice not in ("", answer) else ""
+    reason = mistake + experiment["because"].replace("`", "")
+    verdict = f"<b>The answer: {escape(answer)}</b> {escape(reason)}"
     return f'{evidence}<div style="{style}{LIGHT["tint-etcd"]}">{verdict}</div>'
 
 

@@ -163,7 +163,7 @@ class Player:
         """Take the first step after an event, although commands have run the cluster further."""
         with self.moving():
             self.go(Arrival(cursors.at_event(self.view, event)), is_news=True)
-            steps = moves.step_from(self.view, event)
+            steps = self._extend(moves.step_from(self.view, event), moves.step)
             self.pending = Pending(moves.step, steps, self.arrival, event, True)
             self.step()
             self.position.is_stepping = False
@@ -182,9 +182,8 @@ class Player:
         # An interrupt ends the move.
         self.pending = None
         if pending is None or pending.move != move:
-            pending = Pending(
-                move, move(view), self.arrival, len(view.cluster.trace), view.is_present
-            )
+            steps = self._extend(move(view), move)
+            pending = Pending(move, steps, self.arrival, len(view.cluster.trace), view.is_present)
         arrival = self._advance(pending.steps)
         if arrival is None:
             self._show(Arrival(cursors.at_present(view)))
@@ -200,6 +199,10 @@ class Player:
             self._trail.restart(self.arrival)
         elif not arrival.notice or arrival.cursor == pending.origin.cursor:
             self._trail.add(pending.origin, self.arrival)
+
+    def _extend(self, steps: Stepping, move: Callable[[View], Stepping]) -> Stepping:
+        experiment = self.view.desk.experiment
+        return experiment.extend(self.view, steps, move) if experiment else steps
 
     def _keep_clock(self, origin: Cursor, arrival: Arrival) -> Arrival:
         """Steps that overlap are told one after another, which must not turn the clock back."""

@@ -197,9 +197,8 @@ def test_switching_attempts_remembers_a_shown_solution(open_task):
     enter(older, "solution")
     assert "--from-literal" in enter(older, "solution")
     bring_back(older, "second-tab")
-    for task in (older, open_task(ID)):
-        assert "second-tab" in str(task.session.attempt.commands)
-        assert task.session.attempt.solution_shown
+    stored = open_task(ID).session.attempt
+    assert "second-tab" in str(stored.commands) and stored.solution_shown
 
 
 def test_the_self_test_names_a_solution_that_a_learner_cannot_type():

@@ -134,7 +134,12 @@ def test_the_clock_stands_until_the_verdict_which_then_stays(id):
         press(page, move)
     verdict = page.head["experiment"]
     assert count_seconds(page, LOOK, LOOK) == 10
-    assert "answer" in verdict and page.head["experiment"] == verdict
+    later = page.head["experiment"]
+    assert "answer" in verdict and later | {"evidence": verdict["evidence"]} == verdict
+    assert later["evidence"][-1]["command"].endswith("  # 10 s earlier")
+    assert [one["output"] for one in later["evidence"]] == [
+        one["output"] for one in verdict["evidence"]
+    ]
 
 
 @pytest.mark.slow

@@ -22,6 +22,8 @@ from kubelab.sim.reasons import Hold
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import EMPTY
 
+DEFAULT_ACCOUNT_KEY = "/registry/serviceaccounts/default/default"
+
 
 class MilestoneReader:
     """Reads the events of one story, in order."""
@@ -101,6 +103,10 @@ class MilestoneReader:
             return False
         return not get_action_log(cluster).has_story(cluster.trace.get_root_cause_id(event.id))
 
+    def is_boot_write(self, cluster: ClusterLike, event: Event, key: str) -> bool:
+        """Check whether a new cluster would also have written a key without any action."""
+        return _is_system_key(key) and self._is_boot(cluster, event)
+
     def _read_write(self, cluster: ClusterLike, event: Event, record: Obj) -> Iterator[Milestone]:
         # Every etcd member applies the same write, but only the first one counts.
         revision = int(record["revision"])
@@ -110,7 +116,7 @@ class MilestoneReader:
         for key in record.get("keys") or [str(record.get("key"))]:
             if key.startswith(HEARTBEAT_KEYS):
                 continue
-            if not (_is_system_key(key) and self._is_boot(cluster, event)):
+            if not self.is_boot_write(cluster, event, key):
                 yield from self._write_reader.read(cluster, event, record, key)
 
     def _read_hold(self, cluster: ClusterLike, event: Event, hold: Hold) -> list[Milestone]:
@@ -154,7 +160,7 @@ class MilestoneReader:
 
 def _is_system_key(key: str) -> bool:
     is_built_in = "/kube-" in key or "/apiservices/" in key or key.endswith("/kubernetes")
-    return is_built_in or key.count("/") < 4
+    return is_built_in or key == DEFAULT_ACCOUNT_KEY or key.count("/") < 4
 
 
 def _may_cause_drops(milestone: Milestone) -> bool:

@@ -14,7 +14,7 @@ from kubelab.explain.field_changes import list_changed_fields
 from kubelab.explain.holds import find_subject
 from kubelab.explain.inference import count_restarts, get_subject, is_active, is_deleted
 from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.explain.milestones import Milestone, is_well_formed
+from kubelab.explain.milestones import BOOT_NS, Milestone, is_well_formed
 from kubelab.explain.problems import WORKLOADS, Problem, Problems
 from kubelab.explain.summary import list_troubles
 from kubelab.sim.kernel import Event
@@ -172,6 +172,21 @@ class Comparison:
         return {self.get_owner(one.subject) for one in self.milestones} | self.touched
 
     @cached_property
+    def booted(self) -> set[Subject]:
+        """The nodes and system apps that a new cluster has started by itself since the action."""
+        if self.action is None or self.action.ns - self.cluster.trace[0].ns >= BOOT_NS:
+            return set()
+        nodes = set(map(get_subject, self.now.list_kind("Node")))
+        nodes -= set(map(get_subject, self.before.list_kind("Node")))
+        added = (one for one in self.milestones if one.kind is MilestoneKind.NODE_CREATED)
+        nodes -= {*self.writes, *(one.subject for one in added)}
+        earlier = {subject: app.state for subject, app in self.before.apps.items()}
+        apps = {
+            subject for subject, app in self.now.apps.items() if app.state != earlier.get(subject)
+        }
+        return nodes | set(filter(is_system, apps - self._mentioned))
+
+    @cached_property
     def changed(self) -> list[App]:
         """The apps that the story has changed. Those that the user wrote come first."""
         # A pod that was not Ready for a while ends as it began, but the story has told of it.
@@ -184,6 +199,7 @@ class Comparison:
             or not told.isdisjoint(map(get_subject, app.active))
         ]
         changed = [app for app in changed if not self.is_flapping(app.subject)]
+        changed = [app for app in changed if app.subject not in self.booted]
         changed.sort(key=lambda app: (app.subject not in self.writes, app.obj["kind"] == "Pod"))
         return changed
 

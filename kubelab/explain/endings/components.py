@@ -142,6 +142,7 @@ def _iter_repairs(story: Comparison) -> Iterator[Effect]:
 
 def _iter_node_changes(story: Comparison) -> Iterator[Effect]:
     old = set(map(get_subject, story.before.list_kind("Node")))
+    old |= {one for one in story.booted if one.kind == "Node"}
     new = set(map(get_subject, story.now.list_kind("Node")))
     if len(old) != len(new):
         facts = Fact("nodes", {"count": len(new), "earlier": len(old)}), count_objects(story)

@@ -183,6 +183,9 @@ class Prober:
     def _test_past(self, after: dict[Route, list[Result]]) -> dict[Route, list[Result]]:
         """Repeat the probes just before the action, if that can add something and is affordable."""
         story = self.story
+        if story.booted:
+            # Nothing worked yet, and the action is not what has changed that.
+            return {}
         event = story.before.problems.event
         is_fine = all(_measure_reach(results) is Reach.ALL for results in after.values())
         has_result = any(

@@ -113,6 +113,10 @@ class StoryKeys:
         actor = find_actor(self.cluster, self.journal, entry)
         return actor.startswith(USER_CLIENTS)
 
+    def _is_boot_write(self, entry: Entry) -> bool:
+        event = self.cluster.trace[entry.event - 1]
+        return all(self.story.reader.is_boot_write(self.cluster, event, key) for key in entry.keys)
+
     def list_entries(self, cut: Cut, options: Mapping[str, object]) -> list[Entry]:
         """List the story's writes and rejections in a cut, as far as some options show them."""
         entries = self.journal.entries if options.get("noise") else self.journal.quiet_entries
@@ -132,6 +136,8 @@ class StoryKeys:
         def is_notable(entry: Entry) -> bool:
             if entry.event in self.story.reader.events or self._is_by_user(entry):
                 return True
+            if self.told and self._is_boot_write(entry):
+                return False
             is_update = all(change == "update" for change in entry.changes)
             return not (is_update or entry.keys[0].startswith(LEGACY_ENDPOINTS))
 

@@ -25,10 +25,19 @@ def find_cause(cluster: ClusterLike, journal: Journal, entry: Entry) -> Entry | 
         request = get_request(cluster.trace, cluster.trace[entry.event - 1])
         causes = iter_causes(cluster.trace, request) if request else ()
         notification = next((event for event in causes if event.verb == "watched"), None)
-        journal.causes[entry.event] = journal.find_notified(notification) if notification else None
+        journal.causes[entry.event] = (
+            journal.find_notified(notification) if notification else _find_listed(journal, entry)
+        )
     cause = journal.causes[entry.event]
     # A restored store uses its revisions again.
     return cause if cause and cause.event < entry.event else None
+
+
+def _find_listed(journal: Journal, entry: Entry) -> Entry | None:
+    """Return the owner that a starting controller has found in its first list, and acted on."""
+    owner = journal.creators.get(entry.keys[0]) if entry.changes[:1] == ("create",) else None
+    writes = journal.list_writes(owner, entry.event) if owner else []
+    return writes[-1] if writes else None
 
 
 def describe_entry(cluster: ClusterLike, entry: Entry, options: dict[str, Any]) -> dict[str, Any]:

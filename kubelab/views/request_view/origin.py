@@ -155,6 +155,8 @@ def read_origin(
     events = [one for one in list_zone_events(cluster, since, cut.end) if cut.includes(one.id)]
     old, new = (find_object(moment, "Service", key) for moment in (then, now))
     before, after = (list_endpoints(moment, key)[0] for moment in (then, now))
+    # A CoreDNS pod that starts during the story finds these in its first list, not in its watch.
+    created = [one for one in subjects if find_object(then, "Service", one) is None]
     outages, expected = Outages(cluster, cursor.event), _list_expected(new, after)
     replicas: dict[tuple[object, ...], Replica] = {}
     others: list[Row] = []
@@ -164,12 +166,12 @@ def read_origin(
         if zone is None:
             continue
         own = [event for event in events if event.target == server]
-        replica = _read_replica(key, zone.get(key, EMPTY), own, cursor)
+        replica = _read_replica(key, zone.get(key, EMPTY), own, cursor, is_new=key in created)
         replica["is_cut_off"] = not outages.list_reachable(server, outages.servers)
         records = list_current(replica)
         replica["is_stale"] = replica["total"] != len(expected) or not expected.issuperset(records)
         replica["is_stale"] &= not replica["override"]
-        others = others or _list_others(zone, own, subjects)
+        others = others or _list_others(zone, own, subjects, created)
         state = replica["is_cut_off"], replica["override"], *records
         replicas.setdefault(state, replica)["pods"].append(pod)
     if not replicas:
@@ -221,9 +223,13 @@ def _list_expected(service: Obj | None, endpoints: list[Backend]) -> set[str]:
     return set(map(format_record, get(service, "spec", "clusterIPs") or [target]))
 
 
-def _read_replica(key: str, entry: Obj, events: list[Event], cursor: Cursor) -> Replica:
+def _read_replica(
+    key: str, entry: Obj, events: list[Event], cursor: Cursor, *, is_new: bool
+) -> Replica:
     events = [event for event in events if key in event.detail["zone_changes"]]
     versions = [*(event.detail["zone_changes"][key]["before"] or EMPTY for event in events), entry]
+    if is_new and not events:
+        versions.insert(0, EMPTY)
     held = [version.get("records", EMPTY) for version in versions]
     labels = {record: label for records in held for record, label in records.items()}
     latest = next(filter(None, reversed(versions)), EMPTY)
@@ -251,10 +257,10 @@ def _read_replica(key: str, entry: Obj, events: list[Event], cursor: Cursor) -> 
 
 
 def _list_others(
-    zone: Mapping[str, Obj], events: list[Event], subjects: Sequence[str]
+    zone: Mapping[str, Obj], events: list[Event], subjects: Sequence[str], created: Sequence[str]
 ) -> list[Row]:
     """List a pod's other Services, beginning with those of the story."""
-    before: dict[str, Obj | None] = dict(zone)
+    before: dict[str, Obj | None] = {**zone, **dict.fromkeys(created)}
     for event in reversed(events):
         before.update({key: one["before"] for key, one in event.detail["zone_changes"].items()})
     ranks = {key: index for index, key in enumerate(subjects)}

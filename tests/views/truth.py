@@ -196,6 +196,8 @@ def find_problems(cluster, picture, moment, *, original=None):
 
 def frames(view, since=0):
     """Move a view to each part of each of its steps after an event, and yield its cursor."""
+    if view.is_plain:
+        view.climb("message")
     cursor, pinned = view.cursor, view.pinned
     view.pinned = True
     try:

@@ -86,9 +86,9 @@ def _command_view(cluster: Cluster, scene: str, about: str, content: dict[str, A
     if scene != "cluster":
         cluster.settle()
     if scene == "dns":
-        view = views.dns(cluster, about or "web", pod=worker.pod(cluster, "client"))
+        view = views.dns(cluster, about or "web", pod=worker.pod(cluster, "client"), by="message")
     elif scene == "scheduler":
-        view = views.scheduler(cluster, about or worker.first_pod(cluster))
+        view = views.scheduler(cluster, about or worker.first_pod(cluster), by="message")
     else:
         view = SCENES[scene](cluster)
     send_command(view, content)
@@ -110,14 +110,17 @@ def open_dns_view(cluster: Any) -> View:
     pods = [p["metadata"] for p in moment.list("Pod") if get(p, "status", "phase") == "Running"]
     services = [service["metadata"] for service in moment.list("Service")]
     if not pods or not services:
-        return views.dns(cluster)
+        return views.dns(cluster, by="message")
     client = min(pods, key=lambda one: (one["namespace"] != "default", one["name"] != "client"))
     target = min(
         services, key=lambda one: (one["namespace"] != "default", one["name"] == "kubernetes")
     )
     suffix = "" if target["namespace"] == client["namespace"] else f".{target['namespace']}"
     return views.dns(
-        cluster, target["name"] + suffix, pod=f"{client['namespace']}/{client['name']}"
+        cluster,
+        target["name"] + suffix,
+        pod=f"{client['namespace']}/{client['name']}",
+        by="message",
     )
 
 
@@ -125,7 +128,7 @@ def open_dns_view(cluster: Any) -> View:
 SCENES: dict[str, Any] = {
     "map": lambda c: views.architecture(c),
     "cluster": lambda c: views.cluster(c, by="decision"),
-    "scheduler": lambda c: views.scheduler(c),
+    "scheduler": lambda c: views.scheduler(c, by="message"),
     "etcd": lambda c: views.etcd(c, "/registry/pods/", by="decision"),
     "dns": open_dns_view,
 }

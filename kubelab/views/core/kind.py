@@ -95,6 +95,8 @@ class Kind:
     has_chapters: bool = True
     # Assigns a stop to the view's own chapters. By default, the view tells the cluster's story.
     stages: Callable[[Any, Event, dict[str, Any]], Stages] | None = None
+    # Returns whether the options leave the subject open, so that the view can follow the story.
+    is_general: Callable[[Mapping[str, object]], bool] | None = None
     # Returns the chapters of the cluster's story, for a view that shows only a part of the cluster.
     retell: Callable[[ClusterLike, Story, Mapping[str, object]], list[Chapter]] | None = None
     # Returns the headline of a story's ending, for a view that is about something of its own.

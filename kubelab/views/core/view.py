@@ -89,6 +89,7 @@ class View(Nesting, PublicApi):
         "guess",
         "has_acted",
         "is_past",
+        "is_plain",
         "is_present",
         "is_stale",
         "kind",
@@ -121,10 +122,14 @@ class View(Nesting, PublicApi):
         kind: Kind,
         options: dict[str, Any],
         *,
-        by: str = "message",
+        by: str | None = "message",
         play: bool = False,
         projector: bool = False,
     ) -> None:
+        # Without `by`, a view opens on the story and steps by chapter, until Python moves it.
+        self.is_plain = by is None and not play
+        if by is None:
+            by = BY_CHAPTER if self.is_plain else DETAIL_LEVELS[0]
         check_detail_level(kind, by)
         self.cluster: Any = require_cluster(cluster, kind.name)
         self.kind = kind
@@ -135,8 +140,7 @@ class View(Nesting, PublicApi):
         # Once a control has run a command, the command line stays, and with it Undo.
         self.has_acted = False
         self.projector = projector
-        # A tab opens on the story's subject, and its steps end when the story does.
-        self.follows_story = False
+        self._follows_story = False
         # The width of the page. Pictures are drawn to fit it.
         self.width: float = WIDTH
         # `twin` is the latest fork of this view, and `origin` is the view that this one was forked
@@ -188,6 +192,22 @@ class View(Nesting, PublicApi):
         self.player.pinned_position = copy(self.position) if pinned else None
 
     @property
+    def follows_story(self) -> bool:
+        """Whether the view shows the story's subject, and its steps end when the story does.
+
+        A tab does, and so does a plain view that has been given no subject. The chapters of a view
+        with an action are the story's until it has something to act on.
+        """
+        kind = self.kind
+        if self._follows_story or kind.is_general is None or not kind.is_general(self.options):
+            return self._follows_story
+        return self.is_plain or bool(kind.action and self.by == BY_CHAPTER and not self.game)
+
+    @follows_story.setter
+    def follows_story(self, follows_story: bool) -> None:
+        self._follows_story = follows_story
+
+    @property
     def is_present(self) -> bool:
         """Whether the user has seen nothing newer than what the view shows."""
         return self.position.is_present(self.player.shared.event)
@@ -232,6 +252,17 @@ class View(Nesting, PublicApi):
 
     # The player.
 
+    def _leave_chapters(self) -> None:
+        """Make a plain view step by message, unless the move comes from its own page."""
+        live = self.outermost.live
+        if not self.is_plain or (live is not None and live.is_answering):
+            return
+        with lock_of(self.cluster):
+            self.is_plain = False
+            if self.by == BY_CHAPTER:
+                self.by = DETAIL_LEVELS[0]
+            self.player.follow()
+
     def step(self, n: int = 1) -> View:
         """Step forward, advancing the cluster if the view is at the present.
 
@@ -244,6 +275,7 @@ class View(Nesting, PublicApi):
         Example:
             >>> result = views.cluster(c).step(2)
         """
+        self._leave_chapters()
         with self.player.moving(keeps_quiz=True):
             for _ in range(require_integer(n)):
                 self._step_once()
@@ -271,6 +303,7 @@ class View(Nesting, PublicApi):
         Example:
             >>> result = views.cluster(c).back(2)
         """
+        self._leave_chapters()
         with self.player.moving():
             for _ in range(require_integer(n)):
                 self.player.back()
@@ -309,6 +342,7 @@ class View(Nesting, PublicApi):
             >>> result = views.architecture(c, by="chapter").play(2)
         """
         validate_number(seconds, "seconds")
+        self._leave_chapters()
         with self.player.moving(keeps_quiz=True):
             if self.player.pending or not playback.play_for(self, seconds):
                 self._step_once()
@@ -323,6 +357,7 @@ class View(Nesting, PublicApi):
         Example:
             >>> result = views.cluster(c).first()
         """
+        self._leave_chapters()
         return self._go(moves.go_to_first)
 
     def mine(self) -> View:
@@ -334,6 +369,7 @@ class View(Nesting, PublicApi):
         Example:
             >>> result = views.cluster(c).mine()
         """
+        self._leave_chapters()
         return self._go(moves.go_to_last_action)
 
     def replay(self) -> View:
@@ -401,10 +437,12 @@ class View(Nesting, PublicApi):
             >>> result = views.cluster(c).jump(revision=100)
         """
         number = require_moment(self.cluster, event, revision, "revision")
+        self._leave_chapters()
         return self._go(lambda view: moves.go_to_event(view, number))
 
     def scrub(self, event: int) -> View:
         """Go to one of the view's stops."""
+        self._leave_chapters()
         return self._go(lambda view: Arrival(cursors.at_stop(view, event)))
 
     def run(self, seconds: float) -> View:
@@ -453,6 +491,7 @@ class View(Nesting, PublicApi):
 
     def act(self) -> View:
         """Run the action of the view's own button."""
+        self._leave_chapters()
         with self.player.moving():
             self.player.go(moves.act(self), is_news=True)
             self.player.is_fresh = True
@@ -491,12 +530,13 @@ class View(Nesting, PublicApi):
     def copy_for(self, cluster: ClusterLike) -> View:
         """Create the same kind of view for a cluster."""
         by = DETAIL_LEVELS[0] if self.by == SWEEP else self.by
-        return View(cluster, self.kind, dict(self.options), by=by)
+        is_plain = self.is_plain and by == BY_CHAPTER
+        return View(cluster, self.kind, dict(self.options), by=None if is_plain else by)
 
     def open_twin(self, fork: ClusterLike) -> View:
         """Open this view, with its selection, on a fork of its cluster."""
         self.twin = self.copy_for(fork)
-        self.twin.follows_story = self.follows_story
+        self.twin.follows_story = self._follows_story
         self.twin.origin = self
         self.twin.desk.adopt_click(self.desk.click)
         get_journal(self.cluster).prepare_fork(fork)
@@ -546,6 +586,7 @@ class View(Nesting, PublicApi):
         `chapter` or `sweep`.
         """
         check_detail_level(self.kind, by)
+        self._leave_chapters()
         self.by = by
         self.player.forget_steps()
         if self.game is not None:
@@ -682,6 +723,7 @@ class View(Nesting, PublicApi):
 
     def use(self, name: str, value: Value = "") -> View:
         """Use a control, and return the view in which it took effect: in the past, a fork."""
+        self._leave_chapters()
         with lock_of(self.cluster):
             control = dispatch.find_control(self, name) or Control(name, "")
             if control.run is None:

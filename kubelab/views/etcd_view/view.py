@@ -34,7 +34,7 @@ def etcd(
     prefix: str | None = None,
     *,
     noise: bool = False,
-    by: str = "message",
+    by: str | None = None,
     play: bool = False,
     projector: bool = False,
 ) -> View:
@@ -45,7 +45,8 @@ def etcd(
         prefix: Show only keys with this prefix. The default is all of the API server's keys, or all
             keys of a standalone etcd.
         noise: Whether to include heartbeats and Events.
-        by: The size of a step: `message`, `decision`, `chapter` or `outcome`.
+        by: The size of a step: `message`, `decision`, `chapter` or `outcome`. By default, the view
+            opens on the story so far. Its buttons step by chapter, and `step` by message.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 
@@ -326,6 +327,7 @@ KIND = Kind(
     selection_controls=controls.list_selection_controls,
     use=apply_input,
     pick=on_pick,
+    is_general=lambda options: options["prefix"] == "/registry/",
     answer=describe_stored,
     aside=describe_untouched,
     before=lambda data: data | {"in_flight": True} if data["notification"] else None,

@@ -151,7 +151,7 @@ def _show_result(view: View, start: int, pod: str = "") -> None:
     decided = [e.detail["pod"] for e in view.cluster.trace.iter_from(start) if is_decision(e)]
     own = [key for key in decided if get_workload_name(key) == get_workload_name(pod)]
     view.desk.selection = None
-    view.change(**draft.NO_DRAFT, pod=own[-1] if own and own[-1] != decided[-1] else None)
+    view.change(**draft.NO_DRAFT, app=None, pod=own[-1] if own and own[-1] != decided[-1] else None)
     show_action(view, start)
 
 
@@ -240,7 +240,9 @@ def _build_sliders(data: Frame, scene: Scene) -> list[Control]:
 def _build_pod_choice(data: Frame, pods: list[str]) -> Control:
     def choose(view: View, name: str) -> None:
         view.change(
-            **draft.NO_DRAFT, pod=None if name in ("", LATEST) else parse_pod_name(name, None)
+            **draft.NO_DRAFT,
+            app=None,
+            pod=None if name in ("", LATEST) else parse_pod_name(name, None),
         )
 
     pods = [key for key in pods if not key.startswith("kube-system/")]

@@ -63,6 +63,7 @@ from kubelab.views.scheduler_view.record import (
     load_record,
 )
 from kubelab.views.scheduler_view.rows import MAX_ROWS, NodeGroup, choose_rows, group_nodes
+from kubelab.views.scheduler_view.subject import find_app
 
 # The column heading of each filter, and the question that it asks about a node.
 FILTERS = {
@@ -101,6 +102,9 @@ def select_stops(cluster: ClusterLike, by: str, options: dict[str, Any]) -> Call
                 state.leader = event.target
         pod = get_event_pod(event) if event.target == state.leader else ""
         if not pod or pod != (options.get("pod") or pod):
+            return False
+        app = None if options.get("pod") else options.get("app")
+        if app and find_app(cluster, pod, event.id) != app:
             return False
         return by == "message" or event.verb in ATTEMPTS
 

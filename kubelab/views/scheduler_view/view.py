@@ -17,7 +17,7 @@ from kubelab.explain.sentences import to_lower
 from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import format_subject
 from kubelab.views.comparing import sweeps
-from kubelab.views.core.arguments import Misuse, resolve_pod_name
+from kubelab.views.core.arguments import Misuse, require_cluster, resolve_pod_name
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.fonts import get_workload_name
 from kubelab.views.core.frames.words import Table, Words, plural
@@ -35,6 +35,7 @@ from kubelab.views.scheduler_view.placement import (
     summarize_replicas,
 )
 from kubelab.views.scheduler_view.preview import load_decision
+from kubelab.views.scheduler_view.subject import choose_workload
 
 MAX_NAMES = 20
 SHORT_PLUGIN_NAMES = {
@@ -48,7 +49,7 @@ def scheduler(
     pod: NameOrObject | None = None,
     *,
     namespace: str | None = None,
-    by: str = "message",
+    by: str | None = None,
     play: bool = False,
     projector: bool = False,
 ) -> View:
@@ -56,11 +57,12 @@ def scheduler(
 
     Args:
         cluster: The cluster.
-        pod: The pod, as `web`, `shop/web` or `deploy/web`. The default is the next pod to be
-            scheduled.
+        pod: The pod, as `web`, `shop/web` or `deploy/web`. The name of a workload stands for its
+            pods. By default, the view shows the pods that you have last acted on.
         namespace: The namespace of the pod, if its name does not include one.
-        by: The size of a step: `message`, `decision` or `outcome`, or `sweep` to compare
-            alternatives.
+        by: The size of a step: `message`, `decision`, `chapter` or `outcome`, or `sweep` to compare
+            alternatives. By default, the view opens on the story so far. Its buttons step by
+            chapter, and `step` by message.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 
@@ -74,7 +76,12 @@ def scheduler(
         >>> view = views.scheduler(c, "pod/client").back()
     """
     name = None if pod is None else resolve_pod_name(cluster, pod, namespace)
-    return View(cluster, KIND, {"pod": name}, by=by, play=play, projector=projector)
+    options = {"pod": name, **choose_workload(require_cluster(cluster, "scheduler"), name)}
+    view = View(cluster, KIND, options, by=by, play=play, projector=projector)
+    if options["pod"]:
+        # The user may yet create a workload of this name.
+        view.player.narrow = lambda view: choose_workload(view.cluster, view.options["pod"])
+    return view
 
 
 def apply_input(view: View, name: str, value: str) -> View:
@@ -324,6 +331,7 @@ KIND = Kind(
     details=build_details,
     before=lambda data: None,
     stages=get_stages,
+    is_general=lambda options: not (options.get("pod") or options.get("app")),
     open_at=open_at,
     find_result=find_result,
     outage=health.describe_scheduler,

@@ -66,11 +66,11 @@ def test_a_pod_is_named_as_people_do(name: str, cluster: Any) -> None:
 
 
 def test_an_owner_s_name_leads_to_its_pods(cluster: Any) -> None:
-    """If a Deployment's name is given instead of a pod's, the view suggests its pods."""
+    """If a Deployment's name is given instead of a pod's, the view suggests or shows its pods."""
     (pod,) = (p["metadata"]["name"] for p in cluster.list("Pod", "default", "app=web"))
-    for view in (views.kubelet(cluster, "web"), views.scheduler(cluster, "web")):
-        said = view.state()["head"]
-        assert f"There is no pod default/web at this moment. Choose {pod}" in said["alt"]
+    said = views.kubelet(cluster, "web").state()["head"]
+    assert f"There is no pod default/web at this moment. Choose {pod}" in said["alt"]
+    assert views.scheduler(cluster, "web").frame["pod"] == f"default/{pod}"
 
 
 def test_what_fits_nothing_is_said(cluster: Any) -> None:

@@ -143,7 +143,7 @@ def test_a_lease_counts_down_and_etcd_deletes_its_keys(members):
     for key in (b"/app/lock", b"/app/owner"):
         etcd.put(key, b"me", lease=lease)
     etcd.run(3)
-    view = views.etcd(etcd)
+    view = views.etcd(etcd, by="message")
     assert drawn_text(view, "key//app/lock") == "lease: 7 s left lock"
     assert view.frame["kind"] == ""
     etcd.run(12)

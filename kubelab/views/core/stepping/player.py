@@ -117,6 +117,8 @@ class Player:
         self.position.reset()
         self.go(Arrival(cursors.at_present(self.view)))
         self.position.is_stepping = False
+        if self.view.is_plain:
+            self.follow()
 
     def pass_to_present(self, seen: Cursor | None, *, was_over: bool) -> None:
         """Show the moment to which a pause has led, from the chapter `seen` or a story's end."""
@@ -248,8 +250,10 @@ class Player:
 
     def follow(self) -> None:
         """Show the position, after another view or a cell has moved it."""
-        shared = self.position.cursor
-        self.arrival = Arrival(projection.project(self.view, shared), shared)
+        view, shared = self.view, self.position.cursor
+        opens_story = view.is_plain and view.follows_story and shared.shows == STATE
+        cursor = projection.project_story(view) if opens_story else projection.project(view, shared)
+        self.arrival = Arrival(cursor, shared)
         self.is_between_steps = False
         self.forget_steps()
 

@@ -6,12 +6,13 @@ from collections.abc import Sequence
 from itertools import islice
 from typing import TYPE_CHECKING
 
+from kubelab.explain.actions import has_changes
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.chapter import CHAPTER, ENDING, STATE, STEP, WAIT, Chapter
 from kubelab.explain.endings.wording import SENTENCE_END
 from kubelab.explain.story import Story, get_story
 from kubelab.views.core.cursor import Cursor, get_time_ns
-from kubelab.views.core.stepping import cursors
+from kubelab.views.core.stepping import cursors, search
 from kubelab.views.core.stepping.position import build_chapter_cursor, get_subject
 
 if TYPE_CHECKING:
@@ -66,10 +67,31 @@ def project(view: View, shared: Cursor) -> Cursor:
         return _project_event(view, shared)
     if shared.shows == STATE and not (shared.chapter or shared.pod):
         cursor = cursors.at_event(view, shared.event)
+        if view.kind.summarizes and cursor.shows == STEP and _has_finished(view, shared.event):
+            cursor = cursor._replace(shows=STATE)
         return cursor._replace(ns=shared.ns) if cursor.shows == STATE else cursor
     if view.kind.retell:
         shared = _match_own_chapter(view, shared)
     return add_focus(view, shared)
+
+
+def _has_finished(view: View, event: int) -> bool:
+    """Check whether a change has run its course, however recent its last step is."""
+    cluster = view.cluster
+    if event < len(cluster.trace) or not search.can_run_ahead(cluster):
+        return False
+    return has_changes(cluster, get_story(cluster, event).start - 1) and search.has_ended(cluster)
+
+
+def project_story(view: View) -> Cursor:
+    """Return the cursor with which a view shows how far the story has come at the position."""
+    shared, story = view.position.find_chapter_cursor(), view.position.story
+    cursor, chapters = project(view, shared), story.outline.chapters
+    is_older = cursor.shows == STEP and cursor.focus < story.start
+    if view.kind.stages and is_older and chapters and not shared.chapter:
+        # The story has yet to reach the view, so an earlier decision or lookup would mislead.
+        return shared._replace(focus=0, chapter=chapters[-1], shows=CHAPTER)
+    return cursor
 
 
 def _project_event(view: View, shared: Cursor) -> Cursor:

@@ -110,7 +110,7 @@ class LiveView:
         self.root = view
         # What the answer to the current command holds besides the picture.
         self.reply: dict[str, Any] = {}
-        self._is_answering = self._is_outdated = False
+        self.is_answering = self._is_outdated = False
         self._screen = ""
         self.wait: LongWait | None = None
         # The values that the widget's traits last had, or None if they are not linked.
@@ -287,7 +287,7 @@ class LiveView:
 
     def refresh(self) -> None:
         """Send an update, unless no page displays the view anymore."""
-        if self._is_answering:
+        if self.is_answering:
             self._is_outdated = True
             return
         if not self.left:
@@ -301,7 +301,7 @@ class LiveView:
     def refresh_task(self) -> None:
         """Send the changes of the view's task, with the next reply if one is being prepared."""
         self._is_task_outdated = True
-        if not self._is_answering:
+        if not self.is_answering:
             self.widget.send({**self._take_task(), "pushed": True})
 
     def _take_task(self) -> dict[str, object]:
@@ -353,7 +353,7 @@ class LiveView:
         view, command = self.view, content.get("command")
         # The page continues a long search by itself, whereas a cell waits for the result.
         view.player.max_events = None if command == "control" else MAX_EVENTS_PER_UPDATE
-        self._is_answering, self._is_outdated = True, False
+        self.is_answering, self._is_outdated = True, False
         try:
             if command not in WAITING_COMMANDS and not content.get("phase"):
                 self.stop_waiting()
@@ -381,7 +381,7 @@ class LiveView:
             else:
                 self.view.alert = f"Error: {error}"
         finally:
-            view.player.max_events, self._is_answering = None, False
+            view.player.max_events, self.is_answering = None, False
 
     def stop_waiting(self) -> None:
         """End a long wait at the time that it has reached."""

@@ -40,7 +40,7 @@ class Page:
 
 def shown(cluster: StandIn) -> tuple[Page, Any]:
     """Return a fake page and the scheduler view that it shows."""
-    view = views.scheduler(cluster, "web")
+    view = views.scheduler(cluster, "web", by="message")
     page = Page()
     view.live = LiveView(view, page)
     return page, view

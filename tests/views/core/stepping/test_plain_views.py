@@ -1,0 +1,138 @@
+"""Without `by`, three views open on the story, and only Python moves them by message."""
+
+import pytest
+
+from kubelab import Cluster, views
+from tests.views.core.controls.test_controls import Page
+
+WEB = "create deployment web --image=nginx --replicas=3"
+KINDS = (views.scheduler, views.etcd, views.dns)
+ENDINGS = {
+    views.scheduler: "The scheduler has bound the 3 pods of web to 3 nodes.",
+    views.etcd: "You created 2 objects, and the components created 6 more.",
+    views.dns: "The name web resolves to 10.",
+}
+
+
+def deploy(c):
+    c.kubectl(WEB)
+    c.kubectl("expose deployment web --port=80")
+    return c
+
+
+@pytest.fixture(scope="module")
+def scene():
+    c = deploy(Cluster(nodes=3))
+    c.settle()
+    return c
+
+
+@pytest.fixture
+def c(scene):
+    return scene.fork()
+
+
+def get_headline(view):
+    return view.state()["head"]["sentence"]["what"]
+
+
+def step_to_end(page):
+    headlines = []
+    while not page.head["is_over"]:
+        page.ask("step")
+        headlines.append(page.head["sentence"]["what"])
+        assert len(headlines) < 20, headlines
+    return headlines
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_view_opens_on_the_ending_and_its_buttons_step_by_chapter(c, kind):
+    moment = c.world.now, len(c.trace)
+    page = Page(kind(c))
+    assert page.head["sentence"]["what"].startswith(ENDINGS[kind]) and page.head["is_over"]
+    assert (c.world.now, len(c.trace)) == moment
+    page.ask("replay")
+    headlines = step_to_end(page)
+    assert page.head["by"] == "chapter" and 3 < len(headlines) < 10
+    assert headlines[-1].startswith(ENDINGS[kind])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", [*KINDS, lambda c: views.scheduler(c, "web")])
+def test_a_view_that_was_opened_before_the_action_goes_along(kind):
+    c = Cluster(nodes=3)
+    view = kind(c)
+    assert view.frame and not len(c.trace)
+    deploy(c).settle()
+    assert get_headline(view).startswith(ENDINGS.get(kind, ENDINGS[views.scheduler]))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", KINDS)
+def test_step_tells_a_story_that_has_only_begun(kind):
+    c = Cluster(nodes=3)
+    c.settle()
+    page = Page(kind(deploy(c)))
+    assert "web" in page.head["sentence"]["what"] and not page.head["is_over"]
+    assert step_to_end(page)[-1].startswith(ENDINGS[kind])
+
+
+MOVES = {
+    "step": lambda view: view.step(),
+    "back": lambda view: view.back(2),
+    "first": lambda view: view.first().step(2),
+    "mine": lambda view: view.mine().step(2),
+    "jump": lambda view: view.jump(view.cluster.trace[1500]).step(),
+    "fork": lambda view: view.fork().back(),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("move", MOVES)
+@pytest.mark.parametrize("kind", KINDS)
+def test_python_moves_a_view_by_message(c, kind, move):
+    c.dns.resolve("web.default", pod="deploy/web")
+    c.kubectl("scale deployment web --replicas=4")
+    options = {"name": "web", "pod": "deploy/web"} if kind is views.dns else {}
+    plain = MOVES[move](kind(c.fork(), **options))
+    explicit = MOVES[move](kind(c.fork(), **options, by="message"))
+    assert (plain.by, plain.cursor, plain.told) == ("message", explicit.cursor, explicit.told)
+    assert Page(plain).head["by"] == "message"
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_quiz_steps_by_message(c, kind):
+    assert kind(c, play=True).by == "message"
+
+
+def test_the_name_of_a_workload_stands_for_its_pods_unless_a_pod_has_it(c):
+    c.kubectl("create deployment web-admin --image=nginx")
+    c.settle()
+    assert get_headline(views.scheduler(c, "web")) == ENDINGS[views.scheduler]
+    c.kubectl("run web --image=nginx")
+    c.settle()
+    assert views.scheduler(c, "web").frame["pod"] == "default/web"
+
+
+@pytest.mark.parametrize("by", [None, "chapter"])
+def test_the_dns_view_steps_through_the_deletion_of_a_service(c, by):
+    page = Page(views.dns(c, by=by))
+    c.kubectl("delete service web")
+    page.ask("whole")
+    assert step_to_end(page)[-1] == "The name web has no record."
+    page.ask("replay")
+    assert "CoreDNS removes the name web." in step_to_end(page)
+
+
+def test_a_dns_view_with_a_name_looks_it_up(c):
+    page = Page(views.dns(c, "web"))
+    page.ask("step")
+    assert "tries web.default.svc.cluster.local first" in page.head["sentence"]["what"]
+
+
+@pytest.mark.slow
+def test_the_chain_of_writes_begins_at_an_object_that_is_older_than_its_controller():
+    c = Cluster(nodes=1)
+    c.apply(Cluster().kubectl(f"{WEB} --dry-run=client -o yaml"))
+    c.settle()
+    assert len(views.etcd(c).frame["history"]["arrows"]) == 4

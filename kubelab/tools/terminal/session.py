@@ -169,6 +169,12 @@ class TerminalSession:
         return self._computer.cluster
 
     @property
+    def context(self) -> str:
+        """The name of that cluster's context, or an empty string if it has been deleted."""
+        clusters = self._computer.workstation.clusters
+        return next((name for name, one in clusters.items() if one.cluster is self.cluster), "")
+
+    @property
     def commands(self) -> dict[str, ExtraCommand]:
         """Extra commands by name. Each takes its arguments and stdin, and returns output and
         status.

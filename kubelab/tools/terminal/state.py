@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from kubelab.explain.actions import get_action_log
 from kubelab.node.programs.shell.language.script import SCOPE_TABLES
 from kubelab.node.runtime.filesystem import modes
 from kubelab.sim import fork
@@ -37,5 +38,5 @@ def describe_state(computer: Computer) -> tuple[object, ...]:
         (shell.paused, list(process.jobs), dict(process.timers)),
         (computer.kubeconfig, computer.stand_in_runs),
         (computer.chance.state, process.files.draws),
-        [len(cluster.history.inputs) for cluster in computer.list_other_clusters()],
+        [len(get_action_log(cluster).changes) for cluster in computer.list_other_clusters()],
     )

@@ -16,6 +16,7 @@ class Nesting:
     _internal: tuple[str, ...] = (
         "describe_tabs",
         "end_preview",
+        "follow_terminal",
         "get_content",
         "inner",
         "innermost",
@@ -89,6 +90,9 @@ class Nesting:
 
     def prepare_display(self) -> None:
         """Get ready to be displayed."""
+
+    def follow_terminal(self) -> None:
+        """Turn to the cluster that the command line's kubectl uses."""
 
     def list_shared_controls(self, shown: View) -> list[Control]:
         """Return the controls that this view adds to any view inside it."""

@@ -27,10 +27,13 @@ TABS = (*MAIN_TABS, *HOMES, *OTHER_TABS)
 SUBJECT_TABS = ("scheduler", "etcd", "kubelet", "node")
 
 
-def list_tabs(tab: str, home: str, panes: Mapping[str, str]) -> list[dict[str, object]]:
+def list_tabs(
+    tab: str, home: str, panes: Mapping[str, str], context: str
+) -> list[dict[str, object]]:
     """Describe the row of tabs. `home` is the tab to which closing another view returns.
 
-    `panes` has the view that was last open under a main tab.
+    `panes` has the view that was last open under a main tab. `context` names a cluster that
+    the terminal has created.
     """
     tabs: list[dict[str, object]] = [
         {
@@ -41,6 +44,9 @@ def list_tabs(tab: str, home: str, panes: Mapping[str, str]) -> list[dict[str, o
         }
         for name, label in MAIN_TABS.items()
     ]
+    if context:
+        title = f"kubectl uses the context {context}. In Python, it is c.terminal_session.cluster."
+        tabs[0] |= {"label": f"{MAIN_TABS[MAP]} of {context}", "title": title}
     if tab in OTHER_TABS:
         label, title = f"{tab.capitalize()} ×", "Close this view and go back"
         tabs += [{"name": tab, "label": label, "title": title, "target": home, "is_current": True}]

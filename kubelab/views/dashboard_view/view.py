@@ -13,6 +13,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.gc_pause import pause_gc
+from kubelab.explain.chapter import STATE
 from kubelab.views.architecture_view.drawing import draw
 from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter
 from kubelab.views.architecture_view.view import KIND as ARCHITECTURE
@@ -67,16 +68,21 @@ def dashboard(
     size = "decision" if by is None else by
     bench = Workbench(cluster, KIND, {}, by=size, play=play, projector=projector)
     bench.steps_by_chapter = by is None and not play
-    return bench.select("tab", MAP)
+    bench.own_cluster = get_journal(cluster).cluster
+    bench.select("tab", MAP)
+    bench.follow_terminal()
+    return bench
 
 
 class Workbench(View):
     """A view of the map that displays one of its tabs."""
 
-    _internal = ("home", "steps_by_chapter", "tab")
+    _internal = ("home", "own_cluster", "steps_by_chapter", "tab")
 
     tab = home = MAP
     steps_by_chapter = False
+    # The cluster whose terminal and journal the workbench uses, even while it shows another.
+    own_cluster: ClusterLike
     _panes: Mapping[str, str] = {}
     # The view of each tab that has been open, and the click for which it was opened.
     _views: dict[str, tuple[View, object]] | None = None
@@ -95,6 +101,24 @@ class Workbench(View):
         with lock_of(self.cluster):
             self._switch_to(require_one_of(MAP if name == "cluster" else name, list(TABS), "a tab"))
         return self
+
+    def follow_terminal(self) -> None:
+        cluster = get_journal(self.own_cluster).adopt_current_cluster()
+        if cluster is self.cluster:
+            return
+        for view in (self, *(view for view, _ in (self._views or {}).values())):
+            self.desk.leave(view)
+            view.outer = view.outer if view is self else None
+        self.inner = self._views = None
+        # Everything that a view holds is derived from its cluster, so it begins afresh.
+        width, plays = self.width, self.game is not None
+        View.__init__(self, cluster, KIND, {}, by=self.by, play=plays, projector=self.projector)
+        self.width, self.has_acted = width, True
+        self.select("tab", self.home)
+        if (shown := self.innermost).kind.summarizes:
+            # The last step may belong to the tool that has set the cluster up.
+            shown.cursor = shown.cursor._replace(shows=STATE, ns=cluster.world.now)
+            shown.refresh()
 
     def _ask(self, question: View) -> None:
         """Show a question's view as a fork is shown, inside the tab that it belongs to."""
@@ -158,7 +182,10 @@ class Workbench(View):
 
     def use(self, name: str, value: Value = "") -> View:
         content = self.get_content()
-        result = View.use(content, name, value)
+        try:
+            result = View.use(content, name, value)
+        finally:
+            self.follow_terminal()
         return self if result is content else result
 
     def copy_for(self, cluster: ClusterLike) -> View:
@@ -178,13 +205,20 @@ class Workbench(View):
         return {
             "kind": KIND.name,
             "tab": self.tab,
-            "tabs": list_tabs(self.tab, self.home, self._panes),
+            "tabs": list_tabs(self.tab, self.home, self._panes, self._get_context()),
             "questions": None if get_journal(self.cluster).is_task else questions.list_groups(),
             "starts": self._shows_start(self.innermost),
         }
 
+    def _get_context(self) -> str:
+        """Return the name of kubectl's context, if the picture shows another cluster than `c`."""
+        if self.cluster is self.own_cluster or self.innermost.desk.experiment:
+            return ""
+        session = get_journal(self.own_cluster).get_session()
+        return session.context if session else ""
+
     def _shows_start(self, shown: View) -> bool:
-        is_home = self.tab == MAP and shown.cluster is self.cluster
+        is_home = self.tab == MAP and shown.cluster is self.own_cluster
         return self.steps_by_chapter and is_home and questions.is_untouched(shown)
 
     def list_shared_controls(self, shown: View) -> list[Control]:

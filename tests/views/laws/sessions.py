@@ -9,6 +9,7 @@ from tests.views.core.controls.test_controls import Page
 TABS = ("map", "scheduler", "etcd", "dns", "node")
 # No name is an ordinary word of a headline, so that a law can search for it.
 APPS = {"web": "default", "cart": "default", "billing": "shop"}
+LOOK = "kubectl get pods -A"
 
 
 def format_deploy(app, namespace):
@@ -72,6 +73,30 @@ class Session:
             detours = [(), ("replay", "step", "finish")] + [("undo", "redo")] * is_typed
             for command in chance.choice(detours):
                 yield self.press(command)
+
+    def type_on(self, actions):
+        """Like `play`, but never press End. Also yield `look` and `request`."""
+        chance = self.chance
+        for _ in range(actions):
+            kind = chance.choice(["action"] * 4 + ["look", "look", "request", "undo"])
+            if kind == "action":
+                yield self.act(self.choose_command())
+            elif kind == "undo":
+                if self.page.head["console"]["undo"]:
+                    yield self.press("undo")
+            else:
+                self.act(LOOK if kind == "look" else self.choose_request())
+                yield kind
+            if chance.random() < 0.5:
+                yield self.open(chance.choice(self.tabs))
+            if chance.random() < 0.25:
+                yield self.click()
+            if chance.random() < 0.25:
+                yield self.press("step")
+
+    def choose_request(self):
+        app = self.target = self.chance.choice(list(self.apps))
+        return f"kubectl exec client -- wget -qO- -T1 {app}.{self.apps[app]}"
 
     def open(self, tab):
         self.log.append(f"tab {tab}")

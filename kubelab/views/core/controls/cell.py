@@ -71,14 +71,20 @@ def _iter_pause(journal: Journal, start: Mark, end: Mark) -> Iterator[str]:
     ns, cluster = end.ns - start.ns, journal.cluster
     if ns < 0 or journal.differ(start, end):
         yield INCOMPLETE
+    if 0 < start.other_ns < end.other_ns:
+        yield f"c.terminal_session.cluster.run({_format_seconds(end.other_ns - start.other_ns)})"
     if ns > 0:
         inputs = cluster.history.inputs[start.inputs : end.inputs]
         skips = any(one.target == time_skip.NAME for one in inputs)
         if skips:
             yield SKIPPED
         is_default = skips == time_skip.skips_by_default(cluster.world, ns / SECOND)
-        seconds = f"{ns // SECOND}.{ns % SECOND:09}".rstrip("0").rstrip(".")
+        seconds = _format_seconds(ns)
         yield f"c.run({seconds})" if is_default else f"c.run({seconds}, quick={skips})"
+
+
+def _format_seconds(ns: int) -> str:
+    return f"{ns // SECOND}.{ns % SECOND:09}".rstrip("0").rstrip(".")
 
 
 def _format_entry(entry: Entry) -> str:

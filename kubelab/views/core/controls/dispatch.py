@@ -33,6 +33,10 @@ if TYPE_CHECKING:
 COPY, NOW = "copy", "now"
 MAX_ERROR_LENGTH = 2000
 AHEAD = "(The cluster is ahead of the picture, so this output may show later steps.)\n"
+OTHER_CLUSTER = (
+    "kubectl now uses another cluster, which this view does not show. "
+    "`kubectl config use-context kubelab` returns to the first one."
+)
 FOLLOWED = "This view follows a real cluster, which kubelab never changes."
 
 
@@ -226,12 +230,18 @@ def type_input(view: View, kind: str, text: str | None, *, in_notebook: bool) ->
     journal, player, view.has_acted = open_journal(view), view.player, True
     seen, note = player.find_last_seen(), explain_stopped_clock(view)
     before_ns, was_over = view.cluster.world.now, moves.is_over(view)
+    was_current = journal.current_cluster is view.cluster
 
     def has_paused() -> bool:
         return bool(journal.input_start.ns > before_ns)
 
     with player.looking(lambda: journal.was_look and not has_paused()):
         journal.type(kind, text, in_notebook=in_notebook, stops_clock=bool(note))
+    if not was_current or journal.current_cluster is not view.cluster:
+        # The workbench goes along with kubectl, but a single view stays with its cluster.
+        view.now()
+        view.alert = "" if journal.current_cluster is view.cluster else OTHER_CLUSTER
+        return False
     start = journal.input_start.events
     has_effect, is_ahead = len(view.cluster.trace) > start, False
     # A request through a forwarded port is a look, which leaves a user who is stepping in place.

@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
-from weakref import ref
+from weakref import WeakKeyDictionary, ref
 
 from kubelab.api import etcdctl_lines
 from kubelab.api.client import verbs
@@ -52,6 +52,9 @@ FORK_OFFERS = {"undo": ("Go back in a fork", "copy"), "redo": ("Redo in a fork",
 # gets a separate journal, with a session from this function.
 OPEN_REMOTE_TERMINAL: ContextVar[Callable[[ClusterLike], TerminalLike]] = ContextVar("terminal")
 
+# For a cluster that `minikube start` or the like has created, the journal of the terminal's own.
+_HOSTS: WeakKeyDictionary[ClusterLike, ref[Journal]] = WeakKeyDictionary()
+
 RestoreView = Callable[[], object] | None
 
 
@@ -66,6 +69,8 @@ class Mark(NamedTuple):
     discarded: int
     # The kubeconfig and the terminal's state, which change without an input to the cluster.
     client_state: tuple[object, object]
+    # The time in the cluster that kubectl uses, if that is another one.
+    other_ns: int = 0
 
 
 # The point at which a cluster has just been created, apart from its time.
@@ -130,7 +135,7 @@ class Journal:
         task_folder: The folder of that task's manifests, which the editor applies together.
         task_key: That task and its seed, under which the browser keeps the editor's drafts.
         task_tab: The tab that the task is about, if it names one.
-        input_start: The point at which the last input was given, after its pause.
+        input_start: Where `current_cluster` stood at the last input, after its pause.
         was_look: Whether the last input changed nothing, did not wait, and began no story.
     """
 
@@ -160,6 +165,24 @@ class Journal:
         """Return the terminal session, or None for a standalone etcd."""
         return self.session or get_terminal(self.cluster)
 
+    @property
+    def current_cluster(self) -> ClusterLike:
+        """The cluster that kubectl uses. A command such as `minikube start` changes it."""
+        cluster: ClusterLike = self.cluster
+        if self.is_task or not cluster.has_terminal:
+            return cluster
+        # Asking for the session would create it.
+        is_in_use = self.entries or self.session or self.cluster.get_terminal_state()
+        session = self.get_session() if is_in_use else None
+        return session.cluster if session else cluster
+
+    def adopt_current_cluster(self) -> ClusterLike:
+        """Return the cluster that kubectl uses, whose views have this journal while it does."""
+        cluster = self.current_cluster
+        if cluster is not self.cluster:
+            _HOSTS[cluster] = ref(self)
+        return cluster
+
     def install(self) -> None:
         """Make this the journal that the cluster's views use."""
         self.cluster.journal = self
@@ -170,7 +193,8 @@ class Journal:
 
     def save_cluster(self, path: Path) -> Any:
         """Write the file that Save downloads, and return the report of `Cluster.save`."""
-        return self.cluster.save(path)
+        cluster: Any = self.current_cluster
+        return cluster.save(path)
 
     def mark_start(self) -> None:
         """Remember the point at which a view was opened."""
@@ -192,7 +216,9 @@ class Journal:
             state = self.entries[-1].end.client_state
         last_event = trace[len(trace) - 1] if len(trace) else None
         inputs = len(cluster.history.inputs)
-        return Mark(cluster.world.now, len(trace), last_event, inputs, trace.begins, state)
+        mark = Mark(cluster.world.now, len(trace), last_event, inputs, trace.begins, state)
+        current = self.current_cluster
+        return mark if current is cluster else mark._replace(other_ns=current.world.now)
 
     def run(
         self,
@@ -202,7 +228,8 @@ class Journal:
         restore_view: RestoreView = None,
     ) -> str:
         """Run commands as one action. Return the output of a failure that is kept, if any."""
-        if (session := self.get_session()) and session.cluster is not self.cluster:
+        session, author = self.get_session(), self.author and self.author()
+        if session and session.cluster not in (self.cluster, author and author.cluster):
             raise Refused(
                 "The terminal now uses another cluster. Switch back with "
                 "`kubectl config use-context`, and try again."
@@ -287,7 +314,8 @@ class Journal:
         if kind == PAUSE and session is not None:
             self._perform_pause(session, text)
             return "", 0
-        start = self.input_start = self.mark()
+        start, current = self.mark(), self.current_cluster
+        self.input_start = start._replace(ns=current.world.now, events=len(current.trace))
         waited_ns = session.waited_ns if session else 0
         if kind == "run":
             output, status = run_command(self.cluster, session, text or "")
@@ -310,8 +338,10 @@ class Journal:
         else:
             has_waited = start.ns < end.ns and not self.has_sent(start)
         self.entries.append(Entry(kind, text, start, end, is_whole, has_waited, mode))
-        is_told = has_actions(self.cluster, start.events)
-        self.was_look = not (has_waited or is_told or self.has_changes(start.inputs))
+        events = self.input_start.events
+        self.was_look = not (
+            has_waited or has_actions(current, events) or has_changes(current, events)
+        )
         return output, status
 
     def begin_wait(self, command: str, label: str, restore_view: RestoreView) -> None:
@@ -369,7 +399,8 @@ class Journal:
             self.undo_refusal = f"Undo is not available, because {error}."
             self.forget_actions()
         self._forget_later_starts()
-        get_readings(self.cluster).action_starts.append(len(self.cluster.trace))
+        current = self.current_cluster
+        get_readings(current).action_starts.append(len(current.trace))
         try:
             yield
         except BaseException as error:
@@ -418,13 +449,14 @@ class Journal:
     def _take_checkpoint(self, label: str, restore_view: RestoreView) -> Checkpoint:
         cluster, session = self.cluster, self.get_session()
         copies = cluster.fork(), session and session.copy_for(cluster, cluster)
-        records = tuple(self.entries), tuple(get_readings(cluster).action_starts)
+        records = tuple(self.entries), tuple(get_readings(self.current_cluster).action_starts)
         checkpoint = Checkpoint(label, *copies, *records, self.prompt, self.editor, restore_view)
         return checkpoint._replace(observed=tuple(self.observed))
 
     def _forget_later_starts(self) -> None:
-        starts = get_readings(self.cluster).action_starts
-        del starts[bisect_left(starts, len(self.cluster.trace)) :]
+        current = self.current_cluster
+        starts = get_readings(current).action_starts
+        del starts[bisect_left(starts, len(current.trace)) :]
 
     def _get_refusal(self) -> str:
         return self.undo_refusal or (SERVED if self.cluster.history.is_served else "")
@@ -540,9 +572,8 @@ class Journal:
             session.restore(checkpoint.session)
         self.entries[:], self.observed[:] = checkpoint.entries, checkpoint.observed
         self.prompt, self.editor = checkpoint.prompt, checkpoint.editor
-        desk = get_desk(self.cluster)
-        desk.readings.action_starts[:] = checkpoint.action_starts
-        desk.forget_trace()
+        get_readings(self.current_cluster).action_starts[:] = checkpoint.action_starts
+        get_desk(self.cluster).forget_trace()
         if checkpoint.restore_view is not None:
             checkpoint.restore_view()
 
@@ -569,6 +600,9 @@ class Journal:
 def get_journal(cluster: ClusterLike) -> Journal:
     """Return a cluster's journal, creating it on first use."""
     open_terminal = OPEN_REMOTE_TERMINAL.get(None)
+    host = _HOSTS[cluster]() if cluster in _HOSTS and open_terminal is None else None
+    if host is not None and host.current_cluster is cluster:
+        return host
     # The checkpoints refer to the cluster, so the journal has to be collected together with it.
     existing = cluster.remote_journal if open_terminal else cluster.journal
     if isinstance(existing, Journal):

@@ -90,11 +90,11 @@ def _type(live: LiveView, content: Content) -> None:
         return
     view.end_preview()
     view = dispatch.choose_target(view, str(content.get("where", dispatch.NOW)))
-    missed_downloads = _count_missed_downloads(get_journal(view.cluster))
+    journal = get_journal(view.cluster)
+    missed_downloads = _count_missed_downloads(journal)
     kind, text = str(content.get("kind")), None if text is None else str(text)
     with _clearing_selection(view):
         has_note = dispatch.type_input(view, kind, text, in_notebook=live.in_notebook)
-    journal = get_journal(view.cluster)
     # A command that never reaches the cluster leaves the open output in place.
     has_effect = len(view.cluster.trace) != journal.input_start.events
     live.show_result(view)

@@ -364,7 +364,11 @@ class LiveView:
                 if command != "fit":
                     self._sent_task, self._is_task_outdated = {}, True
             else:
-                commands.handle_command(self, content)
+                try:
+                    commands.handle_command(self, content)
+                finally:
+                    # A refused action is rolled back, which replaces the terminal's clusters too.
+                    self.root.follow_terminal()
         except KeyboardInterrupt as error:
             self.stop_waiting()
             self._is_outdated = True
@@ -451,5 +455,7 @@ def refresh_stale_views(*_: Any) -> None:
     """Redraw every displayed view whose cluster has advanced since it was last drawn."""
     for desk in list_desks():
         for view in desk.iter_views():
+            if view.live is not None:
+                view.follow_terminal()
             if view.live is not None and view.live.view.is_stale:
                 view.live.refresh()

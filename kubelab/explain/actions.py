@@ -87,7 +87,7 @@ class ActionLog(Scan):
         return _contains(self.actions, command) or command in self._first_request_ns
 
     def _iter_unread(self, cluster: ClusterLike) -> Iterator[Event]:
-        trace, position = cluster.trace, self.seen
+        trace, position = cluster.trace, max(self.seen, cluster.history.created_at)
         recent = len(trace) - MAX_SCANNED_EVENTS
         for one in cluster.history.inputs if position < recent else ():
             start, end = max(position, one.position), one.position + MAX_COMMAND_EVENTS

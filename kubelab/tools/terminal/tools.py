@@ -49,6 +49,9 @@ def run_tool(script: Script, argv: list[str]) -> Any:
         result = standins.run(workstation, standins.Invocation(tuple(argv), files, env, read_stdin))
     except InputPending:
         return control.READ
+    for name, local in workstation.clusters.items():
+        if name not in contexts:
+            local.cluster.history.created_at = len(local.cluster.trace)
     kubeconfig.update_contexts(computer, contexts, current)
     script.write(result.stdout)
     script.write_error(result.stderr)

@@ -12,8 +12,12 @@ from functools import partial
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.sim.gc_pause import pause_gc
+from kubelab.explain.captions import Caption
 from kubelab.explain.chapter import STATE
+from kubelab.explain.problems import Problems
+from kubelab.explain.sentences import to_upper
+from kubelab.explain.summary import describe_counts
+from kubelab.sim.gc_pause import pause_gc
 from kubelab.views.architecture_view.drawing import draw
 from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter
 from kubelab.views.architecture_view.view import KIND as ARCHITECTURE
@@ -83,6 +87,8 @@ class Workbench(View):
     steps_by_chapter = False
     # The cluster whose terminal and journal the workbench uses, even while it shows another.
     own_cluster: ClusterLike
+    # The name of the other cluster's context.
+    _context = ""
     _panes: Mapping[str, str] = {}
     # The view of each tab that has been open, and the click for which it was opened.
     _views: dict[str, tuple[View, object]] | None = None
@@ -115,10 +121,21 @@ class Workbench(View):
         View.__init__(self, cluster, KIND, {}, by=self.by, play=plays, projector=self.projector)
         self.width, self.has_acted = width, True
         self.select("tab", self.home)
-        if (shown := self.innermost).kind.summarizes:
-            # The last step may belong to the tool that has set the cluster up.
-            shown.cursor = shown.cursor._replace(shows=STATE, ns=cluster.world.now)
-            shown.refresh()
+        session = get_journal(self.own_cluster).get_session()
+        previous = self._context
+        self._context = session.context if session and cluster is not self.own_cluster else ""
+        if self._context not in ("", previous):
+            self._announce_context()
+        self.innermost.refresh()
+
+    def _announce_context(self) -> None:
+        """Open on the cluster's state, rather than on the last step of the tool that made it."""
+        shown, cluster = self.innermost, self.cluster
+        counts = f"{to_upper(describe_counts(Problems(cluster)))}."
+        caption = Caption(f"kubectl now uses the cluster {self._context}", counts)
+        self.position.caption = len(cluster.trace), caption
+        focus = 0 if shown.kind.stages else shown.cursor.focus
+        shown.cursor = shown.cursor._replace(focus=focus, shows=STATE, ns=cluster.world.now)
 
     def _ask(self, question: View) -> None:
         """Show a question's view as a fork is shown, inside the tab that it belongs to."""
@@ -202,20 +219,15 @@ class Workbench(View):
             self.settle()
 
     def describe_tabs(self) -> dict[str, object]:
+        # A question has a cluster of its own.
+        context = "" if self.innermost.desk.experiment else self._context
         return {
             "kind": KIND.name,
             "tab": self.tab,
-            "tabs": list_tabs(self.tab, self.home, self._panes, self._get_context()),
+            "tabs": list_tabs(self.tab, self.home, self._panes, context),
             "questions": None if get_journal(self.cluster).is_task else questions.list_groups(),
             "starts": self._shows_start(self.innermost),
         }
-
-    def _get_context(self) -> str:
-        """Return the name of kubectl's context, if the picture shows another cluster than `c`."""
-        if self.cluster is self.own_cluster or self.innermost.desk.experiment:
-            return ""
-        session = get_journal(self.own_cluster).get_session()
-        return session.context if session else ""
 
     def _shows_start(self, shown: View) -> bool:
         is_home = self.tab == MAP and shown.cluster is self.own_cluster

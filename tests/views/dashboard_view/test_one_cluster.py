@@ -36,6 +36,8 @@ def test_a_new_cluster_is_shown_by_name_until_kubectl_switches_back(c, start, co
     page = Page(c.show())
     enter(page, start)
     assert read_tab(page) == f"Map of {context}" and not page.head["starts"]
+    assert context in page.head["sentence"]["what"]
+    enter(page, LOOK)
     assert "no application pods" in page.head["sentence"]["what"]
     enter(page, WEB)
     assert page.head["sentence"]["what"] == "You create Deployment web."

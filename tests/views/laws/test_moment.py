@@ -17,19 +17,14 @@ from tests.views.laws.test_subject import read_picture
 pytestmark = pytest.mark.slow
 
 # The client must outlive the power cut of node-2.
-CLIENT = """kubectl run client --image=busybox --overrides='{"spec":{"nodeName":"node-1"}}' \
--- sleep 9999; sleep 5"""
+CLIENT = """run client --image=busybox --overrides='{"spec":{"nodeName":"node-1"}}' -- sleep 9999"""
 WRITTEN_KINDS = ("Deployment", "Service", "ConfigMap")
 
 
-def read_intent(store):
+def read_intent(store, kinds):
     """Return what the user has asked for, without anything that a controller reports."""
-    objects = [one for kind in WRITTEN_KINDS for one in store.list(kind)]
+    objects = [one for kind in kinds for one in store.list(kind)]
     return {(one["kind"], key_of(one)): one.get("spec") for one in objects}
-
-
-def read_shown(session):
-    return session.view.cursor.read_store(session.cluster)
 
 
 def read_headline(session):
@@ -41,7 +36,11 @@ def check_change(session):
     cluster, cursor, line = session.cluster, session.view.cursor, session.log[-1]
     start = get_journal(cluster).input_start.events
     assert all(map(cursor.get_cut().includes, range(max(start - 2000, 1), start + 1)))
-    assert read_intent(read_shown(session)) == read_intent(cluster.moment())
+    # The etcd tab takes the writes of one line in turn.
+    kinds = ("Deployment", "ConfigMap") if session.tab == "etcd" else WRITTEN_KINDS
+    if "set selector" in line:
+        kinds = WRITTEN_KINDS
+    assert read_intent(cursor.read_store(cluster), kinds) == read_intent(cluster.moment(), kinds)
     subject = session.target or re.search(r"node-\d|colors\d+", line)[0]
     assert subject in read_headline(session)
     assert not (session.page.head["alert"] or session.page.head["selected"])
@@ -50,7 +49,10 @@ def check_change(session):
 
 
 def check_look(session):
-    cluster, shown = session.cluster, read_shown(session)
+    cluster, view = session.cluster, session.view
+    # A decision or a lookup is drawn as it was, which `check_age` covers.
+    cursor = view.position.cursor if view.player.stepper.shows_stage else view.cursor
+    shown = cursor.read_store(cluster)
     assert get_time_ns(cluster.trace, session.view.cursor) == cluster.world.now
     for kind in ("Pod", "Node", *WRITTEN_KINDS):
         assert shown.list(kind) == cluster.moment().list(kind)
@@ -89,7 +91,9 @@ def list_milestones(view):
 @pytest.mark.parametrize("seed", mark_others(range(12), "sweep", keep=2))
 def test_the_screen_keeps_up_with_a_user_who_never_presses_end(seed):
     session, checked = Session(seed), Counter()
-    session.act(CLIENT)
+    session.cluster.kubectl(CLIENT)
+    session.cluster.settle()
+    session.page.live.refresh()
     position, is_stepping = session.view.position.cursor, False
     for kind in session.type_on(14):
         try:

@@ -110,9 +110,9 @@ def describe_moment(view: View, words: Words) -> dict[str, str]:
     """Describe the chapter that a view shows, or else the state of its cluster."""
     chapters, index = moves.locate(view)
     chapter = view.cursor.chapter or (chapters[index] if index < len(chapters) else None)
-    event, verdict = view.position.verdict or (0, None)
-    if verdict and event == view.player.shared.event:
-        return Headline(verdict.title, verdict.why, is_failure=verdict.is_failure).to_sentence()
+    event, caption = view.position.caption or (0, None)
+    if caption and event == view.player.shared.event:
+        return Headline(caption.title, caption.why, is_failure=caption.is_failure).to_sentence()
     if chapter is not None and view.cursor.shows == CHAPTER:
         headline = _describe_aside(view, chapter) or _describe_chapter(view, chapter, words)
     elif chapter is not None and chapter.kind == ENDING and chapter.end == view.cursor.event:

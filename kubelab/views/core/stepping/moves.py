@@ -4,7 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.explain.actions import has_actions, is_direct_etcd_write, is_user_action
+from kubelab.explain.actions import (
+    get_action_log,
+    has_actions,
+    is_direct_etcd_write,
+    is_user_action,
+)
 from kubelab.explain.chapter import ENDING, STATE, STEP, WAIT, Chapter
 from kubelab.explain.story import get_story
 from kubelab.views.core.arguments import Misuse, require_integer
@@ -58,9 +63,21 @@ def go_back(view: View) -> Arrival | None:
 def find_beginning(view: View, start: int) -> Arrival | None:
     """Return the first step of what the user did after an event."""
     if view.by != BY_CHAPTER:
-        stop = by_stop.find_next(view, start) if has_actions(view.cluster, start) else None
+        stop = _find_own_stop(view, start) if has_actions(view.cluster, start) else None
         return Arrival(cursors.at_first_part(view, stop)) if stop else None
     return by_story.arrive_at_action(view, start) if view.player.stepper.tells_story else None
+
+
+def _find_own_stop(view: View, start: int) -> int | None:
+    """Return a command's first stop. Those of an earlier change can come before it."""
+    trace, effects = view.cluster.trace, get_action_log(view.cluster).effects
+    first = stop = by_stop.find_next(view, start)
+    while stop:
+        root = trace[trace.get_root_cause_id(stop) - 1]
+        if stop in effects or (root.id > start and root.actor == "you"):
+            return stop
+        stop = by_stop.find_next(view, stop)
+    return first
 
 
 def is_over(view: View) -> bool:

@@ -147,9 +147,9 @@ class Player:
             self.go_to_present()
             if verdict.cursor:
                 position.move(verdict.cursor, is_news=True)
-            position.verdict = verdict.caption and (position.cursor.event, verdict.caption)
+            position.caption = verdict.caption and (position.cursor.event, verdict.caption)
             self.show_subject()
-            if self.stepper.is_bystander and self.stepper.shows_stage:
+            if self.stepper.shows_stage and self.view.cursor.focus < verdict.request:
                 # An earlier decision or lookup would take the headline.
                 chapter = position.find_chapter_cursor()._replace(focus=0)
                 self.arrival = Arrival(chapter, self.shared)

@@ -45,7 +45,7 @@ class Position:
         present: The event that stands for the present until the trace grows.
         furthest: The furthest cursor that the user has seen, if chapters beyond it are hidden.
         is_stepping: Whether the user has moved here, rather than been brought here by a command.
-        verdict: The event at which a typed request is shown, and how the request went.
+        caption: An event, and what a typed line has led to there, if no chapter says so.
     """
 
     def __init__(self, cluster: ClusterLike) -> None:
@@ -67,7 +67,7 @@ class Position:
         self.cursor = Cursor(self.size, 0, shows=STATE, ns=self.cluster.world.now)
         self.is_past = self.is_stepping = False
         self.furthest: Cursor | None = None
-        self.verdict: tuple[int, Caption] | None = None
+        self.caption: tuple[int, Caption] | None = None
 
     def move(self, cursor: Cursor, *, is_news: bool = False) -> None:
         """Go to a cursor. With `is_news`, it becomes the present, even if the cluster is ahead."""

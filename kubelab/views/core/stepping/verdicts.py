@@ -24,6 +24,8 @@ FORWARDED = "kubectl port-forward carries it through the API server and the kube
 class Verdict(NamedTuple):
     """The chapter to show, or None for the present, and the words that replace its own."""
 
+    # The event in which the request began.
+    request: int
     cursor: Cursor | None
     caption: Caption | None
 
@@ -33,13 +35,14 @@ def find_verdict(cluster: ClusterLike, start: int) -> Verdict | None:
     request, size = get_action_log(cluster).last_request, len(cluster.trace)
     if request is None or request.id <= start:
         caption = _describe_forwarded_request(cluster, start)
-        return caption and Verdict(None, caption)
+        return caption and Verdict(size, None, caption)
     if not _is_purpose(cluster, request, start):
         return None
     story = get_story(cluster, size)
     chapters = story.list_chapters(cluster)
     if chapters and is_verdict(chapters[-1]):
-        return Verdict(build_chapter_cursor(cluster, story, chapters, len(chapters) - 1), None)
+        ending = build_chapter_cursor(cluster, story, chapters, len(chapters) - 1)
+        return Verdict(request.id, ending, None)
     # The ending is about something else, or is still to come, as during a rollout.
     answers = [
         index
@@ -47,7 +50,7 @@ def find_verdict(cluster: ClusterLike, start: int) -> Verdict | None:
         if any(one.kind in ANSWER_KINDS and one.event > request.id for one in chapter.milestones)
     ]
     cursor = build_chapter_cursor(cluster, story, chapters, answers[-1]) if answers else None
-    return Verdict(cursor, describe_request(cluster, request, size))
+    return Verdict(request.id, cursor, describe_request(cluster, request, size))
 
 
 def is_verdict(chapter: Chapter) -> bool:

@@ -102,7 +102,8 @@ class Story:
         trace = cluster.trace
         if not (self.seen or self._action or cluster.world.is_reopened):
             # Before the first action, a booting cluster does nothing that a chapter would tell.
-            self.seen = min(find_event_at(trace, self.reader.boot_ends_ns - 1, 0), end)
+            booted = find_event_at(trace, self.reader.boot_ends_ns - 1, 0)
+            self.seen = min(max(booted, cluster.history.created_at), end)
             self.newest = trace[self.seen - 1] if self.seen else None
         changes: dict[int, list[HoldChange]] = {}
         for change in list_hold_changes(cluster, self.seen, end) if self.seen < end else ():

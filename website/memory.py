@@ -28,7 +28,7 @@ def interpreter(site: Path) -> None:
     lock(site / "pyodide/pyodide-lock.json", {})
     decoder = downloads.package("npm", "zstddec@0.3.4") / "node_modules/zstddec/dist/zstddec.mjs"
     shutil.copy(decoder, site)
-    for name in ("start.mjs", "keep.js", "logo.svg"):
+    for name in ("start.mjs", "unpack.mjs", "keep.js", "logo.svg"):
         shutil.copy(HERE / "web" / name, site)
 
 

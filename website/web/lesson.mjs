@@ -1,7 +1,7 @@
 // A lesson's task and report, and the marks on the list of lessons.
 import { hasUnsavedWork, readEntries } from "./answers.mjs";
 import { keepPlace, mountView, places } from "./figure.mjs";
-import { hasPython, LiveOffer } from "./offer.mjs";
+import { hasPython, LiveOffer, startCachedPython } from "./offer.mjs";
 
 const SCROLL_PAUSE_MS = 100;
 const lessonBlocks = [...document.querySelectorAll(".lesson main > *")];
@@ -87,6 +87,7 @@ export function startLesson() {
   addEventListener("hashchange", () => history.replaceState(places, ""));
   const openReport = offerReport(document.getElementById("your-work"));
   for (const box of document.querySelectorAll("aside.task")) offerTask(box, openReport);
+  startCachedPython();
 }
 
 export function markLessons() {

@@ -11,6 +11,7 @@ import { element } from "./dom.mjs";
 
 const OFFER_MARGIN_PX = 8;
 const NO_PYTHON = "Python could not be downloaded, or this browser cannot run it.";
+const PYTHON_FILES = ["playground.zst", "data.zip", "pyodide/pyodide.asm.wasm"];
 const locateFile = (name) => new URL(name, import.meta.url);
 const progressListeners = new Set();
 let pythonStart = null,
@@ -50,6 +51,16 @@ function connectPython() {
     throw new Error(NO_PYTHON);
   });
   return pythonStart;
+}
+
+// Start Python before the reader needs it, but only if the service worker has all of it.
+export async function startCachedPython() {
+  try {
+    const cached = await Promise.all(PYTHON_FILES.map((name) => caches.match(locateFile(name))));
+    if (navigator.serviceWorker.controller && cached.every(Boolean)) await connectPython();
+  } catch {
+    /* Going live tries again, and reports what is wrong. */
+  }
 }
 
 // If Python is running, a new answer joins the stored work at once.

@@ -2,7 +2,6 @@
 // restores them (in the browser).
 import create from "./pyodide/pyodide.asm.mjs";
 import { loadPyodide } from "./pyodide/pyodide.mjs";
-import { ZSTDDecoder } from "./zstddec.mjs";
 
 const PAGE = 65536;
 const home = new URL("./pyodide/", import.meta.url);
@@ -26,9 +25,23 @@ export async function bytes(name, onProgress) {
 }
 
 export async function unpacked(name, onProgress) {
-  const decoder = new ZSTDDecoder();
-  const [packed] = await Promise.all([bytes(name, onProgress), decoder.init()]);
-  return decoder.decode(packed);
+  const worker = new Worker(new URL("./unpack.mjs", import.meta.url), { type: "module" });
+  const reply = new Promise((resolve) => {
+    worker.onmessage = ({ data }) => resolve(data);
+    worker.onerror = (event) => {
+      event.preventDefault();
+      resolve({ error: event.message || "the decoder cannot be loaded" });
+    };
+  });
+  try {
+    const packed = await bytes(name, onProgress);
+    worker.postMessage(packed, [packed.buffer]);
+    const { result, error } = await reply;
+    if (error) throw new Error(`${name}: ${error}`);
+    return result;
+  } finally {
+    worker.terminate();
+  }
 }
 
 // Call `first` with the initial WebAssembly memory, before any code has run.
@@ -88,9 +101,10 @@ export async function recording(more) {
   };
 }
 
+// This empties `snapshot`, because Pyodide would keep it for as long as Python runs.
 export async function restored(snapshot, more) {
   let api;
-  return plain({
+  const python = await plain({
     ...more,
     _loadSnapshot: snapshot,
     _snapshotDeserializer: (names) => at(api.public_api, names),
@@ -100,4 +114,6 @@ export async function restored(snapshot, more) {
       memory.grow(Math.max(0, Math.ceil((snapshot.length - memory.buffer.byteLength) / PAGE)));
     }),
   });
+  snapshot.buffer.transfer?.(0);
+  return python;
 }

@@ -1,9 +1,10 @@
-"""Compare how quickly two builds of the website appear, in one run of a headless Chromium.
+"""Compare how quickly two builds of the website appear, and the memory of their live tabs.
 
     python -m tests.project.bench.site_startup BASELINE_FOLDER NEW_FOLDER [--rounds N] [--mbit N]
 
 Each round visits both builds with an empty cache, in alternating order. The times are medians of
-wall time, so only their ratio is meaningful. The exit status is 1 if a ratio exceeds `MAX_RATIO`.
+wall time, so only their ratio is meaningful. The memory is what the tab's process shares with no
+other, which only Linux reports. The exit status is 1 if a ratio exceeds `MAX_RATIO`.
 """
 
 from __future__ import annotations
@@ -19,6 +20,10 @@ import threading
 import time
 from collections import defaultdict
 from pathlib import Path
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from playwright.sync_api import Browser
 
 MAX_RATIO = 1.25
 # Each page's address, and the moments that are measured on it.
@@ -26,6 +31,7 @@ PAGES = {
     "front page": ("", ["first picture"]),
     "playground": ("play/", ["first picture", "live cluster"]),
 }
+LESSON = "lessons/kubelet/"
 CHUNK_BYTES = 65_536
 # Record the first frame that has a picture, and the moment at which the cluster is live.
 OBSERVE = """
@@ -86,6 +92,26 @@ def serve(folder: Path) -> str:
     return f"http://127.0.0.1:{server.server_port}/"
 
 
+def measure_live_lesson(browser: Browser, url: str) -> float:
+    """Start a lesson's task, and return the private memory of its tab in megabytes."""
+    with browser.new_context() as context:
+        context.set_default_timeout(300_000)
+        page = context.new_page()
+        page.goto(url + LESSON)
+        for label in ("Start the task", "Go live"):
+            page.get_by_role("button", name=label).click()
+        page.wait_for_selector(".task.live .kl:not([aria-busy])")
+        page.wait_for_timeout(2000)
+        processes = browser.new_browser_cdp_session().send("SystemInfo.getProcessInfo")
+        tabs = [one["id"] for one in processes["processInfo"] if one["type"] == "renderer"]
+        return max(map(read_private_megabytes, tabs))
+
+
+def read_private_megabytes(pid: int) -> float:
+    rows = Path(f"/proc/{pid}/smaps_rollup").read_text("ascii").splitlines()
+    return sum(int(row.split()[1]) for row in rows if row.startswith("Private_")) * 1024 / 1e6
+
+
 def main() -> int:
     from playwright.sync_api import sync_playwright
 
@@ -104,8 +130,12 @@ def main() -> int:
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=chromium, args=["--disable-gpu"])
         for number in range(options.rounds):
+            builds = (0, 1) if number % 2 else (1, 0)
+            for build in builds if sys.platform == "linux" else ():
+                megabytes = measure_live_lesson(browser, urls[build])
+                samples["live lesson", "private memory", "MB"][build].append(megabytes)
             for name, (path, moments) in PAGES.items():
-                for build in (0, 1) if number % 2 else (1, 0):
+                for build in builds:
                     with browser.new_context() as context:
                         page = context.new_page()
                         page.add_init_script(OBSERVE)
@@ -113,13 +143,15 @@ def main() -> int:
                         for moment in moments:
                             is_done = f"window.times?.['{moment}']"
                             page.wait_for_function(is_done, timeout=300_000, polling=200)
-                            samples[name, moment][build].append(page.evaluate("times")[moment])
+                            times = page.evaluate("times")
+                            samples[name, moment, "ms"][build].append(times[moment])
         browser.close()
     ratios = []
-    for (name, moment), times in samples.items():
-        before, after = map(statistics.median, times)
+    for (name, moment, unit), values in samples.items():
+        before, after = map(statistics.median, values)
         ratios.append(after / before)
-        sys.stdout.write(f"{name}, {moment}: {before:.0f} ms, {after:.0f} ms, {ratios[-1]:.2f}x\n")
+        figures = f"{before:.0f} {unit}, {after:.0f} {unit}, {ratios[-1]:.2f}x"
+        sys.stdout.write(f"{name}, {moment}: {figures}\n")
     return int(max(ratios) > MAX_RATIO)
 
 

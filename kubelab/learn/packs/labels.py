@@ -114,6 +114,7 @@ DEFAULT_LABELS = {
     "check_again": "Check again",
     "check_outdated": "These results are from before your last change.",
     "edit_files": "Edit files",
+    "back_to_task": "Back to the task",
     "leave_fork": "Leave the fork",
     "step_through": "Step through it",
     "whole_workbench": "Open the workbench",

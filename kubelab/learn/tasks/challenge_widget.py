@@ -37,7 +37,7 @@ PAGE_LABELS = (
     "check", "check_again", "check_outdated", "test", "hint", "again", "files", "your_answer",
     "more", "edit_files", "step_through", "whole_workbench", "new_file", "file_name", "create_file",
     "no_files", "file_saved", "file_unsaved", "file_unapplied", "apply", "leave_fork",
-    "typing_in_fork",
+    "typing_in_fork", "back_to_task",
 )  # fmt: skip
 
 

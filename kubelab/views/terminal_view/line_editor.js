@@ -75,8 +75,15 @@ export class LineEditor {
   }
 
   print(text, className = "") {
-    const { parent, output } = this;
+    const { parent } = this;
     const wasAtEnd = parent.scrollHeight - parent.scrollTop - parent.clientHeight < 40;
+    this.append(text, className);
+    if (wasAtEnd) this.scrollToEnd();
+  }
+
+  // Unlike `print`, this does not make the page measure itself.
+  append(text, className) {
+    const { output } = this;
     for (const [at, part] of text.slice(-MAX_SCREEN_LENGTH).split(ECHOED_PROMPT).entries()) {
       if (!part) continue;
       const span = output.appendChild(document.createElement("span"));
@@ -86,7 +93,6 @@ export class LineEditor {
     while (this.length > 2 * MAX_SCREEN_LENGTH) {
       this.length -= output.removeChild(output.firstChild).textContent.length;
     }
-    if (wasAtEnd) this.scrollToEnd();
   }
 
   scrollToEnd() {

@@ -18,6 +18,8 @@ from tests.project.site.conftest import (
     serve,
 )
 from tests.project.site.test_gallery import load
+from tests.views.browser.bench import Bench
+from tests.views.browser.still_frame import fail_check, print_outputs, reach_verdict
 
 pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
 
@@ -182,6 +184,39 @@ def test_a_lesson_is_finished_on_its_page_with_a_reload_and_a_second_tab(visit):
     page.evaluate(BLOCK_LOCAL_STORAGE)
     page.evaluate(SHOW_REPORT)
     page.get_by_role("button", name="Restore this copy").wait_for()
+
+
+@pytest.mark.parametrize("viewport", [LAPTOP, PHONE], ids=["laptop", "phone"])
+def test_the_frame_stands_still_on_a_lessons_page(visit, viewport):
+    visitor = visit(viewport=viewport, reduced_motion="reduce")
+    page = visitor.page
+    page.goto(f"{visitor.served}lessons/kubelet/#kubelet/no-secret")
+    player = page.locator(".player:target")
+    player.get_by_role("button", name="Skip", exact=True).click()
+    go_live(player, player.locator("figcaption a"))
+    player.locator(".kl").evaluate("root => root.scrollIntoView()")
+    reach_verdict(player.locator(".kl"))
+    task = start_task(page).locator(".kl")
+    task.locator(".kl-drawing g[data-key]").first.wait_for(state="attached")
+    Bench(task).wait()
+    fail_check(task)
+    print_outputs(task, ".kl-task-text", ".kl-goals li")
+
+
+def test_python_starts_while_the_reader_reads_only_if_it_is_cached(visit):
+    visitor = visit(viewport=LAPTOP)
+    page = visitor.page
+    page.goto(f"{visitor.served}lessons/tour/", wait_until="networkidle")
+    assert not page.workers and not [url for url in visitor.asked if "pyodide" in url]
+    start_task(page)
+    wait_for_cache(page)
+    Files.sent.clear()
+    with page.expect_worker():
+        page.goto(f"{visitor.served}lessons/etcd/")
+    assert not page.locator(".offer").count()
+    start_task(page)
+    assert len(page.workers) == 1
+    assert not [one for one in Files.sent if one.suffix in (".zst", ".zip", ".wasm", ".mjs")]
 
 
 def test_a_reload_and_the_back_button_return_to_the_readers_place(visit):

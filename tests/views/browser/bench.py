@@ -14,7 +14,8 @@ NEXT_KEY = """target => {
   if (active.closest(".kl-open-menu")) return target.closest(".kl-open-menu") ? "Tab" : "Escape";
   if (active.matches(".ke-text") && active.toggleAttribute("data-escaped")) return "Escape";
   const isAhead = active.compareDocumentPosition(target) & Node.DOCUMENT_POSITION_FOLLOWING;
-  if ([active, target].every(one => one.matches("g[data-name]")))
+  if ([active, target].every(one => one.matches("g[data-name]"))
+    || [active, target].every(one => one.closest(".kl-track")))
     return isAhead ? "ArrowDown" : "ArrowUp";
   return isAhead ? "Tab" : "Shift+Tab";
 }"""

@@ -23,7 +23,7 @@ from kubelab.views.core.widgets.widget import LiveView
 from tests.views.browser.lab import FLAGS, Lab
 
 # The width and height of the window. A view on a phone may be taller than the screen.
-SCREENS = {"cell": (830, 560), "phone": (360, 740), "projector": (1280, 720), "wide": (1240, 720)}
+SCREENS = {"cell": (830, 590), "phone": (360, 740), "projector": (1280, 720), "wide": (1240, 720)}
 # All of the notebook that JupyterLab shows in a window of 1280 by 720.
 SCREENS["bench"] = (830, 590)
 BROWSERS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
@@ -54,7 +54,7 @@ window.mount = async id => {
 LAYOUT_PROBLEMS = """(root, {minSize, maxHeight}) => {
   const problems = [];
   const frame = root.getBoundingClientRect();
-  // Details that the user has opened follow the track, where they cover nothing.
+  // Details that the user has opened follow the frame, where they cover nothing.
   const details = root.querySelector(".kl-facts-box");
   if (maxHeight && frame.height - (details?.offsetHeight ?? 0) > maxHeight + 0.5)
     problems.push(`the view is ${Math.round(frame.height)} px high, but only ${maxHeight} px fit`);

@@ -21,7 +21,8 @@ def test_the_track_goes_to_a_chapter_and_opens_it(stage):
     view = step_until(begin("rollout"))
     assert stage.show(view).layout_problems() == []
     assert stage.root.locator(".kl-track button").count() == len(view.chapters)
-    stage.press(f"Chapter 5: {view.chapters[4].title}")
+    stage.root.get_by_role("button", name=f"Chapter 5: {view.chapters[4].title}").click()
+    stage.wait()
     assert view.chapters[4].title in stage.root.locator(".kl-what").inner_text()
     stage.root.press("c")
     stage.root.locator(".kl-status", has_text="step 1 of").wait_for(timeout=20_000)

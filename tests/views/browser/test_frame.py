@@ -15,7 +15,7 @@ from tests.views.stories import build_cluster
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
 TABS = ("map", "scheduler", "etcd", "dns", "node")
-MAX_HEIGHT, MAX_CONTROLS = 560, 20
+MAX_HEIGHT, MAX_CONTROLS = 590, 20
 MAX_MENU_ENTRIES = 14
 MENU_ENTRIES = ".kl-own > .kl-entries > *, .kl-menu > :is(details, button)"
 SHOP = ("frontend", "cart", "checkout", "product-catalog", "recommendations", "payment", "email")

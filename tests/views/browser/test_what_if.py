@@ -8,8 +8,6 @@ from tests.views.browser.bench import Bench
 
 pytestmark = pytest.mark.browser
 
-HEIGHT_WITHOUT_RESULT = "root => root.offsetHeight - root.querySelector('.kl-result').offsetHeight"
-
 
 @pytest.mark.parametrize(
     "keyboard", mark_others([False, True], "sweep", keep=1), ids=["mouse", "keyboard"]
@@ -21,8 +19,7 @@ def test_one_click_leads_to_a_prediction_a_story_and_a_verdict(stage, keyboard):
 
     def press(label):
         bench.press(label)
-        # Only the evidence and the verdict may add to the height.
-        heights.add(stage.root.evaluate(HEIGHT_WITHOUT_RESULT))
+        heights.add(stage.root.bounding_box()["height"])
 
     assert stage.root.locator("[data-question]").count() == 18
     press("What if a pod fits on no node?")
@@ -46,4 +43,4 @@ def test_one_click_leads_to_a_prediction_a_story_and_a_verdict(stage, keyboard):
     assert len(c.trace) == events
     press("Deploy a web app")
     assert "You create Deployment web" in bench.sentence
-    assert max(heights) <= 560
+    assert len(heights) == 1

@@ -93,6 +93,7 @@ def _type(live: LiveView, content: Content) -> None:
     journal = get_journal(view.cluster)
     missed_downloads = _count_missed_downloads(journal)
     kind, text = str(content.get("kind")), None if text is None else str(text)
+    story_start = find_latest_start(view.cluster)
     with _clearing_selection(view):
         has_note = dispatch.type_input(view, kind, text, in_notebook=live.in_notebook)
     # A command that never reaches the cluster leaves the open output in place.
@@ -104,6 +105,7 @@ def _type(live: LiveView, content: Content) -> None:
     output = journal.last_output.strip()
     is_long = has_note or "\n" in output or len(journal.last_command + output) > LINE_LENGTH
     live.reply["has_output"] = bool(output)
+    live.reply["is_change"] = find_latest_start(view.cluster) != story_start
     if is_long or has_effect:
         live.reply["shows_output"] = is_long
 

@@ -2,16 +2,17 @@
 
 import { LineEditor } from "../../terminal_view/line_editor.js";
 import { button, listen, make } from "./dom.js";
+import { isTableRow } from "./markup.js";
 import { isNotebookKey } from "./notebook_keys.js";
 
-const MARKED_ROWS = 20;
-const FIXED_ROWS = 5;
-
-export function createConsole(send, onResize) {
+// `dock` has the room in which the output opens.
+export function createConsole(send, dock) {
   const screen = make("div");
   let onCompleted = null,
     state = null,
     hint = "",
+    latestStart = null,
+    isCut = false,
     wasAnswered = false;
   const editor = new LineEditor(screen, {
     send: (kind, text) => send({ command: "type", kind, text }),
@@ -27,33 +28,44 @@ export function createConsole(send, onResize) {
   editor.input.after(overlay);
   editor.input.placeholder = " ";
   editor.output.tabIndex = 0;
-  const opener = button("", () => collapse() || expand(), { class: "kl-text-link kl-show-output" });
+  const opener = button("", () => (isOpen() && !isCut ? collapse() : expand()), {
+    class: "kl-text-link kl-show-output",
+  });
   const box = make("div", { class: "kl-console", hidden: "" }, screen, opener);
   listen(screen, "keydown", (event) => {
-    if (event.key === "Escape" ? collapse() : !isNotebookKey(event)) event.stopPropagation();
+    if (event.key === "Escape" ? dock.putAway() : !isNotebookKey(event)) event.stopPropagation();
   });
   const isOpen = () => box.hasAttribute("data-open");
   // Beside a task's files, the last rows are always in sight, and only typing opens more.
-  const hasFixedRows = () => box.matches("[data-layout=files] > *");
+  const hasFixedRows = () => box.matches("[data-layout=files] *");
   const scrollToEnd = () => editor.output.scrollTo(0, editor.output.scrollHeight);
   // Returns false if the output was not open.
   function collapse() {
     if (!isOpen()) return false;
     box.removeAttribute("data-open");
-    paint();
     const active = document.activeElement;
+    dock.setRaised(false);
     if (active === editor.output || (active === opener && opener.hidden)) editor.focus();
-    onResize();
-    scrollToEnd();
     return true;
   }
-  function expand() {
+  function expand(mayCover = true) {
     box.setAttribute("data-open", "");
-    paint();
-    onResize();
+    dock.setRaised(mayCover);
     scrollToEnd();
-    if (box.closest(".kl").contains(document.activeElement))
-      box.scrollIntoView({ block: "nearest" });
+  }
+  // Ask for the height of the latest output. Earlier ones are above it.
+  function fit(isRaised) {
+    const { output } = editor;
+    const wasAtEnd = output.scrollHeight - output.scrollTop - output.clientHeight < 2;
+    const [first, last] = [latestStart, output.lastChild].map((one) =>
+      one?.getBoundingClientRect(),
+    );
+    const needed = first ? Math.ceil(last.bottom - first.top) : 0;
+    const scrollBar = output.offsetHeight - output.clientHeight;
+    box.style.setProperty("--needed", `${needed + scrollBar}px`);
+    isCut = !isRaised && needed > output.clientHeight + 2;
+    paint();
+    if (wasAtEnd || !isRaised) scrollToEnd();
   }
   function resume() {
     editor.input.disabled = false;
@@ -62,12 +74,13 @@ export function createConsole(send, onResize) {
   function paint() {
     if (!state) return;
     // One line of a longer output would mislead, unless it is the error.
-    const isLong = state.lines > (hasFixedRows() ? FIXED_ROWS : 1) && !state.preview;
-    opener.hidden = !isOpen() && !isLong;
+    const isLong = state.lines > 1 && !state.preview;
+    const isShown = isOpen() || hasFixedRows();
+    opener.hidden = !isOpen() && !(isShown ? isCut : isLong);
     const closing = hasFixedRows() ? "Show less" : "Hide output";
-    opener.textContent = isOpen() ? closing : `Show ${state.lines} lines`;
-    box.style.setProperty("--lines", state.lines);
-    note.hidden = isLong && !hint && !state.error;
+    const opening = state.lines > 1 ? `Show ${state.lines} lines` : "Show all";
+    opener.textContent = isOpen() && !isCut ? closing : opening;
+    note.hidden = (isLong || isOpen()) && !hint && !state.preview && !state.error;
     const [text, remark] = hint
       ? [hint, "will run"]
       : state.preview
@@ -102,29 +115,38 @@ export function createConsole(send, onResize) {
     hint = text ?? "";
     paint();
   }
-  // Only the last rows are marked, because each part that is printed makes the page measure itself.
   function printScreen(text) {
-    const errors = state?.error ? state.error.split("\n") : [];
+    const errors = new Set(state?.error ? state.error.split("\n") : []);
     const rows = text.match(/[^\n]*\n|[^\n]+/g) ?? [];
+    const start = Math.max(rows.length - (state?.lines ?? 0), 0);
+    const classify = (row) => {
+      if (errors.has(row)) return "kl-command-error";
+      return isTableRow(row) ? "kl-table-row" : "";
+    };
+    const printRows = (part) => {
+      for (const row of part) editor.append(row, classify(row.replace("\n", "")));
+    };
     editor.clear();
-    editor.print(rows.slice(0, -MARKED_ROWS).join(""));
-    for (const row of rows.slice(-MARKED_ROWS)) {
-      const className = row.startsWith("kubelab: ") ? "kl-command-remark" : "";
-      editor.print(row, errors.includes(row.replace("\n", "")) ? "kl-command-error" : className);
-    }
+    printRows(rows.slice(0, start));
+    const before = editor.output.lastChild;
+    printRows(rows.slice(start));
+    latestStart = before ? before.nextSibling : editor.output.firstChild;
   }
   function receive(message) {
     if (message.screen !== undefined) {
       printScreen(message.screen);
+      dock.fit();
       scrollToEnd();
       if (state?.command) editor.remember(state.command);
     }
-    // A preview's command takes up the row, so even a short output has to open.
+    // After a change, the picture matters more than the output.
+    const mayCover = !message.is_change;
     if (hasFixedRows()) {
-      const needsRoom = state.lines > FIXED_ROWS && box.contains(document.activeElement);
-      if (message.has_output !== undefined) (needsRoom ? expand : collapse)();
-    } else if (message.has_output && state?.preview) expand();
-    else if (message.shows_output !== undefined) (message.shows_output ? expand : collapse)();
+      if (message.has_output !== undefined) collapse();
+      if (message.has_output && mayCover && isCut && box.contains(document.activeElement)) expand();
+    } else if (message.has_output && (state?.preview || (isOpen() && mayCover))) expand();
+    else if (message.shows_output) expand(mayCover);
+    else if (message.shows_output === false || message.is_change) collapse();
     if (message.completion) onCompleted?.(message.completion);
   }
   // The editor's own handlers would keep a closed view alive.
@@ -132,5 +154,6 @@ export function createConsole(send, onResize) {
     screen.onclick = editor.input.oninput = editor.input.onpaste = editor.input.onkeydown = null;
   }
   const propose = (command) => editor.propose(command);
-  return { box, propose, show, setHint, receive, expand, collapse, scrollToEnd, resume, close };
+  const output = { isOpen, expand, collapse, fit };
+  return { box, output, propose, show, setHint, receive, resume, close };
 }

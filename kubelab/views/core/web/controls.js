@@ -40,7 +40,7 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
   const menus = createMenuBox(root);
   const form = createForm();
   const refusal = createRefusal(root, send);
-  const commandLine = createConsole(send, sizing.scale);
+  const commandLine = createConsole(send, parts.dock);
   const panel = createEditorPanel(root, connection, onPanelToggled, launch);
   function onPanelToggled() {
     parts.task?.showPanel(!panel.box.hidden);
@@ -158,7 +158,7 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
     const apply = formatApply(getTaskFileName(path), folder);
     const actions = { "Save and close": () => finish(true) };
     if (apply) actions["Save and apply"] = () => panel.ifValid(() => finish(true, apply));
-    commandLine.collapse();
+    commandLine.output.collapse();
     const onCancel = () => finish(false);
     panel.open({ name: "file", title, path, text, taskKey, onCancel }, actions);
   }
@@ -178,7 +178,7 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
     const taskKey = latest.console?.task_key;
     const path = item ? `${item.kind}/${item.name}.yaml` : "manifest.yaml";
     const file = { name: spec.name, title: label, path, text: value, taskKey };
-    commandLine.collapse();
+    commandLine.output.collapse();
     panel.open({ ...file, isObject: Boolean(item), onCancel }, { Apply: submit });
   }
   function showCell(code) {
@@ -243,10 +243,8 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
     editor: panel.box,
     settleEditor: panel.settle,
     onKernelLost: () => panel.editor.warn(),
-    showOutput: commandLine.expand,
+    output: commandLine.output,
     propose: commandLine.propose,
-    scrollOutput: commandLine.scrollToEnd,
-    hideOutput: commandLine.collapse,
     refusal,
     show,
     receive,

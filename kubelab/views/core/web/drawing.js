@@ -11,6 +11,13 @@ const GROUND = 0,
   LINES = 1,
   THINGS = 2;
 
+// A user who controls the page by voice says what is written on a piece, so its name includes that.
+function nameButton(group, { label, kind, name, state }) {
+  const description = label || [kind, name, state].filter(Boolean).join(" ");
+  const written = [...group.querySelectorAll("text")].map((one) => one.textContent).join(" ");
+  return description.includes(written) ? description : `${description} (${written})`;
+}
+
 // Always set attributes in the same order, so that the same picture produces the same markup.
 function dress(group, piece) {
   const tab = group.getAttribute("tabindex") ?? "-1";
@@ -23,8 +30,7 @@ function dress(group, piece) {
   if (piece.ring) group.dataset.changed = "true";
   if (piece.name) {
     group.setAttribute("role", "button");
-    const label = piece.label || [piece.kind, piece.name, piece.state].filter(Boolean).join(" ");
-    group.setAttribute("aria-label", label);
+    group.setAttribute("aria-label", nameButton(group, piece));
     group.setAttribute("tabindex", tab);
   }
 }

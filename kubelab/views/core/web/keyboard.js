@@ -43,7 +43,7 @@ export function watchKeys({ root, parts, open, send, toggle }, signal) {
         root.focus({ preventScroll: true });
         return;
       }
-      if (parts.controls.hideOutput()) return;
+      if (parts.task?.putAway() || parts.dock.putAway()) return;
       root.blur();
       document.activeElement?.blur?.();
     },

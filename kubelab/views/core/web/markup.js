@@ -22,3 +22,6 @@ export function renderTask(text) {
   const join = (match) => (match[0] === "`" ? match : " ");
   return renderInlineCode(text.replace(/```.*?```\n?|(?<=\S)\n *(?![\s*-]|\d+\. |```)/gs, join));
 }
+
+// A wide table scrolls, so that its columns line up. A line that ends in a message is wrapped.
+export const isTableRow = (line) => /\S {3,}\S+( \S+)?$/.test(line.trimEnd());

@@ -1,7 +1,7 @@
 // What if…: the start screen, the list of all questions, and a question's options and verdict.
 
 import { button, make, put } from "./dom.js";
-import { renderInlineCode } from "./markup.js";
+import { isTableRow, renderInlineCode } from "./markup.js";
 
 const START_GROUPS = 6,
   START_QUESTIONS = 3;
@@ -9,8 +9,6 @@ const HEADLINES = {
   start: ["What would you like to find out?", "Pick a question, or add an app of your own."],
   all: ["What if…", "Each question runs on a cluster of its own, so yours does not change."],
 };
-// A wide table scrolls, so that its columns line up. A line that ends in a message is wrapped.
-const TABLE_ROW = /\S {3,}\S+( \S+)? *$/;
 const link = (text, act) => button(text, act, { class: "kl-text-link" });
 
 // The start screen and the list take the place of the picture and the track.
@@ -104,7 +102,7 @@ function splitQuestion(text) {
   return [sentences.slice(0, -1).join(" "), sentences.at(-1)].map((part) => [[part, ""]]);
 }
 
-// The options follow the question, above the picture. The evidence and the verdict follow the track.
+// The options follow the question, above the picture. The verdict and its evidence are in the dock.
 export function createExperiment(root, send) {
   const group = (name, label, shows) =>
     make("div", {
@@ -117,7 +115,7 @@ export function createExperiment(root, send) {
   const box = group("kl-experiment", "Your prediction", "options");
   const evidence = group("kl-evidence", "Evidence");
   const verdict = group("kl-verdict", "Verdict", "verdict");
-  const result = make("div", { class: "kl-result", role: "status" }, evidence, verdict);
+  const result = make("div", { class: "kl-result", role: "status" }, verdict, evidence);
   evidence.tabIndex = 0;
   let drawn = "";
   const guess = (value) => () => send({ command: "guess", value });
@@ -130,11 +128,11 @@ export function createExperiment(root, send) {
   function buildEvidence({ command, output }) {
     const lines = (output.trimEnd() || "(no output)").split("\n");
     const rows = lines.map((line) =>
-      make("span", { class: TABLE_ROW.test(line) && "kl-table-row", text: `${line}\n` }),
+      make("span", { class: isTableRow(line) && "kl-table-row", text: `${line}\n` }),
     );
     return make("pre", {}, make("b", { text: `$ ${command}\n` }), ...rows);
   }
-  function buildVerdict({ answer, choice, because, conclusion, suggestion, no_verdict: reason }) {
+  function buildVerdict({ answer, choice, because, suggestion, no_verdict: reason }) {
     const paragraph = (name, text, ...first) =>
       make("p", { class: name }, ...first, ...renderInlineCode(text));
     const next =
@@ -143,11 +141,7 @@ export function createExperiment(root, send) {
     const lead = choice === answer ? "✓ You were right: " : "The answer: ";
     const title = make("b", { text: lead + answer, "data-right": String(choice === answer) });
     const mistake = choice && choice !== answer ? `You chose “${choice}” ` : "";
-    return [
-      paragraph("kl-answer", `${because} `, title, " ", mistake),
-      conclusion && paragraph("kl-conclusion", conclusion),
-      next,
-    ].filter(Boolean);
+    return [paragraph("kl-answer", `${because} `, title, " ", mistake), next].filter(Boolean);
   }
   function fill(part, children) {
     put(part, ...children);
@@ -168,5 +162,6 @@ export function createExperiment(root, send) {
     drawn = key;
     return isAsking ? { ...head, headline: splitQuestion(head.sentence.text) } : head;
   }
-  return { box, result, verdict, show };
+  const hasAnswer = () => Boolean(verdict.querySelector(".kl-answer"));
+  return { box, result, evidence, hasAnswer, show };
 }

@@ -2,8 +2,7 @@
 
 // JupyterLab keeps following the next cell while the output grows, so one scroll is not enough.
 const DELAYS_MS = [0, 150, 400, 900];
-const FIRST_PART =
-  "[data-layout=bench] > .kl-task-body, [data-layout=files] > .kl-task-bar, .kl-headline";
+const FIRST_PART = ".kl-task-bar, .kl-headline";
 // A highlighted piece outweighs this many that have only changed. Each keeps this far from an edge.
 const MAIN_WEIGHT = 4,
   MARGIN_PX = 6;
@@ -40,23 +39,6 @@ export function revealView(root, model) {
       cell.querySelector(FIRST_PART)?.scrollIntoView({ block: "nearest" });
       if (delay === DELAYS_MS.at(-1)) watch.abort();
     }, delay);
-}
-
-// Output that has opened below the track may have scrolled the headline away.
-export function revealHeadline(root, { headline }) {
-  const step = root.querySelector(".kl-main");
-  if (!root.contains(document.activeElement) || !step.offsetHeight) return;
-  for (const part of [headline, step]) part.scrollIntoView({ block: "nearest" });
-}
-
-export const findAnswerEnd = (result) =>
-  [...result.querySelectorAll("p:not(.kl-suggestion)")].at(-1) ?? result;
-
-// Scroll to a verdict that the user has just reached, and keep as much as fits from the headline on.
-export function revealResult(root, result, headline) {
-  if (!result.offsetHeight || !root.contains(document.activeElement)) return;
-  for (const part of [result, headline, findAnswerEnd(result)])
-    part.scrollIntoView({ block: "nearest" });
 }
 
 // Scroll a tall picture to where most of a step is: its subject, its actor and what it has changed.

@@ -6,7 +6,6 @@ import { button, listen, make, put, table } from "./dom.js";
 import { help } from "./help.js";
 import { createExperiment, createQuestionMenu } from "./questions.js";
 import { fitHeadline, showSentence } from "./sentence.js";
-import { fitPicture } from "./sizing.js";
 import { createTabs } from "./tabs.js";
 import { createTermTip, listTerms } from "./terms.js";
 
@@ -20,7 +19,7 @@ export function buildSections({ root, parts, open, send, toggle, redraw }) {
   parts.header.append(parts.tabs.box, parts.questions.opener, shared);
   parts.since = make("div", { class: "kl-since", role: "status", hidden: "" });
   parts.tools.bar.append(parts.quiz.note);
-  listen(parts.tools.output, "click", parts.controls.showOutput);
+  listen(parts.tools.output, "click", () => parts.controls.output.expand());
   parts.tools.own.append(more);
   parts.sentence = make("div", { class: "kl-sentence", "aria-live": "polite", role: "status" });
   parts.alert = make("div", { class: "kl-alert", role: "alert" });
@@ -43,18 +42,24 @@ export function buildSections({ root, parts, open, send, toggle, redraw }) {
     root.focus({ preventScroll: true });
   });
   parts.closer.className = "kl-closer";
+  parts.experiment.evidence.before(parts.dock.toggle);
+  parts.dock.sheet.append(parts.tools.bar, parts.experiment.result, commandLine);
+  for (const part of [parts.tabs.box, parts.holder, parts.questions.box]) parts.dock.uncover(part);
+  parts.frame = make(
+    "div",
+    { class: "kl-frame" },
+    parts.headline,
+    parts.experiment.box,
+    parts.holder,
+    parts.questions.box,
+    parts.dock.box,
+  );
   root.append(
     parts.header,
     parts.tools.more,
-    parts.headline,
-    parts.experiment.box,
-    parts.questions.box,
-    parts.holder,
+    parts.frame,
     parts.help,
-    parts.tools.bar,
-    parts.experiment.result,
     parts.facts,
-    commandLine,
     editor,
     parts.closer,
     parts.why,
@@ -88,6 +93,7 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
   parts.tabs.show(head);
   const asking = parts.experiment.show(head);
   parts.header.hidden = !head.tabs;
+  sizing.noteQuestion(head);
   scale();
   parts.since.hidden = !head.since;
   put(
@@ -136,7 +142,8 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
   ]);
   const hasNewDetails = open.details && (asked || parts.facts.hidden);
   parts.facts.hidden = !open.details;
-  fitPicture(root, parts);
+  sizing.fitPicture();
+  parts.dock.show();
   root.style.setProperty("--picture-top", `${parts.holder.offsetTop}px`);
   if (hasNewDetails) revealPanel(parts.facts, parts.holder);
   Object.assign(root.dataset, {
@@ -147,6 +154,7 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
     revision: head.revision ?? "",
     mode: head.mode,
     preview: Boolean(head.preview),
+    over: Boolean((head.is_over || head.is_last) && !head.experiment?.options),
     recording: Boolean(head.is_recording),
     stops: head.stops,
     part: head.part,

@@ -52,17 +52,16 @@ export function showSentence(box, head) {
 
 // Use the largest style in which the text fits, so that the picture stays where it is.
 export function fitHeadline(box) {
-  if (box.matches('[data-asking][data-questions=""] > *')) {
+  if (box.matches('[data-asking][data-questions=""] *')) {
     box.dataset.size = "question";
     return;
   }
   box.dataset.size = "large";
   const reserved = parseFloat(getComputedStyle(box).minHeight);
-  const measure = () => box.offsetHeight - (box.querySelector("ul")?.offsetHeight ?? 0);
   for (const size of ["large", "medium", "small"]) {
     box.dataset.size = size;
-    if (measure() <= Math.ceil(reserved)) return;
+    if (box.offsetHeight <= Math.ceil(reserved)) return;
   }
   // Keep the height of the longest sentence, so that the picture does not move back up.
-  box.style.minHeight = `${measure()}px`;
+  box.style.minHeight = `${box.offsetHeight}px`;
 }

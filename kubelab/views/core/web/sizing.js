@@ -1,7 +1,5 @@
 // Fit a view to its cell, and enlarge it for a wide window or a projector.
 
-import { findAnswerEnd } from "./reveal.js";
-
 // Widths are rounded down to a multiple of STEP_PX.
 const STEP_PX = 10,
   NARROWEST = 340,
@@ -9,59 +7,33 @@ const STEP_PX = 10,
   WIDEST = 1240;
 // A smaller enlargement would only blur the picture.
 const MIN_ZOOM = 1.1;
-// The height of the rows that grow (the headline, the picture and the track), and of the others.
-const GROWING_PX = 478,
-  FIXED_PX = 86;
+// The heights of the headline with the picture, and of the track. Only these are enlarged.
+const PICTURE_PX = 404,
+  TRACK_PX = 76;
+// The heights of the tabs, the command line and the view's edges.
+const TABS_PX = 38,
+  PROMPT_PX = 27,
+  EDGES_PX = 7;
+// The dock has room for the folded track, six lines of output and the command line.
+const DOCK_PX = 137;
 // From this width, the editor fits beside the picture.
 const TWO_COLUMNS_PX = 1230;
 // Below this width, a task's file and its goals are not side by side.
 const ONE_COLUMN_PX = 620;
-// A verdict takes its room from the picture first, and then from its evidence, which scrolls.
-const MIN_PICTURE_PX = 250,
-  MIN_EVIDENCE_PX = 64;
-// A narrower picture has its panels stacked. It scrolls at every step, in at least this room.
+// A narrower picture has its panels stacked, and scrolls in a frame of a height within these limits.
 const STACK_BELOW = 720,
-  MIN_WINDOW_PX = 170;
+  STACKED_PX = [420, 760];
 
 // Return the height that can be in sight at once.
-export function measureRoom(root) {
+function measureRoom(root) {
   const pane = document.fullscreenElement ? null : root.closest(".jp-WindowedPanel-outer");
   return (pane?.clientHeight ?? innerHeight) - 12;
 }
 
-// Make Step, or else a verdict, fit on the screen together with the headline.
-export function fitPicture(root, { headline, holder, stage, experiment }) {
-  const { result } = experiment;
-  const evidence = result.firstChild;
-  const hasVerdict = Boolean(result.querySelector(".kl-answer"));
-  const isStacked = stage.svg.viewBox.baseVal.width < STACK_BELOW;
-  const offset = holder.scrollTop;
-  for (const part of [holder, stage.svg, evidence]) part.style.maxHeight = "";
-  delete holder.dataset.scrolls;
-  if (!(hasVerdict || isStacked) || root.matches("[data-layout=files], [data-asking]")) return;
-  const verdict = isStacked ? findAnswerEnd(result) : result;
-  const end = hasVerdict ? verdict : root.querySelector(".kl-player");
-  const limits = [
-    [holder, MIN_PICTURE_PX],
-    [evidence, MIN_EVIDENCE_PX],
-  ];
-  if (isStacked) limits.push([holder, MIN_WINDOW_PX]);
-  // A picture only gives up its enlargement, because its text would become too small to read.
-  else limits.unshift([stage.svg, stage.svg.viewBox.baseVal.height]);
-  for (const [part, least] of limits) {
-    const [first, last, own] = [headline, end, part].map((one) => one.getBoundingClientRect());
-    const excess = last.bottom - first.top - measureRoom(root);
-    if (last.height && excess > 0.5 && own.height > least)
-      part.style.maxHeight = `${Math.max(least, own.height - excess)}px`;
-  }
-  if (!holder.style.maxHeight) return;
-  holder.dataset.scrolls = "";
-  holder.scrollTop = offset;
-}
-
 // `large` returns whether projector mode is on.
 export function createSizing({ root, parts, send }, large) {
-  let measured = 0;
+  let measured = 0,
+    hasQuestion = false;
   const showsFiles = () => root.dataset.layout === "files";
   const measureSmall = () =>
     parts.task && { small_width: showsFiles() ? parts.holder.clientWidth : 0 };
@@ -72,6 +44,40 @@ export function createSizing({ root, parts, send }, large) {
     if (wanted) root.requestFullscreen?.().catch(() => {});
     else if (document.fullscreenElement === root) document.exitFullscreen?.();
   };
+  // A recording's later steps do not mention its question.
+  const noteQuestion = (head) => (hasQuestion ||= Boolean(head.experiment));
+  // Without tabs, a verdict or large text gets their room.
+  function chooseDockHeight() {
+    const hasPrompt = !parts.controls.commandLine.hidden;
+    if (!hasQuestion && !hasPrompt) return 0;
+    const spare = parts.header.hidden && (hasQuestion || large()) ? TABS_PX : 0;
+    return DOCK_PX + spare - (hasPrompt ? 0 : PROMPT_PX);
+  }
+  function setFrameHeight(zoom) {
+    const room = measureRoom(root) - parts.frame.offsetTop - EDGES_PX;
+    const least = TRACK_PX * zoom + (parts.controls.commandLine.hidden ? 0 : PROMPT_PX);
+    const usual = Math.max(chooseDockHeight(), least);
+    // A task's own row comes out of the dock if the window has no other room for it.
+    const dock = parts.task ? Math.max(least, Math.min(usual, room - PICTURE_PX * zoom)) : usual;
+    const lengths = {
+      "--room": measureRoom(root),
+      "--least-dock": least,
+      "--dock": usual,
+      "--frame": PICTURE_PX * zoom + dock,
+      "--stacked-frame": Math.min(Math.max(room, STACKED_PX[0]), STACKED_PX[1]),
+    };
+    for (const [name, value] of Object.entries(lengths)) root.style.setProperty(name, `${value}px`);
+  }
+  function fitPicture() {
+    const { holder, stage } = parts;
+    const { width } = stage.svg.viewBox.baseVal;
+    const isStacked = width > 0 && width < STACK_BELOW && !showsFiles();
+    root.toggleAttribute("data-stacked", isStacked);
+    holder.toggleAttribute(
+      "data-scrolls",
+      isStacked && stage.svg.clientHeight > holder.offsetHeight,
+    );
+  }
   // Enlarge the view as far as it fits, and return the width at which the kernel should draw.
   const scale = () => {
     if (large()) root.dataset.projector = "true";
@@ -85,21 +91,24 @@ export function createSizing({ root, parts, send }, large) {
     const hasTwoColumns = !parts.task && root.offsetWidth >= TWO_COLUMNS_PX;
     root.toggleAttribute("data-beside", !editor.hidden && hasTwoColumns);
     root.toggleAttribute("data-narrow", root.offsetWidth < ONE_COLUMN_PX);
-    root.style.setProperty("--room", `${measureRoom(root)}px`);
     const width = showsFiles() ? commandLine.offsetWidth : parts.holder.offsetWidth;
-    const largest = Math.min(width / USUAL_PX, (height - FIXED_PX) / GROWING_PX);
+    const below = height - TABS_PX - EDGES_PX;
+    const largest = Math.min(
+      width / USUAL_PX,
+      (below - DOCK_PX) / PICTURE_PX,
+      (below - PROMPT_PX) / (PICTURE_PX + TRACK_PX),
+    );
     const zoom = largest < MIN_ZOOM || showsFiles() ? 1 : largest;
-    // Text takes its room from the enlargement. The picture shrinks, but keeps its layout.
-    const output = commandLine.querySelector(".kt-output");
-    const text = parts.experiment.result.offsetHeight + output.offsetHeight;
-    const left = (height - FIXED_PX - text) / GROWING_PX;
-    root.style.setProperty("--zoom", Math.max(1, Math.min(zoom, left)));
+    root.style.setProperty("--zoom", zoom);
+    setFrameHeight(zoom);
     parts.tools.fullScreen.hidden = !large() || !pane;
     const drawn = Math.floor(Math.round(width / zoom) / STEP_PX) * STEP_PX;
     return width && Math.min(Math.max(drawn, NARROWEST), WIDEST);
   };
   const fit = () => {
     const width = scale();
+    fitPicture();
+    parts.dock.fit();
     const size = describeSize(width);
     if (!size || size === measured) return;
     measured = size;
@@ -119,5 +128,5 @@ export function createSizing({ root, parts, send }, large) {
     sizes.disconnect();
     removeEventListener("resize", onResize);
   };
-  return { large, screen, scale, fit, start, stop };
+  return { large, screen, scale, fit, fitPicture, noteQuestion, start, stop };
 }

@@ -1,16 +1,18 @@
 // A task around the workbench: its text, its goals, its files and Check (see task_pane.py).
 //
-// In the layout `files`, the picture has only the nodes. The layout `bench` has the whole workbench.
+// In the layout `files`, the picture has only the nodes. The layout `bench` has the whole workbench,
+// with the text and the goals beside it or, where they do not fit, folded away.
 
 import { renderChecklist } from "./checklist.js";
 import { button, entered, focusStep, listen, make, put } from "./dom.js";
 import { createFileTabs, getTaskFileName } from "./file_tabs.js";
 import { renderInlineCode, renderTask } from "./markup.js";
-import { revealHeadline } from "./reveal.js";
 import { createVersionsPanel } from "./versions.js";
 
 // A line that only opens an editor. In any other line, the next command has to wait for the text.
 const ONLY_EDITOR = /^\s*(nano|n?vim?|emacs|code|gedit|editor)\s[^;&|\n]*$/;
+// From this width, a whole view fits beside the goals.
+const BESIDE_GOALS_PX = 1050;
 
 export function createTaskPane({ root, parts, send, sizing, redraw }, connection, launch, task) {
   const { labels } = task;
@@ -19,7 +21,9 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     revealed = null,
     beforePanel = null,
     isApplying = false,
-    isOpeningBench = false,
+    isArranged = false,
+    wantsEditor = false,
+    ownTab = "",
     pressed = "",
     drawnGoals = "",
     submitted = null;
@@ -65,18 +69,39 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
   const findFailure = () => goals.querySelector("[data-state=failed]");
   const sizes = new ResizeObserver(fitGoals);
   sizes.observe(side, { box: "border-box" });
+  const widths = new ResizeObserver(() => requestAnimationFrame(() => parts.task && arrange()));
+  widths.observe(root, { box: "border-box" });
+  parts.dock.uncover(files.box);
 
   const showsFiles = () => root.dataset.layout === "files";
+  const isWide = () => root.hasAttribute("data-wide");
+  const coversPicture = () => !showsFiles() && !isWide() && !isFolded();
   const isFolded = () => root.hasAttribute("data-folded");
   function setFolded(value) {
     root.toggleAttribute("data-folded", value);
     title.ariaExpanded = String(!value);
   }
-  // Beside the files, a long output takes the text's room too.
   function toggleText() {
-    const hadOutput = showsFiles() && parts.controls.hideOutput();
-    setFolded(!hadOutput && !isFolded());
-    body.scrollIntoView({ block: "nearest" });
+    setFolded(!isFolded());
+  }
+  // Returns false if the text and the goals do not lie over the picture.
+  function putAway() {
+    if (!coversPicture()) return false;
+    setFolded(true);
+    return true;
+  }
+  // The first layout depends on the width, which a widget only has once it is on the page.
+  function arrange() {
+    if (!head || !root.offsetWidth) return;
+    const hasRoom = root.offsetWidth >= BESIDE_GOALS_PX;
+    const hasChanged = hasRoom !== isWide();
+    root.toggleAttribute("data-wide", hasRoom);
+    if (hasChanged && !showsFiles()) setFolded(!hasRoom);
+    if (isArranged) return;
+    isArranged = true;
+    if (hasRoom || showsFiles()) return;
+    ownTab = head.tab;
+    setLayout("files");
   }
   function closeMenu() {
     menu.open = false;
@@ -86,11 +111,11 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     pressed = name;
     if (name === "check" && showsFiles()) leaveFork();
     if (menu.open) closeMenu();
-    if (showsFiles()) parts.controls.hideOutput();
-    else setFolded(false);
+    parts.dock.putAway();
+    if (!showsFiles()) setFolded(false);
     if (name === "test" || name.startsWith("story-")) {
       setLayout("bench");
-      setFolded(true);
+      putAway();
       focusStep(root);
     }
     ask({ do: name, has_player: !showsFiles() });
@@ -106,28 +131,28 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
   function setLayout(layout) {
     if (root.dataset.layout === layout) return;
     root.dataset.layout = layout;
-    isOpeningBench = layout === "bench";
-    setFolded(isOpeningBench);
+    setFolded(layout === "bench" && !isWide());
     parts.playback.setPlaying(false);
-    parts.controls.hideOutput();
+    parts.dock.putAway();
     drawBar();
     if (layout === "files" && head?.tab !== "map")
       send({ command: "select", kind: "tab", name: "map" });
     sizing.fit();
-    parts.controls.scrollOutput();
-    if (root.contains(document.activeElement)) root.scrollIntoView({ block: "nearest" });
   }
   function returnToFiles() {
+    wantsEditor ||= isWide() || (showsFiles() && !head.can_leave);
     leaveFork();
     // Without the player, nothing would end the stepping, during which the clock stands.
     send({ command: "now" });
     setLayout("files");
+    drawBar();
     toBench.focus({ preventScroll: true });
   }
   const hasStory = () =>
-    head.console?.command && head.chapters?.items.some(([, , kind]) => kind !== "ending");
+    head.console?.undo && head.chapters?.items.some(([, , kind]) => kind !== "ending");
   function stepThrough() {
     setLayout("bench");
+    if (ownTab && ownTab !== head.tab) send({ command: "select", kind: "tab", name: ownTab });
     if (hasStory()) send({ command: "replay" });
     redraw();
     focusStep(root);
@@ -140,8 +165,12 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     if (!answer.hidden && task.answer !== submitted) field.value = submitted = task.answer;
     hint.disabled = !task.has_more_hints;
     forkNote.hidden = !showsFiles() || !head?.can_leave;
-    toFiles.hidden = showsFiles() && !head?.can_leave;
-    toFiles.textContent = showsFiles() ? labels.leave_fork : labels.edit_files;
+    const hasEditor = wantsEditor || beforePanel || task.folder || !files.isEmpty();
+    root.toggleAttribute("data-no-files", !hasEditor);
+    toFiles.hidden = showsFiles() && hasEditor && !head?.can_leave;
+    toFiles.textContent = labels.edit_files;
+    if (showsFiles() && head?.can_leave) toFiles.textContent = labels.leave_fork;
+    if (!showsFiles() && !hasEditor && !isWide()) toFiles.textContent = labels.back_to_task;
   }
   // Replacing a button would take the focus, or a click that has begun, away from it.
   function fillButtons(box, list) {
@@ -158,7 +187,6 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
   function reveal(part) {
     if (!part) return;
     if (!showsFiles()) setFolded(false);
-    if (root.contains(document.activeElement)) body.scrollIntoView({ block: "nearest" });
     revealed = part;
     scrollTo(part);
   }
@@ -177,8 +205,8 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     put(goals, renderChecklist(task.goals, actions));
   }
   function draw(changes) {
-    drawBar();
     files.show(task);
+    drawBar();
     const isRare = (offer) => offer.do === "download";
     const own = ["test", ...(task.has_files ? ["files"] : []), "again"].map((one) => ({ do: one }));
     fillButtons(entries, [...task.offers.filter(isRare), ...own]);
@@ -204,9 +232,6 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
   }
   // Apply has no player beside it, so it goes on to the result once its command has run.
   function afterPicture(message) {
-    // The whole picture is taller than the nodes, and may push Step under the prompt.
-    if (isOpeningBench) revealHeadline(root, parts);
-    isOpeningBench &&= connection.isBusy();
     revealNews();
     if (!isApplying || (message.has_output === undefined && !message.refusal)) return;
     isApplying = false;
@@ -215,17 +240,18 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
   function revealNews() {
     if (!Object.keys(news).length) return;
     fitGoals();
-    if (news.tries && isCrowded()) setFolded(true);
+    if (news.tries && isCrowded() && showsFiles() && files.box.offsetHeight) setFolded(true);
     if (news.tries) reveal(findFailure());
     if (news.hints) reveal(hints.lastChild);
     if (news.alert) reveal(alert);
     if (news.files) reveal(versions.box);
   }
   function show(next) {
-    const hasLeftMap = next.tab !== "map" && head?.tab !== next.tab;
+    const hasLeftMap = head && next.tab !== "map" && head.tab !== next.tab;
     // The fork of a failed check is there to be looked at, which needs no player.
     const hasOpenedFork = next.can_leave && !head?.can_leave && pressed !== "failure";
     head = next;
+    arrange();
     if (hasLeftMap || hasOpenedFork) setLayout("bench");
     drawBar();
     toBench.textContent = hasStory() ? labels.step_through : labels.whole_workbench;
@@ -242,6 +268,7 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     if (!showsFiles()) send({ command: "now" });
     setLayout("files");
     const editor = files.open(name);
+    drawBar();
     if (hadFocus) editor.focus();
     return true;
   }
@@ -249,22 +276,26 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
   function showPanel(isOpen) {
     const before = beforePanel ?? { layout: root.dataset.layout, tab: head.tab };
     beforePanel = isOpen ? before : null;
+    drawBar();
     setLayout(isOpen ? "files" : before.layout);
     if (!isOpen && before.tab !== head.tab)
       send({ command: "select", kind: "tab", name: before.tab });
   }
   // Whatever can read a file comes after its save.
   function onCommand({ command, kind, text: line, do: action }) {
+    if (["step", "tick", "back", "finish", "select"].includes(command)) putAway();
     if (command === "type" && kind === "feed") files.beforeCommand(line);
     else if (action === "check") files.saveAll();
   }
   function close() {
     sizes.disconnect();
+    widths.disconnect();
     files.close();
   }
   draw(task);
   root.dataset.layout = task.opens_files && (task.folder || !files.isEmpty()) ? "files" : "bench";
   setFolded(false);
   drawBar();
-  return { receive, afterPicture, show, takeOver, onCommand, showPanel, warn: files.warn, close };
+  const { warn } = files;
+  return { receive, afterPicture, show, takeOver, onCommand, showPanel, putAway, warn, close };
 }

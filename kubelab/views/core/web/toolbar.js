@@ -39,26 +39,22 @@ export function controls(send, toggle, playback) {
     playback.setPlaying(true);
     send({ command: "replay" });
   }
-  const again = tool("The end · Replay", "Replay from the start", playAgain, {
-    class: "kl-return",
-  });
+  const again = tool("Replay", "Replay from the start", playAgain, { class: "kl-return" });
   const fullScreen = panel("Full screen", "Full screen", "fullScreen");
   const player = make(
     "div",
-    { class: "kl-player" },
-    place,
-    line(
-      command("‹", "Back", "back"),
-      command("Step", "Step", "step", {}, { class: "kl-main" }),
-      playback.control,
-      finish,
-    ),
-    make("div", { class: "kl-status" }, stop, now, again, leave, fullScreen, note),
+    { class: "kl-player kl-line" },
+    command("‹", "Back", "back"),
+    command("Step", "Step", "step", {}, { class: "kl-main" }),
+    playback.control,
+    finish,
   );
   const bar = make(
     "div",
     { class: "kl-bar", role: "toolbar", "aria-label": "Stepping" },
     player,
+    place,
+    make("div", { class: "kl-status" }, stop, now, again, leave, fullScreen, note),
     track.box,
     walk.box,
   );
@@ -181,7 +177,8 @@ export function controls(send, toggle, playback) {
       head.pinned && "pinned",
       head.projector && `seed ${head.seed}`,
     ];
-    place.textContent = [head.clock, ...states.filter(Boolean)].join(" · ");
+    const wholeSeconds = head.clock.split(".")[0];
+    place.textContent = [wholeSeconds, ...states.filter(Boolean)].join(" · ");
     const isFork = head.mode === "fork";
     const close = head.experiment ? "Leave the question" : "Close this view";
     const left = isFork ? "Leave the fork" : head.preview ? "Leave the preview" : close;
@@ -197,7 +194,6 @@ export function controls(send, toggle, playback) {
     // Before a question is answered, the latest story is only its setup.
     const isAsking = Boolean(head.experiment?.options);
     again.hidden = !head.is_over || isAsking || !now.hidden || head.is_recording;
-    again.textContent = head.can_leave ? "Replay" : "The end · Replay";
     if (!again.hidden) leave.textContent = left.split(" ")[0];
     // There is no room beside Replay, and the command line also marks a preview.
     const preview = head.preview && again.hidden ? "This is a preview" : "";
@@ -219,6 +215,7 @@ export function controls(send, toggle, playback) {
     bar,
     own,
     show,
+    fitTrack: track.fit,
     finish,
     why,
     words,

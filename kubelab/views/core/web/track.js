@@ -1,6 +1,7 @@
 // The time track: a stop for each chapter so far, the waits between them, and when requests failed.
 
-import { make, put } from "./dom.js";
+import { listen, make } from "./dom.js";
+import { isNotebookKey } from "./notebook_keys.js";
 
 // The least distance between two stops and between two labels, and the usual distance between the
 // stops of a story that is not over yet.
@@ -33,7 +34,9 @@ export function layOutStops(given, width, isOpen) {
   ]);
   const room = width - (isOpen ? STOP_GAP : 0);
   // On a phone, the stops move closer together, to leave room for a few labels.
-  const gap = width < NARROW_PX ? Math.min(STOP_GAP, room / stops.length / 3) : STOP_GAP;
+  const waits = stops.filter((stop) => stop.wait).length;
+  const gaps = width < NARROW_PX ? 3 * stops.length : stops.length + waits;
+  const gap = Math.min(STOP_GAP, room / gaps);
   for (const { index, side } of labels.sort((a, b) => b.rank - a.rank)) {
     const names = stops.filter((stop) => stop.below).map((stop) => stop.label);
     const isRepeated = stops[index].label && names.includes(stops[index].label);
@@ -82,7 +85,21 @@ export function createTrack(send) {
   const box = make("div", { class: "kl-track", role: "group", "aria-label": "Chapters" });
   const marker = make("i", { class: "kl-marker" });
   let layout = "",
+    shown = null,
     stops = [];
+  const listButtons = () => [...box.querySelectorAll("button")];
+  // Tab enters the track at one chapter, and the arrow keys lead on, as they do in the picture.
+  function setEntry(entry) {
+    for (const one of listButtons()) one.tabIndex = one === entry ? 0 : -1;
+  }
+  listen(box, "focusin", ({ target }) => setEntry(target));
+  listen(box, "keydown", (event) => {
+    const way = { ArrowUp: -1, ArrowDown: 1 }[event.key];
+    if (!way || isNotebookKey(event)) return;
+    const buttons = listButtons();
+    buttons[buttons.indexOf(event.target) + way]?.focus();
+    event.preventDefault();
+  });
   const place = (node, from, to) => {
     node.style.left = `${from}px`;
     if (to !== undefined) node.style.width = `${to - from}px`;
@@ -125,7 +142,10 @@ export function createTrack(send) {
       stop.node = stop.title ? buildButton(stop, at, stop.name) : "";
       stop.stretch = stop.wait ? buildButton(stop.wait, at, stop.note) : make("div", {}, stop.note);
     }
-    put(box, ...stops.flatMap((stop) => [stop.stretch, stop.node]), marker);
+    const focused = listButtons().indexOf(document.activeElement);
+    box.replaceChildren(...stops.flatMap((stop) => [stop.stretch, stop.node]), marker);
+    if (focused >= 0)
+      (listButtons()[focused] ?? listButtons().at(-1))?.focus({ preventScroll: true });
     for (const stop of stops) {
       stop.below = stop.title ? Math.max(stop.name.offsetWidth, 2 * STOP_GAP) : 0;
       stop.above = stop.note.offsetWidth;
@@ -141,17 +161,28 @@ export function createTrack(send) {
       shownTime = formatTime(stop.time);
       stop.name.append(make("small", { text: shownTime }));
     }
+    // A user who controls the page by voice says what is written on a button.
+    for (const one of listButtons()) {
+      const label = one.firstChild;
+      const written = [...label.childNodes].map((part) => part.textContent).join(" ");
+      if (label.offsetWidth) one.ariaLabel += ` (${written})`;
+    }
     box.prepend(
       line("kl-rail", stops[0].x, stops.at(-1).x),
       open ? line("kl-ahead", stops.at(-1).x, box.clientWidth) : "",
       ...failures.map(([from, to]) => line("kl-failing", findX(from), findX(to))),
     );
+    setEntry(
+      box.querySelector(":focus") ?? box.querySelector("[aria-current]") ?? listButtons()[0],
+    );
   }
   function show({ chapters }) {
+    shown = chapters;
     box.hidden = !chapters;
     if (!chapters) return;
     // Keep the buttons while only time passes, so that Play does not swallow a click.
-    const next = JSON.stringify([{ ...chapters, progress: 0, note: "", now: 0 }, box.clientWidth]);
+    const size = [box.clientWidth, box.clientHeight];
+    const next = JSON.stringify([{ ...chapters, progress: 0, note: "", now: 0 }, size]);
     if (next !== layout) build(chapters);
     layout = next;
     const waiting = stops.findIndex((stop) => stop.wait?.index === chapters.at);
@@ -159,5 +190,5 @@ export function createTrack(send) {
     const from = stops[waiting - 1] ?? to;
     place(marker, from.x + (to.x - from.x) * Math.min(Math.max(chapters.progress, 0), 1));
   }
-  return { box, show };
+  return { box, show, fit: () => shown && show({ chapters: shown }) };
 }

@@ -3,24 +3,23 @@
 
 import { openConnection } from "./connection.js";
 import { createControls } from "./controls.js";
-import { keepFocus, listen, make, removeListeners } from "./dom.js";
+import { createDock } from "./dock.js";
+import { keepFocus, make, removeListeners } from "./dom.js";
 import { download } from "./download.js";
 import { drawing } from "./drawing.js";
 import { watchKeys } from "./keyboard.js";
 import { keepKeys } from "./notebook_keys.js";
 import { createPlayback } from "./playback.js";
 import { quiz } from "./quiz.js";
-import { revealHeadline, revealResult, revealSubject, revealView } from "./reveal.js";
+import { revealSubject, revealView } from "./reveal.js";
 import { buildSections, showSections } from "./sections.js";
-import { createSizing, fitPicture } from "./sizing.js";
+import { createSizing } from "./sizing.js";
 import { createTaskPane } from "./task_pane.js";
 import { controls } from "./toolbar.js";
 import { applied } from "./updates.js";
 
 // The sections that the kernel sends only while they are open, and its name for each.
 const SENT = { why: "why", table: "tables", passed: "passed" };
-// The commands with which the user moves through a story.
-const MOVES = ["step", "back", "chapter", "finish", "replay", "first", "now", "guess"];
 const STEP_KEYS = ["tab", "event", "focus", "part", "summary"];
 
 export function render({ model, el, signal }) {
@@ -28,7 +27,6 @@ export function render({ model, el, signal }) {
   const calm = matchMedia("(prefers-reduced-motion: reduce)");
   let shown = null,
     asked = false,
-    hasMoved = false,
     continuation = null,
     isNew = true;
   const connection = openConnection(model, {
@@ -56,7 +54,7 @@ export function render({ model, el, signal }) {
     if (!["tick", "fit", "whole", "check"].includes(message.command)) parts.controls.refusal.hide();
     parts.questions.onCommand(message);
     parts.task?.onCommand(message);
-    hasMoved ||= MOVES.includes(message.command) && !shown?.head.searching;
+    parts.dock.onCommand(message);
     connection.send(message);
   };
   const open = {
@@ -89,19 +87,16 @@ export function render({ model, el, signal }) {
     stage: drawing(send),
     quiz: quiz(send, () => words(shown.head)),
   };
+  parts.dock = createDock(root, parts);
   const sizing = createSizing({ root, parts, send }, large);
   const { screen, fit } = sizing;
   const view = { root, parts, open, send, toggle, sizing, redraw: () => words(shown.head) };
   parts.controls = createControls(view, parts.stage.svg, connection, model.get("launch"));
   buildSections(view);
-  listen(root.querySelector(".kl-play"), "click", () => revealHeadline(root, parts));
   function words(head) {
     parts.task?.show(head);
-    const hadResult = !parts.experiment.verdict.hidden;
     keepFocus(root, () => showSections(view, head, asked));
-    if (hasMoved) revealHeadline(root, parts);
-    if (!hadResult) revealResult(root, parts.experiment.result, parts.headline);
-    asked = hasMoved = false;
+    asked = false;
   }
   // A new step arrives as two pictures: the state before it, with the actor highlighted, and the
   // state after its messages have arrived.
@@ -129,7 +124,7 @@ export function render({ model, el, signal }) {
       keepFocus(root, () => parts.stage.draw({ ...before, head: next.head }, slow));
       parts.stage.travel(next, slow, () => {
         land();
-        fitPicture(root, parts);
+        sizing.fitPicture();
         revealSubject(parts.holder, next, previous);
       });
     } else land();

@@ -1,0 +1,61 @@
+// The place below the picture, which the player, a verdict and the command line share.
+//
+// It never changes its height. Its contents are on a sheet, which can rise over the picture.
+
+import { button, listen, make } from "./dom.js";
+
+// The commands after which an output no longer describes the picture.
+const OUTDATING = [
+  ...["step", "tick", "back", "chapter", "finish", "replay", "first", "guess", "scrub", "jump"],
+  ...["mine", "run", "settle", "until", "undo", "redo", "leave"],
+];
+// A verdict only covers the picture if its evidence would otherwise get less than three lines.
+const MIN_EVIDENCE_PX = 44;
+
+export function createDock(root, parts) {
+  const sheet = make("div", { class: "kl-sheet" });
+  const box = make("div", { class: "kl-dock" }, sheet);
+  const toggle = button("", () => setRaised(!isRaised()), { class: "kl-text-link kl-show-all" });
+  const isRaised = () => sheet.hasAttribute("data-raised");
+  const coversPicture = () => sheet.offsetHeight > box.offsetHeight + 1;
+  let hadAnswer = false;
+  function setRaised(value) {
+    sheet.toggleAttribute("data-raised", value);
+    fit();
+  }
+  function fit() {
+    const { evidence, hasAnswer } = parts.experiment;
+    const output = parts.controls.output;
+    root.style.setProperty("--reach", `${box.offsetTop - parts.holder.offsetTop}px`);
+    sheet.toggleAttribute("data-has-text", output.isOpen() || hasAnswer());
+    parts.tools.fitTrack();
+    output.fit(isRaised());
+    sheet.toggleAttribute("data-covers", coversPicture());
+    const isCut = evidence.scrollHeight > evidence.clientHeight + 4;
+    toggle.hidden = !evidence.offsetWidth || !(isRaised() ? coversPicture() : isCut);
+    toggle.textContent = isRaised() ? "Show less" : "Show all";
+  }
+  function show() {
+    const { evidence, hasAnswer } = parts.experiment;
+    const isNew = hasAnswer() && !hadAnswer;
+    hadAnswer = hasAnswer();
+    if (isNew && !evidence.hidden) {
+      setRaised(false);
+      setRaised(evidence.clientHeight < MIN_EVIDENCE_PX);
+    } else fit();
+  }
+  // Returns false if there was nothing to put away.
+  function putAway() {
+    const hadText = parts.controls.output.collapse() || (isRaised() && coversPicture());
+    setRaised(false);
+    return hadText;
+  }
+  function onCommand({ command, kind }) {
+    if (OUTDATING.includes(command) || kind === "question") parts.controls.output.collapse();
+  }
+  // A user who turns to what lies behind the sheet wants to see it.
+  function uncover(part) {
+    for (const type of ["click", "focusin"]) listen(part, type, () => setRaised(false));
+  }
+  return { box, sheet, toggle, show, fit, setRaised, putAway, onCommand, uncover };
+}

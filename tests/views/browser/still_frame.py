@@ -1,0 +1,63 @@
+"""Check that a view's frame stands still, on any page."""
+
+from contextlib import contextmanager
+
+from tests.views.browser.bench import Bench
+
+MEASURE = """root => ({
+  height: root.offsetHeight,
+  ...Object.fromEntries([".kl-headline", ".kl-drawing", ".kt-input"].map(name => {
+    const {top, left, height} = root.querySelector(name).getBoundingClientRect();
+    return [name, [top, left, height].map(Math.round)];
+  })),
+})"""
+# Whether the reader sees an element's last line, and not something that covers or clips it.
+IS_SEEN = """element => {
+  const {left, right, top, bottom} = [...element.getClientRects()].findLast(one => one.width);
+  return element.contains(document.elementFromPoint((left + right) / 2, (top + bottom) / 2));
+}"""
+
+
+def is_seen(root, selector):
+    return root.locator(selector).first.evaluate(IS_SEEN)
+
+
+def covers_picture(root):
+    sheet, picture = (root.locator(one).bounding_box() for one in (".kl-sheet", ".kl-drawing"))
+    return sheet["y"] < picture["y"] + picture["height"] - 1
+
+
+@contextmanager
+def standing_still(root, *seen):
+    """Check that nothing moves during the block, and that these parts are seen afterward."""
+    before = root.evaluate(MEASURE)
+    yield
+    Bench(root).wait()
+    assert root.evaluate(MEASURE) == before
+    assert [one for one in (".kl-headline", ".kt-input", *seen) if not is_seen(root, one)] == []
+
+
+def print_outputs(root, *seen):
+    """Print 1, 5 and 60 lines, of which only the last may cover the picture, and put them away."""
+    bench = Bench(root)
+    for count in (1, 5, 60):
+        with standing_still(root, *seen):
+            bench.type(f"seq {count}")
+        if count > 1:
+            assert is_seen(root, f".kt-output > :text-is('{count}') >> nth=-1")
+        assert covers_picture(root) == (count == 60)
+    with standing_still(root, *seen):
+        root.page.keyboard.press("Escape")
+    assert not covers_picture(root)
+
+
+def reach_verdict(root):
+    """Step through a question whose prediction has been made."""
+    with standing_still(root, ".kl-answer", ".kl-main"):
+        Bench(root).finish()
+
+
+def fail_check(root):
+    with standing_still(root, "li[data-state=failed]", "[data-do=check]"):
+        root.locator("[data-do=check]").click()
+        root.locator("li[data-state=failed]").wait_for()

@@ -93,5 +93,5 @@ def test_a_cell_run_again_closes_its_earlier_view(notebook: Notebook, page: Any)
     assert notebook.python(COUNT) == "2"
 
 
-COUNT = """sum(isinstance(x, __import__("kubelab").views.core.widget.get_widget_class())
+COUNT = """sum(isinstance(x, __import__("kubelab").views.core.widgets.widget.get_widget_class())
     for x in __import__("ipywidgets").widgets.widget._instances.values())"""

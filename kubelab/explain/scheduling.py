@@ -72,7 +72,7 @@ def _describe_fault(rejection: Record) -> str:
         if "pods" in rejection["short"]:
             return "{has} reached the limit on pods"
         wanted = (format_resource(name, row["asks"]) for name, row in rejection["short"].items())
-        return f"{{has}} less than {' and less than '.join(wanted)} free"
+        return f"{{has}} no room for the requested {' and '.join(wanted)}"
     if plugin == "TaintToleration" and "taint" in rejection:
         taint = rejection["taint"]
         pair = f"{shorten_key(taint['key'])}={taint['value'] or ''}".rstrip("=")

@@ -180,7 +180,12 @@ OTHER = {
 }
 
 # How to describe the action in a cluster event.
-CLUSTER_EVENT_ACTIONS = {"Add": "was added", "Delete": "was removed"}
+CLUSTER_EVENT_ACTIONS = {
+    "Add": "was added",
+    "Delete": "was removed",
+    "UpdateNodeLabel": "was relabeled",
+    "UpdateNodeTaint": "had its taints changed",
+}
 
 
 def tell(event: Event) -> str:
@@ -227,7 +232,7 @@ def _derive_values(event: Event) -> dict[str, Any]:
         "unfit": detail.get("total") == 1,
         "woken_names": _summarize_pods(detail.get("woken"), detail.get("count", 0)),
         "victim_names": join_object_names(detail.get("victims") or ()),
-        "changed": _describe_cluster_event(detail),
+        "changed": describe_cluster_event(detail),
     }
     if event.verb == "schedule_one":
         reasons = str(detail.get("message", "")).partition(": ")[2].partition(". ")[0]
@@ -273,7 +278,7 @@ def _describe_retry_trigger(detail: Any) -> str:
     return f"{' or '.join([', '.join(words[:-1]), words[-1]] if words[1:] else words)} changes"
 
 
-def _describe_cluster_event(detail: Any) -> str:
+def describe_cluster_event(detail: Any) -> str:
     """Describe a cluster event, such as `node node-4 was added` or `pod web-1 was removed`."""
     kind, _, action = str(detail.get("event", "")).partition("/")
     what = {"AssignedPod": "pod", "Node": "node", "Pod": "pod"}.get(kind, kind)

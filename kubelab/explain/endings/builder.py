@@ -14,6 +14,7 @@ from kubelab.explain.endings.effects import list_effects
 from kubelab.explain.endings.record import Clients, Effect, EffectKind, Ending, Rank
 from kubelab.explain.endings.traffic import EndpointHistory, measure_traffic
 from kubelab.explain.milestones import Milestone
+from kubelab.explain.preemptions import find_preemption
 from kubelab.explain.problems import Problem, RootCause
 
 
@@ -59,6 +60,7 @@ class EndingBuilder:
                 # Since requests succeed now, what is still broken would be taken for the cause.
                 change = change._replace(subject=None, rank=Rank.INTERRUPTION)
         ending = Ending(change, tuple(effects), clients, (*earlier, *old_faults))
+        ending = ending._replace(preemption=find_preemption(milestones) if action else None)
         return ending._replace(has_remedy=self._try_remedy(cluster, ending))
 
     def _probe(self, story: Comparison, new_faults: list[Problem]) -> Clients:

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from enum import Enum, IntEnum, auto
 from typing import TYPE_CHECKING, NamedTuple
 
+from kubelab.explain.preemptions import Preemption
 from kubelab.explain.problems import Problem, RootCause
 from kubelab.sim.reasons import Subject
 
@@ -183,6 +184,7 @@ class Ending(NamedTuple):
         earlier: The problems and faults that remain, and that the action has not caused.
         has_remedy: Whether the remedy for the headline's problem has helped on a fork.
         has_looked_ahead: Whether it has lasted on a fork. Otherwise it only describes the present.
+        preemption: The pods that had to make room for others, which explains the apps' results.
     """
 
     change: Change
@@ -191,6 +193,7 @@ class Ending(NamedTuple):
     earlier: tuple[Problem, ...]
     has_remedy: bool = False
     has_looked_ahead: bool = False
+    preemption: Preemption | None = None
 
     @property
     def headline(self) -> Finding:

@@ -122,6 +122,8 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     """Return the headline, and everything else that can be said about the action."""
     headline, details = _write_headline(ending)
     title, cause = split_title(headline)
+    if ending.preemption and ending.headline.rank in (Rank.BROKEN, Rank.APP):
+        title, cause = ending.preemption.describe(), headline
     parts = [(Need.CAUSE, cause), *details, *_iter_results(ending)]
     if ending.headline.rank not in (Rank.RESPONSE, Rank.INTERRUPTION):
         parts += _iter_clients(ending)

@@ -79,6 +79,8 @@ def build_controls(view: View, data: Frame) -> list[Control]:
 def _place_in_card(control: Control, picture_width: float, data: Frame) -> Control:
     x, y, width = locate_control(control.name, picture_width, has_count=bool(data["movable"]))
     control.at, control.width = ("card", x, y), width
+    if control.name in ("cpu", "memory") and picture_width >= STACK_BELOW:
+        control.label += " request"
     return control
 
 

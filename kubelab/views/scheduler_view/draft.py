@@ -72,6 +72,14 @@ def edit_pod(pod: Obj, changes: Changes) -> Obj:
     return Obj({**pod, "spec": freeze(spec), "status": EMPTY})
 
 
+def starts_rollout(pod: Obj, changes: Changes, count: int) -> bool:
+    """Check whether applying a draft of `count` replicas gives their workload a new template."""
+    if changes.get("spec") or get_pod_requests(edit_pod(pod, changes)) != get_pod_requests(pod):
+        return True
+    is_patched = "cpu" in changes or "memory" in changes
+    return count > 1 and not is_patched and any(name in changes for name in SCORING_OPTIONS)
+
+
 def build_commands(
     pod: Obj, changes: Changes, classes: list[Obj], count: int
 ) -> tuple[str, list[str]]:
@@ -115,4 +123,5 @@ def build_commands(
     if "replicas" not in changes:
         return label, [*commands, command]
     scale = format_kubectl(namespace, "scale", *target, f"--replicas={changes['replicas']}")
-    return (label, [*commands, command, scale]) if patch or scoring else ("Scale", [scale])
+    # Scaling in the middle of a rollout would divide the new replicas between both revisions.
+    return (label, [*commands, scale, command]) if patch or scoring else ("Scale", [scale])

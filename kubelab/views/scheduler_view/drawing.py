@@ -25,7 +25,7 @@ CARD_HEIGHT, STACKED_CARD_HEIGHT = 66, 96
 # The room at the bottom right for the buttons, and in the card for the menu of rules.
 BUTTONS_WIDTH, MENU_WIDTH = 150, 116
 # Where each control starts and how wide it is, as shares of the card, with and without Pods.
-SLOTS = {"pods": (0, 0.2), "cpu": (0.22, 0.235), "memory": (0.465, 0.27), "last": (0.755, 0.245)}
+SLOTS = {"pods": (0, 0.15), "cpu": (0.17, 0.255), "memory": (0.44, 0.305), "last": (0.76, 0.24)}
 SINGLE_SLOTS = {"cpu": (0, 0.32), "memory": (0.35, 0.36), "last": (0.74, 0.26)}
 CHIPS_HEIGHT = 28
 CRITERIA = (
@@ -173,12 +173,16 @@ def describe_changed_nodes(data: Frame) -> str:
 
 def _describe_basis(data: Frame) -> str:
     """Say in what a preview differs from placing all replicas again at their original moment."""
+    if data["stall"]:
+        return ""
     if not data["unchanged"] and has_replicas(data):
         return "This preview moves only the marked pod."
     if data["unchanged"] and data["replicas"][-1]["state"] == "waiting" and has_replicas(data):
         if data["preempts"]:
             return "The preview ends at the first preemption. Later pods may preempt too."
         return "The preview ends at the first pod that has to wait."
+    if data["ends_elsewhere"]:
+        return "Apply starts the new pods beside the old ones, so some may get other nodes."
     if data["is_today"] and data["unchanged"]:
         return "Running pods never move. The preview puts new ones on today's nodes in their place."
     return ""
@@ -202,7 +206,7 @@ def _iter_notes(data: Frame) -> Iterator[Note]:
         yield "newer", words, "ink", [constant(count)]
     if fix := data["fix"]:
         yield "fix", fix["text"], "ink", [constant(fix["text"])]
-    if preempted := data["preempted"]:
+    if (preempted := data["preempted"]) and not (data["eviction"] and data["is_confirmation"]):
         yield "preempted", preempted["text"], "ink", preempted["facts"]
     if count := data.get("deleted"):
         words = f"The bars include {plural(count, 'pod')} deleted since this decision."
@@ -230,12 +234,8 @@ def _iter_notes(data: Frame) -> Iterator[Note]:
             )
         if count["value"] and count["value"] > 1:
             yield "criteria", CRITERIA, "muted", []
-    elif points := data["points"]:
-        words = f"Scores omit the {points['equal']['value']} points that all nodes get."
-        words = words if points["equal"]["value"] else "Click a score to see how it adds up."
-        if data.get("has_default_requests"):
-            words += f" In scoring, {DEFAULT_REQUESTS}."
-        yield "equal", words, "muted", [points["equal"], constant(DEFAULT_REQUESTS)]
+    elif data.get("has_default_requests"):
+        yield "defaults", f"In scoring, {DEFAULT_REQUESTS}.", "muted", [constant(DEFAULT_REQUESTS)]
     elif data["done"] and not data["winner"]:
         yield (
             "message",

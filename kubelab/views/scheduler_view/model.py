@@ -40,7 +40,7 @@ from kubelab.views.core.drawing.workload_colors import get_workload_tone
 from kubelab.views.core.inspection.topic import Topic, get_app
 from kubelab.views.core.stepping.position import get_subject
 from kubelab.views.core.stepping.stop_filter import StatefulFilter
-from kubelab.views.scheduler_view import draft, needs, preview, queue, replicas
+from kubelab.views.scheduler_view import draft, needs, preview, queue, replicas, rollout
 from kubelab.views.scheduler_view.arithmetic import name_fit_strategy
 from kubelab.views.scheduler_view.bars import Frame
 from kubelab.views.scheduler_view.nodes import (
@@ -51,7 +51,11 @@ from kubelab.views.scheduler_view.nodes import (
     describe_usage,
     explain_rejection,
 )
-from kubelab.views.scheduler_view.preemption import describe_preemption, summarize_preemptions
+from kubelab.views.scheduler_view.preemption import (
+    describe_preemption,
+    describe_story_preemption,
+    summarize_preemptions,
+)
 from kubelab.views.scheduler_view.record import (
     ATTEMPTS,
     DecisionRecord,
@@ -240,6 +244,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "is_edited": False,
         "changed_nodes": [],
         "unchanged": [],
+        "stall": None,
+        "eviction": "",
         "tone": get_workload_tone(cluster, pod),
         "nomination": get(obj, "status", "nominatedNodeName", default=""),
         "is_confirmation": bool(focus and focus.detail.get("bound") == pod),
@@ -275,6 +281,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             part = None if cursor.part + 1 >= count_steps(cluster, record.event, {}) else part
             data |= _describe_draft(cluster, cursor, record)
         data |= _describe_decision(scene, record, part)
+        data["woken_by"] = "" if record.changes else queue.explain_retry(cluster, record.event)
         if data["done"] and data["exists"] and cursor.event != record.event.id:
             data["changed_nodes"] = preview.list_changed_nodes(cluster, record.event, moment)
             if not record.changes and (gone := _count_deleted_pods(scene, moment)):
@@ -282,6 +289,10 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
                 data["earlier_number"] = _find_earlier_number(cluster, scene)
         earlier = find_preemptions(cluster, pod, record.event.id - 1)
         data["preempted"] = None if record.changes else summarize_preemptions(earlier)
+        if obj and data["done"] and not (record.changes or data["node"] or data["victims"]):
+            data["stall"] = rollout.find_stall(cluster, cursor.event, moment, obj)
+        if not record.changes:
+            data["eviction"] = describe_story_preemption(cluster, record.event)
     data |= _describe_replicas(cluster, cursor, moment, scene, data)
     ran = [gate["plugin"] for gate in data["gates"] if gate["ran"]]
     search = options.get("find") or ""
@@ -308,11 +319,14 @@ def _describe_draft(
     cluster: ClusterLike, cursor: Cursor, record: DecisionRecord
 ) -> dict[str, object]:
     fork = preview.get_fork(cluster, record.event, record.changes)
-    moment, placed = cursor.read_store(cluster), fork.place(record.changes)
+    moment = cursor.read_store(cluster)
+    placed = preview.get_preview(cluster, record.event, record.changes)
     classes = moment.list("PriorityClass")
     label, commands = draft.build_commands(fork.pod, record.changes, classes, fork.count)
     # Without edits, the pod is only decided again, on nodes whose changes are real.
     is_edited = draft.is_edited(record.changes)
+    if placed.stall:
+        fork = fork.today or fork
     return {
         "apply": (label, commands),
         "is_edited": is_edited,
@@ -327,6 +341,8 @@ def _describe_draft(
         "unchanged": [one["node"] for one in fork.unchanged.replicas] if fork.count else [],
         "replicas": placed.replicas,
         "preempts": placed.preempts,
+        "stall": placed.stall,
+        "ends_elsewhere": placed.ends_elsewhere,
         "newer": fork.count_newer_pods(moment) if fork.is_repeat else 0,
         # A previewed pod does not pass through admission.
         "ignored": [
@@ -357,12 +373,14 @@ def _describe_replicas(
         shown["state"] = "placed" if shown["node"] else "unschedulable" if has_failed else "waiting"
     workload = replicas.read_workload(moment, pod)
     wanted = get(workload, "spec", "replicas", default=0)
+    if data["unchanged"]:
+        wanted = data["changes"].get("replicas", wanted) if data["stall"] else 0
     return {
         "replicas": rows,
         "shown": shown,
         "app": replicas.name_app(pod),
         "movable": preview.count_movable(pod, workload) if data["exists"] else 0,
-        "uncreated": 0 if data["unchanged"] else max(wanted - len(rows), 0),
+        "uncreated": max(wanted - len(rows), 0),
     }
 
 
@@ -569,6 +587,9 @@ def _describe_row(
         result["plugin"] = rejection["plugin"]
         result["reason"] = explain_rejection(rejection, scene.requirements)
         result["reason_facts"] = record.cite_all("rejected", node)
+        for name in rejection.get("short", ()):
+            amounts = (record.cite("rejected", node, "short", name, one) for one in ("of", "free"))
+            result["reason_facts"].append(compute("difference", *amounts))
         if "volume" in rejection:
             result["reason_facts"] += [fact for need in data["needs"] for fact in need["facts"]]
     elif group.verdict == "scored" and group.reason:

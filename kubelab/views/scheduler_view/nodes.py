@@ -213,8 +213,9 @@ def explain_rejection(rejection: Mapping[str, Any], requirements: Requirements) 
 def _explain_shortage(resource: str, numbers: Mapping[str, int]) -> str:
     if resource == "pods":
         return f"is at its limit of {plural(numbers['of'], 'pod')}"
-    free = format_resource(resource, max(numbers["free"], 0))
-    return f"has {free} free, needs {format_amount(resource, numbers['asks'])}"
+    requested = format_amount(resource, numbers["of"] - numbers["free"])
+    capacity, wanted = format_resource(resource, numbers["of"]), numbers["asks"]
+    return f"has {requested} of {capacity} requested, no room for {format_amount(resource, wanted)}"
 
 
 def format_reasons(reasons: list[str]) -> str:

@@ -101,6 +101,20 @@ def _compare_placements(data: Frame) -> str:
     return f"{node} would get {after[node] or 'none'} of {pods} instead of {before[node] or 'none'}"
 
 
+def summarize_stall(data: Frame) -> Caption:
+    """Say that a rollout is stuck, or would be after Apply, and why the old pods stay."""
+    stall, start = data["stall"], f"The rollout of {data['app']}"
+    title = f"{start} is stuck beside {plural(len(stall['old']), 'old pod')}"
+    if data["what_if"]:
+        draft, old = describe_draft(data), "pods" if stall["old"][1:] else "pod"
+        title = f"{start} would get stuck beside the old {old}, {draft[0].lower()}{draft[1:]}"
+    why = (
+        "No node fits the next new pod, and no old pod can go, because "
+        f"{plural(stall['minimum'], 'pod')} must stay available."
+    )
+    return Caption(title, why, is_failure=True)
+
+
 def summarize_preview(data: Frame) -> Caption:
     """Sum up a preview of several pods."""
     why = _explain_choice(data)

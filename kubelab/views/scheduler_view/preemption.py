@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.control_plane.scheduler.decision import MAX_TRIMMED_NODES
 from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
 from kubelab.control_plane.scheduler.preemption.select_victims import (
@@ -11,6 +12,8 @@ from kubelab.control_plane.scheduler.preemption.select_victims import (
     NO_VICTIMS,
     DisruptionBudget,
 )
+from kubelab.explain.preemptions import find_preemption
+from kubelab.explain.story import get_story
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import get_natural_sort_key, join_names
 from kubelab.views.core.drawing.evidence import cite, compute, constant
@@ -75,6 +78,16 @@ def summarize_preemptions(decisions: list[Event]) -> dict[str, Any] | None:
     who, where = join_names(names, MAX_NAMES), join_names(nodes, MAX_NAMES)
     text = f"Earlier, this pod preempted {who} on {where}."
     return {"text": text, "facts": facts}
+
+
+def describe_story_preemption(cluster: ClusterLike, decision: Event) -> str:
+    """Tell the preemption that has made room for a decision's pod, or has displaced its app."""
+    waves = get_story(cluster, decision.id).waves
+    milestones = [one for wave in waves for one in wave.milestones]
+    pod = ("Pod", decision.detail["pod"])
+    app = next((one.workload for one in milestones if one.subject == pod), "")
+    preemption = find_preemption([one for one in milestones if one.event < decision.id])
+    return preemption.describe() if preemption and app in preemption.apps else ""
 
 
 def _find_protected(scene: Scene, node: str) -> dict[str, str]:

@@ -2,17 +2,20 @@
 
 A preview begins just before the first replica's decision, so that only the draft differs from what
 happened. If that moment no longer leads to the picture, for example after a rollout or a change to
-a node, the workload's pods are taken off today's nodes instead.
+a node, the workload's pods are taken off today's nodes instead. If Apply would start a rolling
+update that gets stuck, the preview shows that.
 """
 
 from __future__ import annotations
 
 import weakref
+from collections import Counter
 from copy import copy
 from dataclasses import dataclass
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import EMPTY, Obj, get, key_of, labels_of, name_of, namespace_of
+from kubelab.control_plane.controllers.deployment.rolling import is_rolling
 from kubelab.control_plane.scheduler.decision import Decision
 from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
 from kubelab.control_plane.scheduler.narration import describe_requests
@@ -21,8 +24,8 @@ from kubelab.control_plane.scheduler.whatif.decide import is_running, preview_po
 from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
 from kubelab.views.core.controls.pod_edits import find_workload
-from kubelab.views.scheduler_view import replicas
-from kubelab.views.scheduler_view.draft import Changes, edit_pod
+from kubelab.views.scheduler_view import replicas, rollout
+from kubelab.views.scheduler_view.draft import Changes, edit_pod, starts_rollout
 from kubelab.views.scheduler_view.nodes import Scene
 from kubelab.views.scheduler_view.record import (
     DecisionRecord,
@@ -48,6 +51,9 @@ class Preview:
     record: DecisionRecord
     replicas: list[replicas.Replica]
     preempts: bool
+    stall: rollout.Stall | None = None
+    # Whether a rolling update would finish, but with other numbers of pods on the nodes.
+    ends_elsewhere: bool = False
 
 
 def count_movable(pod: Obj, workload: Obj | None) -> int:
@@ -117,6 +123,8 @@ class PreviewFork:
         self._take_pods_off()
         self.latest: Preview | None = None
         self.unchanged = self.place({})
+        # The fork on which Apply is tried, if this one is not at the present.
+        self.today: PreviewFork | None = None
 
     def _is_moved(self, pod: Obj) -> bool:
         if not self.count or namespace_of(pod) != namespace_of(self.pod):
@@ -178,15 +186,16 @@ class PreviewFork:
                 scheduler.cache.forget_pod(key_of(one))
         return decisions, detail
 
-    def place(self, changes: Changes) -> Preview:
-        """Place all pods of a draft, and leave the fork as it was."""
-        if self.latest and self.latest.record.changes == changes:
-            return self.latest
+    def _set_scoring(self, changes: Changes) -> None:
         scoring = changes.get("strategy", ""), Obj(changes.get("weights", {}))
         if scoring != self.scoring:
             self.scheduler.settings = self.settings
             self.scheduler.set_scoring(*scoring)
             self.scoring = scoring
+
+    def place(self, changes: Changes) -> Preview:
+        """Place all pods of a draft, and leave the fork as it was."""
+        self._set_scoring(changes)
         template = edit_pod(self.pod, changes)
         pods = self._build_pods(template, changes.get("replicas", self.count))
         shown = min(changes.get("shown", self.index), len(pods) - 1)
@@ -202,8 +211,33 @@ class PreviewFork:
         earlier = [(rows[index]["node"], pods[index]) for index in range(shown)]
         scene = self.scene.with_pod(pods[shown], [pair for pair in earlier if pair[0]])
         record = DecisionRecord(self.decision, detail, changes, scene)
-        self.latest = Preview(record, rows, preempts=bool(decisions[-1].victims))
-        return self.latest
+        return Preview(record, rows, preempts=bool(decisions[-1].victims))
+
+    def roll_out(self, changes: Changes, fresh: Preview) -> Preview:
+        """Return where a rolling update gets stuck or, if it does not, the `fresh` placement."""
+        old = rollout.list_workload_pods(self.scene.moment, self.pod)
+        if not (old and self.workload):
+            return fresh
+        self._set_scoring(changes)
+        pods = self._build_pods(edit_pod(self.pod, changes), changes.get("replicas", self.count))
+        end = rollout.Rollout(self.scheduler, self.workload, old).run(pods)
+        if end is None:
+            return fresh
+        nodes = [pod["spec"]["nodeName"] for pod in end.placed]
+        if not (end.detail and end.old):
+            promised = Counter(one["node"] for one in fresh.replicas if one["node"])
+            fresh.ends_elsewhere = len(fresh.replicas) == len(pods) and promised != Counter(nodes)
+            return fresh
+        shown, rows = len(nodes), []
+        for index, pod in enumerate(pods[: end.created]):
+            node, state = (nodes[index], "placed") if index < shown else ("", "unschedulable")
+            rows.append(replicas.describe_replica(pod, index, node, state, is_shown=index == shown))
+        others = [(pod["spec"]["nodeName"], pod) for pod in (*end.old, *end.placed)]
+        scene = self.scene.with_pod(pods[shown], others)
+        stall = rollout.Stall(old=list(map(key_of, end.old)), minimum=end.minimum)
+        return Preview(
+            DecisionRecord(self.decision, end.detail, changes, scene), rows, False, stall
+        )
 
 
 def _is_faithful(fork: PreviewFork, decisions: list[Event]) -> bool:
@@ -248,8 +282,35 @@ def get_fork(cluster: ClusterLike, decision: Event, changes: Changes) -> Preview
     return _FORKS[cluster][1]
 
 
+def _get_rollout_fork(cluster: ClusterLike, fork: PreviewFork, now: int) -> PreviewFork | None:
+    """Return a fork without the pods of today's Deployment, if that makes rolling updates."""
+    moment = cluster.at(event=now)
+    pod = find_object(moment, "Pod", fork.key)
+    workload = replicas.read_workload(moment, pod) if pod else None
+    if not (pod and workload and is_rolling(workload)) or workload["spec"].get("paused"):
+        return None
+    if fork.count and not fork.is_repeat:
+        return fork
+    count = workload["spec"]["replicas"]
+    if fork.today is None and 0 < count <= MAX_REPLICAS:
+        pods = replicas.list_replicas(cluster, moment, pod)
+        fork.today = PreviewFork(cluster, fork.decision, now, pods, count, is_repeat=False)
+    return fork.today
+
+
+def get_preview(cluster: ClusterLike, decision: Event, changes: Changes) -> Preview:
+    """Return the pods of a draft, as Apply would leave them."""
+    fork, now = get_fork(cluster, decision, changes), changes.get("at", 0)
+    if fork.latest is None or fork.latest.record.changes != changes:
+        fresh = fork.place(changes)
+        is_update = now and starts_rollout(fork.pod, changes, fork.count)
+        today = _get_rollout_fork(cluster, fork, now) if is_update else None
+        fork.latest = today.roll_out(changes, fresh) if today else fresh
+    return fork.latest
+
+
 def load_decision(cluster: ClusterLike, event_id: int, changes: Changes) -> DecisionRecord:
     """Return the record of the decision in an event, or that of a draft which replaces it."""
     if not changes:
         return load_record(cluster, event_id)
-    return get_fork(cluster, cluster.trace[event_id - 1], changes).place(changes).record
+    return get_preview(cluster, cluster.trace[event_id - 1], changes).record

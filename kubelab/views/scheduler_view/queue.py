@@ -15,6 +15,7 @@ from typing import Any
 from kubelab.api import devices
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
+from kubelab.control_plane.scheduler.narration import describe_cluster_event
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.explain.index import index_of
 from kubelab.explain.outages import Outages
@@ -22,6 +23,7 @@ from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
 from kubelab.sim.reasons import get_reason
 from kubelab.views.core.arguments import format_missing_pod
+from kubelab.views.scheduler_view.record import find_attempt
 
 # The number of events to search for pods that were requeued.
 LOOK_BACK = 5_000
@@ -151,6 +153,18 @@ def _find_requeued(trace: Any, until: int) -> set[str]:
             if event.verb == "schedule_one":
                 is_requeued.setdefault(str(event.detail.get("pod")), False)
     return {name for name in is_requeued if is_requeued[name]}
+
+
+def explain_retry(cluster: ClusterLike, decision: Event) -> str:
+    """Name the change that has put a rejected pod back into the queue, if one has."""
+    pod = decision.detail["pod"]
+    earlier = find_attempt(cluster, pod, decision.id - 1)
+    if earlier is None or (decision.cause or 0) <= earlier.id:
+        return ""
+    cause = cluster.trace[(decision.cause or 0) - 1]
+    if "woken" in cause.detail:
+        return describe_cluster_event(cause.detail)
+    return "the pod itself changed" if cause.detail.get("kind") == "Pod" else ""
 
 
 def explain_missing_decision(data: dict[str, Any]) -> str:

@@ -9,7 +9,6 @@ from __future__ import annotations
 from kubelab.explain.scheduling import format_amount
 from kubelab.views.core.drawing.diagram import (
     draw_card,
-    draw_heading,
     draw_label,
     draw_paragraph,
     draw_verdict,
@@ -28,9 +27,12 @@ from kubelab.views.scheduler_view.bars import (
     get_usage,
     has_replicas,
 )
+from kubelab.views.scheduler_view.replicas import Replica
 
 HEADER_HEIGHT, PENDING_HEIGHT, NOTES_HEIGHT, MAX_PITCH, STACKED_PITCH = 24, 30, 34, 60, 62
-TOTAL_WIDTH, MIN_TICK_PITCH = 52, 56
+TOTAL_WIDTH, MIN_TICK_PITCH = 52, 36
+# The bars make room for a request that overflows, up to this many times the largest node.
+MAX_STRETCH = 2
 # The smallest distance between two marks on the axis, in millicores and in bytes.
 TICKS = {"cpu": 1000, "memory": 1 << 30}
 # What each Score plugin rewards, and its color.
@@ -76,6 +78,20 @@ class Layout:
             name: max([1, *(get_usage(data, row, name)["capacity"] for row in nodes)])
             for name in ([data["resource"]] if data["preemption"] else ["cpu", "memory"])
         }
+        # The width of the largest node's bar.
+        self.span = self.bar_width
+        if not data["preemption"]:
+            self.span /= min(self._measure_stretch(data, nodes), MAX_STRETCH)
+
+    def _measure_stretch(self, data: Frame, nodes: list[Frame]) -> float:
+        """Return how far the requests would reach with the pod, in units of the largest node."""
+        stretch = 1.0
+        for name, largest in self.largest.items():
+            for usage in (get_usage(data, row, name) for row in nodes):
+                if data["decided"] and usage["free"]:
+                    requested = usage["capacity"] - usage["free"]["value"]
+                    stretch = max(stretch, (requested + data["requests"][name]) / largest)
+        return stretch
 
 
 def add_table(picture: Picture, data: Frame, top: float) -> float:
@@ -99,26 +115,26 @@ def add_table(picture: Picture, data: Frame, top: float) -> float:
         if row.get("total"):
             _add_score(picture, layout, data, row, y + layout.middle)
     bottom = layout.top + len(layout.rows) * layout.pitch
-    if layout.has_pending:
-        _add_pending(picture, layout, data, bottom)
-    return bottom + PENDING_HEIGHT * layout.has_pending
+    pending = [pod for pod in data["replicas"] if not pod["node"]]
+    if not (layout.has_pending and pending):
+        return bottom
+    _add_pending(picture, layout, data, pending, bottom)
+    return bottom + PENDING_HEIGHT
 
 
-def _add_pending(picture: Picture, layout: Layout, data: Frame, y: float) -> None:
-    pods = [pod for pod in data["replicas"] if not pod["node"]]
+def _add_pending(
+    picture: Picture, layout: Layout, data: Frame, pods: list[Replica], y: float
+) -> None:
     box = Box(layout.bar_x, y + 2, layout.bar_width, PENDING_HEIGHT - 6)
     has_failed = any(pod["state"] == "unschedulable" for pod in pods)
     body = draw_label(14, y + 18.5, "Pending", 90, fill="deep-alarm" if has_failed else "muted")
     body += draw_rect(*box, stroke="rule", width=1, dash="4 3")
-    if not pods:
-        body += draw_heading(box.x + 10, y + 18.5, "none", 60)
-    words = "Click a pod to see its decision." * data["done"]
-    if count := data["uncreated"]:
+    count = data["uncreated"]
+    if count and not layout.is_stacked:
         words = f"{plural(count, 'more pod')} not created yet"
-    if not layout.is_stacked:
         body += draw_label(layout.verdict_x, y + 18, words, 240, size=12, fill="muted")
     picture.add("pending", 0, 0, body, layer=GROUND, facts=(constant(count),))
-    scale = layout.bar_width / layout.largest[data["resource"]] if layout.has_bars else 0
+    scale = layout.span / layout.largest[data["resource"]] if layout.has_bars else 0
     add_waiting(picture, data, pods, box, scale)
 
 
@@ -131,19 +147,19 @@ def describe_plugin(points: Frame, plugin: str, *others: str) -> tuple[str, str]
 def _add_axis(picture: Picture, layout: Layout, resource: str) -> None:
     """Mark the amounts above the thick bars, and say what the thin ones show."""
     largest, step = layout.largest[resource], TICKS[resource]
-    scale = layout.bar_width / largest
+    scale = layout.span / largest
     while step * scale < MIN_TICK_PITCH:
         step *= 2
-    unit = "memory" if resource == "memory" else "CPU" if largest == TICKS["cpu"] else "CPUs"
-    last = f"{format_amount(resource, largest)} {unit}"
-    room = layout.bar_width - measure_text(last, 12) - 12
-    ticks = [amount for amount in range(0, largest, step) if amount * scale < room]
-    legend = f"thin: {'memory' if resource == 'cpu' else 'CPU'}"
-    body = draw_label(14, 0, legend, 90, size=12, fill="muted")
+    thick, thin = ("CPU", "memory") if resource == "cpu" else ("memory", "CPU")
+    legend, last = f"Requested {thick} (thin: {thin})", format_amount(resource, largest)
+    start = 30 + measure_text(legend, 12) - layout.bar_x
+    room = layout.span - measure_text(last, 12) - 12
+    ticks = [amount for amount in range(0, largest, step) if start < amount * scale < room]
+    body = draw_label(14, 0, legend, 190, size=12, fill="muted")
     for amount in ticks:
         x, words = layout.bar_x + amount * scale, format_amount(resource, amount)
         body += draw_label(x, 0, words, 50, size=12, fill="muted", anchor="middle")
-    end = layout.bar_x + layout.bar_width + 4
+    end = layout.bar_x + layout.span + 4
     body += draw_label(end, 0, last, 140, size=12, fill="muted", anchor="end")
     facts = tuple(map(constant, (*ticks, largest)))
     picture.add("axis", 0, layout.top - 6, body, layer=GROUND, facts=facts)
@@ -221,8 +237,8 @@ def _add_node(picture: Picture, layout: Layout, data: Frame, row: Frame, y: floa
         other = "memory" if data["resource"] == "cpu" else "cpu"
         for resource, dy, h in ((data["resource"], 0, thick), (other, thick + gap, thin)):
             share = get_usage(data, row, resource)["capacity"] / layout.largest[resource]
-            box = Box(layout.bar_x, top + dy, max(layout.bar_width * share, 30), h)
-            add_bar(picture, data, row, resource, box)
+            box = Box(layout.bar_x, top + dy, max(layout.span * share, 30), h)
+            add_bar(picture, data, row, resource, box, layout.bar_x + layout.bar_width)
     picture.put(
         f"node/{name}" if name else f"group/{row['group']}",
         0,
@@ -298,7 +314,7 @@ def _add_score(picture: Picture, layout: Layout, data: Frame, row: Frame, y: flo
     total, is_winner = str(points["value"]), key == data["winner"]
     sums = (sum(part["value"] for part in one.get("parts", ())) for one in layout.rows)
     scale = layout.score_width / max(100, *sums)
-    body, terms, x = "", [], 0.0
+    body, terms, x, is_told = "", [], 0.0, False
     h = 17 if layout.is_stacked else max(min(layout.height - 8, 22), 15)
     for column, part in zip(data["points"]["columns"], row["parts"], strict=True):
         name, color = describe_plugin(data["points"], *column["plugins"])
@@ -306,10 +322,12 @@ def _add_score(picture: Picture, layout: Layout, data: Frame, row: Frame, y: flo
         body += draw_rect(x, -h / 2, w, h, radius=min(w / 2, 3), fill=color)
         if measure_text(words, 12) < w - 1:
             body += draw_label(x + w / 2, 4, words, w, size=12, fill="paper", anchor="middle")
+            is_told = len(row["parts"]) == 1
         terms.append(f"{name} {words}")
         x += w + 1
-    end = picture.width - layout.score_x - 14
-    body += draw_label(end, 5, total, TOTAL_WIDTH - 8, size=14, bold=is_winner, anchor="end")
+    if not is_told:
+        end = picture.width - layout.score_x - 14 if row["parts"][1:] else x + 16
+        body += draw_label(end, 5, total, TOTAL_WIDTH - 8, size=14, bold=is_winner, anchor="end")
     picture.add(
         f"score/{key}",
         layout.score_x,

@@ -33,6 +33,7 @@ from kubelab.views.scheduler_view.placement import (
     find_decisive_plugin,
     summarize_preview,
     summarize_replicas,
+    summarize_stall,
 )
 from kubelab.views.scheduler_view.preview import load_decision
 from kubelab.views.scheduler_view.subject import choose_workload
@@ -97,6 +98,8 @@ def describe_step(data: dict[str, Any]) -> str:
     """Describe the current step, or return an empty string to use the event's own sentence."""
     step, plugin = data["step"]
     who, pod = format_subject("scheduler"), data["pod"].rpartition("/")[2]
+    if step == "take" and data["woken_by"]:
+        return f"{who} takes {pod} from its queue again, because {data['woken_by']}."
     if step == "take":
         return f"{who} takes {pod} from its queue: it checks {plural(data['all'], 'node')}."
     if step == "filter":
@@ -203,8 +206,12 @@ def describe_frame(data: dict[str, Any]) -> Words:
     alt += f" {drawing.describe_changed_nodes(data)}" if data["changed_nodes"] else ""
     text = describe_step(data)
     result = Caption(*data["stage"]) if data["stage"] else None
-    if not data["what_if"]:
+    if data["stall"] and data["done"]:
+        text, result = "", summarize_stall(data)
+    elif not data["what_if"]:
         result = summarize_replicas(data) or result
+        if data["eviction"] and (data["is_confirmation"] or (result and result.is_failure)):
+            text, result = "", _put_preemption_first(data, result)
     elif data["unchanged"] and data["replicas"][1:] and data["done"]:
         text, result = "", summarize_preview(data)
     tables = [*_build_tables(data), *tables]
@@ -215,6 +222,13 @@ def describe_frame(data: dict[str, Any]) -> Words:
         result=result._replace(title=result.title + note) if result else None,
         tables=tuple(table for table in tables if table.rows),
     )
+
+
+def _put_preemption_first(data: Frame, result: Caption | None) -> Caption:
+    if result:
+        return result._replace(title=data["eviction"], why=result.text)
+    pod = data["pod"].rpartition("/")[2]
+    return Caption(data["eviction"], f"{pod} is now bound to {data['winner']}.")
 
 
 def _build_tables(data: dict[str, Any]) -> list[Table]:
@@ -246,7 +260,9 @@ def _build_tables(data: dict[str, Any]) -> list[Table]:
     return [
         Table("Replicas", ("pod", "node"), homes if homes[1:] else ()),
         Table("The pod", ("requirement",), tuple((need["text"],) for need in data["needs"])),
-        Table("Filters", ("node", f"free {data['resource']}", "rejected by", "verdict"), nodes),
+        Table(
+            "Filters", ("node", f"unrequested {data['resource']}", "rejected by", "verdict"), nodes
+        ),
         Table("Scores", ("plugin", *data["totals"]), tuple(scores)),
         Table("Preemption", ("node", "victims", "cost", "outcome"), candidates),
         Table("Closest nodes", ("node", "would fit with"), tuple(map(tuple, data["misses_near"]))),
@@ -276,7 +292,7 @@ def build_details(
             format_resource(one, get_usage(data, row, one)["free"]["value"])
             for one in data["requests"]
         )
-        result.append(["free", ", ".join(free)])
+        result.append(["unrequested", ", ".join(free)])
     if row["verdict"] == "rejected" and not data["what_if"]:
         rejections = needs.find_rejections(cluster, data["event"], data["pod"], [node])
         result.append(["would pass with", needs.describe_remedy(rejections.get(node, [])) or "–"])

@@ -53,6 +53,6 @@ def test_replicas_are_told_with_the_nodes_that_the_last_one_found_full(seed):
     cluster.apply(cast.deployment("web", 0, resources={"requests": {"cpu": "3"}}))
     cluster.settle()
     text = tell(cluster, f"kubectl scale deployment web --replicas={count}")
-    (nodes,) = re.findall("For one pod of web, (.+) less than 3 CPU free", text)
+    (nodes,) = re.findall("For one pod of web, (.+) no room for the requested 3 CPU", text)
     full = set(re.findall(r"node-\d+", nodes))
     assert len(full) == count - 1 and full < set(read_homes(cluster).values())

@@ -47,14 +47,17 @@ def test_a_tainted_node_gets_no_score_until_the_pod_tolerates_it():
 
 def test_a_preference_counts_only_for_a_node_that_fits():
     page, story = finish("affinity")
-    assert "reject node-1, which has less than 2 CPU free" in story
+    assert "reject node-1, which has no room for the requested 2 CPU" in story
     assert "bound fast-pod to node-2" in story
     assert drag_cpu(page, 1)["winner"] == "node-1"
 
 
 def test_a_volume_ties_its_pod_to_a_node():
     page, story = finish("volume")
-    assert "node-1 has less than 2 CPU free. node-2 and node-3 cannot provide the pod's" in story
+    assert (
+        "node-1 has no room for the requested 2 CPU. node-2 and node-3 cannot provide the pod's"
+        in story
+    )
     assert drag_cpu(page, 1)["winner"] == "node-1"
 
 

@@ -143,7 +143,10 @@ def test_only_one_node_has_room_for_two_cpus(reach):
     controls = dispatch.iter_controls(dispatch.list_controls(view))
     view.use(next(one.name for one in controls if one.label == "CPU"), 2000)
     picture = read_picture(view)
-    assert picture.count("has 1.9 CPU free, needs 2") == 2 and "fits and is chosen" in picture
+    assert (
+        picture.count("has 2.1 of 4 CPU requested, no room for 2") == 2
+        and "fits and is chosen" in picture
+    )
 
 
 def test_ndots_trades_one_name_against_another(reach):

@@ -36,7 +36,7 @@ def test_a_filter_drops_the_nodes_with_their_numbers(notebook: Notebook) -> None
             break
     assert failed == 3
     assert "rules out 3 nodes with the NodeResourcesFit" in notebook.said(view)
-    assert notebook.drawn(view).count("has 2 CPU free, needs 3") >= 3
+    assert notebook.drawn(view).count("has 2 of 4 CPU requested, no room for 3") >= 3
     for _ in range(4):
         if notebook.thing(view, kind="answer").count():
             break
@@ -54,7 +54,7 @@ def test_a_pending_pod_is_explained_by_one_click(notebook: Notebook) -> None:
     notebook.lab.idle(notebook.page)
     words = notebook.drawn(view)
     assert "Smallest change" in words
-    assert words.count("has 2 CPU free, needs 3") == 3
+    assert words.count("has 2 of 4 CPU requested, no room for 3") == 3
 
 
 AFFINE = """

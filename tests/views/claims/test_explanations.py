@@ -30,7 +30,7 @@ def test_memory_ties_and_arithmetic_are_shown():
     c.settle()
     view = views.scheduler(c, "new")
     verdict = dict(get_panel(view, "verdict", "NodeResourcesFit/node-1")["rows"])
-    assert verdict["free"] == "3 CPU, 2Gi memory"
+    assert verdict["unrequested"] == "3 CPU, 2Gi memory"
     assert "ties with 2 other nodes" in view.told
     assert "ties with 2 other nodes" in c.tell(view.frame["event"])
     rows = dict(get_panel(view, "score", "NodeResourcesFit/node-1")["rows"])

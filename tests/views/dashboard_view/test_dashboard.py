@@ -36,7 +36,7 @@ def test_a_pending_pod_is_one_click_from_its_reasons() -> None:
     for number in (1, 2, 3):
         assert f"node-{number}" in svg
     # The scheduler decided before it had placed the small pod.
-    assert svg.count(">has 4 CPU free, needs 30<") == 3
+    assert svg.count(">has 0 of 4 CPU requested, no room for 30<") == 3
 
 
 def test_a_tab_keeps_what_is_selected() -> None:

@@ -85,7 +85,9 @@ class Decision:
             true = {node for node in self.rejected if self.rejected[node] == plugin}
             for (shown,) in claims.find(text, nodes + fault):
                 assert set(re.findall(r"node-\d+", shown)) == true, text
-        for shown, size, resource in claims.find(text, nodes + "ha(?:s|ve) less than # @ free"):
+        for shown, size, resource in claims.find(
+            text, nodes + "ha(?:s|ve) no room for the requested # @"
+        ):
             assert size == self.asks[resource.lower()], text
             true = {
                 node

@@ -1,4 +1,7 @@
-"""A preview for a new Deployment equals a cluster on which the changed manifest was deployed."""
+"""A preview for a new Deployment equals a cluster on which the changed manifest was deployed.
+
+If Apply would get stuck beside the old pods, the preview equals that result instead.
+"""
 
 from random import Random
 
@@ -7,6 +10,7 @@ import pytest
 from kubelab.api.nodeaffinity import PREFERRED, REQUIRED
 from tests.support.tiers import mark_others
 from tests.views.browser import cast
+from tests.views.core.controls.test_controls import Page
 from tests.views.laws.sessions import Session
 from tests.views.truth import find_problems
 
@@ -57,6 +61,25 @@ def click_replica(session):
         session.page.select("replica", session.chance.choice(names))
 
 
+def roll_out(cluster, namespace, commands):
+    """Run Apply's commands on a fork. Return the nodes of the new pods, and count the old ones."""
+    real = cluster.fork()
+    old = {pod["metadata"]["ownerReferences"][0]["uid"] for pod in list_news(real, namespace)}
+    page = Page(real.show())
+    for command in commands:
+        page.ask("type", kind="feed", text=command)
+    real.run(120)
+    nodes = {True: [], False: []}
+    for pod in list_news(real, namespace):
+        is_old = pod["metadata"]["ownerReferences"][0]["uid"] in old
+        nodes[is_old].append(pod["spec"].get("nodeName", ""))
+    return nodes[False], sum(map(bool, nodes[True]))
+
+
+def list_news(cluster, namespace):
+    return cluster.list("Pod", namespace, "app=news")
+
+
 @pytest.mark.parametrize("seed", mark_others(range(20), "sweep", keep=2))
 def test_a_preview_equals_the_deployment_of_the_changed_manifest(seed):
     chance, session = Random(seed), Session(seed, tabs=("map", "scheduler"))
@@ -81,9 +104,16 @@ def test_a_preview_equals_the_deployment_of_the_changed_manifest(seed):
             assert page.use(*edit) == ""
             click_replica(session)
         real, view = before.fork(), session.view
-        real.scheduler.set_scoring([strategy])
-        nodes, picture = deploy(real, namespace, **values, **spec), view.picture()
-        assert [one["node"] for one in view.frame["replicas"]] == nodes, (session.log, edits)
+        picture, stall = view.picture(), view.frame["stall"]
+        nodes = [one["node"] for one in view.frame["replicas"]]
+        new, kept = roll_out(cluster, namespace, view.frame["apply"][1])
+        assert bool(stall) == bool(kept), (session.log, edits)
+        if stall:
+            counts = len(stall["old"]), len(nodes), nodes.count("")
+            assert counts == (kept, len(new), new.count("")), (session.log, edits)
+        else:
+            real.scheduler.set_scoring([strategy])
+            assert nodes == deploy(real, namespace, **values, **spec), (session.log, edits)
         for number, node in enumerate(nodes, 1):
             block, row = picture.piece(f"replica/news {number}"), picture.piece(f"row/{node}")
             if node and block:

@@ -57,8 +57,13 @@ def open_decisions(seed, *shape):
     return [(views.scheduler(cluster, true.name), true) for true in decisions]
 
 
-def read_omitted(screen):
-    return sum(map(int, re.findall(r"Scores omit the (\d+) points", screen.text)))
+def count_omitted(true):
+    """Add up the points of the plugins that rate all nodes alike, which the bars leave out."""
+    first, *others = true.points.values()
+    equal = [plugin for plugin in first if all(one[plugin] == first[plugin] for one in others)]
+    if len(equal) == len(first):
+        equal = [plugin for plugin in equal if not plugin.startswith("NodeResources")]
+    return sum(first[plugin] for plugin in equal)
 
 
 def check_scores(claims, screen, true):
@@ -78,8 +83,12 @@ def check_scores(claims, screen, true):
         # A part has its number if that fits.
         sizes = zip(parts.values(), read_rects(piece), strict=True)
         fitting = [part for part, rect in sizes if measure_text(str(part), 12) < rect[2] - 1.1]
-        assert shown == sum(parts.values()) and set(fitting) <= set(numbers) <= {*parts.values()}
-        assert read_omitted(screen) == total - shown
+        assert shown == sum(parts.values())
+        if len(parts) > 1:
+            assert set(fitting) <= set(numbers) <= {*parts.values()}
+        else:
+            assert not numbers
+        assert count_omitted(true) == total - shown
         for word in parts.keys() - {"others"}:
             assert parts[word] == true.points[piece.name][PLUGINS[word]], piece.label
         bars += zip(parts.values(), (width for *_, width in read_rects(piece)), strict=True)
@@ -109,13 +118,17 @@ def check_bars(screen, node, true):
             assert width == pytest.approx(scale * true.asks[resource], abs=1.6), resource
         ends = [x + width for x, _, width in blocks]
         assert any(abs(end - used) < 1.5 for end in ends), resource
+        if true.rejected.get(node) == "NodeResourcesFit" and resource in true.list_short(node):
+            # What is missing is drawn to scale, unless the node would have to double in size.
+            wanted = used + scale * true.asks[resource]
+            assert max(ends) == pytest.approx(wanted, abs=0.5) or wanted > left + 2 * length
         assert node not in true.feasible or max(ends) < used + 0.2, resource
 
 
 def check_nodes(claims, screen, true):
     for piece in claims.each("bars", screen.list_pieces("Node")):
         check_bars(screen, piece.name, true)
-    resource = screen.tables["Filters"].columns[1].removeprefix("free ")
+    resource = screen.tables["Filters"].columns[1].removeprefix("unrequested ")
     passed = rejected = 0
     for node, free, plugin, verdict in screen.list_rows("Filters"):
         count = 1 if node in true.model.by_name else int(node.split()[0])
@@ -123,14 +136,16 @@ def check_nodes(claims, screen, true):
         passed, rejected = passed + count * (not is_rejected), rejected + count * is_rejected
         if node in true.model.by_name:
             assert (free, plugin) == (true.get_free(node, resource), true.rejected.get(node, ""))
-            for has, short, needs in claims.find(verdict, "has # @ free, needs #"):
+            shortage = "has # of # @ requested, no room for #"
+            for requested, size, short, needs in claims.find(verdict, shortage):
                 short = short.lower()
-                assert true.get_free(node, short) == has < needs == true.asks[short]
+                assert size == true.get_capacity(node, short)
+                assert true.get_free(node, short) == size - requested < needs == true.asks[short]
     assert (passed, rejected) == (len(true.feasible), len(true.rejected))
     size = passed + rejected
     claims.check(screen.text, "# of # nodes checked, # rejected", size, size, rejected)
-    claims.check(screen.text, "(?m)^CPU #", true.asks["cpu"])
-    claims.check(screen.text, "(?m)^Memory #", true.asks["memory"])
+    claims.check(screen.text, "(?m)^CPU request #", true.asks["cpu"])
+    claims.check(screen.text, "(?m)^Memory request #", true.asks["memory"])
     claims.check(screen.list_rows("The pod")[0][0], "# CPU, # memory", *true.asks.values())
 
 
@@ -150,7 +165,7 @@ def test_scores_and_resources_are_those_of_the_api(seed):
                 if node == true.winner or true.list_short(node):
                     panel = Screen(view.select(piece.kind, piece.name)).panel
                     free = {one: true.get_free(node, one) for one in RESOURCES}
-                    claims.check(panel["free"], "# CPU, # memory", *free.values())
+                    claims.check(panel["unrequested"], "# CPU, # memory", *free.values())
 
 
 def test_groups_of_nodes_are_counted(seed):
@@ -167,7 +182,7 @@ def test_groups_of_nodes_are_counted(seed):
                 assert len(read_rects(piece)) == len(members)
                 totals = sorted({true.totals.get(node, 0) for node in members})
                 if totals[1:]:
-                    common = read_omitted(screen)
+                    common = count_omitted(true)
                     lowest, highest = totals[0] - common, totals[-1] - common
                     claims.check(screen.text, "scores from # to #", lowest, highest)
                 drawn += members

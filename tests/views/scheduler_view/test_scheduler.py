@@ -49,7 +49,7 @@ def test_each_step_asks_all_nodes_one_filter() -> None:
     said = view.state()["head"]["sentence"]["text"]
     assert (
         "rules out 3 nodes with the NodeResourcesFit filter" in said
-        and "each has 2 CPU free, needs 3" in said
+        and "each has 2 of 4 CPU requested, no room for 3" in said
     )
     assert set(states(view).values()) == {"failed"}
     assert view.frame["message"] == ""
@@ -86,7 +86,7 @@ def test_many_nodes_with_the_same_verdict_share_a_row() -> None:
     view = views.scheduler(story(nodes=50), "web", by="decision").step()
     (group,) = (piece for piece in view.picture().pieces if piece.kind == "group")
     assert group.label == "50 nodes"
-    assert drawn_text(view, "verdict") == "have less than 3 CPU free"
+    assert drawn_text(view, "verdict") == "have no room for the requested 3 CPU"
 
 
 def test_without_a_pod_the_next_decision_is_shown() -> None:
@@ -341,11 +341,11 @@ def test_groups_add_up_to_the_message_and_open_on_click_or_search():
     assert [row["reason"] for row in groups] == [
         "are cordoned",
         "have the untolerated taint a=b",
-        "have less than 5 CPU free",
+        "have no room for the requested 5 CPU",
     ]
     assert audit_of(view) == []
     view.use("find", "node-37")
-    assert drawn_text(view, "verdict/node-37") == "has 4 CPU free, needs 5"
+    assert drawn_text(view, "verdict/node-37") == "has 0 of 4 CPU requested, no room for 5"
     view.select("group", groups[2]["group"])
     offered = find_control(view, "selected-node").options
     assert list(offered[1:]) == [f"node-{number}" for number in range(6, 51)]

@@ -74,9 +74,62 @@ def test_a_change_to_a_node_keeps_the_pod():
 
 
 def test_after_a_rollout_the_old_pods_take_no_room():
-    view = start("set resources deployment web --requests=cpu=1").use("cpu", "3800")
+    view = start("set resources deployment web --requests=cpu=1").use("cpu", "2800")
     assert sorted(list_nodes(view)) == ["node-1", "node-2", "node-3"]
     assert "today's nodes" in drawn_text(view, "basis")
+
+
+def test_a_preview_and_its_ending_both_say_that_the_rollout_is_stuck():
+    view = start().use("cpu", "3800")
+    assert "The rollout of web would get stuck beside the old pods, with 3.8 CPU each" in view.told
+    assert list_nodes(view) == [""] and "old web" in drawn_text(view, "bar/node-1/cpu")
+    assert audit_of(view) == []
+    view.use("apply").end()
+    assert "The rollout of web is stuck beside 3 old pods" in view.told
+    assert "3 pods must stay available" in view.told
+    assert list_nodes(view) == [""] and "old web" in drawn_text(view, "bar/node-1/cpu")
+
+
+@pytest.mark.parametrize(
+    "strategy",
+    ['{"type":"Recreate","rollingUpdate":null}', '{"rollingUpdate":{"maxUnavailable":1}}'],
+)
+def test_a_strategy_that_removes_old_pods_first_does_not_get_stuck(strategy):
+    view = start(f"""patch deployment web -p '{{"spec":{{"strategy":{strategy}}}}}'""")
+    assert all(list_nodes(view.use("cpu", "3800"))) and "stuck" not in view.told
+
+
+def test_the_pending_row_appears_only_with_a_pod():
+    assert start().picture().piece("pending") is None
+    assert start().use("pods", "30").picture().piece("pending")
+
+
+def test_the_queue_step_names_the_change_that_woke_the_pod():
+    cluster = build_web().fork()
+    cluster.apply(cast.pod("fast", nodeSelector={"disk": "ssd"}))
+    cluster.settle()
+    assert "again" not in open_tab(cluster).replay().told
+    cluster.kubectl("label node node-2 disk=ssd")
+    cluster.settle()
+    view = open_tab(cluster).replay()
+    headlines = [view.told, *(view.step().told for _ in range(4))]
+    assert any("again, because node node-2 was relabeled" in one for one in headlines)
+
+
+@pytest.mark.parametrize("tab", ["map", "scheduler"])
+@pytest.mark.parametrize("cpu", ["3600m", "500m"], ids=["victim stays Pending", "victim moves"])
+def test_preemption_is_in_the_headline(tab, cpu):
+    cluster = build_web().fork()
+    cluster.kubectl("delete deployment web")
+    cluster.kubectl("create priorityclass high --value=1000")
+    cluster.apply(cast.deployment("hog", 3, resources={"requests": {"cpu": cpu}}))
+    cluster.settle()
+    vip = cast.deployment("vip", 1, resources={"requests": {"cpu": "3700m"}})
+    vip["spec"]["template"]["spec"]["priorityClassName"] = "high"
+    cluster.apply(vip)
+    view = cluster.show().end().select("tab", tab).innermost
+    title = view.state()["head"]["sentence"]["what"]
+    assert title == "The scheduler has preempted 1 pod of hog to make room for vip."
 
 
 def test_applying_a_number_of_pods_only_scales():

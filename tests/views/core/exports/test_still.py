@@ -35,7 +35,7 @@ def test_the_words_hold_the_facts_of_the_picture() -> None:
     cluster.settle()
     text = still.render_text(views.scheduler(cluster, "web").state())
     assert "scheduler · default/web" in text
-    assert re.search(r"NodeResourcesFit +has 2 CPU free, needs 3", text)
+    assert re.search(r"NodeResourcesFit +has 2 of 4 CPU requested, no room for 3", text)
 
 
 def test_the_still_is_the_same_in_every_run() -> None:

@@ -1,0 +1,146 @@
+"""Find the rolling updates that get stuck, because a new pod fits on no node beside the old ones.
+
+A preview cannot wait for a whole cluster at each position of a slider. It therefore alternates
+between the real scheduler and the Deployment's limits, and assumes that a pod becomes Ready as soon
+as it has a node.
+"""
+
+from __future__ import annotations
+
+from copy import copy
+from typing import NamedTuple, TypedDict
+
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of, with_
+from kubelab.control_plane.controllers.deployment import rolling
+from kubelab.control_plane.controllers.util.scale_down_order import sort_for_deletion
+from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
+from kubelab.control_plane.scheduler.narration import describe_requests
+from kubelab.control_plane.scheduler.scheduler import Scheduler
+from kubelab.control_plane.scheduler.whatif.decide import preview_pod
+from kubelab.explain.inference import is_ready
+from kubelab.sim.reasons import Subject
+from kubelab.views.core.controls.pod_edits import find_workload
+from kubelab.views.scheduler_view.record import build_full_detail
+from kubelab.views.scheduler_view.replicas import get_owner, is_active
+
+
+class Stall(TypedDict):
+    """The keys of the old pods that keep their nodes, because `minimum` pods must be available."""
+
+    old: list[str]
+    minimum: int
+
+
+class Outcome(NamedTuple):
+    """Where a rolling update ends.
+
+    Attributes:
+        old: The old pods that are left on their nodes.
+        placed: The new pods that have a node.
+        created: The number of new pods, including those without a node.
+        minimum: The number of pods that must stay available.
+        detail: The decision about the first new pod that fits nowhere, if there is one.
+    """
+
+    old: list[Obj]
+    placed: list[Obj]
+    created: int
+    minimum: int
+    detail: dict[str, object]
+
+
+def list_workload_pods(moment: SnapshotLike, pod: Obj) -> list[Obj]:
+    """List the active pods of all revisions of a pod's workload."""
+    workload, pods = find_workload(pod), moment.list("Pod", namespace_of(pod))
+    return [one for one in pods if is_active(one) and find_workload(one) == workload]
+
+
+def find_stall(cluster: ClusterLike, event: int, moment: SnapshotLike, pod: Obj) -> Stall | None:
+    """Return the old pods that the Deployment controller keeps while it waits for a new pod."""
+    owner = get(pod, "metadata", "ownerReferences", 0, "name")
+    new_set = Subject("ReplicaSet", f"{namespace_of(pod)}/{owner}")
+    for hold in cluster.world.holds.list_open(event):
+        if hold.reason == "maxUnavailable" and hold.on == new_set:
+            pods = list_workload_pods(moment, pod)
+            others = [one for one in pods if get_owner(one) != get_owner(pod)]
+            # A replica that is still starting will let the controller remove another old pod.
+            is_moving = any(
+                _has_node(one) and not is_ready(one) for one in pods if one not in others
+            )
+            old = [key_of(one) for one in others if _has_node(one)]
+            return Stall(old=old, minimum=hold.values["least"]) if old and not is_moving else None
+    return None
+
+
+def _has_node(pod: Obj) -> bool:
+    return bool(pod["spec"].get("nodeName"))
+
+
+class Rollout:
+    """One rolling update, on a scheduler whose cache has none of the Deployment's pods."""
+
+    def __init__(self, scheduler: Scheduler, deployment: Obj, old: list[Obj]) -> None:
+        self.scheduler, self.deployment = scheduler, deployment
+        self.chance = copy(scheduler.chance)
+        # The draft keeps the hash of its ReplicaSet, so the old pods need another one.
+        path = "metadata", "labels", rolling.HASH_LABEL
+        self.old: list[Obj] = [with_(pod, path, "old") for pod in old]
+        self.placed: list[Obj] = []
+
+    def run(self, new: list[Obj]) -> Outcome | None:
+        """Replace the old pods, and leave the cache as it was. Return None after a preemption."""
+        try:
+            for pod in filter(_has_node, self.old):
+                self.scheduler.cache.assume_pod(parse_pod(pod))
+            self._scale(len(new))
+            return self._replace(new)
+        finally:
+            for pod in (*self.old, *self.placed):
+                self.scheduler.cache.forget_pod(key_of(pod))
+
+    def _scale(self, count: int) -> None:
+        """Give the old ReplicaSet the new number of replicas, as Apply does first."""
+        template = self.old[-1]
+        for index in range(len(self.old), count):
+            pod = with_(template, ("metadata", "name"), f"{name_of(template)}-{index}")
+            pod = with_(pod, ("spec", "nodeName"), "")
+            node = preview_pod(self.scheduler, parse_pod(pod), self.chance).node
+            self.old.append(self._bind(pod, node) if node else pod)
+        if count < rolling.get_desired_replicas(self.deployment):
+            self._remove_old(max(len(self.old) - count, 0))
+
+    def _replace(self, new: list[Obj]) -> Outcome | None:
+        scheduler, count = self.scheduler, len(new)
+        resized = with_(self.deployment, ("spec", "replicas"), count)
+        surge, unavailable = rolling.resolve_fenceposts(resized)
+        minimum = count - unavailable
+        while True:
+            created = min(count, count + surge - len(self.old))
+            detail: dict[str, object] = {}
+            for pod in new[len(self.placed) : max(created, 0)]:
+                info = parse_pod(pod)
+                decision = preview_pod(scheduler, info, self.chance)
+                if decision.victims:
+                    return None
+                if not decision.node:
+                    detail = build_full_detail(decision)
+                    detail |= describe_requests(info, scheduler.cache, detail)
+                    break
+                self.placed.append(self._bind(pod, decision.node))
+            spare = len(self.old) + len(self.placed) - minimum
+            if spare <= 0 or not self.old:
+                old = list(filter(_has_node, self.old))
+                return Outcome(old, self.placed, created, minimum, detail)
+            self._remove_old(spare)
+
+    def _bind(self, pod: Obj, node: str) -> Obj:
+        bound: Obj = with_(pod, ("spec", "nodeName"), node)
+        self.scheduler.cache.assume_pod(parse_pod(bound))
+        return bound
+
+    def _remove_old(self, count: int) -> None:
+        pods = sort_for_deletion(self.old, [*self.old, *self.placed], self.scheduler.now)
+        for pod in pods[:count]:
+            self.scheduler.cache.forget_pod(key_of(pod))
+        self.old = pods[count:]

@@ -225,6 +225,20 @@ def new_conflict(kind: Kind, name: str, why: str = MODIFIED, *, subresource: str
     return new_status_error(409, message, "Conflict", _build_details(plural, kind.group, name))
 
 
+class StaleVersion(ApiError):
+    """A conflict that also knows the two resourceVersions, which its Status leaves out."""
+
+    def __init__(self, conflict: ApiError, sent: object, stored: int) -> None:
+        super().__init__(conflict.status)
+        self.sent, self.stored = str(sent), stored
+
+
+def require_version(kind: Kind, name: str, sent: object, stored: int) -> None:
+    """Raise a conflict if a request names another resourceVersion than the stored one."""
+    if sent and sent != str(stored):
+        raise StaleVersion(new_conflict(kind, name), sent, stored)
+
+
 def precondition_failed(kind: Kind, name: str, field: str, given: str, held: str) -> ApiError:
     """Return a 409 error for a delete whose UID or resourceVersion precondition fails.
 

@@ -57,12 +57,12 @@ def describe_write(write: Event, kind: str, name: str, old: Obj | None, new: Obj
     return Caption(title, why)
 
 
-def describe_woken(watchers: Iterable[str]) -> str:
-    """Name the components whose watches select a write, or return an empty string."""
+def describe_woken(watchers: Iterable[str], controller: str = "") -> str:
+    """Name a controller and the components whose watches select a write, if there are any."""
     roles: dict[str, list[str]] = {}
     for name in watchers:
         roles.setdefault(get_role(name), []).append(name)
-    names: list[str] = []
+    names = [f"the {controller}"] if controller else []
     for role, members in roles.items():
         if role == "outside" or (not members[1:] and role not in ("coredns", "you")):
             names += map(describe_component, members)

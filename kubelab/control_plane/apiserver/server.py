@@ -236,8 +236,10 @@ class APIServer(CacherMixin, WebhookMixin):
         except errors.ApiError as error:
             if pending.current is not None and not pending.fresh:
                 self._read_from_etcd(pending)
-            else:
-                self._finish_request(pending, Response(error.code, EMPTY, error.status))
+                return
+            if isinstance(error, errors.StaleVersion):
+                self.note(sent_version=error.sent, stored_version=error.stored)
+            self._finish_request(pending, Response(error.code, EMPTY, error.status))
             return
         except (TypeError, KeyError, ValueError, AttributeError, RecursionError) as error:
             # Like the real server, log the bug, fail this request and keep serving.

@@ -229,9 +229,11 @@ def _draw_parts(picture: Picture, data: Frame, name: str, parts: list[tuple[str,
         # A node that is off is red as a whole, so its components need no border.
         is_marked = bool(tone) and f"kernel/{name}" not in data["stopped"]
         has_failed = is_marked and tone == "alarm"
-        body = draw_card(
-            0, 0, box.w, box.h, tone=tone, active=is_marked, failed=has_failed, radius=5
-        )
+        body = f'<rect width="{box.w:.0f}" height="{box.h:.0f}" fill="transparent"/>'
+        if tone:
+            body = draw_card(
+                0, 0, box.w, box.h, tone=tone, active=is_marked, failed=has_failed, radius=5
+            )
         if state == "not started":
             body, tone = draw_outline(box.w, box.h, 5), ""
         ink = get_deep_shade(tone or "muted")

@@ -4,7 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of, uid_of
+from kubelab.api.objects import (
+    Obj,
+    controller_of,
+    get,
+    key_of,
+    labels_of,
+    name_of,
+    namespace_of,
+    uid_of,
+)
 from kubelab.explain.index import Index
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.sim.reasons import Subject
@@ -14,7 +23,7 @@ from kubelab.views.architecture_view.store import ObjectTree
 from kubelab.views.architecture_view.story_state import StoryState, read_subject
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
 from kubelab.views.core.frames.words import plural
-from kubelab.views.core.inspection.topic import Topic
+from kubelab.views.core.inspection.topic import Topic, get_app
 
 REVISION = "deployment.kubernetes.io/revision"
 # How a container's `env` and `envFrom` refer to each kind of settings.
@@ -31,6 +40,7 @@ def mark_pods(rows: list[PodRow], story: StoryState, tree: ObjectTree, index: In
     arrivals = story.mentioned | {one.subject: one.event for one in bindings}
     restarted = {one.subject for one in story.milestones if one.kind is MilestoneKind.RESTARTED}
     settings = [one for one in story.mentioned if one.kind in REFERENCES]
+    featured = _list_changed_apps(story)
     pods: list[tuple[PodRow, Obj]] = []
     for row in rows:
         subject = Subject("Pod", row["name"])
@@ -43,7 +53,8 @@ def mark_pods(rows: list[PodRow], story: StoryState, tree: ObjectTree, index: In
         arrival = arrivals.get(subject, story.cut.end) if has_arrived else 0
         row["place"] = [arrival, str(get(pod, "metadata", "creationTimestamp")), row["name"]]
         row["mark"], row["note"] = GONE if row["state"] == GONE else NEW if is_new else "", []
-        if row["name"].startswith("kube-system/"):
+        row["is_featured"] = row["app"] in featured
+        if row["name"].startswith("kube-system/") and not row["is_featured"]:
             row["mark"] = row["mark"] if subject in story.mentioned else ""
         elif pod is not None:
             pods.append((row, pod))
@@ -59,8 +70,23 @@ def mark_pods(rows: list[PodRow], story: StoryState, tree: ObjectTree, index: In
     _note_versions(pods, tree)
     for row in rows:
         row["has_news"] = bool(row["note"])
+        if row["mark"] == NEW and (row["state"] == "failed" or row["rejection"]):
+            # The mark is green, which would read as a success.
+            row["mark"] = ""
     for row, pod in pods:
         row["note"] = row["note"] or _name_claim(pod)
+
+
+def _list_changed_apps(story: StoryState) -> set[str]:
+    """Return the Deployments that the user has changed, or whose pods the user has changed.
+
+    Evicting a node's pods is about the node, so it changes no app.
+    """
+    if any(one.kind == "Node" for one in story.written):
+        return set()
+    apps = {one.key for one in story.written if one.kind == "Deployment"}
+    pods = filter(None, (story.find_original(one) for one in story.written if one.kind == "Pod"))
+    return apps | {get_app(pod) for pod in pods if get(controller_of(pod), "kind") == "ReplicaSet"}
 
 
 def rank_pods(rows: list[PodRow], topic: Topic, step_pods: list[str]) -> None:
@@ -86,12 +112,13 @@ def list_gone_pods(
     """Return a row for each of the user's pods that has left one of some nodes in the story."""
     uids = set(map(uid_of, pods))
     still_running = {row["name"] for row in rows if "key" in row}
+    featured = _list_changed_apps(story)
     gone = [
         build_pod_row(pod) | {"key": f"gone/{subject.key}", "state": GONE, "status": GONE}
         for subject, pod in story.list_originals("Pod").items()
         if uid_of(pod) not in uids
         and get(pod, "spec", "nodeName") in nodes
-        and namespace_of(pod) != "kube-system"
+        and (namespace_of(pod) != "kube-system" or get_app(pod) in featured)
         and subject.key not in still_running
     ]
     if gone:

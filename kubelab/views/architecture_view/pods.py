@@ -81,6 +81,9 @@ class Crowd(NamedTuple):
 def measure_crowd(nodes: Sequence[Sequence[Frame]]) -> Crowd:
     names = {pod["caption"].removeprefix("default/") for pods in nodes for pod in pods}
     widest = max((measure_text(name, 12) for name in names), default=0)
+    if len({_shorten(name, MIN_CELL - 1) for name in names}) == len(names):
+        # A long name that can be told from the others by its start is no reason for a list.
+        widest = 0
     parts = [_split_off_others(pods) for pods in nodes]
     return Crowd(
         most=max(map(len, nodes), default=0),
@@ -109,7 +112,8 @@ def get_pod_key(pod: Frame) -> str:
 
 
 def is_system_pod(pod: Frame) -> bool:
-    return bool(pod["name"].startswith("kube-system/"))
+    """Check for one of the cluster's own pods, unless the story is about its app."""
+    return bool(pod["name"].startswith("kube-system/")) and not pod.get("is_featured")
 
 
 def _describe_status(pod: Frame, room: float) -> str:
@@ -278,12 +282,22 @@ def _draw_folded_pods(picture: Picture, data: Frame, line: Line, row: Box, spare
     return extra
 
 
+def _share_width(pods: Sequence[Frame], cell: float) -> list[float]:
+    """Give each pod a cell, or else give a long name the room that the short ones do not need."""
+    needs = [max(measure_text(pod["workload"], 12) + 4 - MIN_CELL, 0) for pod in pods]
+    spare = cell - MIN_CELL
+    if max(needs, default=0) <= spare:
+        return [cell] * len(pods)
+    return [MIN_CELL + spare * len(pods) * need / sum(needs) for need in needs]
+
+
 def _draw_large_pods(
     picture: Picture, area: Box, data: Frame, pods: Sequence[Frame], cell: float
 ) -> Ports:
     ports: Ports = {}
-    for at, pod in enumerate(pods):
-        box = Box(area.x + at * cell, area.y, cell, area.h)
+    x = area.x
+    for pod, w in zip(pods, _share_width(pods, cell), strict=True):
+        box, x = Box(x, area.y, w, area.h), x + w
         _draw_large_pod(picture, data, pod, box)
         piece = picture.pieces[-1]
         ports[piece.key] = [(box.cx, piece.y + piece.h)]
@@ -370,7 +384,7 @@ def draw_waiting_pods(picture: Picture, area: Box, data: Frame, pods: Sequence[F
 def draw_system_pods(
     picture: Picture, row: Box, data: Frame, node: Frame, pods: Sequence[Frame]
 ) -> None:
-    """Draw the pods of kube-system small, at the right end of a row, with a caption if it fits."""
+    """Draw the pods of kube-system small, at the right end of a row, and name those that matter."""
     pitch = min(2 * SYSTEM_RADIUS + (2 if len(pods) < 4 else -3), row.w / len(pods))
     for at, pod in enumerate(pods):
         x = row.right - (len(pods) - at - 0.5) * pitch
@@ -385,6 +399,12 @@ def draw_system_pods(
         )
     failed = [pod for pod in pods if pod["state"] == "failed"]
     static = [pod for pod in pods if pod["hosts"] and "/" not in pod["hosts"]]
+    is_idle = not any(
+        pod["mark"] or pod["state"] != "ready" or is_lit(data, (pod["name"], pod["component"]))
+        for pod in pods
+    )
+    if is_idle and not static[1:]:
+        return
     names = {pod["workload"].replace("coredns", "CoreDNS") for pod in failed or pods}
     words = min(names) if len(names) == 1 else "kube-system"
     others = [pod for pod in pods if pod not in static]

@@ -31,6 +31,7 @@ class Browsing(NamedTuple):
     writer: str = ""
     last_column: int | None = None
     shows_value: bool = False
+    shows_contents: bool = False
 
     def toggle(self, fold: str) -> Browsing:
         """Open a fold, or close it if it is open."""

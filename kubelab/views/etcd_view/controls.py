@@ -28,6 +28,7 @@ from kubelab.views.core.drawing.picture import STACK_BELOW
 from kubelab.views.core.inspection.etcd_journal import USER_CLIENT, get_journal, is_visible
 from kubelab.views.core.view import View
 from kubelab.views.etcd_members import ANY_MEMBER, COLORS, DEMO_KEY, ELECTION_SECONDS, Members
+from kubelab.views.etcd_view.browsing import get_browsing
 from kubelab.views.etcd_view.drawing import describe_scope
 from kubelab.views.etcd_view.model import split_key
 from kubelab.views.etcd_view.ownership import narrow_options
@@ -144,7 +145,8 @@ class Laboratory:
         latest = make_field("revision", "Up to revision", self.frame["revision"])
         yield make_form("compact", "Compact the history…", self._compact, latest)
         yield Control("wait", "Wait 10 seconds", run="skip 10s", place="unlisted")
-        yield Control("folder", "Open a folder…", "form", fields=self._list_folders, apply=_open)
+        folder = Control("folder", "Open a folder…", "form", fields=self._list_folders, apply=_open)
+        yield replace(folder, place="unlisted")
         filters = partial(list_filters, self.frame, self.view.options)
         yield Control("filter", "Filter or compare…", "form", fields=filters, apply=_apply_filters)
 
@@ -211,7 +213,7 @@ class Laboratory:
     def _iter_slider(self) -> Iterator[Control]:
         frame = self.frame
         writes = [column["revision"] for column in frame["ribbon"] if column["verb"] == "write"]
-        if not writes or frame["since"]:
+        if not writes or frame["since"] or "contents" in frame:
             return
         revision = frame["read"]["revision"] if "read" in frame else writes[-1]
         if frame["has_story"] and frame["first_revision"]:
@@ -285,18 +287,22 @@ def list_controls(view: View, frame: dict[str, Any]) -> list[Control]:
     )
     at = "scope", measure_text(describe_scope(frame, view.width), 13) + 8, 0
     link = partial(Control, style="link", at=at)
-    scope = {"prefix": frame["total"]["key"], "owner": ""}
-    if frame["is_story"] or frame["count"] < frame["total"]["value"]:
-        widen = link(
-            "all-keys", "Show all keys", apply=lambda view, _: view.change(**scope, everything=True)
-        )
-        controls.append(widen)
-    elif view.options.get("everything") and frame["has_story"]:
-        narrow = link(
-            "story-keys", "Only this story", apply=lambda view, _: view.change(everything=False)
-        )
-        controls.append(narrow)
-    return controls
+    if "contents" in frame:
+        back = partial(_close_contents, root=frame["total"]["key"])
+        return [*controls, link("story-keys", "Show all writes", apply=back)]
+    return [*controls, link("all-keys", "What is in etcd?", apply=_show_contents)]
+
+
+def _show_contents(view: View, _: str) -> None:
+    browsing = get_browsing(view.cluster, view.cursor, view.options)
+    view.options = {**view.options, "browsing": browsing._replace(shows_contents=True)}
+
+
+def _close_contents(view: View, _: str, *, root: str) -> None:
+    """Go back to the writes to all keys, even if the view was narrowed to some of them."""
+    view.options = {**view.options, "browsing": None}
+    if view.options["prefix"] != root or view.options.get("owner"):
+        view.change(prefix=root, owner="")
 
 
 def list_selection_controls(

@@ -53,11 +53,11 @@ from kubelab.views.etcd_view.grid import (
 from kubelab.views.etcd_view.history import Cell, Row
 from kubelab.views.etcd_view.model import split_key
 from kubelab.views.etcd_view.panel import add_link, add_panel
+from kubelab.views.etcd_view.prefixes import add_contents
 from kubelab.views.etcd_view.wakes import SENDERS, Watching, add_own_watch, find_own_watch
 from kubelab.views.etcd_view.whole_value import add_whole_value
 
-PILL_HEIGHT = 18
-# The distance from the top of a row to its line, and to the baseline of its text.
+# The distance from the top of a name to its row's line, and to the baseline of its text.
 LINE_Y, TEXT_Y = ROW_HEIGHT / 2, 15
 
 
@@ -67,8 +67,13 @@ def draw(data: dict[str, Any], width: float) -> Picture:
     opened = data["outcome"]["key"] if data["outcome"] else ""
     grid = Grid(data["history"], width, opened, has_watch=bool(find_own_watch(watching)))
     facts = data["count_source"], data["total"], constant(data["owner"] or data["prefix"])
+    if "contents" in data:
+        facts = (data["contents"]["total"], *facts[1:])
     scope = draw_text(0, 18, describe_scope(data, width), fill="muted")
     picture.add("scope", 0, 26 * grid.is_stacked, scope, facts=facts)
+    if "contents" in data:
+        add_contents(picture, data["contents"], grid.top + 4)
+        return picture
     if data["whole_value"]:
         add_whole_value(picture, data["whole_value"], grid.top + 4)
         return picture
@@ -82,7 +87,7 @@ def draw(data: dict[str, Any], width: float) -> Picture:
 
     def add_row(index: int, y: float) -> None:
         row = grid.rows[index]
-        name = row["name"]
+        name, y = row["name"], y + (grid.pitch - ROW_HEIGHT) / 2
         if row["title"]:
             _add_fold(picture, grid, row, y)
         else:
@@ -98,7 +103,7 @@ def draw(data: dict[str, Any], width: float) -> Picture:
         "keys",
         (0, grid.rows_top, width, grid.height),
         count=len(grid.rows),
-        row_height=ROW_HEIGHT,
+        row_height=grid.pitch,
         reveal=grid.revealed,
         add_row=add_row,
     )
@@ -112,6 +117,8 @@ def draw(data: dict[str, Any], width: float) -> Picture:
 
 def describe_scope(data: dict[str, Any], width: float) -> str:
     """Say which keys the view follows, and how many of all keys these are."""
+    if "contents" in data:
+        return f"All {plural(data['contents']['total']['value'], 'key')}"
     total = plural(data["total"]["value"], "key")
     if data["is_story"]:
         return "The story's writes"
@@ -148,7 +155,7 @@ def _add_corner(picture: Picture, grid: Grid, compacted: Fact | None) -> None:
 
 
 def _add_heading(picture: Picture, grid: Grid, index: int, compacted: Fact | None) -> None:
-    """Name a column's writer. A click on a revision shows the store as it was then."""
+    """Name a column's writer. A click on a revision opens its write."""
     column, (x, w) = grid.history["columns"][index], grid.spans[index]
     (first, second), name = split_heading(column), column["name"]
     ink, facts = get_deep_shade(column["actor"]), (constant(f"{first} {second}"),)
@@ -248,20 +255,23 @@ def _add_pill(picture: Picture, grid: Grid, cell: Cell, y: float) -> None:
     deep = get_deep_shade(tone)
     fill, ink = (deep, "paper") if cell["is_current"] else (get_tint(tone), deep)
     edge, dash = (deep, "3 2") if change in ("delete", "rejected") else ("", "")
-    body = draw_rect(0, 0, w, PILL_HEIGHT, radius=9, fill=fill, stroke=edge, width=1, dash=dash)
-    rest = w - measure_text(count, 12)
-    body += draw_label(rest / 2, 13, text, rest - 10, size=12, fill=ink, bold=True, anchor="middle")
+    h = grid.pill_height
+    body = draw_rect(0, 0, w, h, radius=9, fill=fill, stroke=edge, width=1, dash=dash)
+    rest, base = w - measure_text(count, 12), h / 2 + 4
+    body += draw_label(
+        rest / 2, base, text, rest - 10, size=12, fill=ink, bold=True, anchor="middle"
+    )
     if count:
-        body += draw_text(w - 5, 13, count.strip(), size=12, fill=ink, anchor="end")
+        body += draw_text(w - 5, base, count.strip(), size=12, fill=ink, anchor="end")
     if change == "create":
         body += translate_markup(w - 5, 6, draw_small_mark(7, NEW))
     subject = f"{cell['key']}: {change}" if change else plural(cell["count"], "write")
     picture.put(
         f"write/{name_cell(cell)}",
         x,
-        y + LINE_Y - PILL_HEIGHT / 2,
+        y + LINE_Y - h / 2,
         w,
-        PILL_HEIGHT,
+        h,
         body,
         kind="write",
         name=name_cell(cell),
@@ -286,7 +296,7 @@ def _draw_arrows(grid: Grid) -> dict[int, str]:
         start, end = (start + cause_width, end) if start < end else (start, end + effect_width)
         first, last = grid.indexes[cause["row"]], grid.indexes[effect["row"]]
         rows, way = abs(last - first), 1 if last >= first else -1
-        edge, turn = way * LINE_Y, end - gap
+        edge, turn = way * grid.pitch / 2, end - gap
         # The arrow enters each further row at one of these positions.
         crossings = [turn + gap * (step + 0.5) / rows for step in range(rows)]
         route: list[Point] = [(start, 0), (turn, 0)]

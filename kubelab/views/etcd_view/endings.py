@@ -8,10 +8,12 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.actions import USER_CLIENTS
 from kubelab.explain.captions import Caption
 from kubelab.explain.cut import Cut
+from kubelab.explain.decisions import describe_actor
 from kubelab.explain.endings.record import Fate
 from kubelab.explain.endings.wording import describe_etcd
 from kubelab.sim.plurals import format_count, join_names
 from kubelab.views.core.inspection.etcd_journal import Entry, Journal, get_journal, is_visible
+from kubelab.views.etcd_view.conflicts import Conflict, find_conflict
 from kubelab.views.etcd_view.ownership import narrow_options
 from kubelab.views.etcd_view.story_keys import StoryKeys
 from kubelab.views.etcd_view.summaries import ALLOCATION_KEYS, find_actor, summarize_write
@@ -25,8 +27,21 @@ def name_key(journal: Journal, key: str) -> str:
     return f"{kind} {key.rpartition('/')[2]}" if kind else key
 
 
+def _describe_conflict(cluster: ClusterLike, conflict: Conflict) -> Caption:
+    journal, sent = get_journal(cluster), conflict.sent["value"]
+    title = f"The API server refuses a stale write to {name_key(journal, conflict.key)}"
+    why = f"The request has resourceVersion {sent}, but the key is at {conflict.stored['value']}."
+    if cause := conflict.cause:
+        who = describe_actor(find_actor(cluster, journal, cause))
+        start = f"The request has resourceVersion {sent}"
+        why = f"{start}. {who} changed the object after that, at revision {cause.revision}."
+    return Caption(title, why, is_failure=True)
+
+
 def describe_race(cluster: ClusterLike, entry: Entry) -> Caption | None:
-    """Explain a failed transaction, if the write before it had the same condition."""
+    """Explain a stale write, or a failed transaction whose rival had the same condition."""
+    if conflict := find_conflict(cluster, entry):
+        return _describe_conflict(cluster, conflict)
     detail, journal = cluster.trace[entry.event - 1].detail, get_journal(cluster)
     if entry.type != "failed" or "proposed" not in detail:
         return None

@@ -16,8 +16,8 @@ GAP = 16
 MIN_COLUMN_WIDTH, MAX_COLUMN_WIDTH, MIN_NAME_WIDTH = 68, 156, 150
 # A Deployment with a Service has this many writers. Fewer columns are no wider than theirs.
 USUAL_COLUMNS = 6
-# A history with no more rows than this leaves the rest of its room to the panel.
-FEW_ROWS = 4
+# A history with no more rows than this spreads them out, and leaves the rest to the panel.
+FEW_ROWS, MAX_PITCH = 4, 44
 
 
 def split_heading(column: Column) -> tuple[str, str]:
@@ -42,6 +42,7 @@ class Grid:
     Attributes:
         spans: The left edge and the width of each visible column, by its index.
         cells: The visible cells of each row, from left to right.
+        pitch: The distance between two rows.
     """
 
     def __init__(self, history: History, width: float, subject: str, *, has_watch: bool) -> None:
@@ -63,8 +64,11 @@ class Grid:
                 self.cells.setdefault(cell["row"], []).append(cell)
         self.rows = history["rows"]
         self.height = (6 if self.is_stacked else MAX_ROWS) * ROW_HEIGHT - WATCH_HEIGHT * has_watch
+        self.pitch: float = ROW_HEIGHT
         if len(self.rows) <= FEW_ROWS:
-            self.height = FEW_ROWS * ROW_HEIGHT + 4
+            self.height = FEW_ROWS * ROW_HEIGHT + (4 if self.is_stacked or has_watch else 36)
+            self.pitch = min(self.height // max(len(self.rows), 1), MAX_PITCH)
+        self.pill_height = min(self.pitch - 3, (self.pitch + 16) // 2)
         self.rows_top = self.top + HEADER_HEIGHT
         self.bottom = self.rows_top + self.height + WATCH_HEIGHT * has_watch
         self.revealed = self._reveal(subject or history["reveal"])
@@ -101,7 +105,7 @@ class Grid:
 
     def _reveal(self, name: str) -> int:
         """Return the row to scroll to. The rows of visible revisions move up if they must."""
-        size = count_visible_rows(len(self.rows), ROW_HEIGHT, self.height)
+        size = count_visible_rows(len(self.rows), self.pitch, self.height)
         needed = {name, *self.cells}
         if not self.history["by_writer"] and any(row["name"] in needed for row in self.rows[size:]):
             self.rows = sorted(self.rows, key=lambda row: row["name"] not in needed)

@@ -16,12 +16,11 @@ from kubelab.sim.plurals import format_count
 from kubelab.views.core.drawing import scrolling
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
 from kubelab.views.core.drawing.palette import get_actor
-from kubelab.views.core.inspection.etcd_journal import NOISE, Entry, get_key_of, is_visible
+from kubelab.views.core.inspection.etcd_journal import NOISE, Entry, is_visible
 from kubelab.views.etcd_view.browsing import KEY_HISTORY, ROUTINE, Browsing
 from kubelab.views.etcd_view.folding import Group, fold_keys
-from kubelab.views.etcd_view.story_keys import StoryKeys, rank_key
+from kubelab.views.etcd_view.story_keys import StoryKeys, has_row, rank_key
 from kubelab.views.etcd_view.summaries import (
-    ALLOCATION_KEYS,
     find_actor,
     name_writer,
     summarize_write,
@@ -122,7 +121,7 @@ class HistoryBuilder:
         for entry in entries:
             columns.setdefault(self._name(entry), []).append(entry)
             for key, change in zip(entry.keys, entry.changes or [""], strict=True):
-                if is_visible(key, self.scope):
+                if self._has_row(entry, key):
                     old = marks.get(key) or (change and CHANGED)
                     marks[key] = {"create": NEW, "delete": GONE}.get(change, old)
         for subject in sorted(subjects - {""}):
@@ -147,12 +146,13 @@ class HistoryBuilder:
             entries = [one for one in entries if key in one.keys and self._name(one) == writer]
         return self._arrange_revisions(entries, [key])
 
+    def _has_row(self, entry: Entry, key: str) -> bool:
+        return is_visible(key, self.scope) and has_row(entry, key, self.scope)
+
     def _rank_row(self, key: str) -> tuple[int, int]:
         """Put what the user stored first, with the workloads last, just above what they own."""
         if key in self.story.own:
-            return 0, -rank_key(
-                get_key_of("Service", "") if key.startswith(ALLOCATION_KEYS) else key
-            )
+            return 0, -rank_key(key)
         return 1 + key.startswith(NOISE), rank_key(key)
 
     def _rank_column(self, entries: list[Entry]) -> tuple[bool, int]:
@@ -183,7 +183,7 @@ class HistoryBuilder:
         columns = columns[first : first + MAX_REVISIONS]
         names = dict.fromkeys(keys)
         for (entry,) in columns:
-            visible = [key for key in entry.keys if is_visible(key, self.scope)]
+            visible = [key for key in entry.keys if self._has_row(entry, key)]
             names |= dict.fromkeys(visible[: scrolling.MAX_ROWS])
         history = self._build([Group(key, [key]) for key in names], columns, by_writer=False)
         history["first"], history["last"], history["total"] = first, last, len(entries)

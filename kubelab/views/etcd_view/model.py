@@ -28,7 +28,7 @@ from kubelab.views.core.drawing.evidence import (
 )
 from kubelab.views.core.drawing.marks import GONE, REFUSED
 from kubelab.views.core.drawing.stand_ins import get_stand_in_name
-from kubelab.views.core.inspection.changes import diff_keys
+from kubelab.views.core.inspection.changes import diff_fields, diff_keys
 from kubelab.views.core.inspection.etcd_journal import (
     NOISE,
     Entry,
@@ -40,10 +40,13 @@ from kubelab.views.core.inspection.etcd_journal import (
     is_visible,
 )
 from kubelab.views.etcd_view.browsing import get_browsing
+from kubelab.views.etcd_view.conflicts import Conflict, find_conflict
 from kubelab.views.etcd_view.endings import describe_race, name_key
+from kubelab.views.etcd_view.fields import Version, describe_fields, rank_changes
 from kubelab.views.etcd_view.history import HistoryBuilder, Write
 from kubelab.views.etcd_view.leases import describe_lease
 from kubelab.views.etcd_view.ownership import narrow_options
+from kubelab.views.etcd_view.prefixes import count_keys
 from kubelab.views.etcd_view.reading import describe_read
 from kubelab.views.etcd_view.story_keys import Opened, Outcome, StoryKeys, rank_key
 from kubelab.views.etcd_view.summaries import find_actor
@@ -221,7 +224,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     is_rejected = entry and entry.type in REJECTIONS and entry.event >= story.story.start
     is_refused = ending and ending["is_refused"]
     data["has_story"] = bool(story.keys or is_rejected or is_refused) and prefix == "/registry/"
-    is_story = data["has_story"] and not (options.get("everything") or options.get("noise"))
+    is_story = data["has_story"] and not options.get("noise")
     data["is_story"] = is_story and not data["owner"]
     by_writer = is_story and bool(options.get("folds") or ending)
     step = (entry, _choose_key(entry, focus, options)) if entry else None
@@ -234,12 +237,18 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             if not story.keys[1:] and first.changes == ("update",):
                 # A single key has room for its writes from before the story.
                 by_writer, recent = False, journal.list_writes(step[1], until)
+    conflict = find_conflict(cluster, step[0]) if step and not ending else None
+    if step and conflict and find_actor(cluster, journal, step[0]).startswith(USER_CLIENTS):
+        # The writes that explain a conflict are usually older than the story.
+        by_writer, recent = False, [*recent, *conflict.list_writes()]
     subject = ending["key"] if ending else step[1] if step else ""
     outcome = story.describe_key(opened_key, moment.revision) if opened_key else ending
     data["outcome"] = None if shows_read or data["since"] or clicked else outcome
     data["received"] = count_received(journal, cursor.event)
     data["is_clicked"] = bool(clicked)
-    if clicked or shows_read:
+    if browsing.shows_contents:
+        data["contents"] = count_keys(journal, stored, moment.revision)
+    if clicked or shows_read or browsing.shows_contents:
         data["explains"] = True
     current = clicked or step
     _add_current(story, data, current, None if clicked else focus, cursor.event)
@@ -296,11 +305,13 @@ def _add_current(
         data["kind"] = journal.find_kind(key)
         data["transaction"] = describe_transaction(cluster, entry)
         if race := describe_race(cluster, entry):
-            data["race"] = [race.title, race.why]
+            data["race"] = list(race)
         if entry.keys:
             data["fields"], data["value"] = describe_value(
                 cluster, entry, key, data["revision"], event
             )
+        if (conflict := find_conflict(cluster, entry)) and conflict.read:
+            _add_missed_changes(story, data, conflict, conflict.read)
     data["current"], notified, expired = current, "", 0
     if focus is not None and focus.verb in NOTIFICATIONS:
         notified = focus.target if event == focus.id or is_expired_watch(focus) else ""
@@ -312,6 +323,22 @@ def _add_current(
     if stored and all(one["event"] != stored["event"] for one in columns):
         columns = [*columns, stored]
     data["readers"] = describe_watchers(cluster, journal, columns, event, stored, notified, expired)
+
+
+def _add_missed_changes(
+    story: StoryKeys, data: dict[str, Any], conflict: Conflict, read: Entry
+) -> None:
+    """Show what has changed in a key since a stale request read it, instead of its value."""
+    # Reading a compacted revision would replay the simulation.
+    if read.revision > story.journal.compacted and conflict.missed:
+        old, new = (
+            Version(read_key_at(story.cluster, one.revision, conflict.key), one.revision)
+            for one in (read, conflict.missed[-1])
+        )
+        changes = rank_changes(diff_fields(old.record, new.record), is_whole=False)
+        data["fields"] = describe_fields(conflict.key, old, new, changes)
+        data["value"]["field_count"] = len(changes)
+        data["shows_missed"] = True
 
 
 def _describe_ending(
@@ -348,7 +375,7 @@ def _choose_keys(story: StoryKeys, data: dict[str, Any], kvs: dict[str, Any]) ->
         keys += sorted(sorted(one["key"] for one in data["ribbon"] if one["key"]), key=rank_key)
         # Most keys of a cluster are its built-in roles, which would crowd out the user's objects.
         is_long = len(kvs) > scrolling.MAX_ROWS and data["prefix"] in ("", "/registry/")
-        if story.options.get("everything") or data["owner"] or not (is_long and keys):
+        if data["owner"] or not (is_long and keys):
             others = list(kvs)
             if is_long:
                 others.sort(key=lambda key: (key.startswith(NOISE), -kvs[key].create_revision))

@@ -40,6 +40,7 @@ COMPARISON = re.compile(r'(\w+)\(".*?"\) (\S+) "(.*?)"(?: and |$)', re.S)
 TARGETS = {"mod": "mod_revision", "create": "create_revision"}
 NOT_STORED = "Your request was refused, so nothing was stored"
 SECRETS, NOT_ENCRYPTED = "/registry/secrets/", "  # base64, not encrypted"
+ACTIONS = {"created": "creates", "changed": "updates", "deleted": "deletes"}
 SIGNS = {"created": "+", "changed": "~", "deleted": "−"}
 
 
@@ -255,9 +256,8 @@ def _describe_outcome(outcome: Outcome) -> Content:
         caption = f"After {caption}" if outcome["exists"] else f"Gone after {caption}"
     numbers, verdict = outcome["numbers"], ""
     if numbers:
-        created, changed, version = (fact["value"] for fact in numbers)
-        verdict = f"Created at revision {created}, and last written at {changed}. "
-        verdict += f"This is version {version}."
+        created, changed = (fact["value"] for fact in numbers)
+        verdict = f"Created at revision {created}, and last written at {changed}."
     return Content(
         outcome["key"],
         caption,
@@ -277,10 +277,6 @@ def _describe_write(data: dict[str, Any]) -> Content:
     is_relayed = current["source"] and len(current["messages"]) > 1
     lease = value["lease"] or {}
     for template, fact in (
-        (
-            "version {}",
-            value["exists"] and current["source"] and value["version"],
-        ),
         ("one of {} keys", not is_relayed and current.get("key_count")),
         ("took {:.0f} ms", current.get("took_ms")),
         ("lease of {} s", lease.get("ttl")),
@@ -289,12 +285,15 @@ def _describe_write(data: dict[str, Any]) -> Content:
         facts += [fact] if fact else []
     verdict, passed = _describe_guard(data)
     heading = f"Revision {current['revision']}" if current["source"] else "Not stored"
+    is_stale = "shows_missed" in data
     if current["source"]:
-        notes.insert(0, value["what"] + " by the API server" * bool(is_relayed))
+        notes.insert(
+            0, f"{ACTIONS[value['what']]} the key" + ", via the API server" * bool(is_relayed)
+        )
+    elif is_stale:
+        notes.append("because the key has had these changes")
     elif value["exists"]:
         notes.append("so the key keeps this value")
-    if is_relayed and value["exists"]:
-        notes[0] = "stored by the API server"
     return Content(
         current["key"],
         " · ".join(notes),
@@ -304,7 +303,7 @@ def _describe_write(data: dict[str, Any]) -> Content:
         fields=data["fields"],
         field_count=value["field_count"],
         heading=heading,
-        is_diff=bool(current["source"]),
+        is_diff=bool(current["source"] or is_stale),
         is_write=True,
     )
 
@@ -312,6 +311,9 @@ def _describe_write(data: dict[str, Any]) -> Content:
 def _describe_guard(data: dict[str, Any]) -> tuple[str, bool | None]:
     """Say what a write depended on, and whether that held."""
     kind, values = data["transaction"]["type"], [f["value"] for f in data["transaction"]["facts"]]
+    if kind == "stale":
+        code, sent, stored = values
+        return f"{code} Conflict: it has resourceVersion {sent}, but the key is at {stored}", False
     if kind == "conflict":
         return f"{values[0]} {values[1]}: {values[2]}", False
     if kind in ("expired", "revoked"):

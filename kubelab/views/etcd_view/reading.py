@@ -54,8 +54,8 @@ def describe_read(
         outcome = "finds nothing, because the key did not exist then"
     else:
         written = kv.mod_revision
-        facts += [cite_key(key, revision, getattr(kv, n), n) for n in ("version", "mod_revision")]
-        outcome = f"returns version {kv.version}, which was written at revision {kv.mod_revision}"
+        facts.append(cite_key(key, revision, written, "mod_revision"))
+        outcome = f"returns the value that was written at revision {written}"
         changed = {one.path for one in diff_fields(kv, read_key_at(cluster, latest, key))}
         values = rank_changes(diff_fields(None, kv), is_whole=True)
         values.sort(key=lambda one: one.path not in changed)

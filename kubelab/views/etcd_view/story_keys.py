@@ -25,7 +25,7 @@ from kubelab.views.core.inspection.etcd_journal import (
 )
 from kubelab.views.etcd_view.fields import Field, Version, describe_fields, rank_changes
 from kubelab.views.etcd_view.ownership import narrow_options
-from kubelab.views.etcd_view.summaries import find_actor
+from kubelab.views.etcd_view.summaries import ALLOCATION_KEYS, find_actor
 
 # Owners are listed above what they own, and any other key follows.
 OWNER_ORDER = (
@@ -54,7 +54,7 @@ class Outcome(TypedDict):
     is_refused: bool
     writes: Fact
     first_revision: Fact | None
-    # The key's `create_revision`, `mod_revision` and `version`, if it exists.
+    # The key's `create_revision` and `mod_revision`, if it exists.
     numbers: list[Fact]
     fields: list[Field]
     field_count: int
@@ -63,6 +63,14 @@ class Outcome(TypedDict):
 def rank_key(key: str) -> int:
     kind = get_kind_of_key(key)
     return OWNER_ORDER.index(kind) if kind in OWNER_ORDER else len(OWNER_ORDER)
+
+
+def has_row(entry: Entry, key: str, options: Mapping[str, object]) -> bool:
+    """Rule out the address and the ports that come with a Service, unless the view is of them."""
+    is_side_effect = key.startswith(ALLOCATION_KEYS) and not entry.keys[0].startswith(
+        ALLOCATION_KEYS
+    )
+    return not is_side_effect or str(options.get("prefix")).startswith(ALLOCATION_KEYS)
 
 
 def is_outside_story(cluster: ClusterLike, event: int, owner: str) -> bool:
@@ -98,7 +106,7 @@ class StoryKeys:
         for entry in entries[first:last]:
             for key in entry.keys if entry.type == "write" else ():
                 self.writes.setdefault(key, []).append(entry)
-                if entry.event in told and key not in is_own:
+                if entry.event in told and key not in is_own and has_row(entry, key, options):
                     is_own[key] = self._is_by_user(entry)
         for key in list(is_own):
             if (owner := self.journal.creators.get(key, "")) in self.writes:
@@ -189,7 +197,7 @@ class StoryKeys:
         if key in self.own and not is_whole:
             # What the user asked for should not drown in what the components report.
             shown = [one for one in changes if not one.path.startswith("status.")] or changes
-        names = ("create_revision", "mod_revision", "version") if new.record else ()
+        names = ("create_revision", "mod_revision") if new.record else ()
         return Outcome(
             numbers=[cite_key(key, revision, getattr(new.record, one), one) for one in names],
             key=key,

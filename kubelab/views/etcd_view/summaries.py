@@ -84,7 +84,10 @@ def name_writer(actor: str) -> str:
 def summarize_write(cluster: ClusterLike, journal: Journal, entry: Entry, key: str) -> str:
     """Say what an entry did to one of its keys, or which value it failed to store."""
     if entry.type != "write":
-        return _shorten(cluster.trace[entry.event - 1].detail.get("proposed", "rejected"))
+        detail = cluster.trace[entry.event - 1].detail
+        if "sent_version" in detail:
+            return _shorten(f"based on {detail['sent_version']}")
+        return _shorten(detail.get("proposed", "rejected"))
     change = entry.get_change(key)
     # Reading a compacted revision would replay the simulation.
     if change == "delete" or entry.revision <= journal.compacted:

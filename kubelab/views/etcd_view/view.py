@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, cast
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption, join_sentences
@@ -20,8 +20,10 @@ from kubelab.views.entries import describe_key
 from kubelab.views.etcd_view import controls, drawing, model
 from kubelab.views.etcd_view.browsing import BACK, KEY_HISTORY, get_browsing
 from kubelab.views.etcd_view.endings import describe_stored, name_key
+from kubelab.views.etcd_view.prefixes import REGISTRY, Contents
 from kubelab.views.etcd_view.story_keys import Opened
 from kubelab.views.etcd_view.summaries import ALLOCATION_KEYS, find_actor, name_writer
+from kubelab.views.etcd_view.wakes import MANAGER, Watching, name_woken_controller
 
 # A step by decision waits this long for the writes that follow from it.
 LANDS_NS = 20_000_000
@@ -140,9 +142,10 @@ def _describe_write(data: dict[str, Any]) -> Caption | None:
         subject = f"{len(keys)} keys at once" if keys[2:] else join_names(current["names"])
         title = f"{who} {VERBS[value['what']]}{'s' * (who != 'You')} {subject}"
     readers = (row for row in data["readers"] if not row["stopped"] and row["state"] != "expired")
-    woken = describe_woken(
-        name for row in readers if row["actor"] != "api" for name in row["woken"]
-    )
+    names = [name for row in readers if row["actor"] != "api" for name in row["woken"]]
+    others = [name for name in names if not name.startswith(MANAGER)]
+    controller = name_woken_controller(cast("Watching", data)) if others != names else ""
+    woken = describe_woken(others, controller)
     return Caption(title, join_sentences(why, woken or f"This is revision {current['revision']}."))
 
 
@@ -163,6 +166,15 @@ def _describe_current(data: dict[str, Any]) -> str:
         else f"at the request of {describe_component(current['who'])}"
     )
     return f" Revision {current['revision']}: {current['key']} was {data['value']['what']} {cause}."
+
+
+def _describe_contents(contents: Contents) -> Words:
+    counts = tuple((one["name"], str(one["count"]["value"])) for one in contents["prefixes"])
+    sentence = f"etcd holds {plural(contents['total']['value'], 'key')}."
+    why = "Click a prefix to see its keys." if counts else ""
+    if any(name.startswith(REGISTRY) for name, _ in counts):
+        why = f"Each object is one key, whose prefix names its kind. {why}"
+    return Words(sentence, sentence, why, tables=(Table("Prefixes", ("prefix", "keys"), counts),))
 
 
 def describe_frame(data: dict[str, Any]) -> Words:
@@ -223,6 +235,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
         Table("Keys", ("key", "lease left"), tuple(keys)),
     )
     tables = tuple(table for table in tables if table.rows)
+    if contents := data.get("contents"):
+        return _describe_contents(contents)
     # A notification is handled by its receiver, but the sentence names its sender first.
     sender = data["notification"][0]["value"] if data["notification"] else ""
     sender = "apiserver-1" if sender == "kubelets" else sender
@@ -249,7 +263,10 @@ def describe_untouched(view: View) -> str:
 
 
 def on_pick(view: View, kind: str, name: str) -> bool:
-    """Show the write, the key, the store at the revision, or the fold that was clicked."""
+    """Show the write, the key, the prefix or the fold that was clicked, at the same moment."""
+    if kind in ("revision", "column"):
+        cells = (one for one in view.frame["history"]["cells"] if one["name"] == name)
+        kind, name = "write", next(map(drawing.name_cell, cells), "")
     if kind in ("write", "fold", "page", "line"):
         _browse(view, kind, name)
         return False
@@ -260,17 +277,11 @@ def on_pick(view: View, kind: str, name: str) -> bool:
             browsing = browsing.toggle(BACK)
         opened = Opened(key, view.cursor.event)
         view.options = {**view.options, "opened": opened, "read": None, "browsing": browsing}
-    if kind not in ("folder", "revision", "column"):
+    if kind != "folder":
         return False
     view.desk.selection, view.options = None, {**view.options, "opened": None}
-    if kind == "folder":
-        view.change(prefix=name, owner="", browsing=None).desk.refresh()
-        return True
-    entries = get_journal(view.cluster).iter_entries_before(view.cursor.event, {"noise": True})
-    if entry := next((one for one in entries if one.name == name), None):
-        view.options = {**view.options, "browsing": None}
-        view.jump(entry.event)
-    return entry is not None
+    view.change(prefix=name, owner="", browsing=None).desk.refresh()
+    return True
 
 
 def _browse(view: View, kind: str, name: str) -> None:

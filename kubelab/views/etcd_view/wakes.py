@@ -23,6 +23,9 @@ from kubelab.views.etcd_view.history import History
 CHIP_HEIGHT, ARROW_LENGTH = 18, 30
 # The components that send watch events.
 SENDERS = ("apiserver-*", "etcd*", "kubelets")
+MANAGER = "controller-manager"
+# The controller of each of these kinds is named after it.
+WORKLOADS = ("Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "Job", "CronJob")
 
 
 class Reader(TypedDict):
@@ -44,6 +47,7 @@ class Reader(TypedDict):
 class Watching(TypedDict):
     """The part of a frame that is about watchers."""
 
+    kind: str
     readers: list[Reader]
     history: History
     notification: list[Fact] | None
@@ -69,6 +73,12 @@ def find_own_watch(data: Watching) -> Reader | None:
     return next(rows, None) if data["received"] else None
 
 
+def name_woken_controller(data: Watching) -> str:
+    """Name the controller that acts on the current write. Their manager watches nearly all keys."""
+    own = data["kind"].lower() if data["kind"] in WORKLOADS else ""
+    return ACTORS.get(data["history"]["effect"]) or ACTORS.get(own, "")
+
+
 def add_woken(picture: Picture, data: Watching, x: float, y: float, room: float) -> None:
     """Draw the watcher that matters most to the current write, and name the others."""
     notified = data["notification"][1]["value"] if data["notification"] else ""
@@ -83,19 +93,25 @@ def add_woken(picture: Picture, data: Watching, x: float, y: float, room: float)
     rows = [
         row for row in rows if row["actor"] != "api" or row["name"] == notified or _is_failed(row)
     ] or rows
+    controller = name_woken_controller(data)
+
+    def is_manager(row: Reader) -> bool:
+        return row["name"].startswith(MANAGER) and not _is_failed(row)
+
+    def runs_effect(row: Reader) -> bool:
+        return effect in row["woken"] or (is_manager(row) and effect in ACTORS)
+
+    def describe(row: Reader) -> str:
+        return controller if controller and is_manager(row) else _describe_watcher(row)
+
+    rows = [row for row in rows if controller or not is_manager(row) or row["name"] == notified]
     if not rows:
         return
 
-    def runs_effect(row: Reader) -> bool:
-        is_manager = row["name"].startswith("controller-manager")
-        return effect in row["woken"] or (is_manager and effect in ACTORS)
-
     rows.sort(key=lambda row: (row["name"] != notified, not _is_failed(row), not runs_effect(row)))
-    first, text = rows[0], _describe_watcher(rows[0])
+    first, text = rows[0], describe(rows[0])
     is_failed = _is_failed(first)
-    if runs_effect(first) and not is_failed:
-        text = ACTORS.get(effect, text)
-    awake = [_describe_watcher(row) for row in rows if not _is_failed(row)]
+    awake = list(dict.fromkeys(describe(row) for row in rows if not _is_failed(row)))
     words = "Missed by" if is_failed else "Wakes"
     used, label = measure_text(words, 13) + 4, f"Wakes {', '.join(awake) or 'no client'}"
     body = draw_text(0, 13, words, fill="muted")

@@ -12,6 +12,7 @@ from kubelab.views.core.drawing.evidence import Fact, cite, cite_key, compute, c
 from kubelab.views.core.drawing.palette import get_actor
 from kubelab.views.core.inspection.changes import diff_fields
 from kubelab.views.core.inspection.etcd_journal import Entry, Journal, get_journal, is_visible
+from kubelab.views.etcd_view.conflicts import find_conflict
 from kubelab.views.etcd_view.fields import Field, Version, describe_fields, rank_changes
 from kubelab.views.etcd_view.leases import describe_lease
 
@@ -87,6 +88,8 @@ def describe_transaction(cluster: ClusterLike, entry: Entry) -> dict[str, Any]:
 
     if entry.type == "compact":
         return {"type": "compact", "facts": [cite_field("compacted")]}
+    if conflict := find_conflict(cluster, entry):
+        return {"type": "stale", "facts": [cite_field("code"), conflict.sent, conflict.stored]}
     if entry.type == "conflict":
         return {
             "type": "conflict",

@@ -239,6 +239,9 @@ class DnsControls:
                 max=max(ndots, 8),
                 apply=self._set_ndots,
             )
+            if self.data["request"] is not None:
+                # The lookup is over, and the picture is about the request that followed it.
+                others.append(replace(card.pop("ndots"), place="unlisted"))
             others.append(Control("client", "Client", "menu", fields=self._list_client_changes()))
         if self.data["origin"] and self.data["covers_lookup"]:
             link = Control("details", "Show the queries", style="link", apply=self._deselect)

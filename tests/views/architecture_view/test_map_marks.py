@@ -156,3 +156,24 @@ def test_the_text_check_finds_problems(scene):
     picture.piece("scheduler").x, picture.piece("etcd-1").y = 0, -20
     problems = list(find_text_problems(picture))
     assert "'You' overlaps 'Scheduler'" in problems and "'etcd' leaves the picture" in problems
+
+
+def test_a_failed_pod_is_not_marked_as_new(scene):
+    _, pictures = play(scene, "kubectl run bad --image=nginx:0.0.1")
+    assert "new" not in read(pictures[-1], "pod/default/bad")[0].split()
+
+
+def test_coredns_is_drawn_large_only_in_its_own_story(scene):
+    def measure(command):
+        picture = play(scene, command)[1][-1]
+        assert read(picture, "system/") == []
+        return {one.w for one in picture.pieces if one.key.startswith("pod/kube-system/coredns")}
+
+    assert max(measure(SCALE)) < 20
+    assert min(measure("kubectl delete pods -n kube-system -l k8s-app=kube-dns")) >= 40
+
+
+def test_one_long_name_does_not_shrink_the_pods(scene):
+    setup = "kubectl create deployment ingress-nginx-controller --image=nginx --replicas=3\nsettle"
+    _, pictures = play(scene, "kubectl run client --image=nginx", setup)
+    assert {one.w for one in pictures[-1].pieces if one.key.startswith("pod/default/")} == {40}

@@ -199,12 +199,13 @@ def test_compaction_shades_the_history_and_cancels_an_old_watch():
     assert (selected["yaml"], selected["kubectl"]) == ("5", "etcdctl get a")
 
 
-def test_clicking_a_column_shows_the_store_then_and_a_folder_narrows_the_view():
+def test_clicking_a_column_keeps_the_later_writes_and_a_folder_narrows_the_view():
     etcd = standalone()
     for key, value in ((b"/a/x", b"1"), (b"/a/x", b"2"), (b"/b/y", b"3")):
         etcd.put(key, value)
     view = views.etcd(etcd).select("revision", "3")
-    assert (view.frame["revision"], view.frame["count"]) == (3, 1)
+    assert [one["name"] for one in view.frame["history"]["columns"]] == ["2", "3", "4"]
+    assert not view.is_past
     assert drawn_text(view, "field") == "− value: 1 + value: 2"
     assert view.now().select("folder", "/b/").frame["count"] == 1
 
@@ -367,7 +368,7 @@ def test_a_selection_shows_what_it_owns_and_how_its_writes_led_to_each_other():
     cluster.kubectl("scale deployment web --replicas=1")
     assert "3 of" in drawn_text(view.run(40), "scope")
     assert [row["exists"] for row in view.frame["rows"]].count(False) == 1
-    assert drawn_text(view.use("all-keys"), "scope").startswith("The latest writes")
+    assert drawn_text(view.use("all-keys").use("story-keys"), "scope") == "The story's writes"
 
 
 def test_a_chapter_says_whom_its_write_wakes():

@@ -256,9 +256,57 @@ def test_only_a_secret_explains_its_encoding(kind):
     assert ("base64, not encrypted" in drawn_text(view)) == (kind != "configmap")
 
 
-def test_built_in_roles_do_not_crowd_out_the_objects_of_earlier_stories():
-    view = play("scale deployment web --replicas=2").innermost.use("all-keys")
-    assert {"default/a", "default/w"} <= {row["object"] for row in view.frame["rows"][:30]}
+def test_the_prefixes_count_every_key_once_and_lead_to_their_keys():
+    cluster = build_scene().fork()
+    cluster.terminal("etcdctl put /demo/a 1; etcdctl put /demo/b/c 2; etcdctl put plain 3")
+    view = views.etcd(cluster).use("all-keys")
+    counts = {one["name"]: one["count"]["value"] for one in view.frame["contents"]["prefixes"]}
+    assert sum(counts.values()) == len(cluster.moment().keys(""))
+    assert (counts["/demo/"], counts["plain"]) == (2, 1)
+    assert counts["/registry/pods/"] == len(cluster.moment().list("Pod"))
+    assert list(find_problems(cluster, view.picture(), view.cursor.event)) == []
+    rows = view.select("folder", "/registry/deployments/").frame["rows"]
+    assert {"default/web", "kube-system/coredns"} <= {row["object"] for row in rows}
+
+
+@pytest.mark.parametrize(
+    "request_",
+    [
+        "kubectl replace -f old.yaml",
+        "kubectl apply --server-side --force-conflicts -f old.yaml",
+        'kubectl patch deployment web -p \'{"metadata":{"resourceVersion":"VERSION"}}\'',
+    ],
+)
+def test_a_conflict_shows_the_stale_version_and_the_write_in_between(request_):
+    cluster = build_scene().fork()
+    read = cluster.get("deployment", "web")["metadata"]["resourceVersion"]
+    cluster.terminal("kubectl get deployment web -o yaml > old.yaml")
+    cluster.kubectl("scale deployment web --replicas=7")
+    scaled = cluster.revision
+    cluster.settle()
+    assert cluster.terminal(request_.replace("VERSION", read)).status
+    view = cluster.show().end().select("tab", "etcd").innermost
+    history = view.frame["history"]
+    pills = {one["text"]: one["name"] for one in history["cells"]}
+    assert history["columns"][0]["name"] == read and f"based on {read}" in pills
+    assert int(read) < int(pills["replicas: 7"]) <= scaled
+    why = view.state()["head"]["sentence"]["why"]
+    assert f"resourceVersion {read}. You changed" in why and pills["replicas: 7"] in why
+    assert "+ replicas: 7" in " ".join(drawn_text(view).split())
+    assert list(find_problems(cluster, view.picture(), view.cursor.event)) == []
+
+
+def test_a_made_up_version_blames_no_write():
+    cluster = build_scene().fork()
+    cluster.terminal("""kubectl patch deployment web -p '{"metadata":{"resourceVersion":"1"}}'""")
+    view = cluster.show().end().select("tab", "etcd").innermost
+    assert "resourceVersion 1, but the key is at" in view.state()["head"]["sentence"]["why"]
+
+
+def test_the_address_of_a_service_has_no_row():
+    view = play("expose deployment web --port=80 --name=front").innermost
+    assert "IPAddress" not in {row["kind"] for row in view.frame["rows"]}
+    assert "controller manager" not in drawn_text(view)
 
 
 def test_rows_with_the_same_long_name_keep_their_namespaces():

@@ -103,7 +103,6 @@ def check_write(claims, screen, cluster, prefix):
     for revision, key, verb in claims.find(screen.text, "Revision #: @ was @"):
         before, after = (read_key(cluster, at, key) for at in (revision - 1, revision))
         assert verb.replace("changed", "updated") == f"{name_change(before, after)}d"
-        claims.check(screen.text, "· version #", after and after.version)
         check_diff(claims, screen, before, after)
         yield revision, before, after
 

@@ -68,8 +68,7 @@ def handle_apply(server: APIServer, pending: PendingRequest) -> ConditionalWrite
         )
         return store.plan_create(server, pending, new, managers)
     requested_version = get(config, "metadata", "resourceVersion")
-    if requested_version and requested_version != str(revision):
-        raise errors.new_conflict(kind, name_of(old))
+    errors.require_version(kind, name_of(old), requested_version, revision)
     last = get(old, "metadata", "annotations", LAST_APPLIED) if who.name == "kubectl" else None
     yielding = _find_last_applied_fields(type_, kind, old, last) if last else None
     new, managers = fields.apply_configuration(

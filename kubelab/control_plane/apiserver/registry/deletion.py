@@ -247,9 +247,11 @@ def _check_delete_preconditions(kind: Kind, old: Obj, revision: int, options: Ob
     if wanted.get("uid") and wanted["uid"] != uid_of(old):
         raise errors.precondition_failed(kind, name_of(old), "UID", wanted["uid"], uid_of(old))
     if wanted.get("resourceVersion") and wanted["resourceVersion"] != str(revision):
-        raise errors.precondition_failed(
-            kind, name_of(old), "ResourceVersion", wanted["resourceVersion"], str(revision)
+        sent = wanted["resourceVersion"]
+        error = errors.precondition_failed(
+            kind, name_of(old), "ResourceVersion", sent, str(revision)
         )
+        raise errors.StaleVersion(error, sent, revision)
 
 
 def _build_deleted_status(kind: Kind, obj: Obj) -> Obj:

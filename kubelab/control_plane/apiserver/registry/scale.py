@@ -103,8 +103,7 @@ def handle_scale(server: APIServer, pending: PendingRequest) -> ConditionalWrite
         problem = fielderrors.invalid_value("spec.replicas", replicas, formats.NOT_NEGATIVE)
         raise errors.new_invalid(SCALE, name_of(old), [problem])
     requested_version = get(body, "metadata", "resourceVersion")
-    if requested_version and requested_version != str(revision):
-        raise errors.new_conflict(kind, name_of(old))
+    errors.require_version(kind, name_of(old), requested_version, revision)
     if isinstance(kind, CustomKind):
         scaled = discovery.with_replicas(kind, old, replicas)
     else:

@@ -362,8 +362,7 @@ def _check_preconditions(kind: Kind, old: Obj, new: Obj, revision: int, *, patch
         text = "must be specified for an update"
         problem = fielderrors.invalid_value("metadata.resourceVersion", 0, text)
         raise errors.invalid_named(kind.plural, kind.group, name_of(old), [problem])
-    if requested_version and requested_version != str(revision):
-        raise errors.new_conflict(kind, name_of(old))
+    errors.require_version(kind, name_of(old), requested_version, revision)
 
 
 def _respond_unchanged(server: APIServer, pending: PendingRequest, old: Obj) -> Response:

@@ -138,8 +138,7 @@ def handle_finalize(server: APIServer, pending: PendingRequest) -> ConditionalWr
     body = decoding.parse_body(pending.request) or EMPTY
     old, revision = store.get_current(server, pending)
     requested_version = get(body, "metadata", "resourceVersion")
-    if requested_version and requested_version != str(revision):
-        raise errors.new_conflict(pending.route.kind, name_of(old))
+    errors.require_version(pending.route.kind, name_of(old), requested_version, revision)
     new = with_(old, ("spec", "finalizers"), get(body, "spec", "finalizers", default=NOTHING))
     new = etcd_keys.without_revision(new)
     key = etcd_keys.build_key_path(pending.route.kind, "", name_of(old))

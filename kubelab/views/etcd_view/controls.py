@@ -28,7 +28,7 @@ from kubelab.views.core.drawing.picture import STACK_BELOW
 from kubelab.views.core.inspection.etcd_journal import USER_CLIENT, get_journal, is_visible
 from kubelab.views.core.view import View
 from kubelab.views.etcd_members import ANY_MEMBER, COLORS, DEMO_KEY, ELECTION_SECONDS, Members
-from kubelab.views.etcd_view.browsing import get_browsing
+from kubelab.views.etcd_view.browsing import KEY_HISTORY, get_browsing
 from kubelab.views.etcd_view.drawing import describe_scope
 from kubelab.views.etcd_view.model import split_key
 from kubelab.views.etcd_view.ownership import narrow_options
@@ -308,9 +308,14 @@ def _close_contents(view: View, _: str, *, root: str) -> None:
 def list_selection_controls(
     view: View, kind: str, name: str, standard: list[Control]
 ) -> list[Control]:
+    # The menu can cover the panel's own link.
+    history = Control(
+        "history", "Its history", apply=lambda view, _: view.select("fold", KEY_HISTORY)
+    )
+    first = [add_prefix(history)] if view.frame["outcome"] else []
     if kind == "key" and _has_members(view):
-        return Laboratory(view, view.frame).list_selected_key_controls()
+        return [*first, *Laboratory(view, view.frame).list_selected_key_controls()]
     if key := get_journal(view.cluster).find_key(kind, name):
         select = Control("key", "Select its key", apply=lambda view, _: view.select("key", key))
-        return [*standard, add_prefix(select)]
+        return [*first, *standard, add_prefix(select)]
     return [] if name == USER_CLIENT else standard

@@ -367,3 +367,8 @@ def test_a_new_cluster_opens_on_its_latest_write():
     cluster.settle()
     history = cluster.show().select("tab", "etcd").innermost.frame["history"]
     assert history["last"] == history["total"] - 1
+
+
+def test_the_menu_of_a_row_leads_to_its_history():
+    view = play("scale deployment web --replicas=2").innermost.select("Deployment", "default/web")
+    assert view.use("selected-history").frame["history"]["is_detail"]

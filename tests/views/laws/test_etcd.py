@@ -142,8 +142,8 @@ def test_plain_keys_are_counted_watched_and_read_at_any_revision(seed):
                 text = Screen(view.use("read", str(wanted))).text
                 ((at,),) = claims.find(text, "Read at #")
                 kv = history[at]
-                numbers = (kv.version, kv.mod_revision) if kv else ()
-                claims.check(text, "version #, which was written at revision #", *numbers)
+                numbers = (kv.mod_revision,) if kv else ()
+                claims.check(text, "value that was written at revision #", *numbers)
                 claims.check(text, r"value:\s@", kv and kv.value.decode())
                 claims.check_if(text, "finds nothing", kv is None)
                 claims.check(text, "compacted (?:at|its history up to) #", oldest)

@@ -99,6 +99,14 @@ def test_a_strategy_that_removes_old_pods_first_does_not_get_stuck(strategy):
     assert all(list_nodes(view.use("cpu", "3800"))) and "stuck" not in view.told
 
 
+def test_a_preview_of_more_and_larger_pods_stops_where_apply_does():
+    view = start().use("pods", "8").use("cpu", "2800")
+    nodes, old = list_nodes(view), view.frame["stall"]["old"]
+    view.use("apply").end()
+    assert sorted(map(bool, list_nodes(view))) == sorted(map(bool, nodes))
+    assert f"stuck beside {len(old)} old pods" in view.told
+
+
 def test_the_pending_row_appears_only_with_a_pod():
     assert start().picture().piece("pending") is None
     assert start().use("pods", "30").picture().piece("pending")

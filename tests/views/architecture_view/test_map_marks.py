@@ -159,7 +159,7 @@ def test_the_text_check_finds_problems(scene):
 
 
 def test_a_failed_pod_is_not_marked_as_new(scene):
-    _, pictures = play(scene, "kubectl run bad --image=nginx:0.0.1")
+    _, pictures = play(scene, "kubectl run bad --image=nginx:nope")
     assert "new" not in read(pictures[-1], "pod/default/bad")[0].split()
 
 

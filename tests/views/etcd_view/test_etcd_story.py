@@ -223,7 +223,8 @@ def test_a_stopped_client_is_named_only_for_a_write_that_it_misses():
     view = views.etcd(cluster, by="decision").run(1)
     assert drawn_text(view, "watcher") == "Missed by scheduler: stopped"
     cluster.kubectl("create configmap b")
-    assert "scheduler" not in drawn_text(view.run(1)) + view.picture().piece("watchers").label
+    assert "scheduler" not in drawn_text(view.run(1))
+    assert not any("scheduler" in one.label for one in view.picture().pieces)
 
 
 def test_a_stuck_story_ends_with_its_cause():

@@ -236,7 +236,9 @@ def check_watchers(claims, screen, events, revision):
     for piece in claims.each("watchers", (p for p in screen.pieces if p.key == "watchers")):
         names = piece.label.removeprefix("Wakes ").split(", ")
         counts = (int(name.partition("×")[2] or 1) for name in names if name != "API server")
-        assert sum(counts) == len(notified)
+        # The controller manager is named only by one of its controllers.
+        has_controller = any(name.endswith(" controller") for name in names)
+        assert sum(counts) == len(notified if has_controller else notified - {"controller-manager"})
 
 
 def check_story(claims, cluster, start):

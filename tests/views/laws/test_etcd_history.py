@@ -21,7 +21,9 @@ def list_stored_writes(cluster):
         new = {kv.key.decode(): kv.mod_revision for kv in records}
         for key in sorted({key for key, _ in new.items() ^ (old or new).items()}):
             change = "delete" if key not in new else "update" if key in old else "create"
-            writes.append((revision, key, change))
+            # A Service's address is part of the same write, and has no row.
+            if not key.startswith("/registry/ipaddresses/"):
+                writes.append((revision, key, change))
         old = new
     return writes
 

@@ -8,6 +8,7 @@ from kubelab import Cluster, views
 from tests.views.browser import cast
 from tests.views.scheduler_scenes import REQUESTS, full
 from tests.views.scheduler_view.test_scheduler import audit_of, drawn_text
+from tests.views.truth import find_problems
 
 
 @cache
@@ -82,12 +83,12 @@ def test_after_a_rollout_the_old_pods_take_no_room():
 def test_a_preview_and_its_ending_both_say_that_the_rollout_is_stuck():
     view = start().use("cpu", "3800")
     assert "The rollout of web would get stuck beside the old pods, with 3.8 CPU each" in view.told
-    assert list_nodes(view) == [""] and "old web" in drawn_text(view, "bar/node-1/cpu")
-    assert audit_of(view) == []
+    assert list_nodes(view) == [""] and drawn_text(view, "bar/node-1/cpu") == "old"
+    assert list(find_problems(view.cluster, view.picture(), view.cursor.event)) == []
     view.use("apply").end()
     assert "The rollout of web is stuck beside 3 old pods" in view.told
     assert "3 pods must stay available" in view.told
-    assert list_nodes(view) == [""] and "old web" in drawn_text(view, "bar/node-1/cpu")
+    assert list_nodes(view) == [""] and drawn_text(view, "bar/node-1/cpu") == "old"
 
 
 @pytest.mark.parametrize(

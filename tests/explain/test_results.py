@@ -222,7 +222,7 @@ def test_a_write_says_what_it_means_and_whom_it_wakes():
     view = views.etcd(c, "/registry/pods/default/", by="decision").replay()
     created, bound = view.step().told, view.step().told
     assert "The ReplicaSet controller creates Pod web-" in created and "Because" in created
-    assert created.endswith("This wakes the scheduler and the controller manager.")
+    assert created.endswith("This wakes the scheduler.")
     assert "The scheduler binds Pod" in bound and "to node-1" in bound
     assert "This wakes the kubelet on node-1" in bound
     c.faults.stop("kubelet/node-1")

@@ -142,7 +142,8 @@ def _describe_write(data: dict[str, Any]) -> Caption | None:
         subject = f"{len(keys)} keys at once" if keys[2:] else join_names(current["names"])
         title = f"{who} {VERBS[value['what']]}{'s' * (who != 'You')} {subject}"
     readers = (row for row in data["readers"] if not row["stopped"] and row["state"] != "expired")
-    names = [name for row in readers if row["actor"] != "api" for name in row["woken"]]
+    acting = (row for row in readers if row["actor"] != "api" and not row["is_idle"])
+    names = [name for row in acting for name in row["woken"]]
     others = [name for name in names if not name.startswith(MANAGER)]
     controller = name_woken_controller(cast("Watching", data)) if others != names else ""
     woken = describe_woken(others, controller)

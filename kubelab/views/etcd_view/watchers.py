@@ -243,12 +243,14 @@ def describe_watchers(
     is_new = write and any(one["value"] == "create" for one in write["changes"].values())
     if not (write and is_new and get_kind_of_key(write["key"]) == "Pod"):
         idle.add("scheduler")
+    for row in rows:
+        row["is_idle"] = row["actor"] in idle
 
     def rank(row: dict[str, Any]) -> tuple[object, ...]:
         is_failing = row["state"] == "expired" or (row["stopped"] and bool(row["missed"]))
         order = ACTORS.index(row["actor"]) if row["actor"] in ACTORS else len(ACTORS)
         is_api = row["actor"] == "api"
-        return row["name"] != notified, not is_failing, is_api, row["actor"] in idle, order
+        return row["name"] != notified, not is_failing, is_api, row["is_idle"], order
 
     return sorted(rows, key=rank)
 

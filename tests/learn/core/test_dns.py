@@ -23,6 +23,7 @@ def test_a_short_name_is_completed_and_resolves_to_the_cluster_ip():
     assert all(word in page.live.view.picture().svg() for word in ("DNAT", "TTL"))
     assert page.use("request") == ""
     assert "The response comes from pod web-" in press_end(page)
+    assert page.live.view.drawn_controls["ndots"].at is None
     resolv_conf = type_command(page, "kubectl exec client -- cat /etc/resolv.conf")
     assert any(resolv_conf in cell["source"] for cell in read_cells("dns"))
 
@@ -58,6 +59,11 @@ def test_a_pod_has_a_name_only_below_its_service():
     assert f"answers {address} for web-1.peers.default.svc.cluster.local" in " ".join(headlines)
     assert page.use("name", "web-1") == ""
     assert press_end(page).startswith("web-1 is not found")
+
+
+def measure_coredns(page):
+    pieces = page.live.view.picture().pieces
+    return max(one.w for one in pieces if one.key.startswith("pod/kube-system/coredns"))
 
 
 def test_coredns_is_replaced_like_any_other_pod():

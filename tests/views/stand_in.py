@@ -127,7 +127,7 @@ class StandIn:
 
     has_terminal = False
     journal = None
-    history = SimpleNamespace(hidden_until=-1)
+    history = SimpleNamespace(hidden_until=-1, created_at=0)
 
     def __init__(self) -> None:
         self.trace = Trace()

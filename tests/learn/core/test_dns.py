@@ -68,8 +68,9 @@ def measure_coredns(page):
 
 def test_coredns_is_replaced_like_any_other_pod():
     page = run_cell("dns/ordinary-pod")
-    assert "CoreDNS" in page.live.view.picture().svg()
+    assert measure_coredns(page) < 20
     page, headlines = take_page("dns/ordinary-pod")
+    assert measure_coredns(page) == 40
     assert_in_order(headlines, "The ReplicaSet controller", "The scheduler", "The kubelets")
     output = follow_suggestion(page)
     assert "10.96.0.10#53" in output and "web.default.svc.cluster.local" in output

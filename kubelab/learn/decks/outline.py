@@ -112,6 +112,8 @@ class Outline:
             return
         text = re.sub(r"(?s)<summary>.*?</summary>|</?details>|<!--.*?-->", "", cell.source)
         blocks = BLOCK.findall(LAST_PICTURE.sub("", text))
+        # A slide cannot draw such a diagram, and its source would mean nothing to a class.
+        blocks = [block for block in blocks if not block.startswith("```mermaid")]
         is_explanation = "explanation" in cell.tags
         if self.unconcluded and blocks and BOLD.match(blocks[0]):
             self._conclude(self.unconcluded, blocks.pop(0))

@@ -33,7 +33,8 @@ def list_controls(view: View, data: Frame) -> list[Control]:
     if len(data["services"]) > 1:
         services = [("Service", one["name"]) for one in rank_services(data)]
         menu = _build_selection_menu("services", f"All {len(services)} Services", services)
-        controls.append(replace(menu, at=("more-services", -1, 0), style="link"))
+        at, count = ("more-services", -1, 0), f"{len(services)} Services"
+        controls.append(replace(menu, at=at, style="link", text=count))
     controls.append(_build_selection_menu("objects", "Select an object", _list_objects(data)))
     controls.append(Control("find", "Find by name", "text", width=100, apply=_find))
     return [*controls, *_iter_general_controls(view)]

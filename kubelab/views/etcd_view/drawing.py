@@ -149,9 +149,10 @@ def _add_corner(picture: Picture, grid: Grid, compacted: Fact | None) -> None:
         add_link(picture, BACK, 0, y, "‹ Back to the story", room)
     elif history["routine"]:
         words = plural(history["routine"], "routine write")
+        hidden = "" if history["shows_routine"] else f"+{words}"
         if not grid.is_stacked:
             words = f"{'Hide' if history['shows_routine'] else 'Show'} {words}"
-        add_link(picture, ROUTINE, 0, y, words, room)
+        add_link(picture, ROUTINE, 0, y, words, room, hidden)
 
 
 def _add_heading(picture: Picture, grid: Grid, index: int, compacted: Fact | None) -> None:

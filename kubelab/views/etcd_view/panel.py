@@ -62,20 +62,25 @@ class Content(NamedTuple):
     is_write: bool = False
 
 
-def add_link(picture: Picture, fold: str, x: float, y: float, words: str, room: float) -> None:
-    """Draw the words that open or close a fold."""
+def add_link(
+    picture: Picture, fold: str, x: float, y: float, words: str, room: float, hidden: str = ""
+) -> None:
+    """Draw the words that open or close a fold. A still picture only says what is `hidden`."""
     width = min(measure_text(words, 12), room)
     body = f'<rect width="{width:.0f}" height="20" fill="transparent"/>'
     body += draw_label(0, 14, words, room, size=12, fill="deep-api")
     facts = (constant(words),)
-    picture.add(f"fold/{fold}", x, y, body, kind="fold", name=fold, label=words, facts=facts)
+    still = draw_label(0, 14, hidden, room, size=12, fill="muted") if hidden else ""
+    picture.add(
+        f"fold/{fold}", x, y, body, kind="fold", name=fold, label=words, facts=facts, still=still
+    )
 
 
-def add_footer(picture: Picture, bottom: float, room: float, link: str) -> None:
+def add_footer(picture: Picture, bottom: float, room: float, link: str, hidden: str = "") -> None:
     """Add the row that holds the link to the whole value and the slider."""
     picture.put("footer", PADDING, bottom - 26, room, 26, "")
     if link:
-        add_link(picture, VALUE, PADDING, bottom - 23, link, room)
+        add_link(picture, VALUE, PADDING, bottom - 23, link, room, hidden)
 
 
 def add_panel(picture: Picture, data: dict[str, Any], top: float) -> None:
@@ -96,12 +101,12 @@ def add_panel(picture: Picture, data: dict[str, Any], top: float) -> None:
     picture.put("title", PADDING, top + 3, room, used, body, facts=facts, **link)
     y = top + used + 6
     omitted = _add_diff(picture, content, y, room, bottom - FOOTER_HEIGHT + 2 - y)
-    words = "Show the whole value" if content.fields else ""
+    words, rest = "Show the whole value" if content.fields else "", ""
     if omitted and not is_stacked:
         is_update = content.is_diff and not all(one["levels"][0]["sign"] for one in content.fields)
         rest = f"+{plural(omitted, 'change')}" if is_update else plural(omitted, "more field")
         words += f" ({rest})"
-    add_footer(picture, bottom, room, words)
+    add_footer(picture, bottom, room, words, rest)
     x, y = (PADDING, bottom) if is_stacked else (room + 3 * PADDING, top + 3)
     _add_notes(picture, data, content, x, y)
 

@@ -341,11 +341,13 @@ def _add_response(picture: Picture, data: Frame, x: float, y: float, w: float, h
         text, ttl = rows[index]
         body = draw_rect(0, 1, w, 16, fill="paper")
         body += draw_label(12, 14, text, w - 84, size=12, mono=True)
-        link = f"from Service {service.partition('/')[2]} ›"
+        body += draw_label(w - 8, 14, ttl, 64, size=12, fill="muted", anchor="end") if ttl else ""
+        origin, still = f"from Service {service.partition('/')[2]}", None
+        link = f"{origin} ›"
         room = w - 100 - measure_text(text, 12, mono=True)
         if service and not index and measure_text(link, 12) <= room:
+            still = body + draw_label(w - 76, 14, origin, room, size=12, fill="muted", anchor="end")
             body += draw_label(w - 76, 14, link, room, size=12, fill="deep-api", anchor="end")
-        body += draw_label(w - 8, 14, ttl, 64, size=12, fill="muted", anchor="end") if ttl else ""
         picture.add(
             f"response/{index}",
             x,
@@ -355,6 +357,7 @@ def _add_response(picture: Picture, data: Frame, x: float, y: float, w: float, h
             name=service,
             label="Show where this record comes from" if service else "",
             facts=(*sources, constant(rest)),
+            still=still,
         )
 
     box = x, y + top, w, max(h - top, 17)

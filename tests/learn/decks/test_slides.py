@@ -108,6 +108,13 @@ def test_references_to_the_notebook_stay_in_the_notes(tmp_path):
     assert text in slide.notes
 
 
+def test_the_source_of_a_mermaid_diagram_gets_no_slide(tmp_path):
+    text = "# A\n\nB.\n\n## Flow\n\nC.\n\n```mermaid\ngraph LR\n\nA --> B\n```\n\n```sh\nls\n```"
+    lesson = write_lesson(tmp_path / "a.ipynb", ("markdown", text))
+    bodies = "".join(slide.body for slide in slides.build_slides(lesson))
+    assert "graph LR" not in bodies and ">ls</pre>" in bodies
+
+
 @pytest.mark.parametrize("name", ["missing.ipynb", "empty.ipynb", "."])
 def test_bad_source_is_explained(tmp_path, capsys, name):
     (tmp_path / "empty.ipynb").touch()

@@ -64,10 +64,11 @@ def check_stills(page, position):
     page.locator(".kubelab-still img").wait_for()
     page.locator(".kubelab-still pre", has_text=PRINTED).wait_for()
     text = page.inner_text("body")
-    assert (text.count(position), text.count(PRINTED), text.count("is saved output")) == (1, 1, 2)
+    assert (text.count(position), text.count(PRINTED), text.count("Saved output")) == (1, 1, 2)
     # Both cells create their cluster, so running them again would not continue.
-    assert "To continue, run c.show() in a cell of its own" in text
-    assert "To start again, run this cell" in text
+    advice = " ".join(page.locator(".kubelab-still > details").all_text_contents())
+    assert "To continue, run c.show() in a cell of its own" in advice
+    assert "To start again, run this cell" in advice and "To start again" not in text
     assert "widget" not in text
     assert "display: none" not in text
 

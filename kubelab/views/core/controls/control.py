@@ -39,7 +39,8 @@ class Control:
 
     Attributes:
         name: The identifier, which is unique in its view or, for a field, in its form.
-        text: The readout of a range, or the label of the button that submits a form.
+        text: The readout of a range, the label of the button that submits a form, or what a still
+            picture shows in the place of a menu.
         fields: The entries of a menu or the fields of a form, or a function that returns them.
         run: The commands, or a pure function that builds them from the value. A form passes a
             keyword for each field. A control without `run` only changes its view, through `apply`

@@ -114,6 +114,12 @@ class Piece:
     # A scrolling list has `scroll`. Its rows have its key and their index (see `scrolling.py`).
     scroll: Scroll | None = None
     row: tuple[str, int] | None = None
+    # If the body invites a click, what to draw instead in a picture that cannot react to one.
+    still: str | None = None
+
+    @property
+    def still_body(self) -> str:
+        return self.body if self.still is None else self.still
 
     @property
     def source(self) -> str:
@@ -123,7 +129,7 @@ class Piece:
         return "; ".join(source for source in sources if source)
 
     def markup(self, *, data: bool = True) -> str:
-        """Return the piece as an SVG group, by default with its `data-` attributes."""
+        """Return the piece as a still SVG group, by default with its `data-` attributes."""
         names = ("kind", "name", "state", "actor", "event", "source") if data else ()
         attributes = "".join(
             f' data-{name}="{escape_text(str(value))}"'
@@ -131,7 +137,7 @@ class Piece:
             if (value := getattr(self, name)) not in ("", None)
         )
         at = f"translate({format_number(self.x)} {format_number(self.y)})"
-        return f'<g transform="{at}"{attributes}>{self.body}</g>'
+        return f'<g transform="{at}"{attributes}>{self.still_body}</g>'
 
     def to_json(self) -> dict[str, Any]:
         """Return the data that the page needs to draw the piece, without empty fields."""

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from html import escape
 from pathlib import Path
 from typing import Any
@@ -156,7 +157,7 @@ def record_states(states: list[dict[str, Any]], by: str) -> list[list[Any]]:
 
     def update(picture: Picture, head: dict[str, Any]) -> dict[str, Any]:
         nonlocal sent, number
-        pieces = {piece.key: piece for piece in picture.pieces}
+        pieces = {piece.key: replace(piece, body=piece.still_body) for piece in picture.pieces}
         changed, sent, number = diff_pieces(sent, pieces), pieces, number + 1
         return {
             "number": number,

@@ -112,6 +112,7 @@ class Still:
 
     `render` returns a new MIME bundle with `text/plain` and `text/html`. Any other entry, such as
     JSON data, is saved in the notebook too. `advice` tells the reader how to get the widget back.
+    It is folded under a label, because the readers of an export have no kernel.
     """
 
     def __init__(
@@ -165,7 +166,7 @@ class Still:
         data = self.render()
         html = (
             '<div class="kubelab-still">'
-            f"<p><i>This is saved output. {escape(self.advice)}</i></p>{data['text/html']}"
-            f"<style>{HIDE_DEAD_WIDGET}</style></div>"
+            f"<details><summary><i>Saved output</i></summary>{escape(self.advice)}</details>"
+            f"{data['text/html']}<style>{HIDE_DEAD_WIDGET}</style></div>"
         )
         return {**data, "text/html": html}

@@ -668,7 +668,8 @@ def test_traffic_right_after_expose_does_not_fail():
     assert stats.requests and not stats.errors
 
 
-def test_a_still_shows_the_controls_on_the_picture_and_a_page_does_not_show_them_twice(c):
+def test_a_still_shows_the_values_on_the_picture_and_a_page_does_not_show_them_twice(c):
     view = c.show().select("tab", "etcd")
-    assert ">Members<" in view.innermost.state()["picture"].svg()
+    svg = view.innermost.state()["picture"].svg()
+    assert ">Keys<" in svg and ">Members<" not in svg
     assert not [key for key in Page(view).whole["order"] if key.startswith("control/")]

@@ -8,8 +8,10 @@ from html import escape
 
 import pytest
 
-from kubelab import views
+from kubelab import Cluster, views
+from kubelab.views.core.controls.control import format_value
 from kubelab.views.core.exports import still
+from kubelab.views.core.exports.export import record_states
 from kubelab.views.core.frames.headline import Headline, color_sentence
 from tests.views.stand_in import story
 
@@ -81,3 +83,24 @@ def test_the_headline_colors_its_actor_or_its_failure(headline, colored):
 
 def test_a_still_says_where_its_buttons_are():
     assert "Run the cell to get Step" in still.render_html(views.etcd(story()).state())
+
+
+@pytest.mark.parametrize("name", ["etcd", "dns", "scheduler", "kubelet", "traffic", "raft"])
+def test_a_still_shows_the_values_of_controls_and_nothing_to_press(name: str) -> None:
+    cluster = Cluster(nodes=2)
+    cluster.kubectl("create deployment web --image=nginx --replicas=2")
+    cluster.settle()
+    view = getattr(views, name)(cluster, by="chapter").end()
+    picture = view.state()["picture"]
+    controls = [one for one in view.drawn_controls.values() if one.at and one.style != "piece"]
+    buttons = {one.label for one in controls if one.type in ("button", "form", "menu")}
+    buttons |= {piece.label for piece in picture.pieces if piece.kind == "fold"}
+    exported = record_states([view.state() | {"before": None}], view.by)[0][1]["changed"]
+    for markup in (picture.svg(), "".join(piece["body"] for piece in exported)):
+        texts = set(re.findall(r">([^<>]+)</text>", markup))
+        assert not texts & set(map(escape, buttons))
+        assert not [text for text in texts if text.startswith(("Click ", "Show "))]
+        for one in controls:
+            if one.type == "range" and picture.piece(one.at[0]):
+                assert (one.text or format_value(one.value)) in texts
+    assert controls

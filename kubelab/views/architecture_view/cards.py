@@ -111,7 +111,7 @@ class Cards:
     ) -> None:
         self.story, self.tree, self.topic, self.causes = story, tree, topic, causes
         self.subject = story.ending.subject if story.ending else None
-        self.colors = get_workload_colors(story.cluster)
+        self.colors = get_workload_colors(story.cluster, story.cut.end)
         self.now: Objects = {
             _get_subject(obj): obj
             for identity, obj in tree.objects.items()
@@ -254,7 +254,7 @@ class Cards:
             "title": title,
             "text": self._describe(subject, facts),
             "mark": self.marks[subject],
-            "tone": self.colors.find(subject.key) if is_colored else "",
+            "tone": self.colors.find(*subject) if is_colored else "",
             "owner": get_card_key(owners[-1]) if owners else "",
             "rank": rank,
             "may_wrap": subject.kind == "Node"

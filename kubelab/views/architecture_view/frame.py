@@ -181,7 +181,7 @@ def _read_state(
     stopped = outages.stopped
     subject, written = store.find_subject(cluster, event) if event else (None, None)
     has_happened = event is not None and cut.includes(event.id)
-    colors = get_workload_colors(cluster)
+    colors = get_workload_colors(cluster, moment)
     kind, selected = topic.clicked or ("", "")
     selection = (kind, *split_name(selected))
     tree = store.ObjectTree(snapshot, pods, subject, written if has_happened else None)

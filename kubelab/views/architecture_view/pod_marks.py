@@ -22,6 +22,7 @@ from kubelab.views.architecture_view.pod_rows import PodRow, Relevance, build_po
 from kubelab.views.architecture_view.store import ObjectTree
 from kubelab.views.architecture_view.story_state import StoryState, read_subject
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
+from kubelab.views.core.drawing.workload_colors import get_workload_colors
 from kubelab.views.core.frames.words import plural
 from kubelab.views.core.inspection.topic import Topic, get_app
 
@@ -122,7 +123,7 @@ def list_gone_pods(
         and subject.key not in still_running
     ]
     if gone:
-        name_pods([*rows, *gone])
+        name_pods([*rows, *gone], get_workload_colors(story.cluster, story.cut.end))
     return gone
 
 

@@ -12,7 +12,6 @@ from kubelab.explain.outages import Outages
 from kubelab.sim.kernel import World
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.core.drawing.evidence import cite_object
-from kubelab.views.core.drawing.fonts import get_workload_name
 from kubelab.views.core.drawing.workload_colors import WorkloadColors
 from kubelab.views.core.inspection.topic import get_app
 
@@ -87,27 +86,32 @@ def describe_pods(pods: list[Obj], outages: Outages, colors: WorkloadColors) -> 
     for key, node in outages.list_unlisted_pods(pods):
         row = {"name": key, "short": key.partition("/")[2], "node": node, "state": "unreported"}
         row |= dict.fromkeys(("owner", "ip", "component", "hosts", "rejection"), "")
-        row["app"] = get_workload_name(key)
+        row["app"] = colors.get_workload("Pod", key).key
         # A StatefulSet's replacement has the same name, and needs a piece of its own.
         rows.append(
             {**row, "key": f"unlisted/{key}", "word": UNLISTED, "status": UNLISTED, "restarts": 0}
         )
     for row in rows:
         row["tone"] = colors.get_tone("Pod", row["name"])
-    name_pods(rows)
+    name_pods(rows, colors)
     return rows
 
 
-def name_pods(rows: list[PodRow]) -> None:
+def describe_names(pod: str, colors: WorkloadColors) -> dict[str, str]:
+    """Return the parts of a pod's row that `identify_pod` needs."""
+    label = colors.get_label(pod)
+    names = {"workload": label, "caption": label, "suffix": colors.get_suffix(pod)}
+    return names | {"title": pod.partition("/")[2]}
+
+
+def name_pods(rows: list[PodRow], colors: WorkloadColors) -> None:
     """Give each row its workload's name, with the namespace if several are in use.
 
     The default namespace is named only if another one has a workload of the same name.
     """
     namespaces = {row["name"].partition("/")[0] for row in rows} - {"kube-system"}
     for row in rows:
-        # The name of a static pod ends with the name of its node.
-        workload = get_workload_name(row["short"].removesuffix(f"-{row['node']}"))
-        row |= {"title": row["short"], "workload": workload, "caption": workload}
+        row |= describe_names(row["name"], colors)
     tell_replicas_apart(rows)
     if len(namespaces) > 1:
         elsewhere = {row["workload"] for row in rows if not row["name"].startswith("default/")}

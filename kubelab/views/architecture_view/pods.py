@@ -19,7 +19,7 @@ from kubelab.views.architecture_view.pieces import choose_wording, get_acts, is_
 from kubelab.views.architecture_view.pod_rows import TAIL_LENGTH, Relevance
 from kubelab.views.core.drawing.diagram import Point, draw_heptagon, fits_heptagon
 from kubelab.views.core.drawing.evidence import cite_name, compute, constant
-from kubelab.views.core.drawing.fonts import GENERATED_SUFFIX, clip_end, measure_text
+from kubelab.views.core.drawing.fonts import clip_end, measure_text
 from kubelab.views.core.drawing.marks import (
     CHANGED,
     GONE,
@@ -138,14 +138,9 @@ def _shorten(name: str, room: float) -> str:
     return clip_end(name, room, 12)
 
 
-def _get_suffix(pod: Frame) -> str:
-    """Return the random end of a pod's name, if it has one."""
-    return str(pod["title"][-5:]) if GENERATED_SUFFIX.search(pod["title"]) else ""
-
-
 def identify_pod(pod: Frame, room: float) -> str:
     """Name a pod's workload, with as much of its namespace and its own suffix as fits."""
-    suffix = _get_suffix(pod)
+    suffix = pod["suffix"]
     tail = suffix[-pod.get("tail_length", TAIL_LENGTH) :]
     for name in (pod["caption"], pod["workload"]):
         forms = [f"{name} {suffix}", f"{name}…{tail}"] if suffix else []
@@ -309,14 +304,14 @@ def _draw_large_pod(picture: Picture, data: Frame, pod: Frame, cell: Box) -> Non
     symbol = get_pod_symbol(pod["state"], pod["word"])
     is_inside = fits_heptagon(pod["caption"], r) and symbol in ("ready", "made", "unreported", GONE)
     name = (
-        (_get_suffix(pod), "muted")
+        (pod["suffix"], "muted")
         if is_inside
         else (identify_pod(pod, room), _get_name_color(pod))
     )
     status = _describe_status(pod, room), _get_status_color(pod)
     if not status[0] and name[0] in (pod["caption"], pod["workload"]):
         # Without its suffix, a replica would look like a single pod of the same name.
-        status = _get_suffix(pod), "muted"
+        status = pod["suffix"], "muted"
     lines = [line for line in (name, status) if line[0]]
     text = "".join(
         draw_text(0, r + 12 + 13 * row, words, size=12, fill=ink, anchor="middle")

@@ -186,7 +186,8 @@ def _read_cells(cluster: ClusterLike, event: int, side: str) -> dict[tuple[str, 
         cells[key]["pods"][name] = row["state"], row["word"], row["restarts"]
         cells[key]["pod_rows"].append(row)
         cells[key]["facts"].append(mark_side(cite_name("Pod", name), side, event))
-    name_pods([row for cell in cells.values() for row in cell["pod_rows"]])
+    pod_rows = [row for cell in cells.values() for row in cell["pod_rows"]]
+    name_pods(pod_rows, get_workload_colors(cluster, event))
     for name in stopped:
         if not name.startswith("coredns/") and f"kernel/{name.partition('/')[2]}" not in stopped:
             cells["component", name] = _make_cell(

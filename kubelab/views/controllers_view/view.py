@@ -213,7 +213,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "lanes": chosen,
         "idle": len(ACTORS) - sum(row["name"] in ACTORS for row in chosen),
         "gaps": [
-            row | {"tone": get_workload_tone(cluster, row["name"])}
+            row | {"tone": get_workload_tone(cluster, row["name"], kind=row["kind"])}
             for row in _find_mismatches(moment)
         ],
         "queues": {name: list(keys) for name, keys in queues.items()},

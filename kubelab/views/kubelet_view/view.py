@@ -184,7 +184,8 @@ def _list_pods(
     cluster: ClusterLike, cursor: Cursor, moment: SnapshotLike, outages: Outages
 ) -> list[dict[str, Any]]:
     now = cluster.trace[cursor.event - 1].ns if cursor.event else 0
-    rows, colors = lives.read_progress(moment, now, cursor.event), get_workload_colors(cluster)
+    rows = lives.read_progress(moment, now, cursor.event)
+    colors = get_workload_colors(cluster, cursor.event)
     latest = cluster.trace[cursor.event - 1].detail if cursor.event else {}
     report = latest.get("status")
     is_ready = isinstance(report, dict) and "Ready" in report.get("true", ())
@@ -224,7 +225,7 @@ def _describe_life(
         **life,
         "sends": [],
         "was": None,
-        "tone": get_workload_colors(cluster).get_tone("Pod", pod),
+        "tone": get_workload_colors(cluster, cursor.event).get_tone("Pod", pod),
         **_describe_outage(outages, pod, obj, life),
     }
     if missing := MISSING_SOURCE.search(life["waits"]):

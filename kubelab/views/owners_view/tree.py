@@ -16,7 +16,7 @@ from kubelab.views.architecture_view.pods import identify_pod
 from kubelab.views.core.drawing import diagram
 from kubelab.views.core.drawing.diagram import draw_label, get_port
 from kubelab.views.core.drawing.evidence import Fact, cite_name, compute, constant
-from kubelab.views.core.drawing.fonts import get_workload_name, measure_text
+from kubelab.views.core.drawing.fonts import measure_text
 from kubelab.views.core.drawing.marks import GONE, NEW, draw_marked_box, draw_small_mark
 from kubelab.views.core.drawing.picture import (
     HEIGHT,
@@ -167,12 +167,10 @@ def draw(data: Row, width: float) -> Picture:
 
 
 def _name_pods(slots: list[Slot]) -> None:
-    """Give each pod's slot a copy of its row that has the names for `identify_pod`."""
+    """Give each pod's slot a copy of its row that says how much of its suffix to show."""
     pods = [slot for slot in slots if slot.rows[0]["kind"] == "Pod"]
     for slot in pods:
-        row = slot.rows[0]
-        workload = get_workload_name(row["short"])
-        slot.rows[0] = row | {"title": row["short"], "workload": workload, "caption": workload}
+        slot.rows[0] = slot.rows[0].copy()
     tell_replicas_apart([slot.rows[0] for slot in pods])
 
 

@@ -31,6 +31,7 @@ from kubelab.views.core.arguments import require_string
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute
 from kubelab.views.core.drawing.stand_ins import get_stand_in_names
+from kubelab.views.architecture_view.pod_rows import describe_names
 from kubelab.views.core.drawing.workload_colors import WorkloadColors, get_workload_colors
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection.facts import list_other_owners
@@ -169,8 +170,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         previous = _read_objects(step.before, options, selected, None, step.write.event - 1)
         earlier = StoryState(cluster, story, Cut(cursor.focus - 1))
         _add_marks([*previous["trees"], *previous["services"]], earlier)
+    colors = get_workload_colors(cluster, cursor.event)
     for objects in filter(None, (seen, previous)):
-        _add_tones([*objects["trees"], *objects["services"]], get_workload_colors(cluster))
+        _add_tones([*objects["trees"], *objects["services"]], colors)
         _mark_dead_pods(objects["trees"], moment, Outages(cluster, cursor.event))
     return {
         "revision": moment.revision,
@@ -187,6 +189,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
 def _add_tones(rows: list[dict[str, Any]], colors: WorkloadColors) -> None:
     for row in tree.iter_rows(rows):
         row["tone"] = colors.get_tone(row.get("kind", "Service"), row["name"])
+        if row.get("kind") == "Pod":
+            row |= describe_names(row["name"], colors)
 
 
 def _add_marks(rows: list[tree.Row], story: StoryState) -> None:

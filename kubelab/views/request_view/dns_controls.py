@@ -44,7 +44,8 @@ from kubelab.views.core.controls.pod_edits import (
     format_kubectl,
     format_patch,
 )
-from kubelab.views.core.drawing.fonts import get_workload_name, measure_text
+from kubelab.views.core.drawing.fonts import measure_text
+from kubelab.views.core.drawing.workload_colors import get_workload_colors
 from kubelab.views.core.view import View
 from kubelab.views.request_view.lookups import TYPES, start_lookup
 from kubelab.views.request_view.query_path import get_recorded
@@ -108,7 +109,9 @@ def build_selection_controls(
 def _find_successor(cluster: ClusterLike, key: str) -> str:
     """Return a pod's key or, if a rollout has replaced it, that of a pod of the same workload."""
     clients = list_clients(cluster.moment().list("Pod", key.partition("/")[0]))
-    alike = (other for other in clients if get_workload_name(other) == get_workload_name(key))
+    colors = get_workload_colors(cluster)
+    workload = colors.get_workload("Pod", key)
+    alike = (other for other in clients if colors.get_workload("Pod", other) == workload)
     return key if key in clients else next(alike, key)
 
 

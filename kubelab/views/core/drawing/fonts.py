@@ -33,8 +33,8 @@ _BOLD_ASCII_WIDTHS = (
 PREFIX_LENGTHS = (7, 6, 5, 4, 3)
 _SYMBOL_WIDTHS = {"…": 100, "→": 84, "·": 38, "–": 50, "×": 84, "−": 84, "“": 66, "”": 66, "’": 38}
 _FALLBACK_WIDTH = 104
-# What a controller appends to a workload's name: an optional template hash and a random suffix.
-GENERATED_SUFFIX = re.compile(r"(-[b-df-hj-np-tv-z2-9]{6,10})?-[b-df-hj-np-tv-z24-9]{5}$")
+# A last part of this length may be random, so it is shortened before the start of a name is.
+SUFFIX_LENGTH = 5
 
 WIDTHS = {chr(32 + at): width for at, width in enumerate(_REGULAR_ASCII_WIDTHS)} | _SYMBOL_WIDTHS
 BOLD_WIDTHS = {chr(32 + at): width for at, width in enumerate(_BOLD_ASCII_WIDTHS)} | _SYMBOL_WIDTHS
@@ -49,10 +49,14 @@ def measure_text(words: str, size: float = 14, bold: bool = False, mono: bool = 
     return sum(map(table.get, words, repeat(_FALLBACK_WIDTH))) * size / 100
 
 
-@lru_cache(maxsize=4096)
-def get_workload_name(pod: str) -> str:
-    """Remove the generated part of a pod's name. A StatefulSet's pod keeps its ordinal."""
-    return GENERATED_SUFFIX.sub("", pod)
+def _get_start(name: str) -> str:
+    """Return what to keep before the ellipsis in a name like `web-5c77bfdc8b-d4pk7`, or else "".
+
+    This only decides where a name that is too long is cut. It says nothing about a pod's owner.
+    """
+    parts = name.split("-")
+    has_suffix = len(parts[-1]) == SUFFIX_LENGTH and not parts[-1].isdecimal()
+    return "-".join(parts[:-2]) if has_suffix else ""
 
 
 @lru_cache(maxsize=1024)
@@ -77,8 +81,8 @@ def shorten_names(names: list[str], room: float, size: float = 14, bold: bool = 
     for form in (names, [_elide_hash(name) for name in names]):
         if all(measure_text(name, size, bold) <= room for name in form):
             return form
-    if all(map(GENERATED_SUFFIX.search, names)):
-        workloads = {name: get_workload_name(name) for name in names}
+    if all(map(_get_start, names)):
+        workloads = {name: _get_start(name) for name in names}
         is_roomy = all(measure_text(f"{workloads[n]}…{n[-5:]}", size, bold) <= room for n in names)
         for kept in (5,) if is_roomy else (2, 3):
             form = [clip_end(workloads[n], room, size, bold, tail=n[-kept:]) for n in names]
@@ -123,8 +127,8 @@ def clip_text(
     """Shorten text, such as a label, to fit `room` by replacing its middle with an ellipsis."""
     if measure_text(words, size, bold, mono) <= room:
         return words
-    workload = get_workload_name(words)
-    if " " not in words and words[len(workload) :].count("-") == 2:
+    workload = _get_start(words)
+    if workload and " " not in words:
         # The name of a pod's workload says more than its template hash.
         for length in range(len(workload), min(len(workload), 6) - 1, -1):
             cut = f"{workload[:length]}…{words[-5:]}"

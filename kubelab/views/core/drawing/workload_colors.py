@@ -1,133 +1,204 @@
-"""Give each workload one color, which its pods have in every view.
+"""Find each pod's workload from its owner references, which gives it a label and a color.
 
 Colors follow the order in which workloads were first created, so the first twelve all differ, and a
-color survives a rollout, a fork and the deletion of another workload. Objects are matched by name,
-because views also draw pods that no longer exist, or that do not exist yet.
+color survives a rollout, a fork and the deletion of another workload. The references are collected
+from the trace, because views also draw pods that no longer exist.
 """
 
 from __future__ import annotations
 
-import re
 import weakref
-from collections.abc import Callable
 from copy import copy
-from functools import lru_cache, partial
-from itertools import islice
+from typing import NamedTuple
 
-from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import get
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.objects import Obj, controller_of, get, key_of, namespace_of, owners_of
 from kubelab.explain.index import MAX_SCANNED_EVENTS
-from kubelab.explain.writers import get_decision
+from kubelab.explain.milestones import get_workload, is_well_formed
+from kubelab.explain.writers import get_author
 from kubelab.sim.kernel import Event
+from kubelab.sim.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.views.core.drawing.palette import SYSTEM_TONE, WORKLOAD_TONES
 
-TOP_LEVEL_KEYS = tuple(
-    f"/registry/{resource}/"
-    for resource in ("deployments", "statefulsets", "daemonsets", "cronjobs")
-)
-KEYS = (*TOP_LEVEL_KEYS, "/registry/replicasets/", "/registry/jobs/", "/registry/pods/")
-KINDS = ("Pod", "ReplicaSet", "Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob", "Service")
-# What a controller appends to its owner's name: an ordinal, a time, a hash or a random suffix.
-SUFFIX = re.compile(r"-(\d+|[b-df-hj-np-tv-z2-9]{5,10})$")
+# These are workloads in their own right, even if an operator owns them.
+TOP_LEVEL_KINDS = ("Deployment", "StatefulSet", "DaemonSet", "CronJob")
+OWNED_KINDS = ("Pod", "ReplicaSet", "Job")
+KINDS = (*TOP_LEVEL_KINDS, *OWNED_KINDS, "ReplicationController")
+OWNED_KEYS = tuple(f"/registry/{kind.lower()}s/" for kind in OWNED_KINDS)
+KEYS = (*(f"/registry/{kind.lower()}s/" for kind in TOP_LEVEL_KINDS), *OWNED_KEYS)
+# Most updates come from these components, which never change an owner.
+STATUS_WRITERS = ("kubelet", "scheduler")
+COREDNS = Subject("Deployment", "kube-system/coredns")
+# Owner references can form a cycle.
+MAX_DEPTH = 5
+# The end of a pod's name that is shown beside its label, unless that is too long.
+MAX_SUFFIX_LENGTH, RANDOM_SUFFIX_LENGTH = 9, 5
 
 _COLORS: weakref.WeakKeyDictionary[ClusterLike, WorkloadColors] = weakref.WeakKeyDictionary()
 
 
-@lru_cache(maxsize=16384)
-def _get_owner_name(name: str) -> str:
-    suffix = SUFFIX.search(name)
-    return name[: suffix.start()] if suffix else ""
+class Ownership(NamedTuple):
+    """The owner that an object has had since an event."""
+
+    since: int
+    owner: Subject | None
 
 
-def _get_stored_owner(obj: object) -> str:
-    for owner in get(obj, "metadata", "ownerReferences") or ():
-        if get(owner, "kind") not in (*KINDS, "Node"):
-            return f"{get(obj, 'metadata', 'namespace')}/{get(owner, 'name')}"
-    return ""
+def _read_owner(obj: Obj) -> Subject | None:
+    owner = controller_of(obj) or next(iter(owners_of(obj)), None)
+    if owner is None or obj["kind"] in TOP_LEVEL_KINDS:
+        return None
+    return Subject(str(get(owner, "kind")), f"{namespace_of(obj)}/{get(owner, 'name')}")
 
 
-def _find_reconciled_key(write: Event) -> str:
-    """Name the object for which an operator made a write. etcd may have compacted the value."""
-    decision = get_decision(write)
-    return decision.subject.key if decision and decision.actor.startswith("operator/") else ""
+def _read_objects(moment: SnapshotLike, keys: list[str]) -> list[Obj]:
+    objects = map(moment.decode_key, keys)
+    return [obj for obj in objects if obj and is_well_formed(obj) and _has_valid_owners(obj)]
+
+
+def _has_valid_owners(obj: Obj) -> bool:
+    """Check the owner references, because a direct write to etcd can store anything."""
+    owners = owners_of(obj)
+    return isinstance(owners, (list, tuple)) and all(isinstance(one, dict) for one in owners)
+
+
+def _may_set_owner(event: Event) -> bool:
+    change, key = event.detail.get("change"), str(event.detail.get("key"))
+    if change == "update":
+        return key.startswith(OWNED_KEYS) and not get_author(event).startswith(STATUS_WRITERS)
+    return change == "create" and key.startswith(KEYS)
 
 
 class WorkloadColors:
-    """The color of each workload that was created up to the event `seen`."""
+    """The owners and the colors that are known up to the event `seen`.
+
+    A controller can adopt or release a pod, so `event` is the moment to answer for.
+    """
 
     def __init__(self) -> None:
-        self.tones: dict[str, str] = {}
-        # The colors of objects that are not named after their owner, such as an operator's pods.
-        self.inherited: dict[str, str] = {}
-        # The event in which the two tables first had each pair of sizes.
-        self.counts: dict[tuple[int, int], int] = {}
-        self.trace, self.seen = Trace(), 0
+        self.tones: dict[Subject, str] = {}
+        self.owners: dict[Subject, tuple[Ownership, ...]] = {}
+        # The event in which each workload got its color.
+        self.dates: dict[Subject, int] = {}
+        # `loaded` is the last event at which all stored objects were read.
+        self.trace, self.seen, self.loaded = Trace(), 0, 0
+        self.event: int | None = None
 
-    def find(self, name: str) -> str:
-        """Return the color of a workload or of an object that it owns, or an empty string."""
-        if name.startswith("kube-system/"):
-            return "dns" if name.startswith("kube-system/coredns") else SYSTEM_TONE
-        while name not in self.tones:
-            if name in self.inherited:
-                return self.inherited[name]
-            if not (name := _get_owner_name(name)):
-                return ""
-        return self.tones[name]
+    def _get_owner(self, subject: Subject) -> Subject | None:
+        history = self.owners.get(subject, ())
+        for one in reversed(history):
+            if self.event is None or one.since <= self.event:
+                return one.owner
+        return history[0].owner if history else None
+
+    def get_workload(self, kind: str, key: str) -> Subject:
+        """Return the workload that an object is part of. A static pod is a workload by itself."""
+        subject = Subject(kind, key)
+        for _ in range(MAX_DEPTH):
+            owner = self._get_owner(subject)
+            if owner is None or owner.kind == "Node":
+                break
+            subject = owner
+        return subject
+
+    def get_label(self, pod: str) -> str:
+        """Name a pod after its workload. A StatefulSet's pod keeps its ordinal."""
+        owner, name = self._get_owner(Subject("Pod", pod)), pod.rpartition("/")[2]
+        if owner is None or owner.kind == "StatefulSet":
+            return name
+        if owner.kind == "Node":
+            return name.removesuffix(f"-{owner.key.partition('/')[2]}")
+        return self.get_workload("Pod", pod).key.partition("/")[2]
+
+    def get_suffix(self, pod: str) -> str:
+        """Return the end of a pod's name that tells it from the other pods with its label."""
+        owner = self._get_owner(Subject("Pod", pod))
+        if owner is None or owner.kind in ("StatefulSet", "Node"):
+            return ""
+        suffix = pod.rpartition("/")[2].rpartition("-")[2]
+        return suffix if len(suffix) <= MAX_SUFFIX_LENGTH else suffix[-RANDOM_SUFFIX_LENGTH:]
+
+    def find(self, kind: str, key: str) -> str:
+        """Return the color of an object's workload, or an empty string.
+
+        An object that is not known, such as a Service, has the color of the workload with its name.
+        """
+        subjects = [Subject(one, key) for one in (kind, *KINDS)]
+        known = next((one for one in subjects if one in self.owners), subjects[0])
+        workload = self.get_workload(*known)
+        if key.startswith("kube-system/"):
+            return "dns" if workload == COREDNS else SYSTEM_TONE
+        return self.tones.get(workload, "")
 
     def get_tone(self, kind: str, name: str) -> str:
-        """Return the color of any object. A Service has that of the workload with its name."""
-        return (self.find(name) if kind in KINDS else "") or SYSTEM_TONE
+        """Return the color of any object."""
+        return (self.find(kind, name) if kind in (*KINDS, "Service") else "") or SYSTEM_TONE
 
     def get_next(self) -> str:
         return WORKLOAD_TONES[len(self.tones) % len(WORKLOAD_TONES)]
 
-    def add(self, key: str, find_owner: Callable[[], str]) -> None:
-        name = key.split("/", 3)[3]
-        tone = self.find(name)
-        if not tone and not key.startswith(TOP_LEVEL_KEYS) and (owner := find_owner()):
-            self.inherited[name] = self.find(owner) or self.tones.setdefault(owner, self.get_next())
-        elif not tone or (tone in WORKLOAD_TONES and key.startswith(TOP_LEVEL_KEYS)):
-            self.tones.setdefault(name, self.get_next())
+    def _add(self, objects: list[Obj], event: int) -> None:
+        for obj in objects:
+            self._set_owner(Subject(obj["kind"], key_of(obj)), _read_owner(obj), event)
+        for obj in objects:
+            owner = _read_owner(obj)
+            if owner and owner.kind == "ReplicaSet" and owner not in self.owners:
+                # A dump of a real cluster may have a Deployment's pods without their ReplicaSet.
+                key = f"{namespace_of(obj)}/{get_workload(obj)}"
+                if key != owner.key:
+                    self._set_owner(owner, Subject("Deployment", key), event)
+            workload = self.get_workload(obj["kind"], key_of(obj))
+            if workload not in self.tones and namespace_of(obj) != "kube-system":
+                self.tones[workload], self.dates[workload] = self.get_next(), event
+
+    def _set_owner(self, subject: Subject, owner: Subject | None, event: int) -> None:
+        history = self.owners.get(subject, ())
+        if not history or history[-1].owner != owner:
+            self.owners[subject] = (*history, Ownership(event, owner))
 
     def update(self, cluster: ClusterLike) -> None:
         trace = cluster.trace
         if trace is not self.trace:
             self._go_back(trace)
         seen = self.seen
-        if seen == len(trace):
+        if seen == len(trace) and self.owners:
             return
         start = max(seen, trace.begins, len(trace) - MAX_SCANNED_EVENTS)
-        if start > seen or (not seen and cluster.world.is_reopened):
-            # These workloads may be older than the trace.
-            moment = cluster.moment()
+        if start > seen or not seen:
+            # These workloads are older than the part of the trace that is read.
+            moment, self.loaded = cluster.at(event=start), start
             stored = [kv for prefix in KEYS for kv in moment.keys(prefix)]
-            for kv in sorted(stored, key=lambda kv: kv.create_revision):
-                self.add(kv.key.decode("utf-8", "replace"), partial(_get_stored_owner, kv.value))
-            self._date_colors(len(trace))
+            stored.sort(key=lambda kv: kv.create_revision)
+            keys = [kv.key.decode("utf-8", "replace") for kv in stored]
+            self._add(_read_objects(moment, keys), start)
         for event in trace.iter_from(start):
-            if event.detail.get("change") == "create":
-                if (key := str(event.detail.get("key"))).startswith(KEYS):
-                    self.add(key, partial(_find_reconciled_key, event))
-                    self._date_colors(event.id)
+            if _may_set_owner(event):
+                moment = cluster.at(event=event.id)
+                self._add(_read_objects(moment, [event.detail["key"]]), event.id)
         self.seen = len(trace)
 
-    def _date_colors(self, event: int) -> None:
-        self.counts.setdefault((len(self.tones), len(self.inherited)), event)
-
     def _go_back(self, trace: Trace) -> None:
-        """Drop the colors that were given out in events which a rewind has removed."""
-        self.trace, self.seen = trace, min(self.seen, trace.count_shared(self.trace))
-        self.counts = {counts: at for counts, at in self.counts.items() if at <= self.seen}
-        self.seen = self.seen if self.counts else 0
-        tones, inherited = max(self.counts, default=(0, 0))
-        self.tones = dict(islice(self.tones.items(), tones))
-        self.inherited = dict(islice(self.inherited.items(), inherited))
+        """Forget what was read from the events that a rewind has removed."""
+        shared = min(self.seen, trace.count_shared(self.trace))
+        last = shared if shared >= self.loaded else -1
+        self.trace, self.seen = trace, max(last, 0)
+        self.dates = {workload: at for workload, at in self.dates.items() if at <= last}
+        self.tones = {workload: self.tones[workload] for workload in self.dates}
+        self.owners = {
+            subject: tuple(one for one in history if one.since <= last)
+            for subject, history in self.owners.items()
+            if history[0].since <= last
+        }
 
 
-def get_workload_colors(cluster: ClusterLike) -> WorkloadColors:
+def get_workload_colors(cluster: ClusterLike, event: int | None = None) -> WorkloadColors:
+    """Return the labels and colors just after an event. The default is the present."""
     colors = _COLORS.get(cluster) or _COLORS.setdefault(cluster, WorkloadColors())
     colors.update(cluster)
+    if event is not None:
+        colors = copy(colors)
+        colors.event = event
     return colors
 
 
@@ -136,10 +207,11 @@ def inherit_colors(fork: ClusterLike, original: ClusterLike) -> None:
     _COLORS[fork] = copy(get_workload_colors(original))
 
 
-def get_workload_tone(cluster: ClusterLike, name: str, default: str = "") -> str:
-    """Return the color role of a workload, ReplicaSet, Job or pod, given as `namespace/name`.
+def get_workload_tone(cluster: ClusterLike, name: str, default: str = "", kind: str = "Pod") -> str:
+    """Return the color role of a pod or a workload, given as `namespace/name`.
 
     An unknown name gets `default`, or else the color that it would have if it were created now.
     """
     colors = get_workload_colors(cluster)
-    return colors.find(name if "/" in name else f"default/{name}") or default or colors.get_next()
+    key = name if "/" in name else f"default/{name}"
+    return colors.find(kind, key) or default or colors.get_next()

@@ -90,7 +90,8 @@ def test_a_still_shows_the_values_of_controls_and_nothing_to_press(name: str) ->
     cluster = Cluster(nodes=2)
     cluster.kubectl("create deployment web --image=nginx --replicas=2")
     cluster.settle()
-    view = getattr(views, name)(cluster, by="chapter").end()
+    cluster.curl("deploy/web", "http://web")
+    view = getattr(views, name)(cluster, by="chapter")
     picture = view.state()["picture"]
     controls = [one for one in view.drawn_controls.values() if one.at and one.style != "piece"]
     buttons = {one.label for one in controls if one.type in ("button", "form", "menu")}

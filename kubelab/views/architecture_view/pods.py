@@ -304,9 +304,7 @@ def _draw_large_pod(picture: Picture, data: Frame, pod: Frame, cell: Box) -> Non
     symbol = get_pod_symbol(pod["state"], pod["word"])
     is_inside = fits_heptagon(pod["caption"], r) and symbol in ("ready", "made", "unreported", GONE)
     name = (
-        (pod["suffix"], "muted")
-        if is_inside
-        else (identify_pod(pod, room), _get_name_color(pod))
+        (pod["suffix"], "muted") if is_inside else (identify_pod(pod, room), _get_name_color(pod))
     )
     status = _describe_status(pod, room), _get_status_color(pod)
     if not status[0] and name[0] in (pod["caption"], pod["workload"]):

@@ -203,7 +203,8 @@ def _add_pagers(picture: Picture, grid: Grid) -> None:
             body += draw_text(middle, 25, text, size=12, fill="deep-api", anchor="middle")
             label, facts = f"{plural(count, 'more write')} to the {side}", (constant(count),)
             link = {"kind": "page", "name": str(first + last), "label": label}
-            picture.add(f"page/{side}", x, grid.top, body, facts=facts, **link)
+            still = draw_text(middle, 25, f"+{text}", size=12, fill="muted", anchor="middle")
+            picture.add(f"page/{side}", x, grid.top, body, facts=facts, still=still, **link)
 
 
 def _add_fold(picture: Picture, grid: Grid, row: Row, y: float) -> None:

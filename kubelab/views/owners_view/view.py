@@ -24,14 +24,13 @@ from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.sim.reasons import Subject
 from kubelab.sim.templates import format_subject
 from kubelab.sim.tree import EMPTY, memoize_by_identity
-from kubelab.views.architecture_view.pod_rows import get_pod_state
+from kubelab.views.architecture_view.pod_rows import describe_names, get_pod_state
 from kubelab.views.architecture_view.story_state import Objects, StoryState, find_story, read_kind
 from kubelab.views.architecture_view.traffic import is_primary_slice
 from kubelab.views.core.arguments import require_string
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute
 from kubelab.views.core.drawing.stand_ins import get_stand_in_names
-from kubelab.views.architecture_view.pod_rows import describe_names
 from kubelab.views.core.drawing.workload_colors import WorkloadColors, get_workload_colors
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection.facts import list_other_owners

@@ -18,8 +18,8 @@ from kubelab.views.core.controls import pod_edits
 from kubelab.views.core.controls.control import Control, apply_manifest, make_choice, make_menu
 from kubelab.views.core.controls.dispatch import show_action
 from kubelab.views.core.controls.objects import add_prefix
-from kubelab.views.core.drawing.fonts import get_workload_name
 from kubelab.views.core.drawing.picture import STACK_BELOW
+from kubelab.views.core.drawing.workload_colors import get_workload_colors
 from kubelab.views.core.view import View
 from kubelab.views.scheduler_view import draft, rules
 from kubelab.views.scheduler_view.bars import Frame
@@ -151,7 +151,9 @@ def _build_create_command(name: str) -> str:
 def _show_result(view: View, start: int, pod: str = "") -> None:
     """Drop the draft, and turn to the latest decision about a pod's workload, or any pod."""
     decided = [e.detail["pod"] for e in view.cluster.trace.iter_from(start) if is_decision(e)]
-    own = [key for key in decided if get_workload_name(key) == get_workload_name(pod)]
+    colors = get_workload_colors(view.cluster)
+    workload = colors.get_workload("Pod", pod)
+    own = [key for key in decided if colors.get_workload("Pod", key) == workload]
     view.desk.selection = None
     view.change(**draft.NO_DRAFT, app=None, pod=own[-1] if own and own[-1] != decided[-1] else None)
     show_action(view, start)

@@ -36,7 +36,7 @@ from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing.evidence import Fact, compute, constant
 from kubelab.views.core.drawing.stand_ins import get_stand_in_name
-from kubelab.views.core.drawing.workload_colors import get_workload_tone
+from kubelab.views.core.drawing.workload_colors import get_workload_colors
 from kubelab.views.core.inspection.topic import Topic, get_app
 from kubelab.views.core.stepping.position import get_subject
 from kubelab.views.core.stepping.stop_filter import StatefulFilter
@@ -205,7 +205,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         scene = Scene(cluster, cursor.event, pod, cursor.cut)
     # The pods that wait in a cut have not left the queue, although they have by its last event.
     queued_at = cursor.focus if cursor.cut else cursor.event
-    requested = scene.requirements.pod
+    requested, colors = scene.requirements.pod, get_workload_colors(cluster, cursor.event)
     experiment = get_desk(cluster).experiment
     is_announced = experiment and experiment.subject.get("pod") == pod and not (obj or record)
     if experiment and is_announced and experiment.announced_pod:
@@ -246,7 +246,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "unchanged": [],
         "stall": None,
         "eviction": "",
-        "tone": get_workload_tone(cluster, pod),
+        "tone": colors.find("Pod", pod) or colors.get_next(),
         "nomination": get(obj, "status", "nominatedNodeName", default=""),
         "is_confirmation": bool(focus and focus.detail.get("bound") == pod),
     }
@@ -300,7 +300,15 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     data["rows"] = [_describe_row(scene, record, *row, data) for row in choose_rows(groups, search)]
     if record is not None:
         data |= _describe_outcome(cluster, scene, record, data, search)
+    data["labels"] = {key: colors.get_label(key) for key in (pod, *_list_drawn_pods(data))}
     return data
+
+
+def _list_drawn_pods(data: dict[str, Any]) -> list[str]:
+    """Return the keys of the pods that have a block in a node's bars."""
+    rows = [*data["rows"], *(data["preemption"] or {}).get("rows", ())]
+    usages = [*rows, *(row["other"] for row in rows if row.get("other"))]
+    return [block["pod"] for usage in usages for block in usage.get("blocks", ())]
 
 
 def _count_deleted_pods(scene: Scene, moment: SnapshotLike) -> int:

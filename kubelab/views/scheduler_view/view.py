@@ -19,7 +19,6 @@ from kubelab.sim.templates import format_subject
 from kubelab.views.comparing import sweeps
 from kubelab.views.core.arguments import Misuse, require_cluster, resolve_pod_name
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.drawing.fonts import get_workload_name
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection import health
 from kubelab.views.core.view import Kind, View
@@ -148,7 +147,7 @@ def _explain_decisive_score(data: dict[str, Any]) -> str:
 
 
 def _describe_preview(data: dict[str, Any]) -> str:
-    start, pod = describe_draft(data), get_workload_name(data["pod"].rpartition("/")[2])
+    start, pod = describe_draft(data), data["labels"][data["pod"]]
     if obstacle := data["obstacle"]:
         otherwise = f" Otherwise, it would go to {data['winner']}." if data["winner"] else ""
         return f"{start}, {pod} would not be scheduled: {to_lower(obstacle)}{otherwise}"

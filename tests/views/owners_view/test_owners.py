@@ -209,8 +209,13 @@ def test_a_learner_is_spoken_to() -> None:
 
 def test_replicas_whose_names_end_alike_are_abbreviated_differently() -> None:
     cluster = Cluster(nodes=1, dns=False)
+    spec = {"containers": [{"name": "app", "image": "nginx"}]}
+    (owner,) = cluster.apply("{apiVersion: v1, kind: Secret, metadata: {name: storefront}}")
+    reference = {"apiVersion": "v1", "kind": "Secret", "name": "storefront", "controller": True}
+    owners = [reference | {"uid": owner["metadata"]["uid"]}]
     for suffix in ("bcdk7", "bcfk7"):
-        cluster.kubectl(f"run storefront-gateway-5d8f7c9b64-{suffix} --image=nginx")
+        metadata = {"name": f"storefront-{suffix}", "ownerReferences": owners}
+        cluster.apply({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec})
     frame = views.owners(cluster).frame
     drawn = "".join(one.body for w in range(180, 260, 4) for one in tree.draw(frame, w).pieces)
     assert "…dk7<" in drawn and "…fk7<" in drawn and "…k7<" not in drawn

@@ -26,10 +26,11 @@ def test_a_clipped_text_fits(words: str, room: int) -> None:
 
 
 def test_siblings_share_one_form_that_tells_whose_they_are() -> None:
-    """Shortening removes the ReplicaSet hash first and then the middle, but never the suffix."""
+    """Shortening removes the ReplicaSet hash first and then the start of the suffix."""
     names = ["shop-cart-5d9c7b4f6-abcde", "shop-cart-5d9c7b4f6-fghij"]
     assert shorten_names(names, 150) == ["shop-cart-…-abcde", "shop-cart-…-fghij"]
-    assert shorten_names(names, 107) == ["shop-c…abcde", "shop-c…fghij"]
+    assert shorten_names(names, 107) == ["shop-cart…de", "shop-cart…ij"]
+    assert shorten_names(["shop-mysql"], 70) == ["…mysql"]
 
 
 def test_a_node_loses_its_domain_first() -> None:

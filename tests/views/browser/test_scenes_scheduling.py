@@ -28,7 +28,7 @@ def test_a_filter_drops_the_nodes_with_their_numbers(notebook: Notebook) -> None
 
     NodeResourcesFit rejects every node, and the view ends with the scheduler's own message.
     """
-    view = notebook.play(FULL + 'views.scheduler(c, "big")')
+    view = notebook.play(FULL + 'views.scheduler(c, "big", by="message")')
     for _ in range(8):
         notebook.press(view, "Step")
         failed = notebook.thing(view, kind="Node", state="failed").count()

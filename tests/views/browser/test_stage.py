@@ -14,7 +14,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.slow]
 SOURCE = """
 from tests.views.stand_in import story
 cluster = story()
-view = views.scheduler(cluster, "web")
+view = views.scheduler(cluster, "web", by="message")
 view
 """
 
@@ -23,7 +23,7 @@ view
 def page(notebook: Notebook) -> Any:
     """A page with two views of a new cluster."""
     notebook.play(SOURCE)
-    notebook.play("views.etcd(cluster)")
+    notebook.play('views.etcd(cluster, by="message")')
     return notebook.page
 
 

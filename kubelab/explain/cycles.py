@@ -7,6 +7,7 @@ from collections import Counter
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.milestone_kinds import NETWORK, MilestoneKind
 from kubelab.explain.milestones import NEW, Milestone, strip_schedule_time
+from kubelab.explain.past import split_name
 from kubelab.explain.problems import Problems
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Hold, Subject
@@ -19,6 +20,9 @@ MAX_RETRIES = 16
 MAX_RUNS = MAX_REFUSALS = 2
 # Work that has led to no milestone for this long will not bring a story any further.
 MAX_SILENCE_NS = 120 * SECOND
+# A workload's pods go in circles when the replacement is thrown out this often in a row.
+MAX_GENERATIONS = 3
+OUSTING_KINDS = (MilestoneKind.EVICTED, MilestoneKind.PREEMPTED)
 
 
 def _is_round(milestone: Milestone) -> bool:
@@ -43,6 +47,9 @@ class CycleDetector:
         self._runs: Counter[Subject] = Counter()
         self._kills: Counter[Subject] = Counter()
         self._cron_jobs: dict[Subject, Subject] = {}
+        # A pod of a workload is one generation younger than the last one that was thrown out.
+        self._generations: dict[Subject, int] = {}
+        self._ousted_generations: Counter[tuple[str, str]] = Counter()
         self._failed_pods = 0
         # The workloads are checked again when this many pods have failed.
         self._next_check = MAX_ROUNDS
@@ -52,8 +59,12 @@ class CycleDetector:
         self._count_run(milestone)
         if milestone.kind is MilestoneKind.KILLED:
             self._kills[milestone.subject] += 1
-        key = _identify(milestone)
-        if key not in self._known or milestone.is_user:
+        key, generation = _identify(milestone), self._track_generation(milestone)
+        if generation > 1 and milestone.step in self._known:
+            # The pod has a new name, but the same happens to it as to the one that it replaces.
+            if generation >= MAX_GENERATIONS and milestone.kind in OUSTING_KINDS:
+                self.repeated = self.repeated or milestone
+        elif key not in self._known or milestone.is_user:
             self._known.update((key, milestone.step))
             self._rounds.clear()
             self.began, self.repeated = milestone.event, None
@@ -104,6 +115,23 @@ class CycleDetector:
         return (
             self._runs[self._cron_jobs.get(hold.subject, hold.subject)] >= MAX_RUNS and not is_start
         )
+
+    def _track_generation(self, milestone: Milestone) -> int:
+        """Return the generation of a milestone's pod, or 0 if it predates the last action."""
+        if milestone.is_user:
+            self._generations.clear()
+            self._ousted_generations.clear()
+        if not (milestone.is_pod and milestone.workload):
+            return 0
+        pod = milestone.subject
+        workload = split_name(pod.key)[0], milestone.workload
+        ousted = self._ousted_generations[workload]
+        if milestone.kind is MilestoneKind.CREATED:
+            self._generations[pod] = ousted + 1
+        generation = self._generations.get(pod, 0)
+        if milestone.kind in OUSTING_KINDS:
+            self._ousted_generations[workload] = max(ousted, generation)
+        return generation
 
     def _count_run(self, milestone: Milestone) -> None:
         """Trace a new Job or pod back to its CronJob, since each run has new names."""

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from kubelab.api.objects import Obj, get, key_of, uid_of
 from kubelab.explain.actions import get_action_log, is_action
+from kubelab.explain.cycles import OUSTING_KINDS
 from kubelab.explain.endings import apps
 from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.components import count_objects
@@ -47,6 +48,7 @@ def find_change(story: Comparison, repeated: Milestone | None) -> Change:
     """Return the fate of the action. `repeated` is what keeps happening, if anything does."""
     change = (
         _find_loss(story)
+        or _find_replacements(repeated)
         or _find_wait(story)
         or _find_cycle(story, repeated)
         or _find_refusal(story)
@@ -90,6 +92,15 @@ def _is_blocking(story: Comparison, subject: Subject, problem: Problem) -> bool:
     if not (old and new and story.is_unchanged(problem)):
         return True
     return is_deleted(new) or uid_of(old) != uid_of(new) or old.get("spec") != new.get("spec")
+
+
+def _find_replacements(repeated: Milestone | None) -> Change | None:
+    """Return a cycle of evictions. It comes first, because it explains the pod that is missing."""
+    if repeated is None or repeated.kind not in OUSTING_KINDS:
+        return None
+    verb = "evicted" if repeated.kind is MilestoneKind.EVICTED else "preempted"
+    fact = Fact("replacements", {"workload": repeated.workload or repeated.name, "verb": verb})
+    return Change(Fate.IN_EFFECT, repeated.subject, Rank.BLOCKED, (fact,), is_contested=True)
 
 
 def _find_cycle(story: Comparison, repeated: Milestone | None) -> Change | None:

@@ -214,8 +214,10 @@ class Ending(NamedTuple):
     def is_failure(self) -> bool:
         """Whether something that the story touched falls short of its desired state."""
         headline, change = self.headline, self.change
+        if headline is change and change.is_contested:
+            return True
         if headline.rank is Rank.REJECTED:
-            return change.is_contested or (change.fate is Fate.REFUSED and bool(change.written))
+            return change.fate is Fate.REFUSED and bool(change.written)
         if headline.problem is None:
             return False
         if headline.rank is Rank.OUTAGE:

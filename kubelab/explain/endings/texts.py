@@ -31,6 +31,7 @@ TEXTS = {
     "refused": "the API server refused your request: {reason}",
     "unanswered": "Your request is not stored, because {reason}",
     "cycle": "the same change keeps repeating: {step}",
+    "replacements": "the same change keeps repeating: pods of {workload} are {verb} and replaced",
     "lost": "etcd lost every object in that range, including {names}",
     "reverted": "Your change to {subject} was undone",
     "created again": "{subject} was created again",

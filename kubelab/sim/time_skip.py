@@ -135,6 +135,12 @@ def resume_heartbeats(world: World) -> None:
     world.free_until = 0
 
 
+def stop_skipping(history: History) -> None:
+    """Send all heartbeats again, after a run that skips them has ended before its deadline."""
+    if history.world.free_until > history.world.now:
+        skip_heartbeats(history, 0)
+
+
 def skip_heartbeats(history: History, until: int) -> None:
     seq = history.inject(NAME, "skip_heartbeats", until)
     while history.world.handled != seq:

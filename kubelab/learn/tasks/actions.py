@@ -11,6 +11,7 @@ Each action is a JSON list:
     ["task files", JSON]      Store the files that have changed in a task's folder.
     [KIND, TEXT]              Give an input to the journal's terminal.
     [KIND, TEXT, MODE]        The same, with the rules of one of the modes in `journal.py`.
+    ["feed", TEXT, MODE, NS]  The same, but interrupt a watch after this many nanoseconds.
     ["cut", COUNT]            Rewind into the last input, keeping this many of its messages.
 """
 
@@ -24,6 +25,7 @@ from contextlib import contextmanager
 from kubelab.api.objects import EMPTY
 from kubelab.cluster.cluster import Cluster
 from kubelab.sim import time_skip
+from kubelab.sim.budget import Budget
 from kubelab.sim.history import EventLimitReached, ExternalInput
 from kubelab.sim.kernel import EPOCH_NS
 from kubelab.tools.terminal.commands import STAND_INS
@@ -43,6 +45,11 @@ FREE_PAUSE_EVENTS = 10_000
 def is_pause(action: str) -> bool:
     """Check whether a stored action is a pause."""
     return action.startswith(f'["{PAUSE}",')
+
+
+def is_short_watch(action: str) -> bool:
+    """Check whether a stored action says when its watch ends. Only such a line ends in a number."""
+    return action.startswith('["feed",') and action[-2].isdecimal()
 
 
 def list_entries(journal: Journal) -> list[Entry]:
@@ -104,11 +111,17 @@ def list_actions(journal: Journal, start: Mark | None = None) -> list[Action]:
         if has_moved:
             actions.append(["step", mark.events, mark.ns - EPOCH_NS])
         if entry:
-            actions.append([entry.kind, entry.text, *([entry.mode] if entry.mode else [])])
+            actions.append(_format_input(entry))
             if entry.is_cut:
                 actions.append(["cut", len(entry.sent)])
             previous = entry.end
     return actions
+
+
+def _format_input(entry: Entry) -> Action:
+    if entry.watch_ns is not None:
+        return [entry.kind, entry.text, entry.mode, entry.watch_ns]
+    return [entry.kind, entry.text, *([entry.mode] if entry.mode else [])]
 
 
 def _iter_view_inputs(inputs: Iterable[ExternalInput]) -> Iterator[Action]:
@@ -178,6 +191,10 @@ def _repeat_action(journal: Journal, action: object) -> None:
             journal.perform(kind, text)
         case [str(kind), str() | None as text, str(mode)]:
             journal.perform(kind, text, mode)
+        case ["feed", str(text), str(mode), int(ns)] if ns >= 0:
+            history = journal.current_cluster.history
+            with history.limit_waits(Budget(history.world.now, ends_ns=history.world.now + ns)):
+                journal.perform("feed", text, mode)
         case ["cut", int(count)]:
             # In another release, the command may send fewer messages.
             if kept := list_entries(journal)[-1].sent[:count]:

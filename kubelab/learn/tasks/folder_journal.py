@@ -102,11 +102,6 @@ class FolderJournal(Journal):
             self.print_output(notices)
         return result
 
-    def print_output(self, text: str) -> None:
-        """Add to the output of the last command."""
-        self.last_output += text
-        self._print(text)
-
     def _show_editor(self) -> None:
         if self.get_session() is self.terminal:
             self.editor = self.terminal.editor

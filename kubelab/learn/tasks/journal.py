@@ -161,6 +161,7 @@ class TaskJournal(FolderJournal):
         start, pause = self.mark(), partial(self.pause, mode=PRACTICE)
         with pace_line(self.terminal, text or "", pause, stops_clock=self._awaits_answer):
             self._perform_with_files(kind, text)
+        self.transcript += self._take_busy_note()
         if self._awaits_answer and self.has_sent(start):
             self.transcript += UNANSWERED
 
@@ -169,7 +170,7 @@ class TaskJournal(FolderJournal):
         with suppress(ValueError):
             if kind == "feed" and (copies := self.terminal.read_notebook_files(text or "")):
                 self.perform(FILES, json.dumps(copies), PRACTICE)
-        self.perform(kind, text, PRACTICE)
+        self._perform_within_budget(kind, text, PRACTICE)
 
     def perform(self, kind: str, text: str | None, mode: str = "") -> tuple[str, int]:
         if kind == "answer":

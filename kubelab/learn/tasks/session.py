@@ -62,7 +62,7 @@ class TaskSession:
         self.folder = TaskFolder(self.item.id, sitting.seed, starting, on_disk=on_disk)
         self._connect_journal()
         self.attempt = Attempt(
-            self.item.id, sitting.seed, in_workbench=in_workbench, version=attempts.VERSION
+            self.item.id, sitting.seed, in_workbench=in_workbench, version=attempts.FOLDER_VERSION
         )
         # The stored attempt that this session continues, and the one that it has last seen there.
         self._base = self._seen = self.attempt

@@ -26,9 +26,11 @@ from kubelab.node.runtime.cri.api import ContainerConfig, Sandbox, SandboxConfig
 from kubelab.node.runtime.filesystem.disk import Disk
 from kubelab.node.runtime.login import NodeLogin
 from kubelab.node.runtime.process import Process
+from kubelab.sim.budget import Budget, BudgetSpent
 from kubelab.sim.interrupts import raise_if_canceled
 from kubelab.sim.kernel import SECOND, World
 from kubelab.sim.rng import Rng
+from kubelab.sim.time_skip import stop_skipping
 
 if TYPE_CHECKING:
     from kubelab.tools.standins import Workstation
@@ -324,22 +326,35 @@ class Computer:
         if self.editor_key == key:
             self.editor, self.editor_key = None, ""
 
-    def run_to(self, elapsed_ns: int, after_wake: Callable[[], bool]) -> None:
-        """Advance to a time. `after_wake` is called after each command, and can end the run
-        early.
+    def run_to(
+        self,
+        elapsed_ns: int,
+        after_wake: Callable[[], bool],
+        may_end_early: Callable[[], bool] = bool,
+    ) -> None:
+        """Advance to a time. `after_wake` is called after each command, and can end the run.
+
+        While `may_end_early` is true, so can the history's `wait_budget`.
         """
         while self.elapsed_ns <= elapsed_ns:
             raise_if_canceled()
             key = self._find_finished_wait()
             if key is None:
+                budget = self.cluster.history.wait_budget if may_end_early() else None
                 due, key = min(self._list_timers(), default=(elapsed_ns + 1, ""))
-                if self._advance_cluster(min(due, elapsed_ns) - self.elapsed_ns):
+                end_ns = min(due, self._get_deadline(elapsed_ns, budget))
+                if self._advance_cluster(end_ns - self.elapsed_ns, budget):
                     continue
-                if due > elapsed_ns:
+                if due > self._get_deadline(elapsed_ns, budget):
                     return
             self.wake(key)
             if after_wake():
                 return
+
+    def _get_deadline(self, elapsed_ns: int, budget: Budget | None) -> int:
+        if budget is None or budget.ends_ns is None:
+            return elapsed_ns
+        return min(elapsed_ns, max(budget.ends_ns, self.now) - self._origin_ns)
 
     def _list_timers(self) -> list[tuple[int, str]]:
         timers = [(due, key) for key, due in self.process.timers.items()]
@@ -356,21 +371,26 @@ class Computer:
                 return key
         return None
 
-    def _advance_cluster(self, duration_ns: int) -> bool:
+    def _advance_cluster(self, duration_ns: int, budget: Budget | None) -> bool:
         """Run the cluster for a time, and return True if a wait has ended before that."""
-        seconds = max(0, duration_ns) / SECOND
-        if not self.waits:
-            self.cluster.run(seconds)
+        seconds, start_ns = max(0, duration_ns) / SECOND, self.elapsed_ns
+        history, has_ended = self.cluster.history, False
+
+        def is_wait_over() -> bool:
+            return self._find_finished_wait() is not None
+
+        try:
+            with history.enforce(budget):
+                if self.waits:
+                    has_ended = history.run_until(is_wait_over, seconds, ("you", "etcd"))
+                else:
+                    self.cluster.run(seconds)
+        except BudgetSpent:
+            stop_skipping(history)
+            duration_ns, has_ended = self.elapsed_ns - start_ns, is_wait_over()
+        if all(wait.is_endless or wait.watched for wait in self.waits.values()):
             if duration_ns >= MIN_WAIT_NS:
-                self.waited_ns += duration_ns
-            return False
-        start_ns = self.elapsed_ns
-        has_ended = self.cluster.history.run_until(
-            lambda: self._find_finished_wait() is not None, seconds, ("you", "etcd")
-        )
-        is_waiting = all(wait.is_endless or wait.watched for wait in self.waits.values())
-        if is_waiting and duration_ns >= MIN_WAIT_NS:
-            self.waited_ns += self.elapsed_ns - start_ns
+                self.waited_ns += self.elapsed_ns - start_ns if self.waits else duration_ns
         return has_ended
 
     def wake(self, key: str) -> None:

@@ -521,7 +521,8 @@ class TerminalSession:
         """Let simulated time pass for the cluster and for the running commands."""
         duration_ns = round(arguments.validate_number(seconds, "seconds") * SECOND)
         with self._use_cluster():
-            self._computer.run_to(self.elapsed_ns + duration_ns, self._read_typed_lines)
+            end_ns = self.elapsed_ns + duration_ns
+            self._computer.run_to(end_ns, self._read_typed_lines, may_end_early=lambda: True)
 
     def advance_to(self, elapsed_ns: int) -> None:
         """Let simulated time pass until the session's clock shows the given time."""
@@ -790,11 +791,13 @@ class TerminalSession:
         computer = self._computer
         started_ns, last_wake = self.elapsed_ns, computer.wake_count + MAX_WAITS
 
-        def run_for(seconds: float, is_done: Callable[[], bool]) -> None:
+        def run_for(
+            seconds: float, is_done: Callable[[], bool], may_end_early: Callable[[], bool] = bool
+        ) -> None:
             # Handle the keys that have just been sent before looking at the prompt.
             computer.run_to(self.elapsed_ns, bool)
             if not is_done():
-                computer.run_to(started_ns + round(seconds * SECOND), is_done)
+                computer.run_to(started_ns + round(seconds * SECOND), is_done, may_end_early)
 
         def needs_user() -> bool:
             return computer.editor is not None or self._is_reading()
@@ -802,14 +805,17 @@ class TerminalSession:
         def must_stop() -> bool:
             return needs_user() or computer.wake_count > last_wake
 
-        run_for(min(timeout, FOLLOW_SECONDS), must_stop)
-        run_for(timeout, lambda: must_stop() or self._is_following())
+        run_for(min(timeout, FOLLOW_SECONDS), must_stop, self._is_watching)
+        run_for(timeout, lambda: must_stop() or self._is_following(), self._is_watching)
         if needs_user():
             return
-        seconds = round((self.elapsed_ns - started_ns) / SECOND)
-        if self._is_following():
-            self._report(f"pressed Ctrl-C after {seconds} s, because the command does not end")
-            self._report(RUN_LONGER)
+        if self._is_watching():
+            seconds = (self.elapsed_ns - started_ns) / SECOND
+            seconds = round(seconds) or round(seconds, 1)
+            self._report(f"pressed Ctrl-C after {seconds:g} s, because the command does not end")
+            if seconds >= min(timeout, FOLLOW_SECONDS):
+                # Otherwise the cluster was too busy, and a longer wait would take minutes.
+                self._report(RUN_LONGER)
         elif computer.wake_count > last_wake:
             self._report(f"pressed Ctrl-C, because the command exceeded {MAX_WAITS:,} steps")
         else:
@@ -823,6 +829,11 @@ class TerminalSession:
             run_for(FOLLOW_SECONDS, self._is_reading)
         if not self._is_reading():
             self._abort_command()
+
+    def _is_watching(self) -> bool:
+        """Like `_is_following`, but count an endless loop from its first round, as in `watch`."""
+        scripts = jobs.list_foreground(self._computer.shell)
+        return self._is_following() or any(script.is_in_endless_loop for script in scripts)
 
     def _is_following(self) -> bool:
         """Check whether the current command would run until it is interrupted."""

@@ -19,7 +19,7 @@ from kubelab.views.core.controls.journal import (
     Journal,
     Mark,
 )
-from kubelab.views.core.controls.pauses import PAUSE
+from kubelab.views.core.controls.pauses import PAUSE, format_seconds
 
 IMPORT = "from kubelab import Cluster"
 PREPARED = "# Run this on the cluster `c` as it was when you opened the view."
@@ -72,19 +72,15 @@ def _iter_pause(journal: Journal, start: Mark, end: Mark) -> Iterator[str]:
     if ns < 0 or journal.differ(start, end):
         yield INCOMPLETE
     if 0 < start.other_ns < end.other_ns:
-        yield f"c.terminal_session.cluster.run({_format_seconds(end.other_ns - start.other_ns)})"
+        yield f"c.terminal_session.cluster.run({format_seconds(end.other_ns - start.other_ns)})"
     if ns > 0:
         inputs = cluster.history.inputs[start.inputs : end.inputs]
         skips = any(one.target == time_skip.NAME for one in inputs)
         if skips:
             yield SKIPPED
         is_default = skips == time_skip.skips_by_default(cluster.world, ns / SECOND)
-        seconds = _format_seconds(ns)
+        seconds = format_seconds(ns)
         yield f"c.run({seconds})" if is_default else f"c.run({seconds}, quick={skips})"
-
-
-def _format_seconds(ns: int) -> str:
-    return f"{ns // SECOND}.{ns % SECOND:09}".rstrip("0").rstrip(".")
 
 
 def _format_entry(entry: Entry) -> str:
@@ -99,10 +95,12 @@ def _format_entry(entry: Entry) -> str:
     text = quote(entry.text)
     if entry.is_whole:
         return f"c.terminal({text}, pause=0)"
-    if entry.kind == "feed":
+    if entry.kind == "feed" and entry.watch_ns is None:
         return f"c.terminal_session.type_and_wait({text})"
-    call = f"{entry.kind}({text if entry.kind == 'close_editor' else ''})"
-    return f"c.terminal_session.{call}\nc.terminal_session.wait_for_input()"
+    calls = [f"{entry.kind}({text if entry.kind == 'close_editor' else ''})"]
+    if entry.watch_ns is not None:
+        calls = [f"feed({text})", f"advance({format_seconds(entry.watch_ns)})", "interrupt()"]
+    return "\n".join(f"c.terminal_session.{call}" for call in (*calls, "wait_for_input()"))
 
 
 def format_files(files: Iterable[tuple[str, str | None]]) -> str:

@@ -27,8 +27,9 @@ from kubelab.sim.history import ExternalInput
 from kubelab.sim.kernel import Event
 from kubelab.views.core.controls import manifest_files
 from kubelab.views.core.controls.control import Refused, join_command
-from kubelab.views.core.controls.pauses import PAUSE, pace_line, parse_seconds
+from kubelab.views.core.controls.pauses import PAUSE, format_seconds, pace_line, parse_seconds
 from kubelab.views.core.desk import get_desk
+from kubelab.views.core.stepping import budgets
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -95,6 +96,8 @@ class Entry(NamedTuple):
     terminal: TerminalLike | None = None
     sent: tuple[ExternalInput, ...] = ()
     is_cut: bool = False
+    # The time after which a watch was interrupted, if a busy cluster made that earlier than usual.
+    watch_ns: int | None = None
 
 
 class Checkpoint(NamedTuple):
@@ -158,6 +161,8 @@ class Journal:
         self.editor: tuple[str, str] | None = None
         self.start = self.input_start = NEW
         self.was_look = False
+        # Why the latest line's pause or watch has ended early, until that has been printed.
+        self._busy_note = ""
         # The action that may yet end as a look, and what could be undone and redone before it.
         self._undecided: tuple[Action, Sequence[Action], Sequence[Action]] | None = None
 
@@ -267,7 +272,9 @@ class Journal:
         def enter_line() -> None:
             with pace_line(session, text or "", self.pause, stops_clock=stops_clock):
                 self._copy_named_files(session, text if in_notebook else None)
-                self.perform(kind, text)
+                self._perform_within_budget(kind, text)
+            if note := self._take_busy_note():
+                self.print_output(note)
 
         if kind == "feed" and session.is_idle and (text or "").strip():
             with self._record_action(text or "", None):
@@ -289,17 +296,39 @@ class Journal:
     def pause(self, seconds: float, mode: str = "") -> None:
         """Let time pass for the cluster and the terminal's jobs. This is not an action."""
         if not self.has_running_clock:
-            self.perform(PAUSE, str(seconds), mode)
+            self._perform_within_budget(PAUSE, str(seconds), mode)
+
+    def _perform_within_budget(self, kind: str, text: str | None, mode: str = "") -> None:
+        """Perform an input for a user who waits, so that a pause or a watch may end early."""
+        cluster = self.current_cluster
+        budget = budgets.create_budget(cluster, ends_at_loop=True)
+        with cluster.history.limit_waits(budget):
+            self.perform(kind, text, mode)
+        if budget.ends_ns is not None:
+            self._busy_note = budgets.explain_short_wait(cluster)
+
+    def _take_busy_note(self) -> str:
+        note, self._busy_note = self._busy_note, ""
+        return note
+
+    def _record_early_end(self, entry: Entry) -> Entry:
+        """Return an entry that says where its pause or watch has ended, if that was early."""
+        budget = self.current_cluster.history.wait_budget
+        if budget is None or budget.ends_ns is None:
+            return entry
+        ns = budget.ends_ns - budget.starts_ns
+        if entry.kind == PAUSE:
+            return entry._replace(text=format_seconds(ns))
+        return entry._replace(watch_ns=ns, is_whole=False) if entry.kind == "feed" else entry
 
     def _perform_pause(self, session: TerminalLike, text: str | None) -> None:
         start = self.mark()
         is_whole = session.acts_like_script and session.cluster is self.cluster
         session.advance(parse_seconds(text))
-        self.entries.append(Entry(PAUSE, text, start, self.mark(), is_whole))
+        entry = Entry(PAUSE, text, start, self.mark(), is_whole)
+        self.entries.append(self._record_early_end(entry))
         if not is_whole:
-            output = session.poll().output
-            self.last_output += output
-            self._print(output)
+            self.print_output(session.poll().output)
 
     def run_requests(self) -> None:
         """Run a task's own commands in the last line, such as `check`, which may move the view."""
@@ -337,7 +366,8 @@ class Journal:
             has_waited = session.waited_ns > waited_ns
         else:
             has_waited = start.ns < end.ns and not self.has_sent(start)
-        self.entries.append(Entry(kind, text, start, end, is_whole, has_waited, mode))
+        entry = Entry(kind, text, start, end, is_whole, has_waited, mode)
+        self.entries.append(self._record_early_end(entry))
         events = self.input_start.events
         self.was_look = not (
             has_waited or has_actions(current, events) or has_changes(current, events)
@@ -362,7 +392,7 @@ class Journal:
 
     def observe(self, kind: str, text: str | None, start: Mark) -> None:
         """Record an input that a terminal widget has applied since `start`."""
-        self.observed.append(Entry(kind, text, start, self.mark(), False))
+        self.observed.append(self._record_early_end(Entry(kind, text, start, self.mark(), False)))
 
     def _press(self, session: TerminalLike, kind: str, text: str | None) -> tuple[str, int]:
         if kind == "feed":
@@ -381,9 +411,13 @@ class Journal:
         if update.page is not None:
             command = join_command("curl", update.page.url)
             notice = f"kubelab: this command line has no browser. To read the page: {command}\n"
-            self.last_output += notice
-            self._print(notice)
+            self.print_output(notice)
         return update.output, update.status
+
+    def print_output(self, text: str) -> None:
+        """Add to the output of the last command."""
+        self.last_output += text
+        self._print(text)
 
     def _print(self, text: str) -> None:
         ending = "" if text[-1:] in ("", "\n") else "\n"

@@ -66,9 +66,8 @@ class LongWait:
 
     def stop(self) -> None:
         """Keep the time that has passed, and drop the rest."""
-        journal, cluster = self.journal, self.journal.cluster
-        if cluster.world.free_until > cluster.world.now:
-            time_skip.skip_heartbeats(cluster.history, 0)
+        journal = self.journal
+        time_skip.stop_skipping(journal.cluster.history)
         if journal.last_command == self.line:
             journal.last_output = f"Stopped after {self._describe_progress()}"
         journal.on_change()

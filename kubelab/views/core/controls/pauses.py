@@ -10,6 +10,7 @@ from contextlib import contextmanager
 
 from kubelab.api.client import verbs
 from kubelab.api.clusterlike import TerminalLike
+from kubelab.sim.kernel import SECOND
 
 # The kind of an entry in which time passes for the cluster and the terminal's jobs. Its text has
 # the seconds.
@@ -29,6 +30,11 @@ def parse_seconds(text: str | None) -> float:
     if not is_number or float(text or "") > MAX_PAUSE_SECONDS:
         raise ValueError("the recorded actions are damaged")
     return float(text or "")
+
+
+def format_seconds(ns: int) -> str:
+    """Return a length of time in seconds, without losing a nanosecond."""
+    return f"{ns // SECOND}.{ns % SECOND:09}".rstrip("0").rstrip(".")
 
 
 @contextmanager

@@ -10,10 +10,11 @@ from typing import TYPE_CHECKING
 
 from kubelab.explain.chapter import ENDING, STATE, STEP, WAIT
 from kubelab.explain.story import find_event_at, get_story
+from kubelab.sim.budget import BudgetSpent
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.cursor import get_time_ns
 from kubelab.views.core.kind import BY_CHAPTER
-from kubelab.views.core.stepping import by_stop, by_story, cursors, projection, search
+from kubelab.views.core.stepping import budgets, by_stop, by_story, cursors, projection, search
 from kubelab.views.core.stepping.results import Arrival
 
 if TYPE_CHECKING:
@@ -25,6 +26,15 @@ MAX_WAIT_SECONDS = 10
 
 def play_for(view: View, seconds: float) -> bool:
     """Let time pass. Return False if the view should take an ordinary step instead."""
+    try:
+        with view.player.enforce(budgets.create_budget(view.cluster)):
+            return _run_clock(view, seconds)
+    except BudgetSpent:
+        view.player.go(view.player.give_up())
+        return True
+
+
+def _run_clock(view: View, seconds: float) -> bool:
     cluster, kind = view.cluster, view.kind
     if view.game or not view.player.stepper.tells_waits or view.step_size == "outcome":
         return False

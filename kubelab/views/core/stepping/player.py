@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from copy import copy
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.explain.chapter import STATE, STEP
 from kubelab.explain.story import find_latest_start
+from kubelab.sim import time_skip
+from kubelab.sim.budget import Budget, BudgetSpent
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.desk import lock_of
 from kubelab.views.core.kind import BY_CHAPTER
-from kubelab.views.core.stepping import cursors, moves, notices, projection, search
+from kubelab.views.core.stepping import budgets, cursors, moves, notices, projection, search
 from kubelab.views.core.stepping.position import Position
-from kubelab.views.core.stepping.results import Arrival, Stepping
+from kubelab.views.core.stepping.results import Arrival, Stepping, halt
 from kubelab.views.core.stepping.steppers import choose_stepper
 from kubelab.views.core.stepping.trail import Trail
 from kubelab.views.core.stepping.verdicts import Verdict
@@ -32,6 +34,7 @@ class Pending(NamedTuple):
     origin: Arrival
     size: int
     was_present: bool
+    budget: Budget
 
 
 class Player:
@@ -166,7 +169,8 @@ class Player:
         with self.moving():
             self.go(Arrival(cursors.at_event(self.view, event)), is_news=True)
             steps = self._extend(moves.step_from(self.view, event), moves.step)
-            self.pending = Pending(moves.step, steps, self.arrival, event, True)
+            budget = budgets.create_budget(self.view.cluster)
+            self.pending = Pending(moves.step, steps, self.arrival, event, True, budget)
             self.step()
             self.position.is_stepping = False
 
@@ -184,9 +188,10 @@ class Player:
         # An interrupt ends the move.
         self.pending = None
         if pending is None or pending.move != move:
-            steps = self._extend(move(view), move)
-            pending = Pending(move, steps, self.arrival, len(view.cluster.trace), view.is_present)
-        arrival = self._advance(pending.steps)
+            steps, budget = self._extend(move(view), move), budgets.create_budget(view.cluster)
+            size = len(view.cluster.trace)
+            pending = Pending(move, steps, self.arrival, size, view.is_present, budget)
+        arrival = self._advance(pending)
         if arrival is None:
             self._show(Arrival(cursors.at_present(view)))
             self.pending = pending
@@ -214,17 +219,31 @@ class Player:
             return arrival._replace(cursor=arrival.cursor._replace(ns=origin_ns))
         return arrival
 
-    def _advance(self, steps: Stepping) -> Arrival | None:
-        """Return the result of a move, or None if it has used up its events."""
+    def _advance(self, pending: Pending) -> Arrival | None:
+        """Return the result of a move, or None if the page should first show its progress."""
         cluster = self.view.cluster
         size = len(cluster.trace)
         try:
-            while self.max_events is None or len(cluster.trace) - size < self.max_events:
-                next(steps)
+            with self.enforce(pending.budget):
+                while self.max_events is None or len(cluster.trace) - size < self.max_events:
+                    next(pending.steps)
         except StopIteration as stop:
             arrival: Arrival = stop.value
             return arrival
+        except BudgetSpent:
+            return self.give_up()
         return None
+
+    def enforce(self, budget: Budget) -> AbstractContextManager[None]:
+        """Raise BudgetSpent from a block that exceeds a budget, unless Python has asked for it."""
+        return self.view.cluster.history.enforce(None if self.max_events is None else budget)
+
+    def give_up(self) -> Arrival:
+        """Return where a move has got to when its budget is spent."""
+        cluster = self.view.cluster
+        time_skip.stop_skipping(cluster.history)
+        present = cursors.at_present(self.view)
+        return halt(present._replace(shows=STATE), budgets.explain_halt(cluster))
 
     def _show(self, arrival: Arrival, *, is_news: bool = False) -> None:
         shared = arrival.shared or self._share(arrival.cursor)

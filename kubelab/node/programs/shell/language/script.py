@@ -448,6 +448,13 @@ class Script(InstructionsMixin, ABC):
         )
 
     @property
+    def is_in_endless_loop(self) -> bool:
+        """Whether the script has begun a loop that has neither a condition nor a `break`."""
+        if self.deadline is not None or any(step[0] == "unwind" for step in self.code):
+            return False
+        return any(step[0] == "loop" and step[2] and step[1] in self.passes for step in self.code)
+
+    @property
     def runs_forever(self) -> bool:
         """Whether the current command would run until it is interrupted."""
         return self.deadline is None and bool(

@@ -1,0 +1,246 @@
+"""No click and no typed line handles more than a bounded number of events."""
+
+import json
+import random
+
+import pytest
+
+from kubelab import Cluster, learn, views
+from kubelab.learn.packs import packs
+from kubelab.learn.tasks import actions, attempts
+from kubelab.sim.history import SNAPSHOT_EVENTS
+from kubelab.sim.kernel import SECOND, World
+from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.stepping import budgets
+from tests.support.tiers import mark_others
+from tests.views.core.controls.test_controls import Page, read_state
+from tests.views.core.controls.test_pauses import LOOK, enter
+
+pytestmark = pytest.mark.slow
+
+MAX_EVENTS = 3000
+# A budget is checked once for each snapshot, and a run ends only between two moments.
+SLACK = SNAPSHOT_EVENTS + 200
+# An ending also runs forks, to look ahead and to try a remedy.
+FORK_EVENTS = 8000
+WATCH = "kubectl get pods -w"
+JOBS = ["while true; do echo tick; sleep 0.1; done &", f"{WATCH} &", "true"]
+TAINT = "kubectl taint node node-2 maint=1:NoExecute"
+LOOP = [
+    "kubectl create deployment menu --image=nginx",
+    "kubectl expose deployment menu --port=80",
+    "kubectl run rush --image=busybox -- sh -c 'while :; do wget -qO /dev/null menu; done'",
+]
+
+
+def apply_workload(kind="Deployment", replicas=1, **pod):
+    container = {"name": "web", "image": "nginx"}
+    template = {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [container], **pod}}
+    spec = {"replicas": replicas, "selector": {"matchLabels": {"app": "web"}}, "template": template}
+    manifest = {"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": "web"}, "spec": spec}
+    return f"echo '{json.dumps(manifest)}' | kubectl apply -f -"
+
+
+def tolerate(seconds):
+    toleration = {"key": "maint", "operator": "Exists", "effect": "NoExecute"}
+    return {
+        "tolerations": [toleration | {"tolerationSeconds": seconds}],
+        "nodeSelector": {"kubernetes.io/hostname": "node-2"},
+    }
+
+
+CYCLES = {
+    "toleration": [apply_workload(**tolerate(60)), TAINT],
+    "many pods": [TAINT, apply_workload(replicas=3, **tolerate(20))],
+    "same names": [apply_workload("StatefulSet", **tolerate(20)), TAINT],
+    "node name": [TAINT, apply_workload(nodeName="node-2")],
+}
+ENDLESS = CYCLES | {
+    "request loop": LOOP,
+    "many requests": [*LOOP[:2], LOOP[2].replace("run rush", "create deploy rush --replicas=5")],
+    "long wait": [
+        "kubectl create cronjob tick --image=busybox --schedule='* * * * *' -- date",
+        apply_workload(**tolerate(20_000)),
+        TAINT,
+    ],
+}
+
+
+@pytest.fixture(scope="module")
+def booted():
+    return Cluster(nodes=3)
+
+
+@pytest.fixture
+def c(booted):
+    return booted.fork()
+
+
+@pytest.fixture
+def small_budget(monkeypatch):
+    monkeypatch.setattr(budgets, "MAX_EVENTS", MAX_EVENTS)
+
+
+@pytest.fixture
+def handled(monkeypatch):
+    """Count the events of all worlds, including forks and replays."""
+    count, step = [0], World.step
+
+    def count_step(world):
+        count[0] += 1
+        return step(world)
+
+    monkeypatch.setattr(World, "step", count_step)
+    return count
+
+
+def press(page, command, **content):
+    """Press a button, and continue its search as the page does."""
+    page.ask(command, **content)
+    while page.head["searching"]:
+        page.ask("finish" if command == "finish" else "step")
+
+
+def repeat(c, booted):
+    twin = booted.fork()
+    recorded = map(json.dumps, actions.list_actions(get_journal(c)))
+    actions.repeat_actions(get_journal(twin), recorded)
+    return twin
+
+
+@pytest.mark.parametrize("seed", mark_others(range(3), "sweep", keep=1))
+@pytest.mark.parametrize(
+    "workload", mark_others(ENDLESS, "sweep", keep=["toleration", "request loop"])
+)
+def test_every_press_is_bounded(booted, c, small_budget, handled, workload, seed):
+    page, chance = Page(c.show()), random.Random(f"{workload} {seed}")
+    enter(page, *ENDLESS[workload])
+    commands = ["step", "step", "finish", "finish", "tick", "type", "undo", "select"]
+    for command in chance.sample(commands, len(commands)):
+        tab = chance.choice(["map", "scheduler", "etcd", "node", "timeline"])
+        content = {
+            "tick": {"seconds": 3},
+            "type": {"kind": "feed", "text": LOOK},
+            "select": {"kind": "tab", "name": tab},
+        }
+        size, handled[0] = len(c.trace), 0
+        press(page, command, **content.get(command, {}))
+        assert len(c.trace) - size <= MAX_EVENTS + SLACK, command
+        assert handled[0] <= MAX_EVENTS + SLACK + FORK_EVENTS, command
+        if command == "undo":
+            press(page, "redo")
+            assert len(c.trace) == size
+    assert c.world.free_until <= c.world.now
+    assert read_state(repeat(c, booted)) == read_state(c)
+
+
+@pytest.mark.parametrize("cycle", mark_others(CYCLES, "sweep", keep=2))
+def test_a_cycle_that_makes_new_pods_has_an_ending(c, cycle):
+    c.terminal("\n".join(CYCLES[cycle]))
+    c.history.end = len(c.trace) + budgets.MAX_EVENTS
+    ending = views.architecture(c, by="chapter").end().chapters[-1]
+    assert "keeps repeating: pods of web are evicted and replaced" in ending.title
+    assert ending.label == "Stuck"
+
+
+def test_many_pods_that_are_evicted_twice_are_no_cycle(c):
+    c.kubectl("taint node node-1 node-2 maint=1:NoExecute")
+    near = {"matchExpressions": [{"key": "near", "operator": "Exists"}]}
+    preferences = [{"weight": 100, "preference": near}]
+    affinity = {"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": preferences}}
+    c.kubectl("label node node-1 node-2 near=yes")
+    c.terminal(
+        apply_workload(replicas=8, tolerations=tolerate(20)["tolerations"], affinity=affinity)
+    )
+    c.run(45)
+    assert sum(one.after is None for one in c.changes(kind="Pod", namespace="default")) > 8
+    assert "keeps repeating" not in views.architecture(c, by="chapter").chapters[-1].title
+
+
+CAUSES = {"request loop": "Pod rush sends", "long wait": "tick", "many requests": "the loop, and"}
+
+
+@pytest.mark.parametrize("workload", mark_others(CAUSES, "sweep", keep=1))
+def test_end_names_what_is_busy_and_can_go_on(c, small_budget, workload):
+    page = Page(c.show())
+    enter(page, *ENDLESS[workload])
+    for _ in range(2):
+        before = c.world.now
+        press(page, "finish")
+        assert CAUSES[workload] in page.head["alert"] and not page.head["is_over"]
+        assert c.world.now > before and page.live.view.is_present
+
+
+def test_end_reaches_the_ending_in_several_presses_and_python_in_one(c, small_budget):
+    c.kubectl("create deployment web --image=nginx --replicas=60")
+    whole = views.architecture(c.fork(), by="chapter").end().chapters[-1].title
+    page = Page(views.architecture(c, by="chapter"))
+    press(page, "finish")
+    assert "The pods of web keep changing" in page.head["alert"]
+    for _ in range(2):
+        press(page, "finish")
+    assert page.head["is_over"] and page.live.view.chapters[-1].title == whole
+
+
+@pytest.mark.parametrize("nodes", mark_others([3, 50], "sweep", keep=1))
+@pytest.mark.parametrize("job", mark_others(JOBS, "sweep", keep=1))
+def test_a_request_loop_shortens_pauses_and_watches_and_they_repeat_exactly(nodes, job):
+    c = Cluster(nodes=nodes)
+    start, page = c.fork(), Page(c.show())
+    enter(page, *LOOP, job)
+    for line in (LOOK, WATCH, "watch kubectl get pods"):
+        size = len(c.trace)
+        output = enter(page, line)
+        assert len(c.trace) - size < 4 * SLACK
+        assert "Running" in output and output.count("Pod rush") == 1
+        assert "`load http://menu " in output
+    enter(page, "ssh node-1", "tail -f /etc/hostname")
+    assert enter(page, "hostname").startswith("node-1")
+    assert read_state(repeat(c, start)) == read_state(c)
+
+
+def test_a_copied_cell_repeats_a_short_watch():
+    c, copied = Cluster(nodes=1), {}
+    page = Page(c.show())
+    assert "timeout" not in enter(page, *LOOP, WATCH)
+    exec(page.ask("copy")["cell"], copied)
+    assert read_state(copied["c"]) == read_state(c)
+
+
+@pytest.mark.sweep
+def test_the_advice_ends_the_loop(c):
+    page = Page(c.show())
+    _, delete, _, load, _ = enter(page, *LOOP, LOOK).split("`")
+    enter(page, delete, load)
+    before = c.world.now
+    assert "Pod rush" not in enter(page, LOOK)
+    assert c.world.now - before >= 5 * SECOND and c.load.stats().seconds >= 4
+
+
+def test_a_recorded_pause_and_a_typed_wait_keep_their_length(c):
+    enter(Page(c.show()), *LOOP, LOOK)
+    page, before = Page(c.show()), c.world.now
+    actions.repeat_actions(get_journal(c), ['["pause", "1"]'])
+    enter(page, "skip 1s")
+    assert c.world.now - before == 2 * SECOND
+
+
+@pytest.mark.parametrize("in_workbench", [True, False])
+def test_a_task_with_a_short_watch_is_replayed_exactly(tmp_path, monkeypatch, in_workbench):
+    (tmp_path / "week").mkdir()
+    (tmp_path / "week/one.yaml").write_text(
+        "kind: Task\ntitle: One\ntext: Run a pod.\nstart: {nodes: 1}\nhints: [Run it.]\n"
+        "checks: [{that: it exists, kubectl: get pod a -o name, says: pod/a}]\n"
+        "solution: kubectl run a --image=nginx\n"
+    )
+    monkeypatch.chdir(tmp_path)
+    session = (learn.challenge if in_workbench else learn.practice)("week/one").session
+    type_line = session.journal.type if in_workbench else session.journal.enter
+    for line in (*LOOP, LOOK):
+        type_line("feed", line)
+    assert session.attempt.version == attempts.FOLDER_VERSION
+    type_line("feed", WATCH)
+    assert session.attempt.version == attempts.VERSION
+    stored = attempts.Attempt.from_json(json.loads(json.dumps(session.attempt.to_json())))
+    replayed = attempts.replay(stored, packs.load_pack("week"), "one")
+    assert read_state(replayed.stage.cluster) == read_state(session.journal.cluster)

@@ -30,7 +30,7 @@ class Goal(NamedTuple):
     command: str = ""
     # The label of a button for `CheckResult.open_fork`, if the command shows the reason only there.
     fork: str = ""
-    # What the checklist says below its goals, once they have been checked.
+    # What the checklist says above its goals, once they have been checked.
     note: str = ""
 
 

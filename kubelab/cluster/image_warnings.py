@@ -11,6 +11,7 @@ from kubelab.node.runtime import images, registry
 from kubelab.node.runtime.cri.errors import CannotStart
 from kubelab.node.runtime.cri.runtime_service import Runtime
 from kubelab.node.runtime.custom_images import store
+from kubelab.node.runtime.filesystem import base_images
 from kubelab.sim.kernel import World
 
 # Their effect is simulated elsewhere: the metrics API, and the CPU and memory that stress uses.
@@ -34,6 +35,11 @@ def explain_image(world: World, container: Obj, previous: str) -> str:
         world.differences.named_images[reference.repository] = name
     elif _gets_stand_in(container, reference):
         warning = stand_in_warning.format_warning([name])
+    elif _gets_stock_server(reference):
+        warning = (
+            f"kubelab does not know the image {name}, so the stock "
+            f"{base_images.get_family(reference)} runs in its place, without that image's own files"
+        )
     else:
         return ""
     return "" if _is_users_image(world, reference) else warning
@@ -61,6 +67,12 @@ def _gets_stand_in(container: Obj, reference: images.ImageReference) -> bool:
     except CannotStart:
         return False
     return isinstance(program, GenericProgram)
+
+
+def _gets_stock_server(reference: images.ImageReference) -> bool:
+    """Check for an unknown publisher's image that is named after a simulated server."""
+    is_known = registry.is_well_known(reference) or base_images.is_bitnami(reference)
+    return base_images.is_repackaged(reference) and not is_known
 
 
 def _is_users_image(world: World, reference: images.ImageReference) -> bool:

@@ -6,6 +6,7 @@ import re
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, name_of, namespace_of
+from kubelab.explain.sentences import unwrap_start_error
 
 MAX_READ_LINES = 20
 ERROR_LINE = re.compile(r"\b(error|forbidden|denied|refused|failed|unauthorized)\b", re.IGNORECASE)
@@ -28,4 +29,5 @@ def read_errors(
 ) -> list[str]:
     """Return those of the last lines of a container's log that report an error."""
     place = get(pod, "spec", "nodeName"), namespace_of(pod), name_of(pod), container["name"]
-    return list(filter(ERROR_LINE.search, read_log(cluster, *place)[-last:]))
+    lines = filter(ERROR_LINE.search, read_log(cluster, *place)[-last:])
+    return list(map(unwrap_start_error, lines))

@@ -12,6 +12,7 @@ from kubelab.explain.field_changes import has_changed
 from kubelab.explain.logs import ERROR_LINE
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Transition
+from kubelab.explain.sentences import unwrap_start_error
 from kubelab.explain.transitions import (
     STARTING_REASONS,
     describe_exit,
@@ -149,7 +150,7 @@ def _read_exit(old: Obj, new: Obj, status: Obj) -> Transition:
         is_oom=is_oom,
         memory_limit=limit if is_oom else None,
         is_success=not ended.get("exitCode"),
-        message=ended.get("message"),
+        message=ended.get("message") and unwrap_start_error(ended["message"]),
     )
     return Transition(MilestoneKind.EXITED, describe_exit(ended), values)
 

@@ -54,8 +54,15 @@ def mask_quotes(text: str) -> str:
     return re.sub("“[^”]*|`[^`]*`", lambda quote: "_" * len(quote[0]), text)
 
 
+def unwrap_start_error(message: str) -> str:
+    """Leave out the layers between the kubelet and runc, and the kubelet's folder for a volume."""
+    message = message.rpartition("error during container init: ")[2]
+    return re.sub(r"/var/lib/kubelet/pods/[^/]+/volumes/[^/]+/", "…/", message)
+
+
 def shorten_message(message: str) -> str:
     """Leave out the outer layers of a wrapped error and, if it is still long, its asides."""
+    message = unwrap_start_error(message)
     message = message.rpartition(" is forbidden: ")[2].rpartition("failed to resolve image: ")[2]
     if len(message) > MAX_NOTE_LENGTH:
         message = re.sub(r" \([^()]*\)|: server message: .*", "", message)

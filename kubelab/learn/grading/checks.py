@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import replace
 
 from kubelab.learn import catalog, diy
 from kubelab.learn.checks import explain_invalid_manifest
 from kubelab.learn.exercises import lab, lookup
-from kubelab.learn.grading import lessons
+from kubelab.learn.grading import former_mounts, lessons
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.limits import TimeLimitExceeded
 from kubelab.learn.grading.results import Mark, flag_item
@@ -78,10 +79,17 @@ def grade_incident(item: GradedItem, answer: object) -> Mark:
     return Mark(item.id, share, verdict.plain(), "The cluster was not repaired.")
 
 
-def grade_task(item: GradedItem, stage: Stage, *, may_be_old: bool = True) -> Mark:
+def grade_task(
+    item: GradedItem,
+    stage: Stage,
+    *,
+    may_be_old: bool = True,
+    replay: Callable[[], Stage] | None = None,
+) -> Mark:
     """Grade the cluster of a practice task. It earns its points only if every check passes.
 
     `may_be_old` says that the work may have been done with the checks of an earlier release.
+    `replay` repeats the work on a new cluster.
     """
     results = iter_checks(stage.runner, stage.before)
     failures = [(one.check.that, one.failed) for one in results if one.failed is not None]
@@ -89,6 +97,8 @@ def grade_task(item: GradedItem, stage: Stage, *, may_be_old: bool = True) -> Ma
         return Mark(item.id, 1)
     if may_be_old and item.is_personal and _passed_in_0_4(stage):
         return flag_item(item, f"{STRICTER} {_describe_failure(failures[0][1])}")
+    if former_mounts.may_have_passed(stage, replay):
+        return flag_item(item, f"{former_mounts.REFUSED_MOUNT} {_describe_failure(failures[0][1])}")
     unmet = "; ".join(condition for condition, _ in failures)
     return Mark(item.id, 0, _describe_failure(failures[0][1]), f"Expected: {unmet}")
 

@@ -14,6 +14,7 @@ from kubelab.learn.grading.job import Job
 from kubelab.learn.grading.results import Mark
 from kubelab.learn.grading.tasks import AssignedTasks, locate_task
 from kubelab.learn.incidents.incident import Incident
+from kubelab.learn.packs.stage import Stage
 from kubelab.learn.tasks import actions, attempts
 from kubelab.views.core.controls.journal import get_journal
 
@@ -43,8 +44,11 @@ def _grade_repair(item: GradedItem, attempt: attempts.Attempt) -> Mark:
 def _grade_attempt(item: GradedItem, attempt: attempts.Attempt) -> Mark:
     if attempt.solution_shown:
         return Mark(item.id, 0, checks.USED_SOLUTION, checks.USED_SOLUTION)
-    stage = attempts.replay(attempt, *locate_task(item)).stage
-    mark = checks.grade_task(item, stage, may_be_old=attempt.is_old)
+
+    def replay() -> Stage:
+        return attempts.replay(attempt, *locate_task(item)).stage
+
+    mark = checks.grade_task(item, replay(), may_be_old=attempt.is_old, replay=replay)
     if mark.needs_review:
         return mark
     if attempt.is_partial:

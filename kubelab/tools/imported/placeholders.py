@@ -140,11 +140,16 @@ def _collect_references(
                 for kind, ref in (("ConfigMap", "configMapKeyRef"), ("Secret", "secretKeyRef")):
                     reference = get(variable, "valueFrom", ref, default=EMPTY)
                     add_reference(f"v1/{kind}", reference.get("name"), reference.get("key"))
+    containers = [one for field in LISTS for one in spec.get(field) or NOTHING]
+    mounts = [mount for one in containers for mount in one.get("volumeMounts") or NOTHING]
     for volume in spec.get("volumes") or NOTHING:
+        # Without its key, a subPath would be a directory, which cannot be mounted on a file.
+        paths = [one.get("subPath") for one in mounts if one.get("name") == volume.get("name")]
+        files = [path for path in paths if path and "/" not in path]
         for source in (volume, *get(volume, "projected", "sources", default=NOTHING)):
             for kind, field in (("ConfigMap", "configMap"), ("Secret", "secret")):
                 reference = source.get(field) or EMPTY
-                keys = [item.get("key") for item in reference.get("items") or NOTHING]
+                keys = [item.get("key") for item in reference.get("items") or NOTHING] or files
                 add_reference(
                     f"v1/{kind}", reference.get("name") or reference.get("secretName"), *keys
                 )

@@ -10,6 +10,7 @@ from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.explain.holds import find_subject
 from kubelab.explain.logs import read_log
 from kubelab.explain.problems import Problem
+from kubelab.explain.sentences import unwrap_start_error
 from kubelab.explain.transitions import (
     describe_memory_limit,
     get_container,
@@ -155,7 +156,7 @@ def _run(cluster: ClusterLike, node: str, command: str) -> list[str]:
 
 
 def _quote(lines: list[str]) -> list[str]:
-    return [f"log: {_shorten(line)}" for line in lines[-MAX_LOG_LINES:]]
+    return [f"log: {_shorten(unwrap_start_error(line))}" for line in lines[-MAX_LOG_LINES:]]
 
 
 def _shorten(text: str) -> str:

@@ -387,10 +387,19 @@ def test_the_command_that_introduces_a_stand_in_says_so(c, line):
     assert get_warnings(c, line).count("a stand-in runs in its place") == 1
 
 
+@pytest.mark.parametrize("server", ["nginx", "httpd", "redis"])
+def test_an_unknown_publishers_server_is_said_to_be_the_stock_one(c, server):
+    warnings = get_warnings(c, f"run app --image=someschool/{server}:blue")
+    assert f"the stock {server} runs in its place" in warnings
+
+
 @pytest.mark.parametrize(
     "image",
     [
         "nginx:1.27",
+        "bitnami/nginx",
+        "nginxinc/nginx-unprivileged",
+        "mirror.gcr.io/library/nginx",
         "kubelab/http:1",
         "polinux/stress",
         "registry.k8s.io/serve_hostname",

@@ -79,7 +79,7 @@ class CriDockerd(Runtime):
     def format_start_error(self, problem: CannotStart) -> str:
         return (
             "failed to create task for container: failed to create shim task: OCI runtime create "
-            f"failed: runc create failed: {INIT_ERROR_PREFIX}{problem.text}: unknown"
+            f"failed: runc create failed: {INIT_ERROR_PREFIX}{problem.init_error}: unknown"
         )
 
     def format_start_response(self, name: str, text: str) -> str:

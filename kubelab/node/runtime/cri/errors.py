@@ -16,7 +16,7 @@ from kubelab.node.runtime.images import ImageReference, PullError
 if TYPE_CHECKING:
     from kubelab.node.runtime.filesystem.disk import Disk
 
-INIT_ERROR_PREFIX = "unable to start container process: error during container init: exec: "
+INIT_ERROR_PREFIX = "unable to start container process: error during container init: "
 RPC_ERROR_PREFIX = "rpc error: code = Unknown desc = "
 ADD_FAILED = 'plugin type="bridge" failed (add): failed to allocate for range 0: '
 
@@ -41,6 +41,22 @@ class CannotStart(Exception):
         """The error as runc reports it."""
         return f'"{self.word}": {self.why}' if self.word else self.why
 
+    @property
+    def init_error(self) -> str:
+        """The error with the step of runc's initialization that has failed."""
+        return f"exec: {self.text}"
+
+
+class CannotMount(CannotStart):
+    """Raised when a directory would be mounted on a file, or a file on a directory."""
+
+    def __init__(self, source: str, target: str) -> None:
+        super().__init__("", f'error mounting "{source}" to rootfs at "{target}": not a directory')
+
+    @property
+    def init_error(self) -> str:
+        return self.why
+
 
 class RuntimeErrors:
     """Builds the error messages of a runtime."""
@@ -51,6 +67,9 @@ class RuntimeErrors:
     cannot_start = "StartError"
     # Whether a missing command is detected when the container is created.
     checks_early = False
+    # The grader turns this off to replay work from before mounts were checked.
+    checks_mounts = True
+    has_refused_mount = False
 
     def unavailable(self) -> str:
         """Return the error that a client gets when the runtime is down and its socket is
@@ -99,7 +118,7 @@ class RuntimeErrors:
         """Return the status message of a container that failed to start."""
         return (
             "failed to create containerd task: failed to create shim task: OCI runtime create "
-            f"failed: runc create failed: {INIT_ERROR_PREFIX}{problem.text}: unknown"
+            f"failed: runc create failed: {INIT_ERROR_PREFIX}{problem.init_error}: unknown"
         )
 
     def format_start_response(self, name: str, text: str) -> str:

@@ -19,9 +19,10 @@ from kubelab.network.kernel import Kernel
 from kubelab.node.runtime import cpu_meter, pid_namespace, resource_usage
 from kubelab.node.runtime.cri.api import EXITED, RUNNING, CallResult, ExecResult
 from kubelab.node.runtime.cri.container import Container
-from kubelab.node.runtime.cri.errors import CannotStart, RuntimeErrors
+from kubelab.node.runtime.cri.errors import CannotMount, CannotStart, RuntimeErrors
 from kubelab.node.runtime.cri.memory import MemoryMixin
 from kubelab.node.runtime.cri.ports import PortsMixin
+from kubelab.node.runtime.filesystem.bind_mounts import find_mismatch
 from kubelab.node.runtime.filesystem.modes import with_permissions
 from kubelab.node.runtime.filesystem.mount_table import list_mounts
 from kubelab.node.runtime.host_shell import HOST
@@ -83,6 +84,9 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
         process = Process(
             cast(Any, self), container.id, container.sandbox, config, argv, container.custom
         )
+        # An adopted container is already running.
+        if container.status.state != RUNNING:
+            self._check_mounts(process)
         try:
             program = self.launcher.select_program(process)
         except CannotStart as problem:
@@ -94,6 +98,12 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
         except Exception as problem:
             raise CannotStart("", f"{type(problem).__name__}: {problem}") from None
         container.program, container.process = program, process
+
+    def _check_mounts(self, process: Process) -> None:
+        if self.checks_mounts and (mount := find_mismatch(process.files)):
+            self.has_refused_mount = True
+            source = f"{mount.host_path}/{mount.sub_path}".rstrip("/")
+            raise CannotMount(source, mount.container_path)
 
     def host(
         self, process: Process, argv: tuple[str, ...], directory: str, env: dict[str, str]

@@ -17,6 +17,7 @@ from collections.abc import Iterator, Mapping
 from functools import cached_property
 from typing import NamedTuple
 
+from kubelab.api import quantity
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, controller_of, get, labels_of, name_of, uid_of
 from kubelab.api.podstatus import is_true
@@ -44,7 +45,7 @@ STATES = {
     "rollout": "the rollout of {subject} is incomplete",
     "unobserved": "no controller has acted on the latest change to {subject}",
     "not created": "{subject} has {count} of its {wanted:pod}, and no reason was recorded",
-    "retry due": "{subject} has yet to retry creating pods",
+    "retry due": "{subject} is only waiting to retry creating pods",
     "job failed": "{subject} has failed: {message:…}",
     "own pod": "{on} is in the way, and is kept until the new pod is Ready",
     "failed": "{subject} has failed ({state}): {message:…}",
@@ -606,7 +607,8 @@ class Problems:
         quota = str(hold.values.get("message")).partition(" quota: ")[2].partition(" ")[0]
         if hold.reason == "refused" and quota:
             key = f"{hold.subject.key.partition('/')[0]}/{quota.rstrip(',:')}"
-            if find_subject(self.stored.moment, Subject("ResourceQuota", key)) is None:
+            stored = find_subject(self.stored.moment, Subject("ResourceQuota", key))
+            if stored is None or _has_room(stored, str(hold.values["message"])):
                 return _from_hold(hold._replace(reason="retry due"))
         if hold.reason in ("unschedulable", "refused", "forbidden"):
             message = str(hold.values.get("message")).rpartition(" is forbidden: ")[2]
@@ -762,6 +764,19 @@ class Problems:
                 own = _from_state(root.subject, Inference("own pod", on=get_subject(old)))
                 return root._replace(cause=own._replace(brief=brief, is_inferred=False))
         return None
+
+
+def _has_room(quota: Obj, message: str) -> bool:
+    """Check whether a quota now covers the amounts that the API server's error lists."""
+    requested = message.partition(", requested: ")[2].partition(", used: ")[0]
+    if not requested:
+        return False
+    used, limits = (get(quota, "status", field, default=Obj()) for field in ("used", "hard"))
+    for name, _, amount in (one.partition("=") for one in requested.split(",")):
+        total = quantity.parse(used.get(name, "0")) + quantity.parse(amount)
+        if name in limits and total > quantity.parse(limits[name]):
+            return False
+    return True
 
 
 def _find_conflict(new: Obj, other: Obj, message: str) -> str:

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from kubelab.api.objects import Obj, get
 from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.api.status_conditions import get_condition
+from kubelab.api.volumes import BIND_COMPLETED
 from kubelab.control_plane.controllers.deployment.rolling import REVISION
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.explain.field_changes import (
@@ -124,7 +125,9 @@ def _read_node_condition(node: Obj, name: str) -> Transition:
 
 def iter_other_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
     yield from _iter_scaling(old, new)
-    if has_changed(old, new, "status", "phase"):
+    if new["kind"] == "PersistentVolumeClaim" and _is_bound(new) and not _is_bound(old):
+        yield Transition(MilestoneKind.CLAIM_BOUND)
+    elif has_changed(old, new, "status", "phase"):
         yield from _iter_phase(new)
     if has_changed(old, new, "status", "loadBalancer"):
         for entry in get(new, "status", "loadBalancer", "ingress") or ():
@@ -142,11 +145,16 @@ def _iter_scaling(old: Obj, new: Obj) -> Iterator[Transition]:
         yield Transition(kind, str(after), Obj(is_up=after > before))
 
 
+def _is_bound(claim: Obj) -> bool:
+    """Check for the binding that the scheduler sees, which is written before the claim's phase."""
+    phase = get(claim, "status", "phase")
+    is_complete = get(claim, "metadata", "annotations", BIND_COMPLETED) is not None
+    return phase == "Bound" or (is_complete and phase != "Lost")
+
+
 def _iter_phase(obj: Obj) -> Iterator[Transition]:
     phase = get(obj, "status", "phase")
-    if (obj["kind"], phase) == ("PersistentVolumeClaim", "Bound"):
-        yield Transition(MilestoneKind.CLAIM_BOUND)
-    elif phase == "Released":
+    if phase == "Released":
         yield Transition(MilestoneKind.VOLUME_RELEASED)
     elif phase and phase != "Bound":
         yield Transition(MilestoneKind.PHASE, str(phase))

@@ -29,6 +29,8 @@ def boot():
     c.kubectl("expose deployment web --port=80")
     c.kubectl("run client --image=busybox -- sleep infinity")
     c.run(20)
+    c.kubectl("exec client -- wget -qO- web")
+    c.run(1)
     return c
 
 

@@ -7,8 +7,10 @@ from pathlib import Path
 
 import pytest
 
+from kubelab import Cluster, learn
 from kubelab.explain.story import get_story
 from kubelab.learn.whatif import menu
+from kubelab.views.core.frames.header import describe_words
 from tests.explain.nonsense import (
     NONSENSE,
     SENTENCES,
@@ -19,9 +21,12 @@ from tests.explain.nonsense import (
 )
 from tests.learn.whatif.plays import list_cases, play
 from tests.support.tiers import mark_others
+from tests.views.core.controls.test_controls import Page
 
 FOLDER = Path(__file__).with_name("menu")
 QUESTIONS = [one for group in menu.GROUPS.values() for one in group.questions]
+FRAMED = ["dns/network-policy", "etcd/lease", "kube-proxy/wrong-port", "kubelet/crash"]
+MAX_FRAMES = 25
 QUICK = [one for one in QUESTIONS if one.startswith(("scheduler/", "dns/"))]
 CASES = mark_others(list_cases(QUESTIONS), "slow", keep=list_cases(QUICK))
 
@@ -67,6 +72,37 @@ def test_no_logic_reads_a_label_or_a_sentence(question, monkeypatch):
     garbled = read_again(cluster, story).list_chapters(cluster)
     assert garbled[0].title == NONSENSE
     assert list(map(get_facts, garbled)) == list(map(get_facts, chapters))
+
+
+def read_frames(question, by):
+    """Step through a question, and return each frame's actor and pieces without their words."""
+    page, frames = Page(learn.what_if(question, tabs=False)), []
+    page.ask("step")
+    view = page.live.view
+    view.by = by
+    for _ in range(MAX_FRAMES):
+        page.ask("step")
+        head, words = page.head, view.kind.words(view.frame)
+        step = describe_words(view.cluster, view.cursor.focus, words, by)
+        pieces = [
+            (one.key, one.kind, one.name, one.state, one.actor) for one in view.picture().pieces
+        ]
+        actors = step["actor"], step["who"], head["sentence"]["actor"]
+        frames.append((head["focus"], actors, "tone" in head["sentence"], pieces))
+        if "answer" in head["experiment"]:
+            break
+    return frames
+
+
+@pytest.mark.parametrize("by", mark_others(["message", "chapter"], "sweep", keep=1))
+@pytest.mark.parametrize("question", mark_others(QUESTIONS, "sweep", keep=FRAMED))
+@pytest.mark.slow
+def test_no_logic_reads_a_label_or_a_sentence_in_a_views_frames(question, by, monkeypatch):
+    frames = read_frames(question, by)
+    garble(monkeypatch, SENTENCES)
+    garble_endings(monkeypatch)
+    monkeypatch.setattr(Cluster, "tell", lambda *_: NONSENSE)
+    assert read_frames(question, by) == frames
 
 
 def test_every_transcript_belongs_to_a_question():

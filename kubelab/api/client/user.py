@@ -10,7 +10,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Mapping
 from typing import Any
-from urllib.parse import parse_qsl, unquote
+from urllib.parse import parse_qsl, unquote, unquote_plus
 
 from kubelab.api.client.client import Client
 from kubelab.api.client.operator import Operator
@@ -48,6 +48,8 @@ class UserClient(Client):
         _note_invocation(self, request)
         if request.method != "GET" and not asks_to_store(request):
             self.note(stores_nothing=True)
+        if refusal := request.headers.get(REFUSAL_HEADER):
+            self.note(earlier_refusal=unquote_plus(refusal))
         if watch:
             self.streams[token] = []
         self.user, self.groups, self.uid = request.user, request.groups, request.uid
@@ -324,6 +326,8 @@ def _summarize_chunk(piece: Obj) -> dict[str, Any]:
     return {} if data is None else {"bytes": len(data)}
 
 
+# On a write of `kubectl apply`, the error for an earlier manifest of the same command.
+REFUSAL_HEADER = "Kubelab-Earlier-Refusal"
 HELM = "Helm"
 # Descriptions of requests to the streaming and proxy subresources.
 SUBRESOURCE_DESCRIPTIONS = {

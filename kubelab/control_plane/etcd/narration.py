@@ -308,7 +308,9 @@ WRITES = {"create": "creates", "update": "updates", "delete": "deletes"}
 
 def name_member(event: Event) -> str:
     """Name the member that handled an event. In the store's own work, members act as one."""
-    return event.target if event.verb in RAFT else "etcd"
+    is_waiting = "revision" not in event.detail and "error" not in event.detail
+    is_waiting = is_waiting and bool(choose_sentence(WAITING, event, **_derive_values(event)))
+    return event.target if event.verb in RAFT or is_waiting else "etcd"
 
 
 def tell(event: Event) -> str:

@@ -125,11 +125,20 @@ def _find_refusal(story: Comparison) -> Change | None:
                 facts.append(Fact("cause", {"reason": describe_hold(budgets[0])}))
             return Change(Fate.REFUSED, None, Rank.REJECTED, tuple(facts))
         if one.is_user:
-            return None
+            return _find_skipped_manifest(story)
     if _is_request(story.action) and (outage := problems.find_outage()):
         fact = Fact("unanswered", {"reason": outage.root.brief})
         return Change(Fate.REFUSED, outage.subject, Rank.REJECTED, (fact,), outage)
-    return None
+    return _find_skipped_manifest(story)
+
+
+def _find_skipped_manifest(story: Comparison) -> Change | None:
+    """Return the refusal of a manifest, after which `kubectl apply` went on with the others."""
+    log = get_action_log(story.cluster)
+    reason = log.events[log.actions[-1]].detail.get("earlier_refusal") if story.action else None
+    if not reason:
+        return None
+    return Change(Fate.REFUSED, None, Rank.REJECTED, (Fact("skipped", {"reason": reason}),))
 
 
 def _is_request(action: Event | None) -> bool:
@@ -169,13 +178,20 @@ def _find_undoing(story: Comparison, write: Milestone) -> Fact | None:
 
 
 def _iter_undoer(story: Comparison, write: Milestone) -> Iterator[Fact]:
-    """Yield the step in which a component reacted to a write, and its reason."""
-    for one in story.milestones:
-        if one.subject == write.subject and one.event > write.event and one.decision:
-            if one.kind not in (MilestoneKind.SCHEDULED, MilestoneKind.ENDPOINTS):
-                yield Fact("undoer", {"step": one})
-                yield Fact("cause", {"reason": one})
-                return
+    """Yield the last step of a component's reaction to a write, and its reason."""
+    steps = [
+        one
+        for one in story.milestones
+        if one.subject == write.subject and one.event > write.event and one.decision
+        if one.kind not in (MilestoneKind.SCHEDULED, MilestoneKind.ENDPOINTS)
+    ]
+    if steps:
+        # An autoscaler can take several steps back to the old size.
+        first = steps[0]
+        alike = [one for one in steps if one.kind is first.kind and one.actor == first.actor]
+        last = alike[-1]
+        yield Fact("undoer", {"step": last})
+        yield Fact("cause", {"reason": last})
 
 
 def _find_response(story: Comparison) -> Change | None:

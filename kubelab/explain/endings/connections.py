@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator
+from functools import cached_property
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
@@ -14,6 +15,7 @@ from kubelab.api.objects import Obj, get, labels_of, name_of, namespace_of
 from kubelab.api.selectors import compile_selector
 from kubelab.explain.actions import NODE_COMMAND_VERBS
 from kubelab.explain.endings import forks
+from kubelab.explain.endings.callers import Callers
 from kubelab.explain.endings.comparison import Comparison, State, is_system
 from kubelab.explain.endings.record import Clients, Connection, Fact, Rank, Reach
 from kubelab.explain.holds import name_subject
@@ -62,6 +64,10 @@ class Prober:
         self._flapping = set(filter(story.is_flapping, story.now.apps))
         self.affected = _find_affected(story, new_faults)
 
+    @cached_property
+    def _callers(self) -> Callers:
+        return Callers(self.story)
+
     def test(self) -> Clients:
         """Return the connections that were tested, and what was left out."""
         story = self.story
@@ -76,6 +82,7 @@ class Prober:
         after = self._send(forks.fork_frozen(story.cluster), story.now, routes[:MAX_ROUTES])
         before = self._test_past(after)
         connections = [self._compare(one, before.get(one, []), after[one]) for one in after]
+        connections.sort(key=lambda one: not one.has_called)
         untested = "untested HTTP" if ports else ""
         if len(clients) > MAX_CLIENTS or len(after) < len(routes):
             untested = "untested rest"
@@ -94,7 +101,8 @@ class Prober:
         servers = set(map(story.get_owner, backends))
         own = [one for one in story.now.apps if not is_system(one)]
         clients = [one for one in own if self._find_sender(story.now, one)]
-        clients.sort(key=lambda one: (one not in self.affected, one in servers))
+        callers = self._callers.hosts
+        clients.sort(key=lambda one: (one not in self.affected, one not in callers, one in servers))
         return [one for one in clients if not story.is_unrelated(one)] or clients
 
     def _list_ports(self) -> list[tuple[Subject, int, str]]:
@@ -126,7 +134,8 @@ class Prober:
         turns: dict[Route, int] = {}
         for service, port, protocol in ports[: MAX_ROUTES + 1]:
             servers = _list_servers(story.before, service) | _list_servers(story.now, service)
-            others = [one for one in clients if one not in servers]
+            callers = [one for one in clients if self._callers.has_called(one, service)]
+            others = callers + [one for one in clients if one not in (*servers, *callers)]
             for turn, client in enumerate(others or clients):
                 turns[Route(client, service, port, protocol)] = turn
         routes = sorted(turns, key=lambda one: (self.affected.isdisjoint(one[:2]), turns[one]))
@@ -200,6 +209,7 @@ class Prober:
     def _compare(self, route: Route, old: list[Result], new: list[Result]) -> Connection:
         story, before, after = self.story, _measure_reach(old), _measure_reach(new)
         connection = Connection(route.client, route.service, route.port, before, after)
+        connection = connection._replace(has_called=self._callers.has_called(*route[:2]))
         earlier = _explain(story.before, route, old)
         problem = _explain(story.now, route, new)
         if problem is None:

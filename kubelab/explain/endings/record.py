@@ -15,6 +15,8 @@ if TYPE_CHECKING:
 
 # Unlike a policy, these reasons for a failed connection cannot be intended.
 MISROUTED = ("closed port", "no named port", "no server", "stale rules", "stale endpoint")
+# An app that falls short for these reasons is not stuck.
+HARMLESS = ("paused", "retry due")
 
 
 class Rank(IntEnum):
@@ -116,6 +118,7 @@ class Connection(NamedTuple):
         is_news: Whether the action has broken or restored it.
         node: The node of the tested pod, if the client's pods on other nodes may fare better.
         facts: What to say instead of who cannot reach what.
+        has_called: Whether the client has used the Service itself. Otherwise it is never named.
     """
 
     client: Subject
@@ -128,6 +131,7 @@ class Connection(NamedTuple):
     rank: Rank = Rank.ASIDE
     node: str = ""
     facts: tuple[Fact, ...] = ()
+    has_called: bool = False
 
 
 class Traffic(NamedTuple):
@@ -222,7 +226,7 @@ class Ending(NamedTuple):
             return False
         if headline.rank is Rank.OUTAGE:
             return headline.problem.reason in MISROUTED
-        return headline.rank <= Rank.BROKEN and headline.problem.root.reason != "paused"
+        return headline.rank <= Rank.BROKEN and headline.problem.root.reason not in HARMLESS
 
     @property
     def has_problems(self) -> bool:

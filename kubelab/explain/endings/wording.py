@@ -104,12 +104,19 @@ def describe_cause(ending: Ending) -> str:
     return shorten_note(causes[0], MAX_REASON_LENGTH) if causes else ""
 
 
+def list_evidence(ending: Ending) -> list[str]:
+    """Return what supports the headline's root cause, such as a line from a container's log."""
+    finding = ending.headline
+    return [describe_fact(one, finding.subject) for one in finding.facts[1:] if one.name in CAUSES]
+
+
 def list_details(ending: Ending) -> list[str]:
     """Return what did not fit, the problems that the action found, and what was not tested."""
     shown = write_ending(ending).text
     texts = [text for _, text in _list_sentences(ending)[1] + list(_iter_clients(ending))]
     texts += [one.text for one in _list_other_problems(ending, *ending.earlier)]
-    if failing := [one for one in ending.clients.connections if one.problem and not one.is_news]:
+    called = [one for one in ending.clients.connections if one.has_called]
+    if failing := [one for one in called if one.problem and not one.is_news]:
         texts.append(_describe_connections(failing[0], failing))
     texts += [describe_fact(ending.clients.untested)] if ending.clients.untested else []
     if ending.effects and not ending.has_looked_ahead:
@@ -208,7 +215,7 @@ def _write_headline(ending: Ending) -> tuple[str, list[Sentence]]:
         return describe_fact(total), []
     title = describe_fact(finding.facts[0], finding.subject)
     if isinstance(problem := finding.facts[0].values.get("problem"), Problem):
-        title = _describe_problem(problem, is_lasting=ending.has_looked_ahead)
+        title = _describe_problem(problem, is_lasting=ending.has_looked_ahead and ending.is_failure)
     details = [
         (Need.CAUSE if fact.name in CAUSES else Need.DETAIL, describe_fact(fact, finding.subject))
         for fact in finding.facts[1:]
@@ -266,7 +273,9 @@ def _iter_results(ending: Ending) -> Iterator[Sentence]:
     if change.fate is Fate.REFUSED and headline is not change:
         yield Need.OUTAGE, describe_fact(change.facts[0], change.subject)
     if change.rank is Rank.RESPONSE and headline is not change:
-        yield Need.OUTAGE, describe_fact(change.facts[0]._replace(name="earlier response"))
+        # A lost connection already says that the request has failed.
+        if not (change.is_failed_request and isinstance(headline, Connection) and headline.problem):
+            yield Need.OUTAGE, describe_fact(change.facts[0]._replace(name="earlier response"))
     if (total := _count_results(ending)) and headline.rank is not Rank.APP:
         yield Need.DETAIL, describe_fact(total)
     for one in _list_results(ending):
@@ -300,7 +309,11 @@ def _write_connection_headline(ending: Ending, first: Connection) -> tuple[str, 
 
 def _describe_connections(first: Connection, others: list[Connection]) -> str:
     """Say what one client can or cannot reach, along with the clients that fare the same."""
-    alike = [one for one in others if (one.before, one.after) == (first.before, first.after)]
+    alike = [
+        one
+        for one in others
+        if (one.before, one.after, one.has_called) == (first.before, first.after, first.has_called)
+    ]
     pairs = dict.fromkeys((one.client, one.subject) for one in alike)
     services = [service for client, service in pairs if client == first.client]
     if first.subject == DNS_SERVICE:
@@ -311,8 +324,9 @@ def _describe_connections(first: Connection, others: list[Connection]) -> str:
     clients = {who: None for who, _ in pairs if all((who, one) in pairs for one in services)}
     places = {one.client: f" on {one.node}" for one in alike if one.node}
     who = join_names([name_subject(one) + places.get(one, "") for one in clients], MAX_LISTED)
-    if first.client.kind == "Node":
-        who = f"a test client on {who}"
+    if not first.has_called:
+        node = first.client.key if first.client.kind == "Node" else first.node
+        who = f"a test client on {node}" if node else "a test client"
     if first.after is Reach.ALL:
         return f"{who} can {'now' if first.is_news else 'still'} {goal}"
     if first.after is Reach.SOME:
@@ -339,7 +353,7 @@ def _iter_clients(ending: Ending) -> Iterator[Sentence]:
         yield Need.OUTAGE, _describe_loss(ending)
         tested = [one for one in clients.connections if one.subject == clients.lost[0].subject]
         failing = {one.client for one in tested if one.problem}
-        if spared := [one for one in tested if one.client not in failing]:
+        if spared := [one for one in tested if one.has_called and one.client not in failing]:
             yield Need.TRAFFIC, _describe_connections(spared[0], spared)
     elif traffic:
         yield Need.TRAFFIC, _describe_requests(traffic)
@@ -354,8 +368,10 @@ def _describe_loss(ending: Ending) -> str:
     first, headline = ending.clients.lost[0], ending.headline
     text = _describe_connections(first, ending.clients.lost)
     if isinstance(headline, Connection) and headline.problem:
-        return text if headline.facts else ""
+        return text if headline.facts and first.has_called else ""
     is_told = first.problem and _is_told(first.problem, headline.problem)
+    if is_told and not first.has_called:
+        return ""
     if first.problem and first.rank is Rank.OUTAGE and not is_told:
         return f"{text}, because {first.problem.root.brief}"
     if first.problem and first.problem.cause and first.problem.reason in MISROUTED:

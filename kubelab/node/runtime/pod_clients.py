@@ -142,6 +142,7 @@ class PodClients(Component):
             self._send_failure(reply_to, token, text)
             return
         host = parts.hostname or ""
+        self.note(host=host)
         if parts.scheme not in ("http", "https"):
             text = f'curl: (1) Protocol "{parts.scheme}" not supported'
             self._send_failure(reply_to, token, text)

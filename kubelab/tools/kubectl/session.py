@@ -14,11 +14,14 @@ import json
 from collections.abc import Callable
 from datetime import datetime, timedelta, timezone
 from typing import Any
+from urllib.parse import quote_plus
 
+from kubelab.api.client.user import REFUSAL_HEADER
 from kubelab.api.errors import ApiError
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, with_
 from kubelab.api.stand_in_warning import WarningPrinter
+from kubelab.explain.sentences import shorten_message
 from kubelab.sim.kernel import SECOND
 from kubelab.tools.kubectl.console import Console
 from kubelab.tools.kubectl.errors import (
@@ -64,6 +67,7 @@ class Session:
         self.complaints = 0
         # Manifest errors, which are reported after the valid objects have been processed.
         self.later: list[CommandError] = []
+        self.refusal = ""
         # Alternative wording to use if there are multiple errors, by index in `err`.
         self.among: dict[int, str] = {}
         self.documents = 0
@@ -147,6 +151,11 @@ class Session:
             warning = f"--dry-run={given} is deprecated (boolean value) and {INSTEAD}{way}."
             self.log(place, warning)
 
+    def note_refusal(self, error: ApiError | CommandError) -> None:
+        """Keep the first error for a manifest, so that the command's later writes record it."""
+        text = error.status.get("message") if isinstance(error, ApiError) else error.text
+        self.refusal = self.refusal or str(text or "").partition("\n")[0].removeprefix("error: ")
+
     def record_failure(self, error: ApiError | CommandError, doing: str = "") -> None:
         """Record a failure without stopping the command."""
         text = format_server_error(error, doing) if isinstance(error, ApiError) else error.text
@@ -202,6 +211,8 @@ class Session:
         """Send a request, print any warnings and return the body. Raises ApiError on failure."""
         sent = {"User-Agent": AGENT, "Accept": "application/json", **dict(headers or {})}
         sent |= self._get_impersonation_headers()
+        if self.refusal and method != "GET":
+            sent[REFUSAL_HEADER] = quote_plus(shorten_message(self.refusal), errors="replace")
         if self.flags.on("record") and method != "GET" and "/scale?" not in path:
             body = self.with_change_cause(body)
         response = self.cluster.request(method, path, body, sent)

@@ -137,7 +137,9 @@ def _describe_connection(connection: Connection) -> Clients:
     note = f"cannot {verb}" if has_failed else f"{verb}s again"
     return {
         "load": "",
-        "title": connection.client.key.rpartition("/")[2],
+        "title": connection.client.key.rpartition("/")[2]
+        if connection.has_called
+        else "Test client",
         "note": "sometimes fails" if connection.after is Reach.SOME else note,
         "host": f"{name}.{namespace}",
         "backend": "",

@@ -5,19 +5,21 @@ from __future__ import annotations
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.explain.actions import is_action
+from kubelab.explain.captions import Caption
 from kubelab.explain.chapter import ENDING, Chapter
 from kubelab.explain.endings.apps import find_restart, find_result
 from kubelab.explain.endings.comparison import App
-from kubelab.explain.endings.wording import describe_fact
+from kubelab.explain.endings.record import Ending
+from kubelab.explain.endings.wording import describe_fact, list_evidence
 from kubelab.explain.event_reader import read_action
-from kubelab.explain.holds import find_subject
+from kubelab.explain.holds import find_subject, name_subject
 from kubelab.explain.index import index_of
 from kubelab.explain.milestone_kinds import NETWORK, MilestoneKind
 from kubelab.explain.milestones import Milestone
 from kubelab.explain.outline import Outline, Wave
 from kubelab.explain.past import find_object
-from kubelab.explain.problems import Problems
-from kubelab.explain.sentences import to_upper
+from kubelab.explain.problems import Problem, Problems
+from kubelab.explain.sentences import join_sentences, shorten_message, to_upper
 from kubelab.explain.story import Story, get_story
 from kubelab.explain.summary import explain
 from kubelab.sim.reasons import Subject
@@ -60,23 +62,40 @@ def _select_waves(cluster: ClusterLike, story: Story, pod: str, node: str) -> li
     return waves
 
 
-def describe_pod(cluster: ClusterLike, pod: str) -> str:
+def describe_pod(cluster: ClusterLike, pod: str) -> str | Caption:
     """Say how a pod stands now, for the ending of a story."""
     if not pod:
         return ""
     problems, subject = Problems(cluster), Subject("Pod", pod)
     stored, name = find_subject(problems.stored.moment, subject), pod.partition("/")[2]
+    story = get_story(cluster, len(cluster.trace))
     if problem := problems.find(subject):
         is_stale = problem.reason == "node lost" and get(stored, "status", "phase") == "Running"
         text = f"pod {name} keeps its last reported phase, Running" if is_stale else ""
-        return to_upper(explain(problem, text))
-    waves = get_story(cluster, len(cluster.trace)).waves
+        return _describe_problem(problem, text, story.list_chapters(cluster)[-1].ending)
+    waves = story.waves
     own = [one for wave in waves for one in wave.milestones if one.name == name]
     if stored is None:
         return ""
     restart = find_restart([one for one in own if one.subject == subject])
     fact = restart[0] if restart else find_result(None, App(stored, [stored], None))
     return to_upper(describe_fact(fact, subject))
+
+
+def _describe_problem(problem: Problem, text: str, ending: Ending | None) -> str | Caption:
+    """Tell a pod's problem. If the story ends in the same one, add only its evidence."""
+    details = []
+    if problem.reason == "pull failed":
+        text = f"{name_subject(problem.subject)} cannot start"
+        details = [shorten_message(str(problem.values.get("message", "")))]
+    title = to_upper(explain(problem, text))
+    # The pods of a workload have the same problem, although each is its subject.
+    root = ending.root_cause if ending else None
+    if ending is None or root is None or root.reason != problem.root_cause.reason:
+        return title
+    if root.subject.kind != "Pod" or root == problem.root_cause:
+        details += list_evidence(ending)
+    return Caption(title, join_sentences(details), is_failure=True)
 
 
 def _concerns_pod(trace: Trace, milestone: Milestone, pod: str, node: str) -> bool:

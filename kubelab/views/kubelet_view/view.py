@@ -16,6 +16,7 @@ from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
 from kubelab.api.references import NameOrObject
 from kubelab.explain.bystanders import WORKLOAD_KINDS
+from kubelab.explain.captions import Caption
 from kubelab.explain.chapter import CHAPTER, STATE, STEP, Chapter
 from kubelab.explain.cut import Cut
 from kubelab.explain.holds import list_holds
@@ -588,7 +589,7 @@ def list_chapters(
     return list(known[pod][2])
 
 
-def describe_outcome(cluster: ClusterLike, options: Mapping[str, object]) -> str:
+def describe_outcome(cluster: ClusterLike, options: Mapping[str, object]) -> str | Caption:
     """Say how the pod that is shown stands now."""
     event = len(cluster.trace)
     pod = options["pod"] or options.get("followed_pod")

@@ -27,9 +27,9 @@ def test_a_failed_liveness_probe_restarts_the_container(notebook: Notebook) -> N
         notebook.press(view, "Step")
         words = notebook.drawn(view)
         seen |= dict.fromkeys(row for row in ("1 of 3", "2 of 3", "3 of 3") if row in words)
-        if "1 restart" in words:
+        if "1 container restart" in words:
             break
-    assert "1 restart" in words
+    assert "1 container restart" in words
     assert list(seen) == ["1 of 3", "2 of 3", "3 of 3"]
     assert address in words
     assert notebook.python('c.get("Pod", "app")["status"]["podIP"]') == address
@@ -41,7 +41,7 @@ def test_a_failed_readiness_probe_kills_nothing(notebook: Notebook) -> None:
     for _ in range(3):
         notebook.press(view, "Run 10 s")
     words = notebook.drawn(view)
-    assert "no restarts" in words
+    assert "runs the pod" in words
     assert (
         notebook.python(
             '[x["conditions"]["ready"] for s in c.list("EndpointSlice", "default", '

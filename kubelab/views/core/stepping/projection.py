@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from kubelab.explain.actions import has_changes
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.chapter import CHAPTER, ENDING, STATE, STEP, WAIT, Chapter
-from kubelab.explain.endings.wording import SENTENCE_END
+from kubelab.explain.endings.wording import describe_cause
 from kubelab.explain.story import Story, get_story
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.stepping import cursors, search
@@ -44,7 +44,7 @@ def _answer(view: View, story: Story, chapter: Chapter, pod: str) -> Chapter:
         return chapter
     is_repeated = chapter.title.startswith(title) or title.startswith(chapter.title)
     is_news = (chapter.is_failure or story.waves) and not is_repeated
-    cause = SENTENCE_END.split(chapter.why)[0] if chapter.is_failure else ""
+    cause = describe_cause(chapter.ending) if chapter.is_failure and chapter.ending else ""
     why = join_sentences(f"{chapter.title}." if is_news else "", cause)
     return chapter._replace(title=title, why=why)
 

@@ -77,7 +77,10 @@ def apply(session: Session, args: list[str]) -> None:
     check_flags(session)
     prune.validate_flags(session)
     applied: list[tuple[Target, Obj]] = []
-    for target in from_files(session):
+    targets = from_files(session)
+    for invalid in session.later:
+        session.note_refusal(invalid)
+    for target in targets:
         try:
             if flags.on("server-side"):
                 asked = build_query(session, server_side.MANAGER)
@@ -86,11 +89,13 @@ def apply(session: Session, args: list[str]) -> None:
             else:
                 obj, word = _apply_client_side(session, target)
         except ApiError as error:
+            session.note_refusal(error)
             session.record_failure(
                 error, "" if flags.on("server-side") else _write_error_context(error, target)
             )
             continue
         except CommandError as error:
+            session.note_refusal(error)
             session.record_failure(error)
             continue
         applied.append((target, obj))

@@ -16,7 +16,7 @@ SENTENCE_STARTS = (
 COMMON_WORDS = (
     "a", "all", "an", "at", "claim", "container", "controller", "couldn't", "every", "exceeded",
     "each", "failed", "it", "its", "key", "messages", "must", "no", "only", "pod", "pods", "pull",
-    "scheduler", "the", "they", "unable", "violates", "volume", "you",
+    "scheduler", "some", "the", "they", "unable", "violates", "volume", "you",
 )  # fmt: skip
 
 

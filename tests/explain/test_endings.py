@@ -95,7 +95,7 @@ ENDINGS = {
     ),
     "selector": (
         run("""patch service web -p '{"spec":{"selector":{"app":"wbe"}}}'"""),
-        "Stuck: Service web has no endpoints, because no pod matches app=wbe|can no longer reach",
+        "Stuck: Service web has no endpoints, because no pod matches app=wbe",
     ),
     "no API": (crash_without_api, "Settled: The kubelet has restarted the|no control plane"),
     "no DNS": (remove_coredns, "Settled: No name can be resolved|100% of the requests fail"),

@@ -242,6 +242,8 @@ def test_a_policy_is_told_with_the_client_that_it_spares(c):
     rule = {"from": [{"podSelector": {"matchLabels": {"run": "client"}}}]}
     spec = {"podSelector": {}, "ingress": [rule]}
     policy = resource("networking.k8s.io/v1", "NetworkPolicy", "few", spec=spec)
+    assert tell(c.fork(), apply(policy)).startswith("Some pods can no longer reach Service web")
+    c.curl("client", "http://web/")
     assert "Pod client can still reach Service web" in tell(c, apply(policy))
 
 

@@ -82,6 +82,11 @@ class Prober:
         after = self._send(forks.fork_frozen(story.cluster), story.now, routes[:MAX_ROUTES])
         before = self._test_past(after)
         connections = [self._compare(one, before.get(one, []), after[one]) for one in after]
+        reached = {(one.subject, one.port) for one in connections if one.after is Reach.ALL}
+        connections = [
+            one._replace(is_selective=bool(one.problem) and (one.subject, one.port) in reached)
+            for one in connections
+        ]
         connections.sort(key=lambda one: not one.has_called)
         untested = "untested HTTP" if ports else ""
         if len(clients) > MAX_CLIENTS or len(after) < len(routes):

@@ -119,6 +119,7 @@ class Connection(NamedTuple):
         node: The node of the tested pod, if the client's pods on other nodes may fare better.
         facts: What to say instead of who cannot reach what.
         has_called: Whether the client has used the Service itself. Otherwise it is never named.
+        is_selective: Whether it fails while that of another client to the same Service succeeds.
     """
 
     client: Subject
@@ -132,6 +133,7 @@ class Connection(NamedTuple):
     node: str = ""
     facts: tuple[Fact, ...] = ()
     has_called: bool = False
+    is_selective: bool = False
 
 
 class Traffic(NamedTuple):

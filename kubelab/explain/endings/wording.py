@@ -326,7 +326,8 @@ def _describe_connections(first: Connection, others: list[Connection]) -> str:
     who = join_names([name_subject(one) + places.get(one, "") for one in clients], MAX_LISTED)
     if not first.has_called:
         node = first.client.key if first.client.kind == "Node" else first.node
-        who = f"a test client on {node}" if node else "a test client"
+        who = "some pods" if first.is_selective else "a test client"
+        who += f" on {node}" if node else ""
     if first.after is Reach.ALL:
         return f"{who} can {'now' if first.is_news else 'still'} {goal}"
     if first.after is Reach.SOME:

@@ -81,7 +81,7 @@ def test_an_outage_from_an_earlier_typed_write_is_in_the_details(c):
 @each_first_write
 def test_typed_writes_are_replayed_together_and_undone_one_by_one(c, line, subject, phrase):
     page = enter(Page(c.show()), line, SCALE)
-    assert subject in page.head["sentence"]["what"] and page.head["sentence"]["who"] == "You"
+    assert page.head["sentence"]["what"] == "You scale Deployment web to 3."
     assert "web now has 3 pods" in read_ending(page)
     page.ask("replay")
     assert subject in page.head["sentence"]["what"]

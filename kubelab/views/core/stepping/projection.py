@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from itertools import islice
 from typing import TYPE_CHECKING
 
-from kubelab.explain.actions import has_changes
+from kubelab.explain.actions import get_action_log, has_changes
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.chapter import CHAPTER, ENDING, STATE, STEP, WAIT, Chapter
 from kubelab.explain.endings.wording import describe_cause
@@ -80,7 +80,9 @@ def _has_finished(view: View, event: int) -> bool:
     cluster = view.cluster
     if event < len(cluster.trace) or not search.can_run_ahead(cluster):
         return False
-    return has_changes(cluster, get_story(cluster, event).start - 1) and search.has_ended(cluster)
+    # A refusal or a request keeps its last step, whose messages are what there is to see.
+    actions = get_action_log(cluster).actions
+    return bool(actions) and has_changes(cluster, actions[-1] - 1) and search.has_ended(cluster)
 
 
 def project_story(view: View) -> Cursor:

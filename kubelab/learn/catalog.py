@@ -24,7 +24,7 @@ CORE_PATH = ("0", "00", "01", "02", "04", "07", "10", "13", "15", "16", "24", "3
 
 # The answer when no option describes what happened, for example in a modified cluster.
 ELSE = "else"
-# The suffix for the ID of a reworded review question (see `variants.py`).
+# The suffix for the ID of a reworded review question (see `exercises/variants.py`).
 REVIEW_SUFFIX = " again"
 
 

@@ -1,7 +1,7 @@
 """Render questions as plain text, and as HTML that also displays in untrusted notebooks.
 
-Both forms have the same content, and the widget in `page.py` adds buttons. Verdicts and reports are
-rendered by `learn/packs/rendering.py`.
+Both forms have the same content, and the widget in `predictions/page.py` adds buttons. Verdicts and
+reports are rendered by `learn/packs/rendering.py`.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 For a key, the details are its revisions, its value and the equivalent etcdctl command. For a rule,
 they are its exact text, the EndpointSlice of the endpoint that it chose, and the event in which
-kube-proxy wrote it. The rows have the same format as in `core/facts.py`.
+kube-proxy wrote it. The rows have the same format as in `core/inspection/facts.py`.
 
 Upstream: `etcdctl get KEY`, and `iptables-save`, `ipvsadm -Ln` or `nft list ruleset` on a node.
 """

@@ -1,7 +1,7 @@
 """The aliases in the frozen compatibility table keep working.
 
 `b8b38ae.txt` lists the names of that release that are reached through an alias. For the names that
-releases offered to users, see `tests/public_api/test_declared.py`.
+releases offered to users, see `tests/project/public_api/test_declared.py`.
 """
 
 import importlib

@@ -1,7 +1,7 @@
 """The sweeps that views offer: a plugin's weight, etcd's size, the request count and etcd's
 latency.
 
-Each sweep computes its outcomes on forks and passes them to `core/sweep.py` for drawing. Its
+Each sweep computes its outcomes on forks and passes them to `core/drawing/sweep.py`. Its
 `descend` function creates the what-if view for one outcome.
 """
 

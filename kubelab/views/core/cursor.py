@@ -95,7 +95,7 @@ class Stops:
     """The IDs of the events at which a view stops, for one level of detail.
 
     `make` returns the predicate that selects those events. The predicate sees every event in order,
-    so it can keep state (see `stop_filter.py`). After a rewind, an earlier copy of it continues.
+    so it can keep state (see `stepping/stop_filter.py`). After a rewind, an earlier copy continues.
     """
 
     def __init__(self, make: Callable[[], Callable[[Event], bool]]) -> None:
@@ -108,7 +108,7 @@ class Stops:
         self.begins = 0
         # The user's positions when the cluster was advanced. The Back button also stops at these.
         self.marks: list[int] = []
-        # The effects of each stop, cached here by `landing.py`.
+        # The effects of each stop, cached here by `stepping/landing.py`.
         self.landings: dict[int, Any] = {}
         self.stages: dict[int, Stages] = {}
         self.seen = 0

@@ -167,7 +167,8 @@ def test_process_that_ignores_the_alarm_is_killed(tmp_path):
 
 def test_checks_use_the_rosters_seed_rather_than_the_notebooks(tmp_path):
     spy = (
-        "from kubelab.learn import catalog, check, set_seed\n"
+        "from kubelab.learn import check, set_seed\n"
+        "from kubelab.learn.exercises import lookup\n"
         "seeds = []\n"
         "vars(lookup.find_by_id('07.3'))['judge'] = lambda _, seed: seeds.append(seed)\n"
         "set_seed(5); check('07.3', 1, seed=6)\n"

@@ -16,7 +16,7 @@ HERE = Path(__file__).parent
 # This prints each module that would start a download. The snapshot's Python skips assertions.
 PROGRAM = """
 import functools, importlib
-from kubelab.learn import lesson_page
+from kubelab.learn.playground import lesson_page
 from website import later
 
 def find_spec(name, path=None, target=None, unpack=functools.cache(later.unpack)):

@@ -195,11 +195,11 @@ WRITERS = {
     "own.html": (
         "from pathlib import Path; lesson = Path('own.ipynb')\n"
         """lesson.write_text('{"cells": [{"cell_type": "markdown", "source": "# Own"}]}')""",
-        "from kubelab.learn import slides; slides.write_decks(lesson, Path())",
+        "from kubelab.learn.decks import slides; slides.write_decks(lesson, Path())",
     ),
     "class.ipynb": (
         NOTEBOOK,
-        "from kubelab.learn import teaching; teaching.write_assignment(lesson, Path(name))",
+        "from kubelab.learn.teacher import teaching\nteaching.write_assignment(lesson, Path(name))",
     ),
     "dump.json": (
         "from kubelab.tools.imported import files, writer\n"

@@ -82,4 +82,5 @@ def test_work_that_began_in_an_earlier_release_is_restored_into_an_empty_folder(
     assert {path.relative_to(empty).as_posix(): path.read_text() for path in files} == mine
     for name, entry in json.loads((RECORDED / "progress.json").read_text())["entries"].items():
         assert entry.items() <= read_entries(empty)[name].items()
-    user.python(f"{start}assert task.check() and learn.student.get_seed() == 5", cwd=empty)
+    start += "from kubelab.learn.workspace import student; "
+    user.python(f"{start}assert task.check() and student.get_seed() == 5", cwd=empty)

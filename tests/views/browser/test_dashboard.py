@@ -14,7 +14,8 @@ pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
 PROBLEM = "pod big is Pending, because no node fits: 3 Insufficient cpu"
 SOURCE = """
-from tests.views import test_dashboard, test_owners
+from tests.views.dashboard_view import test_dashboard
+from tests.views.owners_view import test_owners
 c = Cluster(nodes=3, seed=0)
 c.apply([*test_owners.web(), test_dashboard.pod("big", "30")])
 c.settle()

@@ -29,7 +29,7 @@ def misspell(path, *args, **options):
 pathlib.Path.read_text = misspell
 os.environ["BINDER_REPO_URL"] = "course"
 from kubelab import Cluster, learn
-from kubelab.learn import course_files
+from kubelab.learn.workspace import course_files
 course_files.write_record(pathlib.Path())
 pathlib.Path("notes.txt").write_text("my notes")"""
 VIEW = "c = Cluster()\nc.kubectl('run web --image=nginx')\nc.show()"

@@ -183,16 +183,31 @@ NARRATORS: dict[str, str | Callable[[Event], str]] = {
     "resolver": "network.dns.narration:describe_resolver_event",
     "internet": "network.dns.narration:describe_internet_event",
 }
+# The function that names an event's handler, for the roles whose sentences have several subjects.
+NAMERS = {
+    "etcd": "control_plane.etcd.narration:name_member",
+    "tools": "node.runtime.narration:name_program",
+}
+
+
+def _load_narrator(role: str) -> Callable[[Event], str] | None:
+    entry = NARRATORS.get(role)
+    return _import_function(entry) if isinstance(entry, str) else entry
 
 
 @cache
-def _load_narrator(role: str) -> Callable[[Event], str] | None:
-    entry = NARRATORS.get(role)
-    if not isinstance(entry, str):
-        return entry
+def _import_function(entry: str) -> Callable[[Event], str]:
     module, _, name = entry.partition(":")
     narrator: Callable[[Event], str] = getattr(import_module(f"kubelab.{module}"), name)
     return narrator
+
+
+def name_handler(event: Event) -> str:
+    """Name the component or the program that handled an event, to start a sentence."""
+    role = get_role(event.target)
+    if role in NAMERS:
+        return _import_function(NAMERS[role])(event)
+    return "CoreDNS" if role == "coredns" else format_subject(event.target)
 
 
 def describe_event(event: Event, handler: Component | None = None) -> str:

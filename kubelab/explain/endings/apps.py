@@ -152,7 +152,7 @@ def _iter_pod_evidence(story: Comparison, root: Problem, pod: Obj) -> Iterator[F
 
 def _has_new_template(old: App, new: App) -> bool:
     """Check for a template that has changed, or that had yet to reach the pods."""
-    is_changed = get(old.obj, "spec", "template") != get(new.obj, "spec", "template")
+    is_changed = bool(get(old.obj, "spec", "template") != get(new.obj, "spec", "template"))
     if get(new.obj, "metadata", "annotations", "deployment.kubernetes.io/revision") == "1":
         # The first template replaces no other, however late its pods come.
         return is_changed

@@ -11,13 +11,10 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.control_plane.controllers.narrator import format_controller_subject
-from kubelab.control_plane.etcd.narration import name_member
 from kubelab.explain.actions import is_user_action
+from kubelab.explain.narration import name_handler
 from kubelab.explain.sentences import mask_quotes
-from kubelab.node.runtime.narration import name_program
 from kubelab.sim.kernel import Event
-from kubelab.sim.links import get_role
-from kubelab.sim.templates import format_subject
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing.fonts import clip_text
@@ -136,11 +133,7 @@ def name_actor(event: Event) -> str:
         return str(stand_in)
     if event.detail.get("controller") in ACTORS:
         return format_controller_subject(event.detail["controller"])
-    if event.target.startswith("tools/"):
-        return name_program(event)
-    if get_role(event.target) == "etcd":
-        return name_member(event)
-    return "CoreDNS" if event.target.startswith("coredns/") else format_subject(event.target)
+    return name_handler(event)
 
 
 def describe_why(cluster: ClusterLike, cursor: Cursor) -> dict[str, object]:

@@ -194,9 +194,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     event = find_decision(cluster, pod, cursor.focus or cursor.event) if pod else None
     if event and not focus and not cursor.get_cut().includes(event.id):
         event = None
-    if event and is_told and event.id < find_story_span(cluster, cursor.event)[0]:
-        # An earlier story's decision would put the nodes of that time under today's headline.
-        pod, event = "", None
+    # An earlier story's decision would put the nodes of that time under today's headline.
+    is_earlier = bool(event and is_told and event.id < find_story_span(cluster, cursor.event)[0])
+    event = None if is_earlier else event
     obj = find_object(moment, "Pod", pod) if pod else None
     record = None
     if event is not None:
@@ -225,6 +225,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "nodes": len(scene.names),
         "names": scene.names,
         "needs": scene.requirements.summary,
+        **({"is_earlier": True} if is_earlier else {}),
         "decided": record is not None,
         "done": False,
         "step": ("", ""),

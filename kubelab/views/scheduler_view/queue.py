@@ -188,6 +188,8 @@ def explain_missing_decision(data: dict[str, Any]) -> str:
         )
     if data.get("obstacle"):
         return str(data["obstacle"])
+    if data.get("is_earlier"):
+        return "The scheduler decided about this pod earlier. These are the nodes as they are now."
     if data.get("binder"):
         return str(data["binder"])
     if data.get("predates"):

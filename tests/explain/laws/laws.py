@@ -143,6 +143,7 @@ class Run:
             return
         if action in SHOWS_OUTCOME:
             press(page, "finish")
+        if action in SHOWS_OUTCOME or "+" in action:
             press(page, "replay")
         shots, chapters, history = [], [], states.History(self.cluster, start)
         detour = self.chance.randrange(4)

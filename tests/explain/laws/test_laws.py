@@ -80,7 +80,7 @@ def test_the_scheduler_may_not_end_on_another_pod_or_omit_a_replica():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("actions", ["typed/create+typed/scale", "app/replicas+service/port"])
-def test_a_second_action_skips_no_step_of_the_first(actions):
+def test_replay_after_a_second_action_skips_no_step_of_the_first(actions):
     check(cases.Case("clean", 1, (actions,)))
 
 

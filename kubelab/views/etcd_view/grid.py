@@ -9,6 +9,7 @@ from kubelab.views.core.drawing.picture import STACK_BELOW
 from kubelab.views.core.drawing.scrolling import count_visible_rows
 from kubelab.views.etcd_view.folding import MAX_ROWS
 from kubelab.views.etcd_view.history import Cell, Column, History
+from kubelab.views.etcd_view.prefixes import REGISTRY
 
 HEADER_HEIGHT, ROW_HEIGHT, WATCH_HEIGHT, PAGER_WIDTH = 29, 21, 34, 26
 # The space between two pills, through which the arrows run.
@@ -17,7 +18,7 @@ MIN_COLUMN_WIDTH, MAX_COLUMN_WIDTH, MIN_NAME_WIDTH = 68, 156, 150
 # A Deployment with a Service has this many writers. Fewer columns are no wider than theirs.
 USUAL_COLUMNS = 6
 # A history with no more rows than this spreads them out, and leaves the rest to the panel.
-FEW_ROWS, MAX_PITCH = 4, 44
+FEW_ROWS, MAX_PITCH, MAX_PILL_HEIGHT = 4, 64, 34
 
 
 def split_heading(column: Column) -> tuple[str, str]:
@@ -66,9 +67,12 @@ class Grid:
         self.height = (6 if self.is_stacked else MAX_ROWS) * ROW_HEIGHT - WATCH_HEIGHT * has_watch
         self.pitch: float = ROW_HEIGHT
         if len(self.rows) <= FEW_ROWS:
-            self.height = FEW_ROWS * ROW_HEIGHT + (4 if self.is_stacked or has_watch else 36)
+            # The value of a plain key is short, so its panel needs no more room.
+            has_objects = any(row["name"].startswith(REGISTRY) for row in self.rows)
+            if has_objects or self.is_stacked:
+                self.height = FEW_ROWS * ROW_HEIGHT + (4 if self.is_stacked or has_watch else 36)
             self.pitch = min(self.height // max(len(self.rows), 1), MAX_PITCH)
-        self.pill_height = min(self.pitch - 3, (self.pitch + 16) // 2)
+        self.pill_height = min((self.pitch + 16) // 2, MAX_PILL_HEIGHT)
         self.rows_top = self.top + HEADER_HEIGHT
         self.bottom = self.rows_top + self.height + WATCH_HEIGHT * has_watch
         self.revealed = self._reveal(subject or history["reveal"])

@@ -206,7 +206,7 @@ def _iter_notes(data: Frame) -> Iterator[Note]:
         yield "newer", words, "ink", [constant(count)]
     if fix := data["fix"]:
         yield "fix", fix["text"], "ink", [constant(fix["text"])]
-    if (preempted := data["preempted"]) and not (data["eviction"] and data["is_confirmation"]):
+    if preempted := data["preempted"]:
         yield "preempted", preempted["text"], "ink", preempted["facts"]
     if count := data.get("deleted"):
         words = f"The bars include {plural(count, 'pod')} deleted since this decision."

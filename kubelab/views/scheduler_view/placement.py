@@ -105,13 +105,12 @@ def summarize_stall(data: Frame) -> Caption:
     """Say that a rollout is stuck, or would be after Apply, and why the old pods stay."""
     stall, start = data["stall"], f"The rollout of {data['app']}"
     title = f"{start} is stuck beside {plural(len(stall['old']), 'old pod')}"
+    blocked = "No node fits the next new pod."
     if data["what_if"]:
-        draft, old = describe_draft(data), "pods" if stall["old"][1:] else "pod"
-        title = f"{start} would get stuck beside the old {old}, {draft[0].lower()}{draft[1:]}"
-    why = (
-        "No node fits the next new pod, and no old pod can go, because "
-        f"{plural(stall['minimum'], 'pod')} must stay available."
-    )
+        title = f"{start} would get stuck beside the old {'pods' if stall['old'][1:] else 'pod'}"
+        blocked = f"{describe_draft(data)}, no node fits the next new pod."
+    minimum = plural(stall["minimum"], "pod")
+    why = f"{blocked} No old pod can go, because {minimum} must stay available."
     return Caption(title, why, is_failure=True)
 
 

@@ -85,7 +85,7 @@ def describe_story_preemption(cluster: ClusterLike, decision: Event) -> str:
     waves = get_story(cluster, decision.id).waves
     milestones = [one for wave in waves for one in wave.milestones]
     pod = ("Pod", decision.detail["pod"])
-    app = next((one.workload for one in milestones if one.subject == pod), "")
+    app = next((one.workload or one.name for one in milestones if one.subject == pod), "")
     preemption = find_preemption([one for one in milestones if one.event < decision.id])
     return preemption.describe() if preemption and app in preemption.apps else ""
 

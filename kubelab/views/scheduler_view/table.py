@@ -85,9 +85,9 @@ class Layout:
 
     def _measure_stretch(self, data: Frame, nodes: list[Frame]) -> float:
         """Return how far the requests would reach with the pod, in units of the largest node."""
-        stretch = 1.0
+        stretch, checked = 1.0, [row for row in nodes if row["verdict"] != "unchecked"]
         for name, largest in self.largest.items():
-            for usage in (get_usage(data, row, name) for row in nodes):
+            for usage in (get_usage(data, row, name) for row in checked):
                 if data["decided"] and usage["free"]:
                     requested = usage["capacity"] - usage["free"]["value"]
                     stretch = max(stretch, (requested + data["requests"][name]) / largest)

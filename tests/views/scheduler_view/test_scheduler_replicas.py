@@ -82,7 +82,7 @@ def test_after_a_rollout_the_old_pods_take_no_room():
 
 def test_a_preview_and_its_ending_both_say_that_the_rollout_is_stuck():
     view = start().use("cpu", "3800")
-    assert "The rollout of web would get stuck beside the old pods, with 3.8 CPU each" in view.told
+    assert "The rollout of web would get stuck beside the old pods. With 3.8 CPU each" in view.told
     assert list_nodes(view) == [""] and drawn_text(view, "bar/node-1/cpu") == "old"
     assert list(find_problems(view.cluster, view.picture(), view.cursor.event)) == []
     view.use("apply").end()

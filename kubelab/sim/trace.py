@@ -2,7 +2,7 @@
 
 Recent events are kept as objects. Older ones are pickled in columns and compressed, one chunk at a
 time, which works well because their details are repetitive. Reading an old event unpacks its chunk
-into a small cache. Causes are stored uncompressed, so following a causal chain unpacks nothing.
+into a cache. Causes are stored uncompressed, so following a causal chain unpacks nothing.
 
 A long-running cluster discards its oldest events (see `History.discard_before`). The others keep
 their IDs, and reading a discarded event returns a placeholder, at which its causal chain ends.
@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterable, Iterator
 from datetime import datetime
 from functools import partial, singledispatch
 from typing import NamedTuple, overload
+from weakref import ref
 
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.packing import pack_value, unpack_value
@@ -23,9 +24,11 @@ from kubelab.sim.tables import Convertible, Printer, Table, Tabular, format_prin
 from kubelab.sim.times import to_datetime
 from kubelab.sim.tree import EMPTY, Obj
 
-# The number of recent chunks that stay unpacked, and the size of the cache of older ones.
+# The number of recent chunks that stay unpacked.
 UNPACKED_CHUNKS = 16
-MAX_CACHED_CHUNKS = 128
+# The cache of older ones has room for all the events that views scan (see `scans.py`). With less,
+# each scan would evict the chunks that the next one needs first.
+MAX_CACHED_CHUNKS = 400
 # Causal chains can be thousands of events long, so `Trace.get_root_cause_id` caches its result for
 # the
 # requested event and for every `STRIDE`th event on the chain.
@@ -148,9 +151,9 @@ class PackedChunk(NamedTuple):
     rest: bytes
 
 
-# Recently unpacked chunks, by their `id`, which stays in use while the entry holds the chunk. Forks
-# share their chunks, so one cache serves all of them and limits their memory together.
-_UNPACKED: dict[int, tuple[PackedChunk, list[Event]]] = {}
+# Recently unpacked chunks, by the `id` of their causes. Forks share their chunks, so one cache
+# serves all of them. The weak reference removes an entry when no trace has its chunk.
+_UNPACKED: dict[int, tuple[list[Event], ref[array[int]]]] = {}
 
 
 class Trace(Convertible, AppendOnlyLog[Event]):
@@ -204,7 +207,6 @@ class Trace(Convertible, AppendOnlyLog[Event]):
         self.start_ns, self.begins = self[0].ns, count
         del self.chunks[: unneeded // self.CHUNK - self.freed]
         self.freed = unneeded // self.CHUNK
-        _UNPACKED.clear()
 
     def build_placeholder(self, number: int) -> Event:
         """Return a stand-in for a discarded event. It has the time of the very first event."""
@@ -266,14 +268,8 @@ class Trace(Convertible, AppendOnlyLog[Event]):
         chunk = self.chunks[number - self.freed]
         if type(chunk) is list:
             return chunk
-        entry = _UNPACKED.get(id(chunk))
-        if entry is None:
-            if len(_UNPACKED) >= MAX_CACHED_CHUNKS:
-                # Another thread may be reading another cluster, so work on a copy of the keys.
-                for key in list(_UNPACKED)[: 1 - MAX_CACHED_CHUNKS]:
-                    _UNPACKED.pop(key, None)
-            entry = _UNPACKED[id(chunk)] = chunk, _unpack_chunk(chunk, number * self.CHUNK + 1)
-        return entry[1]
+        entry = _UNPACKED.get(id(chunk.causes))
+        return entry[0] if entry else _unpack_into_cache(chunk, number * self.CHUNK + 1)
 
     def cause(self, number: int) -> int:
         """Return the ID of an event's cause, or 0 if it came from outside or is unknown."""
@@ -321,6 +317,16 @@ def pack_chunk(events: list[Event]) -> PackedChunk:
     rest = pack_value((columns, list(map(dict, details))))
     typecode = "I" if events[-1].id < 1 << 32 else "Q"
     return PackedChunk(array(typecode, [cause or 0 for cause in causes]), rest)
+
+
+def _unpack_into_cache(chunk: PackedChunk, first: int) -> list[Event]:
+    cache, key = _UNPACKED, id(chunk.causes)
+    # Another thread or the garbage collector may remove entries too, so work on a copy of the keys.
+    for old in list(cache)[: 1 - MAX_CACHED_CHUNKS]:
+        cache.pop(old, None)
+    events = _unpack_chunk(chunk, first)
+    cache[key] = events, ref(chunk.causes, lambda _: cache.pop(key, None))
+    return events
 
 
 def _unpack_chunk(chunk: PackedChunk, first: int) -> list[Event]:

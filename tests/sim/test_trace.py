@@ -9,6 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from kubelab import Cluster
+from kubelab.sim.scans import MAX_SCANNED_EVENTS
 from kubelab.sim.trace import (
     _UNPACKED,
     MAX_CACHED_CHUNKS,
@@ -65,23 +66,32 @@ def test_packing_converts_subclasses_to_plain_types() -> None:
     assert repr(trace[0].detail) == "{'colour': 'red', 'counts': [3]}"
 
 
-def test_forks_unpack_a_shared_chunk_only_once() -> None:
+def test_the_cache_has_room_for_a_whole_scan() -> None:
+    assert MAX_CACHED_CHUNKS * Trace.CHUNK > MAX_SCANNED_EVENTS
+
+
+def test_forks_share_an_unpacked_chunk_which_is_freed_with_them() -> None:
     trace = Trace()
     for number in range(1, OLD + 1):
         trace.append(event(number))
     assert type(trace.chunks[0]) is PackedChunk
     assert trace.fork()[0] is trace[0]
+    key = id(trace.chunks[0].causes)
+    assert key in _UNPACKED
+    del trace
+    assert key not in _UNPACKED
 
 
-def test_trace_indexes_slices_and_iterates_like_a_list() -> None:
+def test_trace_indexes_slices_and_iterates_like_a_list(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("kubelab.sim.trace.MAX_CACHED_CHUNKS", 8)
     trace = Trace()
-    size = Trace.CHUNK * (UNPACKED_CHUNKS + MAX_CACHED_CHUNKS + 3) + 5
+    size = Trace.CHUNK * (UNPACKED_CHUNKS + 8 + 3) + 5
     for number in range(1, size + 1):
         trace.append(event(number, {"list": [number, True, 1.0]}))
     assert [item.id for item in trace] == list(range(1, size + 1))
     assert trace[-1].id == size and trace[4].detail["list"] == [5, True, 1.0]
     assert type(trace[4].detail["list"]) is Arr
-    assert len(_UNPACKED) <= MAX_CACHED_CHUNKS
+    assert len(_UNPACKED) <= 8
     for end in (0, 3, Trace.CHUNK, OLD + 3, size - 2, size):
         part = trace.copy_prefix(end)
         assert len(part) == end and part == trace[:end]

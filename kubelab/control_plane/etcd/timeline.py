@@ -375,5 +375,6 @@ class Timeline(PublicApi):
         if 1 <= revision < begins:
             why = "older changes are not kept" if self.history.begins else "as it was read"
             raise ValueError(f"the past of this cluster begins at revision {begins}, {why}")
-        if not 1 <= revision <= self.revision:
-            raise ValueError(f"there is no revision {revision}; the last one is {self.revision}")
+        last = self._get_latest_member().store.revision
+        if not 1 <= revision <= last:
+            raise ValueError(f"there is no revision {revision}; the last one is {last}")

@@ -7,6 +7,7 @@ and each step plays one, so the test controls exactly what the view sees.
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from types import SimpleNamespace
 from typing import Any, NamedTuple
 
@@ -127,7 +128,7 @@ class StandIn:
 
     has_terminal = False
     journal = None
-    history = SimpleNamespace(hidden_until=-1, created_at=0)
+    history = SimpleNamespace(hidden_until=-1, created_at=0, enforce=nullcontext)
 
     def __init__(self) -> None:
         self.trace = Trace()

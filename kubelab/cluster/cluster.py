@@ -44,7 +44,7 @@ from kubelab.cluster.listing import WatchEvents, build_list
 from kubelab.cluster.options import ClusterOptions
 from kubelab.cluster.preregistered import are_hollow
 from kubelab.cluster.scheduling import SchedulerClient
-from kubelab.cluster.startup import MAX_BOOT_NS, Startup, track_user_calls
+from kubelab.cluster.startup import MAX_BOOT_NS, Startup, track_etcd_call, track_user_calls
 from kubelab.control_plane.apiserver import routes
 from kubelab.control_plane.apiserver.handlers import decoding
 from kubelab.control_plane.apiserver.schemas import strict
@@ -347,6 +347,7 @@ class Cluster(InspectionMixin):
         self.history = history
         self.lock = threading.RLock()
         self.etcd: Etcd = Etcd(history)
+        self.etcd.track_call = partial(track_etcd_call, self)
         self.faults: Faults = Faults(self)
         self.startup = Startup(rest=(len(history.world.trace), history.world.now))
         self._acts: int | None = None

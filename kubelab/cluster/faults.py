@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Any, cast
 
 from kubelab.api.client.sharedinformers import OnDemand
 from kubelab.api.references import NameOrObject, to_text
-from kubelab.cluster.startup import track_user_calls
 from kubelab.control_plane.etcd.member import Member
 from kubelab.control_plane.etcd.status import is_announced
 from kubelab.node.kubelet.hollow.imported_nodes import ImportedNodes
@@ -320,7 +319,6 @@ class Faults(LinkFaults):
         if not node_components:
             nodes = ", ".join(self._cluster.machines)
             raise ValueError(f"there is no node {name!r}; there are: {nodes}")
-        self._cluster.startup.wait_for_nodes(self._cluster)
         processes = self._cluster.world.components[f"runtime/{name}"]
         return node_components + tuple(getattr(processes, "processes", lambda: ())())
 
@@ -365,7 +363,6 @@ class Faults(LinkFaults):
             raise ValueError(f"{node} is powered off; call start_node({node!r}) first")
         self._inject_fault("begin", names)
 
-    @track_user_calls
     def stop_node(self, name: str) -> None:
         """Cut the power to a node, which stops everything on it immediately.
 
@@ -401,7 +398,6 @@ class Faults(LinkFaults):
         played = isinstance(fleet, ImportedNodes) and name in fleet.played
         return (f"kubelet/{name}",) if played else self._get_node_components(name)
 
-    @track_user_calls
     def partition(self, *groups: Iterable[str]) -> None:
         """Split the network into groups that cannot reach each other, until `heal` is called.
 
@@ -520,7 +516,6 @@ class Faults(LinkFaults):
             raise ValueError(f"{node} has no certificate {certificate!r}; there are: {known}")
         self._inject_fault("expire", node, name)
 
-    @track_user_calls
     def fill_disk(self, node: str) -> None:
         """Fill a node's disk, which causes disk pressure.
 
@@ -551,7 +546,6 @@ class Faults(LinkFaults):
         self._get_node_components(node)
         self._inject_fault("fill", f"runtime/{node}", False)
 
-    @track_user_calls
     def take_pids(self, node: str) -> None:
         """Exhaust a node's process IDs, as a fork bomb would.
 
@@ -582,7 +576,6 @@ class Faults(LinkFaults):
         self._get_node_components(node)
         self._inject_fault("take_pids", f"runtime/{node}", False)
 
-    @track_user_calls
     def shutdown_node(self, node: str, grace_seconds: int = 30, critical_seconds: int = 10) -> None:
         """Shut a node down gracefully.
 

@@ -8,7 +8,7 @@ the same methods from inside kubelab, and keep their exact timing.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
 from functools import wraps
 from typing import TYPE_CHECKING, TypeVar, cast
@@ -43,7 +43,7 @@ class _Call:
 
     has_read: bool = False
     has_written: bool = False
-    is_about_nodes: bool = False
+    has_waited: bool = False
 
 
 @dataclass
@@ -71,7 +71,7 @@ class Startup:
         """Treat the requests of a block as the user's own."""
         self.check_clock(cluster.world)
         is_over = self.rest is None and cluster.world.now >= self.deadline_ns
-        if is_over or self.call is not None or notices.is_called_back("kubelab.learn."):
+        if is_over or self.call is not None or notices.is_called_by_lesson():
             yield
             return
         call = self.call = _Call()
@@ -88,10 +88,10 @@ class Startup:
         if self.rest is None or call.has_written or not call.has_read:
             return False
         # The rest of the boot does not change the answer to a question about nodes.
-        misses_boot = world.now < self.deadline_ns and not call.is_about_nodes
+        misses_boot = world.now < self.deadline_ns and not call.has_waited
         if not (self.has_changes or misses_boot):
             return False
-        return next_work_time(world) is not None and not notices.is_called_back("kubelab.")
+        return next_work_time(world) is not None and not notices.is_called_back()
 
     def check_clock(self, world: World) -> None:
         """Find out whether the clock has run since the last request."""
@@ -123,20 +123,27 @@ class Startup:
         """During one of the user's calls, advance the first boot until its nodes are Ready."""
         if self.call is None:
             return
-        self.call.is_about_nodes = True
         history, world = cluster.history, cluster.world
         if world.now >= self.deadline_ns or any(one.target == "faults" for one in history.inputs):
             return
         with cluster.lock, history.batch_run():
             self.check_clock(world)
-            waiting = [name for name in self.nodes if _is_booting(cluster, name)]
+            self.call.has_waited = True
+            waiting = list(self.nodes)
+            _drop_booted(cluster, waiting)
             while waiting and world.is_due(self.deadline_ns):
                 event = history.step()
                 if event is not None and event.target.startswith("etcd-"):
-                    waiting = [name for name in waiting if _is_booting(cluster, name)]
+                    _drop_booted(cluster, waiting)
             if waiting:
                 world.now = self.deadline_ns
             self.note_rest(world)
+
+
+def _drop_booted(cluster: Cluster, names: list[str]) -> None:
+    """Remove nodes from the end of a list, up to one that is still booting."""
+    while names and not _is_booting(cluster, names[-1]):
+        names.pop()
 
 
 def _is_booting(cluster: Cluster, name: str) -> bool:
@@ -152,16 +159,29 @@ def _is_booting(cluster: Cluster, name: str) -> bool:
     return NOT_READY_TAINT in taints or not is_true(node.get("status"), "Ready")
 
 
+@contextmanager
+def track_etcd_call(cluster: Cluster, is_own_read: bool) -> Iterator[None]:
+    """Count a call to etcd as a request, although it does not pass through the API server."""
+    startup = cluster.startup
+    with startup.track_call(cluster) if is_own_read else nullcontext():
+        startup.check_clock(cluster.world)
+        if is_own_read and startup.call is not None:
+            startup.call.has_read = True
+        try:
+            yield
+        finally:
+            startup.note_rest(cluster.world)
+
+
 def track_user_calls(method: _Method) -> _Method:
-    """Make a method of a cluster, or of one of its clients, count as the user's own call."""
+    """Make a method of a cluster count as the user's own call."""
     call = cast("Callable[..., object]", method)
 
     @wraps(call)
-    def tracked(self: object, *args: object, **kwargs: object) -> object:
+    def tracked(self: Cluster, *args: object, **kwargs: object) -> object:
         if not notices.is_called_by_user():
             return call(self, *args, **kwargs)
-        cluster = cast("Cluster", getattr(self, "_cluster", self))
-        with cluster.startup.track_call(cluster):
+        with self.startup.track_call(self):
             return call(self, *args, **kwargs)
 
     return cast(_Method, tracked)

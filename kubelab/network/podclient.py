@@ -154,8 +154,8 @@ class DnsClient(PublicApi):
             raise ValueError(f"type must be one of {', '.join(TYPES)}, got {type!r}")
         if pod is None:
             key = choose_client(self._cluster.moment(), namespace)
-            pod = f"pod/{key}"
-            if key.partition("/")[2] != CLIENT and notices.is_called_by_user():
+            pod = CLIENT if key == f"{namespace or 'default'}/{CLIENT}" else f"pod/{key}"
+            if pod != CLIENT and notices.is_called_by_user():
                 text = f"Note: the lookup runs in the pod {key}. To choose another, pass pod=."
                 notices.show_notice("resolve", text)
         try:

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import contextlib
 import sys
+from collections.abc import Iterator
+from itertools import takewhile
 from types import FrameType
 
 from kubelab.sim import reruns, usage
@@ -40,16 +42,28 @@ def is_called_by_cell() -> bool:
     return has_cell
 
 
-def is_called_back(package: str) -> bool:
-    """Check whether the user's code that has called kubelab was itself called by a package."""
+def _iter_outer_modules() -> Iterator[str]:
+    """Yield the module of each frame, from the code that has called kubelab outward."""
     frame: FrameType | None = sys._getframe(1)
     while frame is not None and (_is_library(frame) or frame.f_globals is vars(contextlib)):
         frame = frame.f_back
     while frame is not None:
-        if str(frame.f_globals.get("__name__")).startswith(package):
-            return True
+        yield str(frame.f_globals.get("__name__"))
         frame = frame.f_back
-    return False
+
+
+def is_called_back() -> bool:
+    """Check whether the user's code that has called kubelab was itself called by kubelab."""
+    return any(name.startswith("kubelab.") for name in _iter_outer_modules())
+
+
+def is_called_by_lesson() -> bool:
+    """Check whether a lesson's own code, such as a setup or a check, has called kubelab.
+
+    A notebook's code is never the lesson's, even if a check or the grader runs it.
+    """
+    modules = takewhile(lambda name: name != "__main__", _iter_outer_modules())
+    return any(name.startswith("kubelab.learn.") for name in modules)
 
 
 def show_notice(topic: str, text: str) -> None:

@@ -36,12 +36,10 @@ ABOUT_NODES = {
     "apply": lambda c: c.apply(NODE),
     "request": lambda c: c.request("GET", "/api/v1/nodes"),
     "like": lambda c: c.add_nodes(like="node-1"),
-    "fault": lambda c: c.faults.stop_node("node-2"),
-    "partition": lambda c: c.faults.partition(["node-2"]),
     "magic": lambda c: magics.run_kubectl({"c": c}, "get nodes"),
     "pipe": lambda c: magics.run_kubectl({"c": c}, "get nodes | wc -l"),
     "manifest": lambda c: magics.manifest({"c": c}, "", NODE),
-    "terminal": lambda c: c.terminal("true", pause=0.001) + c.kubectl("get nodes"),
+    "terminal": lambda c: c.terminal("kubectl get nodes", pause=0.001),
 }
 
 
@@ -74,6 +72,8 @@ def test_waiting_handles_the_same_events_as_stepping_through_the_boot():
         lambda c: c.list("Pod"),
         lambda c: c.request("GET", "/api/v1/nodes?watch=true"),
         lambda c: (c.faults.stop("scheduler"), c.list("Node")),
+        lambda c: (c.faults.stop_node("node-1"), c.list("Node")),
+        lambda c: (c.faults.partition(["node-1"]), c.list("Node")),
         lambda c: checks.RestrictedCluster(c).list("Node"),
         lambda c: checks.call_solution(lambda: c.list("Node")),
     ],
@@ -82,6 +82,25 @@ def test_other_requests_do_not_wait(call):
     c = Cluster(nodes=1)
     call(c)
     assert get_seconds(c) < 0.02
+
+
+@pytest.mark.parametrize("call", ["c.list('Node')", "magics.run_kubectl({'c': c}, 'get nodes')"])
+def test_a_notebook_waits_also_if_the_grader_or_a_check_runs_it(call):
+    c = Cluster(nodes=2)
+    checks.call_solution(
+        eval(f"lambda: {call}", {"__name__": "__main__", "c": c, "magics": magics})
+    )
+    assert count_ready(c) == 2
+
+
+def test_a_node_that_is_off_from_the_start_never_gets_ready_or_a_pod(capsys):
+    c = Cluster(nodes=2)
+    c.faults.stop_node("node-2")
+    assert c.list("Node") == [] and NOTICE in capsys.readouterr().err
+    c.kubectl(CREATE)
+    c.settle()
+    assert count_ready(c) == 1
+    assert [pod["spec"]["nodeName"] for pod in c.list("Pod", "default")] == ["node-1"] * 2
 
 
 def test_nothing_waits_for_a_deleted_node():
@@ -103,6 +122,9 @@ READS = {
     "failure": lambda c: c.kubectl("top nodes"),
     "list": lambda c: c.list("Pod"),
     "get": lambda c: c.get("deployment/web"),
+    "etcd get": lambda c: c.etcd.get("/registry/pods/default/", prefix=True),
+    "etcd range": lambda c: c.etcd.range("/registry/pods/default/", prefix=True),
+    "after etcd": lambda c: (c.etcd.put("color", "blue"), c.list("Pod")),
     "magic": lambda c: magics.run_kubectl({"c": c}, "get pods"),
     "pipe": lambda c: magics.run_kubectl({"c": c}, "get pods | wc -l"),
 }

@@ -10,6 +10,7 @@ Upstream: go.etcd.io/etcd/client/v3, and etcdctl as it is run in kubeadm's etcd 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from contextlib import AbstractContextManager, nullcontext
 from typing import Any, cast
 
 from kubelab.api.moments import warn_about_revisions
@@ -34,7 +35,7 @@ from kubelab.control_plane.etcd.status import (
     list_statuses,
 )
 from kubelab.control_plane.etcd.timeline import Timeline
-from kubelab.sim import arguments
+from kubelab.sim import arguments, notices
 from kubelab.sim.history import History
 from kubelab.sim.kernel import SECOND, Component, Event, World
 from kubelab.sim.public import PublicApi
@@ -56,11 +57,13 @@ class Etcd(PublicApi):
         b'blue'
     """
 
-    _internal: tuple[str, ...] = ("history",)
+    _internal: tuple[str, ...] = ("history", "track_call")
 
     def __init__(self, history: History, member: str = "") -> None:
         self.history = history
         self._member = member
+        # A full cluster wraps each call in this. The argument tells if the user is reading keys.
+        self.track_call: Callable[[bool], AbstractContextManager[object]] = nullcontext
         if NAME not in history.world.components:
             history.world.add(EtcdClient())
 
@@ -89,9 +92,9 @@ class Etcd(PublicApi):
             self.history.step()
         return call_id
 
-    def _call(self, method: str, request: Any) -> object:
+    def _call(self, method: str, request: Any, *, is_own_read: bool = False) -> object:
         """Send a request and return the response, or raise EtcdError."""
-        with self.history.batch_run():
+        with self.track_call(is_own_read), self.history.batch_run():
             call_id = self._send_request(method, request)
             self._wait_until(lambda: call_id in self._client.answers)
             result = self._client.answers.pop(call_id)
@@ -138,10 +141,12 @@ class Etcd(PublicApi):
             >>> c.etcd.range("/registry/pods/default/", prefix=True).count
             3
         """
-        request = build_request(
-            records.RangeRequest, {"key": key, "range_end": range_end, "prefix": prefix, **fields}
-        )
-        return cast(records.RangeResponse, self._call("range", request))
+        fields = {"key": key, "range_end": range_end, "prefix": prefix, **fields}
+        return self._read(fields, is_own=notices.is_called_by_user())
+
+    def _read(self, fields: dict[str, Any], *, is_own: bool) -> records.RangeResponse:
+        request = build_request(records.RangeRequest, fields)
+        return cast(records.RangeResponse, self._call("range", request, is_own_read=is_own))
 
     @suggest_usage("KEY", "PREFIX, prefix=True")
     def get(
@@ -165,7 +170,8 @@ class Etcd(PublicApi):
             >>> c.etcd.get("color").kvs[0].value
             b'blue'
         """
-        return self.range(key, prefix=prefix, **fields)
+        fields = {"key": key, "range_end": None, "prefix": prefix, **fields}
+        return self._read(fields, is_own=notices.is_called_by_user())
 
     def put(
         self, key: bytes | str, value: bytes | str = b"", lease: int = 0, **fields: Any

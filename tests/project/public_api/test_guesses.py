@@ -151,6 +151,13 @@ def test_a_lookup_without_a_pod_uses_the_one_that_the_view_shows(c, capsys):
             c.dns.resolve("web", **guess)
 
 
+def test_a_lookup_names_a_client_that_has_yet_to_start():
+    c = Cluster(nodes=1)
+    c.kubectl("run client --image=busybox -- sleep 86400")
+    with pytest.raises(ValueError, match=r"^pod client has not been scheduled"):
+        c.dns.resolve("web")
+
+
 def test_get_reads_etcd_like_range(c):
     key = "/registry/pods/default/"
     assert c.etcd.get(f"{key}client").kvs == c.etcd.range(f"{key}client").kvs != ()

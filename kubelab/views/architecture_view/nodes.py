@@ -180,6 +180,8 @@ def _draw_switch(picture: Picture, node: Box, name: str, *, is_on: bool) -> None
         name=name,
         state=state,
         label=label,
+        # The node's status already says if it is powered off.
+        still="",
     )
 
 

@@ -172,9 +172,8 @@ def _describe_current(data: dict[str, Any]) -> str:
 def _describe_contents(contents: Contents) -> Words:
     counts = tuple((one["name"], str(one["count"]["value"])) for one in contents["prefixes"])
     sentence = f"etcd holds {plural(contents['total']['value'], 'key')}."
-    why = "Click a prefix to see its keys." if counts else ""
-    if any(name.startswith(REGISTRY) for name, _ in counts):
-        why = f"Each object is one key, whose prefix names its kind. {why}"
+    has_objects = any(name.startswith(REGISTRY) for name, _ in counts)
+    why = "Each object is one key, whose prefix names its kind." if has_objects else ""
     return Words(sentence, sentence, why, tables=(Table("Prefixes", ("prefix", "keys"), counts),))
 
 

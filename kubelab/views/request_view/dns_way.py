@@ -87,8 +87,8 @@ def add_service(
         rule = "Rejected on" if path["rejected"] else "Stale rule on" if is_stale else "DNAT on"
         words = f"{rule} {shorten_host_name(node, w - 32 - measure_text(rule, 12), 12)}"
         tone = "alarm" if has_failed else "proxy"
-        body = draw_card(0, 0, w - 8, 17, tone=tone, radius=6)
-        body += draw_label(4, 13, f"{words} ›", w - 12, size=12, fill=f"deep-{tone}")
+        card = draw_card(0, 0, w - 8, 17, tone=tone, radius=6)
+        body = card + draw_label(4, 13, f"{words} ›", w - 12, size=12, fill=f"deep-{tone}")
         label, facts = f"{words}: show each hop and rule", (path["dnat"],) if path["dnat"] else ()
         picture.put(
             "network/rule",
@@ -101,6 +101,7 @@ def add_service(
             name="hops",
             label=label,
             facts=facts,
+            still=card + draw_label(4, 13, words, w - 12, size=12, fill=f"deep-{tone}"),
         )
 
 

@@ -108,7 +108,7 @@ def _build_chapter(cluster: ClusterLike, updates: list[Update], end: int) -> Cha
 def _describe_many(updates: list[Update]) -> Caption:
     if any((one.after or one.before).get("override") for one in updates):
         title = f"CoreDNS updates what it knows about {plural(len(updates), 'Service')}"
-        return Caption(title, "Click a name to see what decides its answer.")
+        return Caption(title, "It does not use its usual records for at least one of the names.")
     verb, news = "updates", "changes to the Services or their endpoints"
     if not any(one.after for one in updates):
         verb, news = "removes", "that the Services are deleted"
@@ -116,7 +116,7 @@ def _describe_many(updates: list[Update]) -> Caption:
         verb, news = "adds", "the new Services"
     return Caption(
         f"CoreDNS {verb} the records of {plural(len(updates), 'Service')}",
-        f"Its watch reports {news}. Click a name to see its records.",
+        f"Its watch reports {news}.",
     )
 
 

@@ -108,7 +108,5 @@ def describe_sweep(data: dict[str, Any]) -> Words:
     summary = data["varied"] if rows else data["none"]
     alt = f"{summary}. " + " ".join(f"{row[0]}: {row[2]}." for row in rows[:8])
     tables = (Table(data["varied"], ("value", "outcome", "meaning"), rows),) if rows else ()
-    sentence = (
-        f"{summary}: each panel shows the outcome for one value. Click a panel to see its run."
-    )
+    sentence = f"{summary}: each panel shows the outcome for one value."
     return Words(alt=alt.strip(), sentence=sentence if rows else f"{summary}", tables=tables)

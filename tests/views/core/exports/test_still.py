@@ -105,3 +105,13 @@ def test_a_still_shows_the_values_of_controls_and_nothing_to_press(name: str) ->
             if one.type == "range" and picture.piece(one.at[0]):
                 assert (one.text or format_value(one.value)) in texts
     assert controls
+
+
+def test_a_still_of_the_map_has_no_power_switch_but_says_which_node_is_off() -> None:
+    cluster = Cluster(nodes=2)
+    cluster.settle()
+    cluster.faults.stop_node("node-2")
+    picture = views.architecture(cluster).state()["picture"]
+    switches = [piece for piece in picture.pieces if piece.kind == "switch"]
+    assert len(switches) == 2 and not any(piece.body in picture.svg() for piece in switches)
+    assert "off, API" in picture.svg()

@@ -33,8 +33,10 @@ def standing_still(root, *seen):
     before = root.evaluate(MEASURE)
     yield
     Bench(root).wait()
-    assert root.evaluate(MEASURE) == before
-    assert [one for one in (".kl-headline", ".kt-input", *seen) if not is_seen(root, one)] == []
+    after = root.evaluate(MEASURE)
+    assert after == before, f"the frame moved from {before} to {after}"
+    unseen = [one for one in (".kl-headline", ".kt-input", *seen) if not is_seen(root, one)]
+    assert not unseen, f"out of sight: {unseen}"
 
 
 def print_outputs(root, *seen):

@@ -10,6 +10,7 @@ const OUTDATING = [
   ...["mine", "run", "settle", "until", "undo", "redo", "leave"],
 ];
 // A verdict only covers the picture if its evidence would otherwise get less than three lines.
+// On a phone, it would cover nearly all of it.
 const MIN_EVIDENCE_PX = 44;
 
 export function createDock(root, parts) {
@@ -41,7 +42,7 @@ export function createDock(root, parts) {
     hadAnswer = hasAnswer();
     if (isNew && !evidence.hidden) {
       setRaised(false);
-      setRaised(evidence.clientHeight < MIN_EVIDENCE_PX);
+      setRaised(evidence.clientHeight < MIN_EVIDENCE_PX && !root.hasAttribute("data-stacked"));
     } else fit();
   }
   // Returns false if there was nothing to put away.

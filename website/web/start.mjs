@@ -101,6 +101,15 @@ export async function recording(more) {
   };
 }
 
+// Free a buffer by sending it nowhere. After `transfer(0)`, Chromium would keep a buffer that came
+// from another worker until its next full garbage collection.
+function release(buffer) {
+  const { port1, port2 } = new MessageChannel();
+  port2.close();
+  port1.postMessage(null, [buffer]);
+  port1.close();
+}
+
 // This empties `snapshot`, because Pyodide would keep it for as long as Python runs.
 export async function restored(snapshot, more) {
   let api;
@@ -114,6 +123,6 @@ export async function restored(snapshot, more) {
       memory.grow(Math.max(0, Math.ceil((snapshot.length - memory.buffer.byteLength) / PAGE)));
     }),
   });
-  snapshot.buffer.transfer?.(0);
+  release(snapshot.buffer);
   return python;
 }

@@ -103,10 +103,9 @@ def test_the_task_is_solved_handed_in_and_graded(lab: Lab, tour: Any, tmp_path) 
     assert "Task not solved yet" in buttons.inner_text()
     assert not buttons.get_by_role("button", name="Restore my work").count()
     bench = Bench(tour.locator(".jp-Cell:has-text('challenge(') .kl[data-view]").last)
-    bench.use("power-node-2", True).finish()
+    bench.press("Open the workbench").use("power-node-2", True).finish()
     bench.type("kubectl delete pods -l app=web").finish()
     # A report that is already in sight follows the check, without the pointer moving to it.
-    # Check unfolds the goals above it, and scrolls to them if the task has the focus.
     tour.evaluate("document.activeElement.blur()")
     buttons.evaluate("report => report.scrollIntoView({block: 'start'})")
     lab.idle(tour)

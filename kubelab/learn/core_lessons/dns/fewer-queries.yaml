@@ -29,7 +29,7 @@ checks:
   after: *new-pod
   kubectl: exec deployment/client -- sh -c 'host www.example.com && host api.shop'
 hints:
-- Enter each name after "looks up", and drag ndots. A name is tried as written first if it has at least ndots dots.
+- On the workbench's DNS tab, enter each name after "looks up", and drag ndots. A name is tried as written first if it has at least ndots dots.
 - Only one of the two names exists as it is written. Count the dots in each. Which of them should skip the search domains?
 solution: |
   kubectl patch deployment client -p '{"spec": {"template": {"spec": {"dnsConfig": {"options": [{"name": "ndots", "value": "2"}]}}}}}'

@@ -32,7 +32,7 @@ checks:
   etcdctl: member list
   lacks: (?s)(started.*){6}
 hints:
-- Look at Members on the etcd tab. How many are running, and how many would a quorum need after two more have stopped?
+- In the workbench, look at Members on the etcd tab. How many are running, and how many would a quorum need after two more have stopped?
 - A stopped member still counts toward the size of the quorum. etcd also refuses to change its size until all members have been healthy for 5 seconds, so if it refuses, press End and try again.
 solution: |
   start etcd-2

@@ -25,7 +25,7 @@ checks:
 - that: it is the same pod
   same: pod/shop {.metadata.uid}
 hints:
-- The kubelet works in a fixed order, so one problem can hide another. After each fix, press End and see what is red.
+- The kubelet works in a fixed order, so one problem can hide another. After each fix, press End in the workbench and see what is red.
 - Type `kubectl describe pod shop`, and read its volumes and events. Each key of a Secret becomes a file with that name.
 - Most fields of a pod cannot be changed, but a few can. Compare `kubectl get pod shop -o yaml` with the task, and see what `kubectl set --help` offers.
 solution: |

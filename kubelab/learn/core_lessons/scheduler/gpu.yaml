@@ -47,7 +47,7 @@ checks:
   - node/node-2 {.metadata.labels}
   - node/node-3 {.metadata.labels}
 hints:
-- On the Scheduler tab, read why node-3 was ruled out. `kubectl describe node node-3` shows what sets it apart.
+- On the workbench's Scheduler tab, read why node-3 was ruled out. `kubectl describe node node-3` shows what sets it apart.
 - Being allowed on a node is not the same as being kept off the others. Preview a rule with + Add a rule, and see which nodes still pass the filters.
 solution: |
   kubectl patch deployment trainer -p '{"spec": {"template": {"spec": {"nodeSelector": {"hardware": "gpu"}, "tolerations": [{"key": "dedicated", "value": "gpu", "effect": "NoSchedule"}]}}}}'

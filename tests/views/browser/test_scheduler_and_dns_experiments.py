@@ -77,7 +77,7 @@ def test_label_zones_and_spread_over_them(schedule):
         bench.use("selected-labels", labels=f"{ZONE}={zone}")
     bench.use("spread")
     bench.use("apply")
-    bench.use("replica")
+    bench.use("replica").finish()
     assert (get_node(bench), get_node(bench, "report-2")) == ("node-1", "node-3")
     assert "zone=a has 1 peer" in bench.drawn
 

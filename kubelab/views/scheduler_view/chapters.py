@@ -17,8 +17,10 @@ from kubelab.explain.outline import WAVE_GAP_NS
 from kubelab.explain.past import find_object
 from kubelab.explain.story import find_story_span, get_story
 from kubelab.sim.kernel import Event
+from kubelab.sim.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.drawing.workload_colors import get_workload_colors
 from kubelab.views.core.inspection import health
 from kubelab.views.core.inspection.topic import Topic
 from kubelab.views.core.kind import SWEEP
@@ -55,11 +57,15 @@ def _join_replicas(cluster: ClusterLike, event: Event, stages: Stages) -> Stages
     if pod is None or not replicas.get_owner(pod):
         return stages
     start, end = find_story_span(cluster, event.id)
-    prefix = stages.pod.rpartition("-")[0]
+
+    def find_owner(key: str) -> Subject | None:
+        return get_workload_colors(cluster).get_owner(Subject("Pod", key))
+
+    owner = find_owner(stages.pod)
 
     def get_replica(other: Event) -> str:
         key = get_event_pod(other)
-        if other.id < start or key.rpartition("-")[0] != prefix:
+        if other.id < start or not key or find_owner(key) != owner:
             return ""
         return key if other.id <= end or find_story_span(cluster, other.id)[0] == start else ""
 

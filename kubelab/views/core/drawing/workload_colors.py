@@ -85,7 +85,7 @@ class WorkloadColors:
         self.trace, self.seen, self.loaded = Trace(), 0, 0
         self.event: int | None = None
 
-    def _get_owner(self, subject: Subject) -> Subject | None:
+    def get_owner(self, subject: Subject) -> Subject | None:
         history = self.owners.get(subject, ())
         for one in reversed(history):
             if self.event is None or one.since <= self.event:
@@ -96,7 +96,7 @@ class WorkloadColors:
         """Return the workload that an object is part of. A static pod is a workload by itself."""
         subject = Subject(kind, key)
         for _ in range(MAX_DEPTH):
-            owner = self._get_owner(subject)
+            owner = self.get_owner(subject)
             if owner is None or owner.kind == "Node":
                 break
             subject = owner
@@ -104,7 +104,7 @@ class WorkloadColors:
 
     def get_label(self, pod: str) -> str:
         """Name a pod after its workload. A StatefulSet's pod keeps its ordinal."""
-        owner, name = self._get_owner(Subject("Pod", pod)), pod.rpartition("/")[2]
+        owner, name = self.get_owner(Subject("Pod", pod)), pod.rpartition("/")[2]
         if owner is None or owner.kind == "StatefulSet":
             return name
         if owner.kind == "Node":
@@ -113,7 +113,7 @@ class WorkloadColors:
 
     def get_suffix(self, pod: str) -> str:
         """Return the end of a pod's name that tells it from the other pods with its label."""
-        owner = self._get_owner(Subject("Pod", pod))
+        owner = self.get_owner(Subject("Pod", pod))
         if owner is None or owner.kind in ("StatefulSet", "Node"):
             return ""
         suffix = pod.rpartition("/")[2].rpartition("-")[2]

@@ -10,6 +10,8 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.views.core.drawing.workload_colors import get_workload_colors
+from kubelab.views.scheduler_view.chapters import get_stages
+from kubelab.views.scheduler_view.record import get_event_pod, is_decision
 
 # These look like the names that a controller gives to the pods of `shop`.
 LOOKALIKES = ("shop", "shop-mysql", "shop-httpd", "shop-0", "shop-5d9c7b4f6-x2x4z")
@@ -93,3 +95,19 @@ def test_a_released_pod_leaves_its_workload_until_the_change_is_undone():
     assert describe(c, "app=shop", before.id) == owned
     c.rewind(before)
     assert describe(c, "app=shop") == owned
+
+
+def test_the_scheduler_does_not_step_to_a_bare_pod_as_the_next_replica():
+    c = Cluster(nodes=1, dns=False)
+    c.settle()
+    c.apply(
+        "{apiVersion: apps/v1, kind: ReplicaSet, metadata: {name: shop}, spec: {replicas: 2, "
+        f"selector: {{matchLabels: {{app: shop}}}}, template: {TEMPLATE % 'shop'}}}}}"
+    )
+    c.kubectl("run shop-mysql --image=nginx")
+    c.settle()
+    decisions = {get_event_pod(event): event for event in c.trace if is_decision(event)}
+    bare = decisions.pop("default/shop-mysql")
+    series = get_stages(c, next(iter(decisions.values())), {}).series
+    assert list(map(series, decisions.values())) == list(decisions) and len(decisions) == 2
+    assert not series(bare)

@@ -10,7 +10,7 @@ from kubelab.explain.story import find_latest_start
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls import dispatch, long_wait
 from kubelab.views.core.controls.cell import format_cell
-from kubelab.views.core.controls.control import Control, Refused, Value, iter_controls
+from kubelab.views.core.controls.control import Control, Refused, Value
 from kubelab.views.core.controls.journal import Journal, get_journal
 from kubelab.views.core.widgets.editing import close_editor
 
@@ -54,8 +54,8 @@ def run_control(live: LiveView, control: Control, content: Content) -> None:
     if isinstance(control.run, str) and _begin_long_wait(live, control.run, where):
         return
     owner = live.view.owner
-    menu = [one for one in owner.drawn_controls.values() if one.place == "selection"]
-    is_in_menu = any(one.name == control.name for one in iter_controls(menu))
+    # The entries of a submenu have no place of their own.
+    is_in_menu = control.place == "selection" or control.name.startswith("selected-")
     with nullcontext() if is_in_menu else _clearing_selection(owner):
         view, error = dispatch.run_control(owner, control, value, where)
     live.show_result(view)

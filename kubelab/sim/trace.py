@@ -151,9 +151,9 @@ class PackedChunk(NamedTuple):
     rest: bytes
 
 
-# Recently unpacked chunks, by the `id` of their causes. Forks share their chunks, so one cache
-# serves all of them. The weak reference removes an entry when no trace has its chunk.
-_UNPACKED: dict[int, tuple[list[Event], ref[array[int]]]] = {}
+# Recently unpacked chunks, by number and content. Forks share their chunks, so one cache serves
+# all of them. The weak reference removes an entry when no trace has its chunk.
+_UNPACKED: dict[tuple[int, bytes], tuple[list[Event], ref[array[int]]]] = {}
 
 
 class Trace(Convertible, AppendOnlyLog[Event]):
@@ -268,8 +268,11 @@ class Trace(Convertible, AppendOnlyLog[Event]):
         chunk = self.chunks[number - self.freed]
         if type(chunk) is list:
             return chunk
-        entry = _UNPACKED.get(id(chunk.causes))
-        return entry[0] if entry else _unpack_into_cache(chunk, number * self.CHUNK + 1)
+        if entry := _UNPACKED.get((number, chunk.rest)):
+            events, causes = entry[0], entry[1]()
+            if causes is chunk.causes or causes == chunk.causes:
+                return events
+        return _unpack_into_cache(chunk, number)
 
     def cause(self, number: int) -> int:
         """Return the ID of an event's cause, or 0 if it came from outside or is unknown."""
@@ -319,12 +322,12 @@ def pack_chunk(events: list[Event]) -> PackedChunk:
     return PackedChunk(array(typecode, [cause or 0 for cause in causes]), rest)
 
 
-def _unpack_into_cache(chunk: PackedChunk, first: int) -> list[Event]:
-    cache, key = _UNPACKED, id(chunk.causes)
+def _unpack_into_cache(chunk: PackedChunk, number: int) -> list[Event]:
+    cache, key = _UNPACKED, (number, chunk.rest)
     # Another thread or the garbage collector may remove entries too, so work on a copy of the keys.
     for old in list(cache)[: 1 - MAX_CACHED_CHUNKS]:
         cache.pop(old, None)
-    events = _unpack_chunk(chunk, first)
+    events = _unpack_chunk(chunk, number * Trace.CHUNK + 1)
     cache[key] = events, ref(chunk.causes, lambda _: cache.pop(key, None))
     return events
 

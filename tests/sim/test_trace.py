@@ -73,10 +73,10 @@ def test_the_cache_has_room_for_a_whole_scan() -> None:
 def test_forks_share_an_unpacked_chunk_which_is_freed_with_them() -> None:
     trace = Trace()
     for number in range(1, OLD + 1):
-        trace.append(event(number))
+        trace.append(event(number, {"shared": True}))
     assert type(trace.chunks[0]) is PackedChunk
     assert trace.fork()[0] is trace[0]
-    key = id(trace.chunks[0].causes)
+    key = 0, trace.chunks[0].rest
     assert key in _UNPACKED
     del trace
     assert key not in _UNPACKED

@@ -251,8 +251,11 @@ def cronjob(minutes="60"):
 
 
 def use_workbench(c, replicas):
+    # A full collection could otherwise fall into either row, on only one side.
+    gc.collect()
     with row("c.show()"):
         page = Page(c.show())
+    gc.collect()
     with row("visit all tabs"):
         page.visit_tabs()
     with row("typed change"):

@@ -11,6 +11,7 @@ from kubelab.explain.chapter import STATE, STEP
 from kubelab.explain.story import find_latest_start
 from kubelab.sim import time_skip
 from kubelab.sim.budget import Budget, BudgetSpent
+from kubelab.sim.history import History
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.desk import lock_of
@@ -236,7 +237,8 @@ class Player:
 
     def enforce(self, budget: Budget) -> AbstractContextManager[None]:
         """Raise BudgetSpent from a block that exceeds a budget, unless Python has asked for it."""
-        return self.view.cluster.history.enforce(None if self.max_events is None else budget)
+        history: History = self.view.cluster.history
+        return history.enforce(None if self.max_events is None else budget)
 
     def give_up(self) -> Arrival:
         """Return where a move has got to when its budget is spent."""

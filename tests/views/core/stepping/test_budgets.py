@@ -171,6 +171,16 @@ def test_end_names_what_is_busy_and_can_go_on(c, small_budget, workload):
         assert c.world.now > before and page.live.view.is_present
 
 
+def test_play_stops_at_the_bound_and_can_go_on(c, small_budget):
+    page = Page(c.show())
+    enter(page, *LOOP, LOOK, "stop kubelet/node-3")
+    for _ in range(2):
+        size = len(c.trace)
+        press(page, "tick", seconds=1)
+        assert MAX_EVENTS <= len(c.trace) - size <= MAX_EVENTS + SLACK
+        assert "Pod rush sends" in page.head["alert"]
+
+
 def test_end_reaches_the_ending_in_several_presses_and_python_in_one(c, small_budget):
     c.kubectl("create deployment web --image=nginx --replicas=60")
     whole = views.architecture(c.fork(), by="chapter").end().chapters[-1].title

@@ -30,15 +30,18 @@ export async function unpacked(name, onProgress) {
     worker.onmessage = ({ data }) => resolve(data);
     worker.onerror = (event) => {
       event.preventDefault();
-      resolve({ error: event.message || "the decoder cannot be loaded" });
+      resolve({});
     };
   });
   try {
     const packed = await bytes(name, onProgress);
-    worker.postMessage(packed, [packed.buffer]);
-    const { result, error } = await reply;
-    if (error) throw new Error(`${name}: ${error}`);
-    return result;
+    worker.postMessage(packed);
+    const { result } = await reply;
+    if (result) return result;
+    // The worker has failed, or could not be loaded. Decoding here only costs more memory.
+    const decoder = new (await import("./zstddec.mjs")).ZSTDDecoder();
+    await decoder.init();
+    return decoder.decode(packed);
   } finally {
     worker.terminate();
   }

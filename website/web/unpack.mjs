@@ -9,7 +9,7 @@ self.onmessage = async ({ data }) => {
     await ready;
     const result = decoder.decode(data);
     postMessage({ result }, [result.buffer]);
-  } catch (error) {
-    postMessage({ error: String(error) });
+  } catch {
+    postMessage({});
   }
 };

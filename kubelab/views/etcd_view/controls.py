@@ -145,8 +145,7 @@ class Laboratory:
         latest = make_field("revision", "Up to revision", self.frame["revision"])
         yield make_form("compact", "Compact the history…", self._compact, latest)
         yield Control("wait", "Wait 10 seconds", run="skip 10s", place="unlisted")
-        folder = Control("folder", "Open a folder…", "form", fields=self._list_folders, apply=_open)
-        yield replace(folder, place="unlisted")
+        yield Control("folder", "Open a folder…", "form", fields=self._list_folders, apply=_open)
         filters = partial(list_filters, self.frame, self.view.options)
         yield Control("filter", "Filter or compare…", "form", fields=filters, apply=_apply_filters)
 

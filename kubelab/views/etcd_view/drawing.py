@@ -156,7 +156,7 @@ def _add_corner(picture: Picture, grid: Grid, compacted: Fact | None) -> None:
 
 
 def _add_heading(picture: Picture, grid: Grid, index: int, compacted: Fact | None) -> None:
-    """Name a column's writer. A click on a revision opens its write."""
+    """Name a column's writer. A click on a revision shows the store as it was then."""
     column, (x, w) = grid.history["columns"][index], grid.spans[index]
     (first, second), name = split_heading(column), column["name"]
     ink, facts = get_deep_shade(column["actor"]), (constant(f"{first} {second}"),)

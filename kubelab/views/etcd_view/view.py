@@ -263,10 +263,7 @@ def describe_untouched(view: View) -> str:
 
 
 def on_pick(view: View, kind: str, name: str) -> bool:
-    """Show the write, the key, the prefix or the fold that was clicked, at the same moment."""
-    if kind in ("revision", "column"):
-        cells = (one for one in view.frame["history"]["cells"] if one["name"] == name)
-        kind, name = "write", next(map(drawing.name_cell, cells), "")
+    """Show the write, the key, the store at the revision, or the fold that was clicked."""
     if kind in ("write", "fold", "page", "line"):
         _browse(view, kind, name)
         return False
@@ -277,11 +274,17 @@ def on_pick(view: View, kind: str, name: str) -> bool:
             browsing = browsing.toggle(BACK)
         opened = Opened(key, view.cursor.event)
         view.options = {**view.options, "opened": opened, "read": None, "browsing": browsing}
-    if kind != "folder":
+    if kind not in ("folder", "revision", "column"):
         return False
     view.desk.selection, view.options = None, {**view.options, "opened": None}
-    view.change(prefix=name, owner="", browsing=None).desk.refresh()
-    return True
+    if kind == "folder":
+        view.change(prefix=name, owner="", browsing=None).desk.refresh()
+        return True
+    entries = get_journal(view.cluster).iter_entries_before(view.cursor.event, {"noise": True})
+    if entry := next((one for one in entries if one.name == name), None):
+        view.options = {**view.options, "browsing": None}
+        view.jump(entry.event)
+    return entry is not None
 
 
 def _browse(view: View, kind: str, name: str) -> None:

@@ -199,13 +199,12 @@ def test_compaction_shades_the_history_and_cancels_an_old_watch():
     assert (selected["yaml"], selected["kubectl"]) == ("5", "etcdctl get a")
 
 
-def test_clicking_a_column_keeps_the_later_writes_and_a_folder_narrows_the_view():
+def test_clicking_a_column_shows_the_store_then_and_a_folder_narrows_the_view():
     etcd = standalone()
     for key, value in ((b"/a/x", b"1"), (b"/a/x", b"2"), (b"/b/y", b"3")):
         etcd.put(key, value)
     view = views.etcd(etcd).select("revision", "3")
-    assert [one["name"] for one in view.frame["history"]["columns"]] == ["2", "3", "4"]
-    assert not view.is_past
+    assert (view.frame["revision"], view.frame["count"]) == (3, 1)
     assert drawn_text(view, "field") == "− value: 1 + value: 2"
     assert view.now().select("folder", "/b/").frame["count"] == 1
 

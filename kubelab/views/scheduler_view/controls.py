@@ -43,6 +43,7 @@ RULE_FIELDS = {
     "affinity": "the affinity rules",
     draft.SPREAD: "the spread constraints",
 }
+REQUEST_LABELS = {"cpu": "CPU request", "memory": "Memory request"}
 
 
 def build_controls(view: View, data: Frame) -> list[Control]:
@@ -79,8 +80,6 @@ def build_controls(view: View, data: Frame) -> list[Control]:
 def _place_in_card(control: Control, picture_width: float, data: Frame) -> Control:
     x, y, width = locate_control(control.name, picture_width, has_count=bool(data["movable"]))
     control.at, control.width = ("card", x, y), width
-    if control.name in ("cpu", "memory") and picture_width >= STACK_BELOW:
-        control.label += " request"
     return control
 
 
@@ -200,7 +199,7 @@ def _set_number(name: str, data: Frame, view: View, value: str) -> None:
 def _build_slider(data: Frame, name: str, value: int, end: int, step: int, text: str) -> Control:
     return Control(
         name,
-        "CPU" if name == "cpu" else name.capitalize(),
+        REQUEST_LABELS.get(name, name.capitalize()),
         "range",
         value=value,
         max=max(end, value),

@@ -21,7 +21,7 @@ from kubelab.views.scheduler_view.arithmetic import DEFAULT_REQUESTS
 from kubelab.views.scheduler_view.bars import Frame, has_replicas
 from kubelab.views.scheduler_view.table import add_table
 
-CARD_HEIGHT, STACKED_CARD_HEIGHT = 66, 96
+CARD_HEIGHT, STACKED_CARD_HEIGHT = 66, 122
 # The room at the bottom right for the buttons, and in the card for the menu of rules.
 BUTTONS_WIDTH, MENU_WIDTH = 150, 116
 # Where each control starts and how wide it is, as shares of the card, with and without Pods.
@@ -71,9 +71,9 @@ def locate_control(
         return width - MENU_WIDTH - 12, 5, MENU_WIDTH
     room = width - 26
     if width < STACK_BELOW:
-        is_left = name in ("pods", "cpu")
-        y = 35 if name in ("cpu", "memory") else 65
-        return (14, y, room * 0.43) if is_left else (14 + room * 0.45, y, room * 0.55)
+        if name in ("cpu", "memory"):
+            return 14, 35 if name == "cpu" else 63, room
+        return (14, 91, room * 0.43) if name == "pods" else (14 + room * 0.45, 91, room * 0.55)
     slots = SLOTS if has_count else SINGLE_SLOTS
     start, share = slots.get(name, slots["last"])
     return 14 + room * start, 35, room * share

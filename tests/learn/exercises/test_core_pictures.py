@@ -141,7 +141,7 @@ def test_only_one_node_has_room_for_two_cpus(reach):
     assert "At 2 CPUs, only one node has room" in read_prose("07")
     view = reach("07", "what the filters make of").now()
     controls = dispatch.iter_controls(dispatch.list_controls(view))
-    view.use(next(one.name for one in controls if one.label == "CPU"), 2000)
+    view.use(next(one.name for one in controls if one.label == "CPU request"), 2000)
     picture = read_picture(view)
     assert (
         picture.count("has 2.1 of 4 CPU requested, no room for 2") == 2

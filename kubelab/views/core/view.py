@@ -50,7 +50,7 @@ from kubelab.views.core.kind import (
 )
 from kubelab.views.core.nesting import Nesting
 from kubelab.views.core.quiz import CHOOSE, NEXT_ACTOR_QUIZ, QuizSession
-from kubelab.views.core.stepping import cursors, moves, playback
+from kubelab.views.core.stepping import cursors, moves, plain, playback
 from kubelab.views.core.stepping.player import Player
 from kubelab.views.core.stepping.position import Position
 from kubelab.views.core.stepping.results import Arrival
@@ -252,17 +252,6 @@ class View(Nesting, PublicApi):
 
     # The player.
 
-    def _leave_chapters(self) -> None:
-        """Make a plain view step by message, unless the move comes from its own page."""
-        live = self.outermost.live
-        if not self.is_plain or (live is not None and live.is_answering):
-            return
-        with lock_of(self.cluster):
-            self.is_plain = False
-            if self.by == BY_CHAPTER:
-                self.by = DETAIL_LEVELS[0]
-            self.player.follow()
-
     def step(self, n: int = 1) -> View:
         """Step forward, advancing the cluster if the view is at the present.
 
@@ -275,7 +264,7 @@ class View(Nesting, PublicApi):
         Example:
             >>> result = views.cluster(c).step(2)
         """
-        self._leave_chapters()
+        plain.prepare_step(self)
         with self.player.moving(keeps_quiz=True):
             for _ in range(require_integer(n)):
                 self._step_once()
@@ -303,7 +292,7 @@ class View(Nesting, PublicApi):
         Example:
             >>> result = views.cluster(c).back(2)
         """
-        self._leave_chapters()
+        plain.leave_chapters(self)
         with self.player.moving():
             for _ in range(require_integer(n)):
                 self.player.back()
@@ -342,7 +331,7 @@ class View(Nesting, PublicApi):
             >>> result = views.architecture(c, by="chapter").play(2)
         """
         validate_number(seconds, "seconds")
-        self._leave_chapters()
+        plain.prepare_step(self)
         with self.player.moving(keeps_quiz=True):
             if self.player.pending or not playback.play_for(self, seconds):
                 self._step_once()
@@ -357,7 +346,7 @@ class View(Nesting, PublicApi):
         Example:
             >>> result = views.cluster(c).first()
         """
-        self._leave_chapters()
+        plain.leave_chapters(self)
         return self._go(moves.go_to_first)
 
     def mine(self) -> View:
@@ -369,7 +358,7 @@ class View(Nesting, PublicApi):
         Example:
             >>> result = views.cluster(c).mine()
         """
-        self._leave_chapters()
+        plain.leave_chapters(self)
         return self._go(moves.go_to_last_action)
 
     def replay(self) -> View:
@@ -401,7 +390,7 @@ class View(Nesting, PublicApi):
         self.go_to_chapter(index)
         index = moves.locate(self)[1]
         if self.by == BY_CHAPTER:
-            self.by = self.step_size
+            self.by = DETAIL_LEVELS[0] if plain.needs_messages(self) else self.step_size
             self.go_to_chapter(index)
         return self
 
@@ -437,12 +426,12 @@ class View(Nesting, PublicApi):
             >>> result = views.cluster(c).jump(revision=100)
         """
         number = require_moment(self.cluster, event, revision, "revision")
-        self._leave_chapters()
+        plain.leave_chapters(self)
         return self._go(lambda view: moves.go_to_event(view, number))
 
     def scrub(self, event: int) -> View:
         """Go to one of the view's stops."""
-        self._leave_chapters()
+        plain.leave_chapters(self)
         return self._go(lambda view: Arrival(cursors.at_stop(view, event)))
 
     def run(self, seconds: float) -> View:
@@ -491,7 +480,7 @@ class View(Nesting, PublicApi):
 
     def act(self) -> View:
         """Run the action of the view's own button."""
-        self._leave_chapters()
+        plain.leave_chapters(self)
         with self.player.moving():
             self.player.go(moves.act(self), is_news=True)
             self.player.is_fresh = True
@@ -586,7 +575,7 @@ class View(Nesting, PublicApi):
         `chapter` or `sweep`.
         """
         check_detail_level(self.kind, by)
-        self._leave_chapters()
+        plain.leave_chapters(self)
         self.by = by
         self.player.forget_steps()
         if self.game is not None:
@@ -723,7 +712,7 @@ class View(Nesting, PublicApi):
 
     def use(self, name: str, value: Value = "") -> View:
         """Use a control, and return the view in which it took effect: in the past, a fork."""
-        self._leave_chapters()
+        plain.leave_chapters(self)
         with lock_of(self.cluster):
             control = dispatch.find_control(self, name) or Control(name, "")
             if control.run is None:

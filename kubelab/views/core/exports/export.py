@@ -25,7 +25,7 @@ from kubelab.views.core.experiment import get_open_experiment
 from kubelab.views.core.exports import still
 from kubelab.views.core.inspection.causes import NO_CAUSES
 from kubelab.views.core.kind import BY_CHAPTER
-from kubelab.views.core.stepping import cursors, moves
+from kubelab.views.core.stepping import cursors, moves, plain
 from kubelab.views.core.stepping.results import Arrival
 from kubelab.views.core.view import View
 from kubelab.views.core.widgets import page as files
@@ -140,10 +140,11 @@ def record_view(view: View, *, steps: int = DEFAULT_STEPS) -> list[dict[str, Any
     width = view.width
     try:
         records: list[dict[str, Any]] = []
-        for each in WIDTHS:
-            view.width = each
-            states = list(iter_states(view, steps))
-            records.append({"width": each, "steps": record_states(states, view.by)})
+        with plain.reading_messages(view):
+            for each in WIDTHS:
+                view.width = each
+                states = list(iter_states(view, steps))
+                records.append({"width": each, "steps": record_states(states, view.by)})
     finally:
         view.width = width
     return records
@@ -217,7 +218,8 @@ def sheet(view: View, path: str | Path | None = None, *, frames: int = DEFAULT_F
     view = _require_view(view)
     width, view.width = view.width, PRINT_WIDTH
     try:
-        states = list(iter_states(view, frames))
+        with plain.reading_messages(view):
+            states = list(iter_states(view, frames))
     finally:
         view.width = width
     # A list of causes cannot be unfolded on paper.

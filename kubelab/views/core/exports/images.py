@@ -32,6 +32,7 @@ from kubelab.views.core.drawing.picture import (
 )
 from kubelab.views.core.exports.export import iter_states
 from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.stepping import plain
 from kubelab.views.core.view import View
 
 THEMES = {"light": LIGHT, "dark": DARK}
@@ -186,7 +187,7 @@ def _draw_moving_dot(way: str, tone: str, seconds: float) -> str:
 
 
 def _record(view: View, steps: int | None, caption: bool) -> list[Picture]:
-    with lock_of(view.cluster):
+    with lock_of(view.cluster), plain.reading_messages(view):
         return _compose(list(iter_states(view, steps or _count_story_steps(view))), caption)
 
 

@@ -3,6 +3,8 @@
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.views.core.exports.export import record_view
+from kubelab.views.core.exports.images import render_animation_svg
 from tests.views.core.controls.test_controls import Page
 
 WEB = "create deployment web --image=nginx --replicas=3"
@@ -136,3 +138,53 @@ def test_the_chain_of_writes_begins_at_an_object_that_is_older_than_its_controll
     c.apply(Cluster().kubectl(f"{WEB} --dry-run=client -o yaml"))
     c.settle()
     assert len(views.etcd(c).frame["history"]["arrows"]) == 4
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", [views.scheduler, views.etcd])
+def test_python_steps_through_a_replay_or_a_chapter_by_message(c, kind):
+    for start in (lambda view: view.replay(), lambda view: view.open_chapter(1)):
+        plain, explicit = (start(kind(c.fork(), by=by)).step() for by in (None, "message"))
+        assert (plain.by, plain.told) == ("message", explicit.told)
+    assert kind(c).replay().by == "chapter"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", [views.scheduler, views.etcd])
+def test_python_exports_the_messages_and_leaves_the_view_as_it_was(c, kind):
+    plain, explicit = kind(c), kind(c.fork(), by="message")
+    before = plain.told
+    assert views.sheet(plain, frames=2) == views.sheet(explicit, frames=2)
+    assert render_animation_svg(plain, steps=2) == render_animation_svg(explicit, steps=2)
+    assert [head["sentence"] for head in list_heads(plain)] == [
+        head["sentence"] for head in list_heads(explicit)
+    ]
+    assert (plain.by, plain.is_plain, plain.told) == ("chapter", True, before)
+
+
+def list_heads(view):
+    return [update["head"] for _, update in record_view(view, steps=2)[0]["steps"]]
+
+
+def test_a_click_on_a_revision_shows_the_store_then_and_keeps_the_chapters(c):
+    for value in "123":
+        notes = {"metadata": {"name": "notes"}, "data": {"n": value}}
+        c.apply({"apiVersion": "v1", "kind": "ConfigMap", **notes})
+    page = Page(views.etcd(c, "/registry/configmaps/default/notes"))
+    revisions = [one["name"] for one in page.live.view.frame["history"]["columns"]]
+    page.select("revision", revisions[1])
+    assert (page.head["mode"], page.head["by"]) == ("past", "chapter")
+    assert page.live.view.frame["revision"] == int(revisions[1])
+
+
+def test_the_menu_of_etcd_has_the_folders_that_its_lesson_mentions(c):
+    assert "Open a folder…" in str(Page(views.etcd(c)).head["controls"])
+
+
+@pytest.mark.parametrize("width", [340, 800])
+def test_the_sliders_say_that_they_set_requests(c, width):
+    view = views.scheduler(c)
+    view.width = width
+    assert {"CPU request", "Memory request"} <= {
+        one.label for one in view.kind.controls(view, view.frame)
+    }

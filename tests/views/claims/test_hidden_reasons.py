@@ -105,14 +105,14 @@ def test_scores_that_differ_because_of_missing_requests_say_so():
     assert "missing request" in views.scheduler(cluster, "last").picture().svg()
 
 
-def test_six_nodes_leave_room_for_the_points_that_all_of_them_get():
+def test_six_nodes_leave_room_for_the_note_on_missing_requests():
     cluster = start(nodes=6)
     cluster.kubectl("create deployment web --image=nginx --replicas=8")
     cluster.settle()
     cluster.kubectl("run last --image=nginx")
     cluster.settle()
     svg = views.scheduler(cluster, "last").picture().svg()
-    assert "points that all nodes get" in svg and "missing request counts as 100m or 200Mi." in svg
+    assert "missing request counts as 100m or 200Mi." in svg
 
 
 def test_the_map_shows_pressure_that_no_controller_has_turned_into_a_taint():

@@ -45,9 +45,10 @@ def test_every_tab_offers_the_same_menu(scene, kind):
         page.select("tab", tab)
         page.select(kind, name)
         labels = [one["label"] for one in page.head["controls"]["selection"]]
-        # In its own tab, the link to etcd only selects the key.
+        # In its own tab, the link to etcd only selects the key, and its history is at hand.
         if tab == "etcd":
             labels.remove("Select its key")
+            labels.remove("Its history")
         assert labels == [label for target, label in on_map.items() if target != tab]
     text = page.ask("control", name="selected-yaml", phase="open")["form"]["fields"][0]["value"]
     assert page.ask("check", name="selected-yaml", text=text)["checked"]["errors"] == []

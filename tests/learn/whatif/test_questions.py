@@ -19,12 +19,15 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import get_time_ns
 from tests.learn.core.playing import press_end
 from tests.learn.whatif.plays import QUESTIONS, list_cases, play
-from tests.support.tiers import mark_others
 from tests.views.core.controls.test_controls import Page
 
 MAX_EVIDENCE_LINES = 9
-# One question for each way of stepping.
-ENDED_AT_ONCE = ["controllers/configmap", "etcd/lease", "scheduler/preemption"]
+
+
+def assert_short_evidence(item, evidence):
+    assert len(evidence) == len(item.evidence)
+    assert sum(1 + len(one["output"].splitlines()) for one in evidence) <= MAX_EVIDENCE_LINES
+    assert not any("kubelab:" in one["output"] for one in evidence)
 
 
 def load(id, seed=0):
@@ -54,9 +57,7 @@ def test_the_story_ends_in_the_verdict_and_the_suggestion_runs(id):
     assert all(option.because for option in item.options)
     verdict = played.heads[-1]["experiment"]
     evidence = verdict["evidence"]
-    assert len(evidence) == len(item.evidence)
-    assert sum(1 + len(one["output"].splitlines()) for one in evidence) <= MAX_EVIDENCE_LINES
-    assert not any("kubelab:" in one["output"] for one in evidence)
+    assert_short_evidence(item, evidence)
     assert verdict == {
         "evidence": evidence,
         "answer": item.lettered[QUESTIONS[id]].says,
@@ -88,14 +89,15 @@ def test_the_evidence_the_ending_and_the_last_picture_share_their_moment(id):
     assert outputs == [one.output for one in collect_evidence(runner)]
 
 
-@pytest.mark.parametrize("id", mark_others(QUESTIONS, "sweep", keep=ENDED_AT_ONCE))
 @pytest.mark.slow
+@pytest.mark.parametrize("id", list_cases(QUESTIONS))
 def test_end_leads_to_the_same_verdict_as_step(id):
     page = Page(learn.what_if(id, tabs=False))
     page.ask("guess", value="a")
     press_end(page)
     verdict, view = page.head["experiment"], page.live.view
     assert verdict["answer"] == load(id).lettered[QUESTIONS[id]].says
+    assert_short_evidence(load(id), verdict["evidence"])
     assert get_time_ns(view.cluster.trace, view.cursor) == view.desk.experiment.evidence_ns
 
 

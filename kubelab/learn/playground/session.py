@@ -175,7 +175,7 @@ class Playground(worker.Page):
             "prompt": update.prompt,
             "editor": editor and {"path": editor.path, "text": editor.text},
             "page": page and _describe_page(page),
-            "stale_view": self.live is None or self.live.root.cluster is not self.cluster,
+            "stale_view": self.live is None or self.live.source.cluster is not self.cluster,
             "seconds": (self.cluster.world.now - EPOCH_NS) // SECOND,
             "task": self.session and practice.describe(self.session),
             "task_key": format_task_key(self.session) if self.session else "",

@@ -91,8 +91,9 @@ class Nesting:
     def prepare_display(self) -> None:
         """Get ready to be displayed."""
 
-    def follow_terminal(self) -> None:
-        """Turn to the cluster that the command line's kubectl uses."""
+    def follow_terminal(self) -> View:
+        """Return the view to display for the cluster that the command line's kubectl uses."""
+        return cast("View", self)
 
     def list_shared_controls(self, shown: View) -> list[Control]:
         """Return the controls that this view adds to any view inside it."""

@@ -868,7 +868,7 @@ class View(Nesting, PublicApi):
     def _repr_mimebundle_(self, **kwargs: Any) -> dict[str, str]:
         if os.environ.get("KUBELAB_STILL"):
             self.prepare_display()
-            return still.render_bundle(self.innermost.state())
+            return still.render_bundle(self.follow_terminal().innermost.state())
         from kubelab.views.core.widgets import widget as live
 
         return live.show(self)

@@ -92,7 +92,7 @@ class ServedPage:
         self._live = self._run(
             lambda: LiveView(dashboard(cluster), self._outbox, in_notebook=False)
         )
-        self._live.root.live = self._live
+        self._live.source.live = self._live
         # The revision and the second that were last pushed, and the latest story's first event.
         self._pushed = (0, 0)
         self._story = self._run(lambda: get_story(cluster, len(cluster.trace)).start)

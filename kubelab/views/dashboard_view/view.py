@@ -72,22 +72,22 @@ def dashboard(
     size = "decision" if by is None else by
     bench = Workbench(cluster, KIND, {}, by=size, play=play, projector=projector)
     bench.steps_by_chapter = by is None and not play
-    bench.own_cluster = get_journal(cluster).cluster
-    bench.select("tab", MAP)
-    bench.follow_terminal()
-    return bench
+    bench._host = get_journal(cluster).cluster
+    return bench.select("tab", MAP)
 
 
 class Workbench(View):
     """A view of the map that displays one of its tabs."""
 
-    _internal = ("home", "own_cluster", "steps_by_chapter", "tab")
+    _internal = ("home", "steps_by_chapter", "tab")
 
     tab = home = MAP
     steps_by_chapter = False
-    # The cluster whose terminal and journal the workbench uses, even while it shows another.
-    own_cluster: ClusterLike
-    # The name of the other cluster's context.
+    # The cluster whose terminal and journal the workbench uses.
+    _host: ClusterLike
+    # The workbench that a page shows instead, while kubectl uses another cluster.
+    _stand_in: Workbench | None = None
+    # The name of the cluster's context, if the terminal has created it.
     _context = ""
     _panes: Mapping[str, str] = {}
     # The view of each tab that has been open, and the click for which it was opened.
@@ -108,25 +108,32 @@ class Workbench(View):
             self._switch_to(require_one_of(MAP if name == "cluster" else name, list(TABS), "a tab"))
         return self
 
-    def follow_terminal(self) -> None:
-        cluster = get_journal(self.own_cluster).adopt_current_cluster()
-        if cluster is self.cluster:
-            return
-        for view in (self, *(view for view, _ in (self._views or {}).values())):
-            self.desk.leave(view)
-            view.outer = view.outer if view is self else None
-        self.inner = self._views = None
-        # Everything that a view holds is derived from its cluster, so it begins afresh.
-        width, plays = self.width, self.game is not None
-        View.__init__(self, cluster, KIND, {}, by=self.by, play=plays, projector=self.projector)
-        self.width, self.has_acted = width, True
-        self.select("tab", self.home)
-        session = get_journal(self.own_cluster).get_session()
-        previous = self._context
-        self._context = session.context if session and cluster is not self.own_cluster else ""
-        if self._context not in ("", previous):
-            self._announce_context()
-        self.innermost.refresh()
+    def follow_terminal(self) -> View:
+        journal = get_journal(self._host)
+        cluster, previous = journal.adopt_current_cluster(), self._stand_in or self
+        is_new = cluster is not previous.cluster
+        if is_new:
+            self._replace_stand_in(cluster, previous)
+        shown, old_context = self._stand_in or self, previous._context
+        session = None if cluster is self._host else journal.get_session()
+        shown._context = session.context if session else ""
+        if is_new and shown._context not in ("", old_context):
+            shown._announce_context()
+        return shown
+
+    def _replace_stand_in(self, cluster: ClusterLike, previous: Workbench) -> None:
+        """Open a workbench for a cluster, or return to this one, in the tab of the previous one."""
+        if previous is not self:
+            for view in (previous, *(view for view, _ in (previous._views or {}).values())):
+                previous.desk.leave(view)
+        shown, self._stand_in = self, None
+        if cluster is not self.cluster:
+            plays = self.game is not None
+            shown = self._stand_in = Workbench(cluster, KIND, {}, by=self.by, play=plays)
+            shown._host, shown.steps_by_chapter = self._host, self.steps_by_chapter
+        shown.projector, shown.has_acted, shown.alert = previous.projector, True, ""
+        shown.resize(previous.width)
+        shown.select("tab", previous.home)
 
     def _announce_context(self) -> None:
         """Open on the cluster's state, rather than on the last step of the tool that made it."""
@@ -199,10 +206,7 @@ class Workbench(View):
 
     def use(self, name: str, value: Value = "") -> View:
         content = self.get_content()
-        try:
-            result = View.use(content, name, value)
-        finally:
-            self.follow_terminal()
+        result = View.use(content, name, value)
         return self if result is content else result
 
     def copy_for(self, cluster: ClusterLike) -> View:
@@ -230,7 +234,7 @@ class Workbench(View):
         }
 
     def _shows_start(self, shown: View) -> bool:
-        is_home = self.tab == MAP and shown.cluster is self.own_cluster
+        is_home = self.tab == MAP and shown.cluster is self.cluster is self._host
         return self.steps_by_chapter and is_home and questions.is_untouched(shown)
 
     def list_shared_controls(self, shown: View) -> list[Control]:

@@ -3,6 +3,7 @@
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.sim.kernel import SECOND
 from kubelab.views.core.widgets.widget import refresh_stale_views
 from tests.views.core.controls.test_controls import Page, read_state
 from tests.views.core.controls.test_pauses import LOOK, WEB, enter, press
@@ -84,3 +85,15 @@ def test_a_single_view_says_that_kubectl_has_left_its_cluster(c):
     assert BACK in page.head["alert"] and "another cluster" in page.use("add-node")
     enter(page, BACK)
     assert not page.head["alert"]
+
+
+def test_a_program_keeps_the_cluster_that_it_has_opened_the_workbench_for(c):
+    earlier = c.show()
+    page = Page(earlier)
+    enter(page, "minikube start")
+    other = c.terminal_session.cluster
+    for view in (earlier, c.show()):
+        times = c.world.now, other.world.now
+        assert view.run(3).cluster is c
+        assert (c.world.now, other.world.now) == (times[0] + 3 * SECOND, times[1])
+    assert page.live.view.cluster is other and read_tab(page) == "Map of minikube"

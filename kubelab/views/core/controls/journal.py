@@ -572,7 +572,9 @@ class Journal:
             offers = ("Undo those changes too", "now"), FORK_OFFERS["undo"]
             raise Refused(CHANGED.format("that action"), *offers)
         other = action.author() if action.author and action.author != self.author else None
-        if other is not None and other.live is not None and not other.live.left:
+        own = self.author and self.author()
+        # A workbench shares its widget with the one that stands in for it.
+        if other and other.live not in (None, own and own.live) and not other.live.left:
             question = f"The last action was taken in another view:\n{action.checkpoint.label}"
             raise Refused(question, ("Undo it", "now"), FORK_OFFERS["undo"])
 

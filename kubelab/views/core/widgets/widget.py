@@ -67,7 +67,7 @@ def show(view: View) -> dict[str, str]:
     """Return the display data for a view's widget, or for its static form without anywidget."""
     if get_widget_class() is None:
         view.prepare_display()
-        return still.render_bundle(view.innermost.state())
+        return still.render_bundle(view.follow_terminal().innermost.state())
     is_new = view.live is None
     live = _connect(view)
     reruns.track_output(live)
@@ -97,6 +97,7 @@ def _connect(view: View) -> LiveView:
         view.live.link_traits()
     _install_cell_hook()
     live: LiveView = view.live
+    live.follow_terminal()
     return live
 
 
@@ -107,7 +108,10 @@ class LiveView:
         view.prepare_display()
         # Only in a notebook can a typed command name the computer's files.
         self.in_notebook = in_notebook
-        self.root = view
+        # The view that Python holds, and the one that is displayed for it.
+        self.source, self.root = view, view.follow_terminal()
+        if self.root is not view:
+            self.root.live = self
         # What the answer to the current command holds besides the picture.
         self.reply: dict[str, Any] = {}
         self.is_answering = self._is_outdated = False
@@ -147,6 +151,16 @@ class LiveView:
     def is_in_use(self) -> bool:
         """Whether a container may be showing the widget, in any cell."""
         return self.is_embedded and not self.left
+
+    def follow_terminal(self) -> None:
+        """Display the cluster that kubectl uses now."""
+        root = self.source.follow_terminal()
+        if root is self.root:
+            return
+        if self.root is not self.source:
+            self.root.live = None
+        self.root, root.live = root, self
+        self.refresh()
 
     def link_traits(self) -> None:
         """Keep the widget's `selection` and `step` in agreement with the view."""
@@ -336,7 +350,7 @@ class LiveView:
             return
         if command not in WAITING_COMMANDS:
             self._held_picture = None
-        with lock_of(self.root.cluster), pause_gc():
+        with lock_of(self.source.cluster), pause_gc():
             self.reply = {"done": content.get("id", True)}
             self._handle(content)
             try:
@@ -368,7 +382,7 @@ class LiveView:
                     commands.handle_command(self, content)
                 finally:
                     # A refused action is rolled back, which replaces the terminal's clusters too.
-                    self.root.follow_terminal()
+                    self.follow_terminal()
         except KeyboardInterrupt as error:
             self.stop_waiting()
             self._is_outdated = True
@@ -410,10 +424,10 @@ class LiveView:
 
     def close(self) -> None:
         """Close the widget, which clears its output and frees its memory."""
-        if self.root.live is not self:
+        if self.source.live is not self:
             return
-        self.root.live = None
-        for view in (self.root, self.view):
+        self.source.live = self.root.live = None
+        for view in (self.source, self.root, self.view):
             view.desk.leave(view)
         # The page keeps the state of closed widgets, so make that state as small as possible.
         self.widget.whole = {}
@@ -456,6 +470,6 @@ def refresh_stale_views(*_: Any) -> None:
     for desk in list_desks():
         for view in desk.iter_views():
             if view.live is not None:
-                view.follow_terminal()
+                view.live.follow_terminal()
             if view.live is not None and view.live.view.is_stale:
                 view.live.refresh()

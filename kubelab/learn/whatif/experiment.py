@@ -20,6 +20,7 @@ from kubelab.explain.chapter import ENDING, STATE, STEP
 from kubelab.explain.index import get_readings
 from kubelab.explain.story import find_story_span, get_story
 from kubelab.explain.waits import format_duration
+from kubelab.learn.packs.course import CORE_FOLDER
 from kubelab.learn.packs.items import Evidence, Item, Script
 from kubelab.learn.packs.predictions import record_choice, record_result
 from kubelab.learn.packs.progress import get_progress_store
@@ -314,9 +315,17 @@ class QuestionExperiment:
             "evidence": [_format_evidence(one, age_ns) for one in self.evidence],
             "answer": options[self.answer].says,
             "choice": self.choice and options[self.choice].says,
-            "because": options[self.choice or self.answer].because or self.item.conclusion,
+            "because": self._explain(),
             "suggestion": self.item.suggestion,
         }
+
+    def _explain(self) -> str:
+        item = self.item
+        because = item.lettered[self.choice or self.answer].because
+        # The course's lessons have the conclusion below the cell. Another question may stand alone.
+        if because and item.folder.parent == CORE_FOLDER:
+            return because
+        return " ".join(filter(None, dict.fromkeys([because, item.conclusion])))
 
     def _is_at_ending(self, view: View) -> bool:
         cursor = view.cursor

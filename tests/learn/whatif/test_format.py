@@ -126,6 +126,18 @@ def test_the_evidence_decides_and_leaves_the_cluster_alone(write):
     assert "configmap/a" not in page.live.view.cluster.kubectl("get configmaps -o name")
 
 
+@pytest.mark.parametrize("choice", "ab")
+def test_a_teachers_conclusion_follows_the_reason_for_the_choice(write, choice):
+    options = [
+        {"say": word, "when": {"shows": word}, "because": f"{word}."} for word in ("DATA", "Error")
+    ]
+    fields = {"then": "kubectl create cm a", "evidence": "kubectl get cm a"}
+    item = write(**fields, options=options, conclusion="So it is.")
+    view = learn.what_if(item.folder / "mine.yaml", tabs=False).guess(choice)
+    because = Page(view.end()).head["experiment"]["because"]
+    assert because == f"{item.lettered[choice].because} So it is."
+
+
 def ask(write, then, evidence, right, wrong):
     options = [{"say": text, "when": {"shows": text}} for text in (right, wrong)]
     return write(then=then, evidence=evidence, options=options)

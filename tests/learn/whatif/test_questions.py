@@ -94,11 +94,14 @@ def test_the_evidence_the_ending_and_the_last_picture_share_their_moment(id):
 def test_end_leads_to_the_same_verdict_as_step(id):
     page = Page(learn.what_if(id, tabs=False))
     page.ask("guess", value="a")
+    is_decided_at_once = "answer" in page.head["experiment"]
     press_end(page)
     verdict, view = page.head["experiment"], page.live.view
     assert verdict["answer"] == load(id).lettered[QUESTIONS[id]].says
     assert_short_evidence(load(id), verdict["evidence"])
-    assert get_time_ns(view.cluster.trace, view.cursor) == view.desk.experiment.evidence_ns
+    age_ns = get_time_ns(view.cluster.trace, view.cursor) - view.desk.experiment.evidence_ns
+    # A story of one write has its verdict before End, which then only finishes the cleanup.
+    assert age_ns == 0 or (is_decided_at_once and 0 < age_ns < SECOND)
 
 
 @pytest.mark.slow

@@ -97,3 +97,10 @@ def test_a_program_keeps_the_cluster_that_it_has_opened_the_workbench_for(c):
         assert view.run(3).cluster is c
         assert (c.world.now, other.world.now) == (times[0] + 3 * SECOND, times[1])
     assert page.live.view.cluster is other and read_tab(page) == "Map of minikube"
+
+
+def test_undo_asks_before_it_takes_back_an_action_from_another_view(c):
+    first, second = Page(c.show()), Page(c.show())
+    enter(first, WEB)
+    assert "another view" in second.ask("undo")["refusal"]["text"]
+    assert "refusal" not in first.ask("undo")

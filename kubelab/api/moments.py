@@ -30,7 +30,10 @@ def resolve_moment(
     """Return the event ID for a moment. `keyword` is the name of the revision's parameter."""
     if (event is None) == (revision is None):
         problem = "neither" if event is None else "both"
-        raise arguments.WrongType(f"expected either an event or {keyword}=, got {problem}")
+        raise arguments.WrongType(
+            f"expected either an event or {keyword}=, got {problem}. To name a moment, save "
+            f"before = c.revision at that moment, and later pass {keyword}=before"
+        )
     if revision is not None:
         return cluster.find_revision_event(arguments.check_integer(revision, keyword))
     return event.id if isinstance(event, Event) else arguments.check_integer(event, "event")

@@ -90,6 +90,10 @@ export_lazily(
         "timeline": "timeline_view.view",
         "traffic": "request_view.traffic",
     },
+    advice=(
+        "For nodes and pods, write views.cluster(c). For Services and the network, write "
+        "views.traffic(c) or views.dns(c). dir(views) lists all the views"
+    ),
 )
 
 

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager, nullcontext
-from typing import Any, cast
+from typing import TYPE_CHECKING, Any, cast
 
 from kubelab.api.moments import warn_about_revisions
 from kubelab.control_plane.etcd import admin, records
@@ -45,6 +45,18 @@ from kubelab.sim.usage import suggest_usage
 # How long a call waits for its response.
 CALL_TIMEOUT_NS = 15 * SECOND
 
+# The calls that do what other stores and clients do under these names.
+INSTEAD = {
+    **dict.fromkeys(
+        ("keys", "list", "list_keys", "ls"), 'get("", prefix=True, keys_only=True).kvs'
+    ),
+    **dict.fromkeys(("dump", "get_all", "items", "values"), 'get("", prefix=True).kvs'),
+    "get_prefix": "get(PREFIX, prefix=True)",
+    "read": "get(KEY)",
+    **dict.fromkeys(("set", "write"), "put(KEY, VALUE)"),
+    **dict.fromkeys(("delete", "remove"), "delete_range(KEY)"),
+}
+
 
 class Etcd(PublicApi):
     """A client for etcd's v3 API, available as `c.etcd`. Fields have etcd's own names.
@@ -66,6 +78,14 @@ class Etcd(PublicApi):
         self.track_call: Callable[[bool], AbstractContextManager[object]] = nullcontext
         if NAME not in history.world.components:
             history.world.add(EtcdClient())
+
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, name: str) -> object:
+            if name not in INSTEAD:
+                return object.__getattribute__(self, name)
+            # Without a `name`, Python adds no guess of its own.
+            raise AttributeError(f"etcd has no {name!r}; use its {INSTEAD[name]}", name=None)
 
     @property
     def name(self) -> str:

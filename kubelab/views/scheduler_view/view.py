@@ -128,7 +128,8 @@ def describe_step(data: dict[str, Any]) -> str:
         if step or not data["is_confirmation"]:
             return ""
         lead = f"{explain_lead(data['points'])} " if data["points"] else ""
-        handover = f"{'The' if lead else 'the'} kubelet there takes over."
+        news = "kubelet there takes over" if data["exists"] else "pod has since been deleted"
+        handover = f"{'The' if lead else 'the'} {news}."
         return f"{who} has bound {pod} to {data['winner']}: {lead}{handover}"
     return _describe_preview(data)
 

@@ -39,6 +39,7 @@ def test_a_rewind_without_a_moment_says_how_to_name_one():
         Cluster(nodes=1).rewind()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("change", ["scale deploy/web --replicas=0", "delete deploy/web"])
 def test_the_scheduler_view_says_that_its_pod_is_gone(change):
     c = Cluster(nodes=2)

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import json
+import re
 
+# The button starts with "In the past" only where it has the room.
+GO_TO_NOW = re.compile("Go to now$")
 IDLE = """async root => {
   while (root.matches("[aria-busy], [data-moving]")) await new Promise(go => setTimeout(go, 15));
 }"""
@@ -24,7 +27,7 @@ CLOSED_MENU = (
     " | ancestor::*[contains(@class, 'kl-entries')]/parent::*[@class='kl-dropdown']/button"
 )
 IS_BEHIND_START = """target =>
-  Boolean(target.closest("[data-questions=start] > :is(.kl-drawing, .kl-bar)"))"""
+  Boolean(target.closest("[data-questions=start] :is(.kl-drawing, .kl-bar)"))"""
 IS_BEHIND_MENU = """target => Boolean(document.activeElement.closest(".kl-open-menu"))
   && !target.closest(".kl-open-menu")"""
 

@@ -11,6 +11,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import re
 import secrets
 import signal
 import socket
@@ -237,7 +238,7 @@ class Lab:
         """Wait until the kernel is idle, all views have updated and all animations have ended."""
         page.wait_for_function(IDLE, polling=POLL_MS)
 
-    def press(self, page: Any, view: Any, button: str, times: int = 1) -> None:
+    def press(self, page: Any, view: Any, button: str | re.Pattern[str], times: int = 1) -> None:
         """Press a button in a view's toolbar or menu."""
         found = view.get_by_role("button", name=button, exact=True)
         for _ in range(times):

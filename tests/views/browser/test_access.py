@@ -62,7 +62,7 @@ def test_axe_finds_nothing(notebook: Notebook) -> None:
     for kind, source in VIEWS.items():
         view = notebook.play(source)
         notebook.press(view, "Back")
-        for tool in ("Why?", "Table"):
+        for tool in ("Why? Show the causes", "Show as a table"):
             notebook.press(view, tool)
         notebook.lab.menu(view)
         if kind == "cluster":
@@ -160,7 +160,7 @@ def test_a_projector_has_large_words(notebook: Notebook) -> None:
     assert min(sizes) >= MIN_FONT_SIZE * 1.4 - 0.1
     notebook.thing(view, kind="Node", name="node-1").locator("text").first.click()
     notebook.lab.idle(notebook.page)
-    notebook.press(view, "Table")
+    notebook.press(view, "Show as a table")
     small = view.evaluate(
         """root => [...root.querySelectorAll(':is(.kl-headline, .kl-track, .kl-tables) *')]
              .filter(e => e.offsetParent)

@@ -93,12 +93,12 @@ def test_a_component_is_explained_stopped_and_opened(stage, cluster):
 
 def test_a_fork_is_compared_side_by_side(stage, cluster):
     view = views.architecture(cluster)
-    stage.show(view).press("Fork: what if")
+    stage.show(view).press("Fork the cluster from here")
     view.twin.cluster.faults.stop("scheduler")
     fork = stage.page.locator(".kl[data-mode=fork]")
     fork.locator("summary[aria-label=More]").click()
     fork.get_by_text("Explain", exact=True).click()
-    fork.get_by_role("button", name="Side by side").click()
+    fork.get_by_role("button", name="Show both side by side").click()
     futures = stage.page.locator(".kl[data-view=futures]")
     assert "differ in 1 place" in futures.locator(".kl-sentence").inner_text()
 

@@ -62,7 +62,7 @@ def test_details_cover_nothing_and_the_legend_stays_inside_the_cell(stage, busy_
     stage.press("Details and YAML")
     assert find_overlaps(stage.root) == []
     assert find_out_of_sight(stage.root, ".kl-drawing, .kl-main, .kl-side > h4:first-of-type") == []
-    stage.press("Keys")
+    stage.press("Keys and terms")
     assert stage.layout_problems() == []
     box = stage.root.locator(".kl-help-box").bounding_box()
     assert box["y"] + box["height"] - stage.root.bounding_box()["y"] <= 520

@@ -156,7 +156,7 @@ def test_a_panel_beside_the_notebook(notebook: Notebook) -> None:
     pytest.importorskip("sidecar", reason="no sidecar: pip install sidecar")
     view = notebook.play(SMALL + "views.cluster(c)")
     width = view.evaluate("root => root.offsetWidth")
-    notebook.press(view, "Dock this view beside the notebook")
+    notebook.press(view, "Dock beside the notebook")
     docked = notebook.page.locator(".kl").nth(1)
     docked.wait_for()
     notebook.press(view, "Back", 2)

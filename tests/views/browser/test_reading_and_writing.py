@@ -5,7 +5,7 @@ from itertools import combinations
 import pytest
 
 from kubelab import Cluster, learn, views
-from tests.views.browser.bench import Bench
+from tests.views.browser.bench import GO_TO_NOW, Bench
 from tests.views.browser.still_frame import is_seen
 
 pytestmark = pytest.mark.browser
@@ -124,7 +124,7 @@ def test_after_an_action_by_keyboard_the_focus_is_on_step(stage, view):
     stage.page.keyboard.press("Enter")
     assert bench.wait().press("Delete").command.startswith("kubectl delete pod")
     assert get_focus(stage) == "Step"
-    bench.finish().press("Back").press("Now")
+    bench.finish().press("Back").press(GO_TO_NOW)
     assert get_focus(stage) == "Step"
 
 

@@ -53,8 +53,8 @@ def position(lab):
         page.locator(".kubelab-still", has_text=PRINTED).wait_for(state="attached")
         assert page.locator(".kubelab-still:visible").count() == 0
         # Each kind of widget keeps its own style sheet.
-        for bar in (".kl-bar", ".kt-bar"):
-            assert page.locator(bar).first.evaluate("e => getComputedStyle(e).display") == "flex"
+        for bar, display in ((".kl-bar", "grid"), (".kt-bar", "flex")):
+            assert page.locator(bar).first.evaluate("e => getComputedStyle(e).display") == display
         lab.save(page)
         assert lab.failures(page) == []
     return last

@@ -71,13 +71,13 @@ def test_a_stopped_manager_leaves_the_gap(notebook: Notebook) -> None:
     notebook.click(view, kind="component", name="controller-manager")
     notebook.press(view, "Stop")
     notebook.cell('c.kubectl("scale deployment web --replicas=5")')
-    notebook.press(view, "Settle")
+    notebook.press(view, "Run until it settles")
     assert notebook.thing(view, kind="loop", state="stopped").count() >= 1
     assert "Deployment web: desired 5, current 3" in notebook.drawn(view)
     size = int(notebook.python("len(c.trace)"))
     notebook.click(view, kind="component", name="controller-manager")
     notebook.press(view, "Start")
-    notebook.press(view, "Settle")
+    notebook.press(view, "Run until it settles")
     acts = notebook.python(
         f"[e.detail.get('method') for e in c.trace[{size}:] if e.detail.get('kind') == "
         f"'Pod' and (e.verb == 'request' and e.detail.get('method') == 'POST' and e.actor == "
@@ -171,7 +171,7 @@ view
     assert sizes in ("[[2, 3]]", "[[3, 2]]")
     Bench(view).select("component", lead).use("selected-put")
     log = notebook.thing(view, kind="log", name=lead)
-    notebook.press(view, "Run 10 s")
+    notebook.press(view, "Run for 10 s")
     assert log.locator("rect[stroke-dasharray]").count() >= 1
     after = notebook.python("c.leader")
     assert after != lead
@@ -181,7 +181,7 @@ view
     )
     assert 0 < float(took) <= 3
     notebook.press(view, "Heal")
-    notebook.press(view, "Run 10 s")
+    notebook.press(view, "Run for 10 s")
     assert log.locator("rect[stroke-dasharray]").count() == 0
     told = notebook.python("[c.tell(e) for e in c.trace if 'overwritten' in e.detail]")
     assert "never committed" in told

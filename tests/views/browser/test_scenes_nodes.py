@@ -39,7 +39,7 @@ def test_a_failed_readiness_probe_kills_nothing(notebook: Notebook) -> None:
     """The container is not restarted, but its endpoint is marked as not ready."""
     view = notebook.play(ILL.replace("KIND", "readinessProbe") + 'views.kubelet(c, "app")')
     for _ in range(3):
-        notebook.press(view, "Run 10 s")
+        notebook.press(view, "Run for 10 s")
     words = notebook.drawn(view)
     assert "runs the pod" in words
     assert (
@@ -100,7 +100,7 @@ shown
     view = notebook.play(source)
     start = notebook.python("c.trace[began].ns")
     for _ in range(5):
-        notebook.press(view, "Run 10 s")
+        notebook.press(view, "Run for 10 s")
     old = notebook.thing(view, kind="Pod", state="unknown").get_attribute("data-name")
     notebook.python("c.run(330)")
     line = notebook.play("views.timeline(c)")

@@ -10,7 +10,7 @@ from kubelab.cli.background import served
 from kubelab.tools.kubeconfig.registry import Record
 from tests.tools.serve import test_proxied_apps
 from tests.tools.serve.test_dashboard import HUB, get_url
-from tests.views.browser.bench import Bench
+from tests.views.browser.bench import GO_TO_NOW, Bench
 from tests.views.scheduler_scenes import type_uneven_loads
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
@@ -139,7 +139,7 @@ def test_the_real_kubectl_tells_a_story_and_the_past_does_not_stop_it(bench, ser
     kubectl("rollout status deployment web")
     assert bench.root.get_attribute("data-event") == moment and "2 new pods" in bench.sentence
     assert "The scheduler" in bench.press("Step").sentence
-    bench.press("Now").page.wait_for_selector('.kl-track [title*="3 new pods of web"]')
+    bench.press(GO_TO_NOW).page.wait_for_selector('.kl-track [title*="3 new pods of web"]')
 
 
 def test_it_works_behind_the_proxy_and_apps_cannot_reach_it(server, page, jupyter):

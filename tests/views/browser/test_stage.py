@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from tests.views.browser.bench import GO_TO_NOW
 from tests.views.browser.lab import Lab
 from tests.views.browser.notebook import Notebook
 
@@ -42,10 +43,10 @@ def test_step_and_back_in_a_page(lab: Lab, page: Any) -> None:
     assert view.locator("g[data-kind=answer]").count() == 1
     lab.press(page, view, "Back", 3)
     assert view.locator("svg").evaluate("svg => svg.innerHTML") == before
-    lab.press(page, view, "First")
+    lab.press(page, view, "Go to the beginning")
     assert view.get_attribute("data-mode") == "past"
     assert page.locator(".kl[data-view=etcd]").get_attribute("data-mode") == "past"
-    lab.press(page, view, "Now")
+    lab.press(page, view, GO_TO_NOW)
     assert view.get_attribute("data-mode") == "now"
 
 

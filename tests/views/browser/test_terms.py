@@ -22,7 +22,7 @@ def c():
 
 def test_the_help_defines_only_the_terms_that_are_shown(stage, c):
     view = views.traffic(c, "client", "http://web/", by="decision").replay().step()
-    stage.show(view).press("Keys")
+    stage.show(view).press("Keys and terms")
     terms = stage.root.locator(".kl-terms b").all_inner_texts()
     assert {"KUBE-SEP", "kube-proxy"} <= set(terms)
     assert not {"minions", "request"} & set(terms)

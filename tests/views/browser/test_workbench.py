@@ -207,11 +207,11 @@ def test_an_objects_menu_opens_beside_it_and_gives_the_focus_back(stage, keyboar
     assert "Expose" in bench.select("Pod", name).press("Select its Deployment").list_menu()
     bench.root.locator(".kl-sentence").click(position={"x": 2, "y": 2})
     assert not menu.count()
-    # A form does not move the rows, and output takes room only while it is open.
+    # Neither a form nor output moves the rows.
     assert bench.press("Job…").root.bounding_box() == frame
-    assert bench.press("Cancel").type("kubectl get pods -A").root.bounding_box() != frame
+    assert bench.press("Cancel").type("kubectl get pods -A").root.bounding_box() == frame
     keys.press("Escape")
-    assert bench.root.bounding_box()["height"] == frame["height"]
+    assert not bench.root.get_by_role("log").is_visible()
     assert bench.use("power-node-1", False).command == "stop_node node-1"
 
 

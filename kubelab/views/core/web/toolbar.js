@@ -14,11 +14,12 @@ const STEP_SIZES = {
 const REWIND = "Rewind the cluster to here";
 
 export function controls(send, toggle, playback) {
+  // A label has to contain the button's words, which a user who controls the page by voice says.
   const tool = (text, label, act, extra = {}) =>
     button(text, act, { "aria-label": label, title: label, ...extra });
-  const command = (text, label, name, fields = {}, extra = {}) =>
-    tool(text, label, () => send({ command: name, ...fields }), extra);
-  const panel = (text, label, name) => tool(text, label, () => toggle(name));
+  const command = (text, name, fields = {}, extra = {}) =>
+    button(text, () => send({ command: name, ...fields }), extra);
+  const panel = (text, name) => button(text, () => toggle(name));
   const line = (...parts) => make("div", { class: "kl-line" }, ...parts);
   const caption = (text) => make("span", { class: "kl-muted", text });
   // A recording has no kernel, so it hides what needs one.
@@ -31,21 +32,21 @@ export function controls(send, toggle, playback) {
   const walk = scrubber(send);
   const place = make("div", { class: "kl-place" });
   const note = make("span", { class: "kl-muted" });
-  const finish = command("End", "Skip to the end of the story", "finish");
-  const now = command("In the past · Go to now", "Now", "now", {}, { class: "kl-return" });
+  const finish = tool("End", "Skip to the end of the story", () => send({ command: "finish" }));
+  const now = command("In the past · Go to now", "now", {}, { class: "kl-return" });
   const leave = button("", () => send({ command: "leave" }), { class: "kl-return" });
-  const stop = command("Stop waiting", "Stop waiting", "stop", {}, { class: "kl-return" });
+  const stop = command("Stop waiting", "stop", {}, { class: "kl-return" });
   function playAgain() {
     playback.setPlaying(true);
     send({ command: "replay" });
   }
   const again = tool("Replay", "Replay from the start", playAgain, { class: "kl-return" });
-  const fullScreen = panel("Full screen", "Full screen", "fullScreen");
+  const fullScreen = panel("Full screen", "fullScreen");
   const player = make(
     "div",
     { class: "kl-player kl-line" },
-    command("‹", "Back", "back"),
-    command("Step", "Step", "step", {}, { class: "kl-main" }),
+    tool("‹", "Back", () => send({ command: "back" })),
+    tool("Step", "Step", () => send({ command: "step" }), { class: "kl-main" }),
     playback.control,
     finish,
   );
@@ -59,19 +60,19 @@ export function controls(send, toggle, playback) {
     walk.box,
   );
 
-  const act = command("", "", "act");
-  const why = panel("Why? Show the causes", "Why?", "why");
-  const words = panel("Show as a table", "Table", "table");
-  const details = panel("Details of the selection", "Details of the selected item", "details");
-  const help = panel("Keys and terms", "Keys", "help");
-  const projector = panel("Projector mode", "Projector", "projector");
-  const timeline = command("Show the timeline", "Timeline", "select", {
+  const act = command("", "act");
+  const why = panel("Why? Show the causes", "why");
+  const words = panel("Show as a table", "table");
+  const details = panel("Details of the selection", "details");
+  const help = panel("Keys and terms", "help");
+  const projector = panel("Projector mode", "projector");
+  const timeline = command("Show the timeline", "select", {
     kind: "tab",
     name: "timeline",
   });
-  const versus = command("Show both side by side", "Side by side", "side_by_side");
-  const pin = command("", "Pin this view where it is", "pin");
-  const replay = tool("Replay this story", "Replay", playAgain);
+  const versus = command("Show both side by side", "side_by_side");
+  const pin = command("", "pin");
+  const replay = button("Replay this story", playAgain);
   const by = make("select", {
     "aria-label": "Step size",
     onchange: (e) => send({ command: "climb", by: e.target.value }),
@@ -87,12 +88,12 @@ export function controls(send, toggle, playback) {
     rewind.dataset.sure = isAsking ? "yes" : "";
     rewind.textContent = isAsking ? "Click again to discard what follows" : REWIND;
   };
-  const rewind = tool(REWIND, "Rewind here", () => {
+  const rewind = button(REWIND, () => {
     if (rewind.dataset.sure) send({ command: "rewind" });
     confirmRewind(!rewind.dataset.sure);
   });
   const save = (text, format) =>
-    tool(`Save as ${text}`, `Save as ${text}`, (event) => {
+    button(`Save as ${text}`, (event) => {
       const dark = getComputedStyle(event.target).getPropertyValue("--kl-dark") === "1";
       send({ command: "save", format, dark });
     });
@@ -109,23 +110,23 @@ export function controls(send, toggle, playback) {
       live(line(caption("Step size"), by)),
       line(caption("Speed"), playback.speed),
       replay,
-      command("Go to the beginning", "First", "first"),
-      live(command("Go to my last action", "My last action", "mine")),
-      live(command("Run for 10 s", "Run 10 s", "run", { seconds: 10 })),
-      live(command("Run until it settles", "Settle", "settle")),
+      command("Go to the beginning", "first"),
+      live(command("Go to my last action", "mine")),
+      live(command("Run for 10 s", "run", { seconds: 10 })),
+      live(command("Run until it settles", "settle")),
       live(line(until, tool("Run", "Run until the condition is true", runUntil))),
       live(rewind),
     ),
     group(
       "Explain",
       why,
-      live(command("Show the causes as text", "Story", "story")),
+      live(command("Show the causes as text", "story")),
       words,
       output,
       details,
       timeline,
-      live(command("Compare with this moment", "Compare from here", "compare", { on: true })),
-      live(command("Fork the cluster from here", "Fork: what if", "fork")),
+      live(command("Compare with this moment", "compare", { on: true })),
+      live(command("Fork the cluster from here", "fork")),
       versus,
       help,
     ),
@@ -136,7 +137,7 @@ export function controls(send, toggle, playback) {
         save("PNG", "png"),
         save("Animation", "animation"),
         pin,
-        command("Dock beside the notebook", "Dock this view beside the notebook", "dock"),
+        command("Dock beside the notebook", "dock"),
       ),
     ),
     projector,
@@ -202,7 +203,7 @@ export function controls(send, toggle, playback) {
     output.hidden = !head.console;
     details.hidden = !head.selected;
     timeline.hidden = !head.tabs;
-    Object.assign(act, { hidden: !head.action, textContent: head.action, ariaLabel: head.action });
+    Object.assign(act, { hidden: !head.action, textContent: head.action });
     versus.hidden = !isFork || !head.comparable;
     rewind.hidden = head.mode !== "past";
     if (rewind.hidden) confirmRewind(false);

@@ -50,3 +50,10 @@ def test_the_scheduler_view_says_that_its_pod_is_gone(change):
     c.settle()
     text = repr(views.scheduler(c))
     assert "pod has since been deleted" in text and "takes over" not in text
+
+
+def test_the_dns_service_of_a_new_cluster_is_not_gone(tmp_path):
+    path = tmp_path / "dns.svg"
+    views.save_frame(views.dns(Cluster(nodes=1)), path)
+    picture = path.read_text(encoding="utf-8")
+    assert "does not exist" in picture and ">gone<" not in picture

@@ -62,8 +62,9 @@ def add_service(
     body = draw_panel(w, SERVICE_HEIGHT, tone="alarm" if has_failed else "", dashed=True)
     body += draw_label(8, 17, title, w - 14, bold=True)
     body += draw_label(8, 33, note, w - 14, size=12, fill="muted")
-    body += draw_badge(w - 8, 29, GONE) if is_gone else ""
     has_rule = path["dnat"] or path["rejected"]
+    # Only a rule shows that the Service once existed. A new cluster has yet to create it.
+    body += draw_badge(w - 8, 29, GONE) if is_gone and has_rule else ""
     if key and not has_rule:
         words = "no pod to send it to" if is_empty else "rules on every node"
         words = "does not exist" if is_gone else words

@@ -2,6 +2,7 @@
 // restores them (in the browser).
 import create from "./pyodide/pyodide.asm.mjs";
 import { loadPyodide } from "./pyodide/pyodide.mjs";
+import { ZSTDDecoder } from "./zstddec.mjs";
 
 const PAGE = 65536;
 const home = new URL("./pyodide/", import.meta.url);
@@ -39,7 +40,7 @@ export async function unpacked(name, onProgress) {
     const { result } = await reply;
     if (result) return result;
     // The worker has failed, or could not be loaded. Decoding here only costs more memory.
-    const decoder = new (await import("./zstddec.mjs")).ZSTDDecoder();
+    const decoder = new ZSTDDecoder();
     await decoder.init();
     return decoder.decode(packed);
   } finally {

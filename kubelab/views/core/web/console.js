@@ -80,7 +80,8 @@ export function createConsole(send, dock) {
     const closing = hasFixedRows() ? "Show less" : "Hide output";
     const opening = state.lines > 1 ? `Show ${state.lines} lines` : "Show all";
     opener.textContent = isOpen() && !isCut ? closing : opening;
-    note.hidden = (isLong || isOpen()) && !hint && !state.preview && !state.error;
+    const isRepeated = isOpen() && state.lines > 0;
+    note.hidden = (isLong || isRepeated) && !hint && !state.preview && !state.error;
     const [text, remark] = hint
       ? [hint, "will run"]
       : state.preview

@@ -209,7 +209,7 @@ export function render({ model, el, signal }) {
     parts.controls.close();
     // The page never releases a widget, so drop everything that this one refers to.
     removeListeners(root);
-    root.replaceChildren();
+    for (const box of [root, parts.frame, parts.dock.sheet]) box.replaceChildren();
     root.remove();
     for (const name of Object.keys(parts)) delete parts[name];
     shown = null;

@@ -359,7 +359,8 @@ def test_the_second_visit_needs_no_network_and_offers_the_last_ones_work(visit):
     page = visitor.live("play/")
     deadline = time.monotonic() + 60
     is_cached = "async url => Boolean(await caches.match(url))"
-    for name in ("", "play/", "gallery.mjs", "gallery/tour/deploy/story.json"):
+    scripts = ("gallery.mjs", "unpack.mjs", "zstddec.mjs")
+    for name in ("", "play/", *scripts, "gallery/tour/deploy/story.json"):
         while not page.evaluate(is_cached, visitor.served + name):
             assert time.monotonic() < deadline, f"{name} is not cached"
             page.wait_for_timeout(100)

@@ -42,10 +42,10 @@ def test_a_saved_notebook_passes_nbval_and_shows_its_pictures_untrusted(user, ch
         lab.save(page)
         saved = nbformat.read(folder / "mine.ipynb", 4)
 
-        assert "needs 1" not in Bench(views.last).wait().drawn
+        assert "no room for 1" not in Bench(views.last).wait().drawn
         page.locator(".widget-readout").fill("12")
         page.keyboard.press("Enter")
-        views.last.locator("svg", has_text="needs 1").first.wait_for()
+        views.last.locator("svg", has_text="no room for 1").first.wait_for()
         assert lab.failures(page) == []
 
         saved.metadata.title = "Any change outside Jupyter invalidates the signature"

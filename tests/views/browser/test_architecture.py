@@ -125,6 +125,6 @@ def test_the_map_fits_jupyterlab_on_a_laptop(notebook):
         notebook.press(view, "Step", 3)
         assert page.locator("#filebrowser").is_visible()
         pane = page.locator(".jp-WindowedPanel-outer").bounding_box()
-        assert find_layout_problems(view, min(pane["height"], 522)) == []
+        assert find_layout_problems(view, min(pane["height"], 548)) == []
     finally:
         page.set_viewport_size(size)

@@ -35,7 +35,7 @@ def test_attention_leads_to_the_reasons_by_one_click(lab: Lab, page: Any) -> Non
     view = page.locator(".kl[data-view=dashboard]")
     Bench(view).press(PROBLEM)
     assert "no node fits" in Bench(view).sentence.lower()
-    lacks = [words.partition(",")[0] for words in drawn(view) if "needs 30" in words]
+    lacks = [words.partition(",")[0] for words in drawn(view) if "no room for 30" in words]
     assert sorted(lacks) == [*["has 0.1 of 4 CPU requested"] * 2, "has 0 of 4 CPU requested"]
 
 
@@ -49,7 +49,12 @@ def test_a_tab_shows_its_part_of_what_is_selected(lab: Lab, page: Any) -> None:
     tabs = view.locator(".kl-tabs > button")
     assert tabs.all_text_contents() == ["Map", "Scheduler", "etcd", "DNS", "Node"]
     Bench(view).press(PROBLEM)
-    shown = {"scheduler": "needs 30", "etcd": "big", "map": "API server", "why": "needs 30"}
+    shown = {
+        "scheduler": "no room for 30",
+        "etcd": "big",
+        "map": "API server",
+        "why": "no room for 30",
+    }
     for name, words in shown.items():
         Bench(view).use("why" if name == "why" else f"tab-{name}")
         assert words in " ".join(drawn(view))

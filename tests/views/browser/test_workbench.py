@@ -105,9 +105,7 @@ def test_the_controls_stay_in_view_in_a_narrow_window(bench):
     size = bench.page.viewport_size
     bench.page.set_viewport_size({"width": 560, "height": 580})
     try:
-        bench.page.wait_for_function(
-            "root => root.offsetHeight > innerHeight", arg=bench.root.element_handle()
-        )
+        bench.page.wait_for_selector(".kl[data-stacked] .kl-drawing[data-scrolls]")
         bench.select("component", "scheduler")
         assert 0 < bench.find("selected-stop").bounding_box()["y"] < 540
     finally:

@@ -24,7 +24,7 @@ def test_an_action_outranks_an_earlier_click_but_not_a_later_one(session, is_typ
     topic = Topic(session.cluster, session.view.cursor)
     assert topic.apps == topic.services == ["default/web"]
     assert session.view.frame["pod"].startswith("default/web-")
-    assert session.view.desk.selection == CART
+    assert session.view.desk.selection == (None if is_typed else CART)
     session.page.live.root.select(*CART)
     assert session.view.frame["pod"].startswith("default/cart-")
     session.press("replay")

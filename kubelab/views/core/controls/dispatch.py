@@ -287,11 +287,11 @@ def show_action(view: View, start: int) -> None:
 
 def remember_place(view: View) -> Callable[[], None]:
     """Return a function that puts a view back where it is now, once its cluster is restored."""
-    options, click = dict(view.options), view.desk.click
+    options = dict(view.options)
     restore_position = view.player.remember()
 
     def restore() -> None:
-        view.options, view.desk.click = options, click
+        view.options = options
         view.forget_trace()
         restore_position()
 

@@ -28,7 +28,7 @@ from kubelab.sim.kernel import Event
 from kubelab.views.core.controls import manifest_files
 from kubelab.views.core.controls.control import Refused, join_command
 from kubelab.views.core.controls.pauses import PAUSE, format_seconds, pace_line, parse_seconds
-from kubelab.views.core.desk import get_desk
+from kubelab.views.core.desk import Click, get_desk
 from kubelab.views.core.stepping import budgets
 
 if TYPE_CHECKING:
@@ -112,6 +112,7 @@ class Checkpoint(NamedTuple):
     editor: tuple[str, str] | None
     restore_view: RestoreView
     observed: tuple[Entry, ...] = ()
+    click: Click = Click()
 
 
 class Action(NamedTuple):
@@ -485,7 +486,7 @@ class Journal:
         copies = cluster.fork(), session and session.copy_for(cluster, cluster)
         records = tuple(self.entries), tuple(get_readings(self.current_cluster).action_starts)
         checkpoint = Checkpoint(label, *copies, *records, self.prompt, self.editor, restore_view)
-        return checkpoint._replace(observed=tuple(self.observed))
+        return checkpoint._replace(observed=tuple(self.observed), click=get_desk(cluster).click)
 
     def _forget_later_starts(self) -> None:
         current = self.current_cluster
@@ -609,7 +610,9 @@ class Journal:
         self.entries[:], self.observed[:] = checkpoint.entries, checkpoint.observed
         self.prompt, self.editor = checkpoint.prompt, checkpoint.editor
         get_readings(self.current_cluster).action_starts[:] = checkpoint.action_starts
-        get_desk(self.cluster).forget_trace()
+        desk = get_desk(self.cluster)
+        desk.click = checkpoint.click
+        desk.forget_trace()
         if checkpoint.restore_view is not None:
             checkpoint.restore_view()
 

@@ -35,7 +35,7 @@ HEARTBEAT_KEYS = ("/registry/leases/", "/registry/events/", "/registry/masterlea
 # These only accompany other objects, unless the user writes them.
 BOOKKEEPING_KINDS = ("Endpoints", "ControllerRevision", "IPAddress", "CSINode", "RangeAllocation")
 BOOKKEEPING_OBJECTS = (("ConfigMap", "kube-root-ca.crt"), ("ServiceAccount", "default"))
-# etcd may have compacted older revisions, in which case reading one replays the simulation.
+# etcd may have compacted older revisions, which are packed and slower to read.
 UNCOMPACTED_NS = 300 * SECOND
 KEY_CHANGES = {
     "create": MilestoneKind.USER_CREATED,

@@ -224,12 +224,13 @@ class Store:
         for key, later_past in later.past.items():
             past = self.past.get(key, NO_PAST)
             last = past[-1][-1] if past[-1] else None
-            for version in chain.from_iterable(later_past):
-                # One transaction can change a key twice, so equal revisions are added too.
-                if last is None or (
-                    version.mod_revision >= last.mod_revision and version is not last
-                ):
-                    past = append_version(past, version)
+            # One transaction can change a key twice, so equal revisions are added too, in order.
+            since = last.mod_revision if last else 0
+            added = [one for one in chain.from_iterable(later_past) if one.mod_revision >= since]
+            if added and added[0] is last:
+                del added[0]
+            for version in added:
+                past = append_version(past, version)
             if key not in self.past and key not in self.latest:
                 self.keys.add(key)
             self.past[key] = past

@@ -28,7 +28,7 @@ Objects = dict[Subject, Obj]
 
 # Controllers keep their own counters in these annotations.
 COUNTERS = ("annotations.deployment.kubernetes.io/", "annotations.deprecated.daemonset.")
-# The objects just before each story, by kind. Once etcd has compacted them, a read is a replay.
+# The objects just before each story, by kind.
 _ORIGINALS: weakref.WeakKeyDictionary[Story, dict[str, Objects]] = weakref.WeakKeyDictionary()
 
 

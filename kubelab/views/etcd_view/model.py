@@ -329,7 +329,7 @@ def _add_missed_changes(
     story: StoryKeys, data: dict[str, Any], conflict: Conflict, read: Entry
 ) -> None:
     """Show what has changed in a key since a stale request read it, instead of its value."""
-    # Reading a compacted revision would replay the simulation.
+    # The view shows what etcd has, which excludes the values of compacted revisions.
     if read.revision > story.journal.compacted and conflict.missed:
         old, new = (
             Version(read_key_at(story.cluster, one.revision, conflict.key), one.revision)

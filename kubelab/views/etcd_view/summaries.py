@@ -89,7 +89,7 @@ def summarize_write(cluster: ClusterLike, journal: Journal, entry: Entry, key: s
             return _shorten(f"based on {detail['sent_version']}")
         return _shorten(detail.get("proposed", "rejected"))
     change = entry.get_change(key)
-    # Reading a compacted revision would replay the simulation.
+    # The view shows what etcd has, which excludes the values of compacted revisions.
     if change == "delete" or entry.revision <= journal.compacted:
         return f"{change}d"
     place = key, entry.event

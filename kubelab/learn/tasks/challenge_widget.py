@@ -6,6 +6,7 @@ import base64
 import os
 import re
 import shlex
+import sys
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import cached_property, partial
@@ -218,8 +219,9 @@ class Challenge(Renderable):
         view = self.view.innermost
         if view.cluster is not self.cluster:
             return
-        # The page would not continue a search that it has not asked for.
-        view.player.max_events = None
+        if view.player.max_events is not None:
+            # The page would not continue a search that it has not asked for. Its budget remains.
+            view.player.max_events = sys.maxsize
         if view.is_past:
             view.now()
         if not moves.is_over(view):

@@ -805,19 +805,24 @@ class TerminalSession:
         def must_stop() -> bool:
             return needs_user() or computer.wake_count > last_wake
 
-        run_for(min(timeout, FOLLOW_SECONDS), must_stop, self._is_watching)
-        run_for(timeout, lambda: must_stop() or self._is_following(), self._is_watching)
+        def may_never_end() -> bool:
+            return computer.remote is not None or self.is_watching
+
+        run_for(min(timeout, FOLLOW_SECONDS), must_stop, may_never_end)
+        run_for(timeout, lambda: must_stop() or self._is_following(), may_never_end)
         if needs_user():
             return
-        if self._is_watching():
-            seconds = (self.elapsed_ns - started_ns) / SECOND
-            seconds = round(seconds) or round(seconds, 1)
+        elapsed_ns = self.elapsed_ns - started_ns
+        seconds = round(elapsed_ns / SECOND) or round(elapsed_ns / SECOND, 1)
+        if self.is_watching:
             self._report(f"pressed Ctrl-C after {seconds:g} s, because the command does not end")
             if seconds >= min(timeout, FOLLOW_SECONDS):
                 # Otherwise the cluster was too busy, and a longer wait would take minutes.
                 self._report(RUN_LONGER)
         elif computer.wake_count > last_wake:
             self._report(f"pressed Ctrl-C, because the command exceeded {MAX_WAITS:,} steps")
+        elif elapsed_ns < round(timeout * SECOND):
+            self._report(f"pressed Ctrl-C after {seconds:g} s, because the cluster is too busy")
         else:
             self._report(
                 f"pressed Ctrl-C, because the command exceeded its timeout of {timeout:g} s"
@@ -830,7 +835,8 @@ class TerminalSession:
         if not self._is_reading():
             self._abort_command()
 
-    def _is_watching(self) -> bool:
+    @property
+    def is_watching(self) -> bool:
         """Like `_is_following`, but count an endless loop from its first round, as in `watch`."""
         scripts = jobs.list_foreground(self._computer.shell)
         return self._is_following() or any(script.is_in_endless_loop for script in scripts)

@@ -301,8 +301,12 @@ class Journal:
 
     def _perform_within_budget(self, kind: str, text: str | None, mode: str = "") -> None:
         """Perform an input for a user who waits, so that a pause or a watch may end early."""
-        cluster = self.current_cluster
-        budget = budgets.create_budget(cluster, ends_at_loop=True)
+        cluster, session = self.current_cluster, self.get_session()
+
+        def is_watching() -> bool:
+            return kind == PAUSE or (session is not None and session.is_watching)
+
+        budget = budgets.create_line_budget(cluster, is_watching)
         with cluster.history.limit_waits(budget):
             self.perform(kind, text, mode)
         if budget.ends_ns is not None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.busy import SAMPLE_EVENTS, describe_busy, find_request_loop
 from kubelab.sim.budget import Budget
@@ -10,18 +12,25 @@ from kubelab.sim.budget import Budget
 MAX_EVENTS = 30_000
 
 
-def create_budget(cluster: ClusterLike, *, ends_at_loop: bool = False) -> Budget:
-    """Return a budget that begins now.
+def create_budget(cluster: ClusterLike) -> Budget:
+    """Return the budget of a move that begins now."""
+    end = len(cluster.trace) + MAX_EVENTS
+    return Budget(cluster.world.now, lambda: len(cluster.trace) >= end)
 
-    Every typed line has a pause, so that also `ends_at_loop`, as soon as a request loop is evident.
+
+def create_line_budget(cluster: ClusterLike, is_watching: Callable[[], bool]) -> Budget:
+    """Return the budget of a pause or a typed line that begins now.
+
+    Every line has a pause, so that and a watch also end as soon as a request loop is evident. A
+    remote program may yet end by itself, so it takes both a loop and the whole budget.
     """
     start = len(cluster.trace)
 
     def is_spent() -> bool:
         count = len(cluster.trace) - start
-        if ends_at_loop and count >= SAMPLE_EVENTS // 2 and find_request_loop(cluster):
-            return True
-        return count >= MAX_EVENTS
+        if count >= MAX_EVENTS:
+            return is_watching() or bool(find_request_loop(cluster))
+        return count >= SAMPLE_EVENTS // 2 and is_watching() and bool(find_request_loop(cluster))
 
     return Budget(cluster.world.now, is_spent)
 

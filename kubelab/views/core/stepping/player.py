@@ -45,7 +45,8 @@ class Player:
         arrival: What the view shows, and the position that this stands for.
         opening: The cursor at which the view was opened as a tab.
         pending: A long move that has paused, so that the page can show its progress.
-        max_events: The number of events after which a move pauses, or None if it never does.
+        max_events: The number of events after which a move pauses. It is None for a call from
+            Python, which has no budget either.
         is_fresh: Whether the page has yet to animate the step.
         is_between_steps: Whether Play has only moved the clock.
         has_moved: Whether the user has moved this view yet.

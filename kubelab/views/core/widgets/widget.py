@@ -10,6 +10,7 @@ If anywidget is not installed or KUBELAB_STILL is set, only the static form is d
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Mapping
 from copy import copy as shallow_copy
 from functools import lru_cache
@@ -365,8 +366,8 @@ class LiveView:
 
     def _handle(self, content: dict[str, Any]) -> None:
         view, command = self.view, content.get("command")
-        # The page continues a long search by itself, whereas a cell waits for the result.
-        view.player.max_events = None if command == "control" else MAX_EVENTS_PER_UPDATE
+        # The page continues a long search by itself, but not one that a control has begun.
+        view.player.max_events = sys.maxsize if command == "control" else MAX_EVENTS_PER_UPDATE
         self.is_answering, self._is_outdated = True, False
         try:
             if command not in WAITING_COMMANDS and not content.get("phase"):

@@ -109,9 +109,7 @@ def repeat(c, booted):
 
 
 @pytest.mark.parametrize("seed", mark_others(range(3), "sweep", keep=1))
-@pytest.mark.parametrize(
-    "workload", mark_others(ENDLESS, "sweep", keep=["toleration", "request loop"])
-)
+@pytest.mark.parametrize("workload", mark_others(ENDLESS, "sweep", keep=1))
 def test_every_press_is_bounded(booted, c, small_budget, handled, workload, seed):
     page, chance = Page(c.show()), random.Random(f"{workload} {seed}")
     enter(page, *ENDLESS[workload])
@@ -209,6 +207,28 @@ def test_a_request_loop_shortens_pauses_and_watches_and_they_repeat_exactly(node
     assert read_state(repeat(c, start)) == read_state(c)
 
 
+def test_a_request_loop_in_the_foreground_is_interrupted_and_repeats_exactly(monkeypatch):
+    monkeypatch.setattr(budgets, "MAX_EVENTS", 1000)
+    c, copied = Cluster(nodes=1), {}
+    start, page = c.fork(), Page(c.show())
+    c.history.end = len(c.trace) + 5000
+    loop = "while sleep 0.01; do wget -qO /dev/null menu; done"
+    line = f"kubectl run -it rush --rm --image=busybox --restart=Never -- sh -c '{loop}'"
+    output = enter(page, *LOOP[:2], line)
+    assert "the cluster is too busy" in output and "`load http://menu " in output
+    assert read_state(repeat(c, start)) == read_state(c)
+    exec(page.ask("copy")["cell"], copied)
+    assert read_state(copied["c"]) == read_state(c)
+
+
+@pytest.mark.sweep
+def test_a_remote_program_that_ends_within_the_budget_is_left_alone(c):
+    page = Page(c.show())
+    enter(page, *LOOP, "ssh node-1")
+    assert enter(page, "sleep 1; echo done").startswith("done")
+
+
+@pytest.mark.sweep
 def test_a_copied_cell_repeats_a_short_watch():
     c, copied = Cluster(nodes=1), {}
     page = Page(c.show())
@@ -230,13 +250,13 @@ def test_the_advice_ends_the_loop(c):
 def test_a_recorded_pause_and_a_typed_wait_keep_their_length(c):
     enter(Page(c.show()), *LOOP, LOOK)
     page, before = Page(c.show()), c.world.now
-    actions.repeat_actions(get_journal(c), ['["pause", "1"]'])
+    actions.repeat_actions(get_journal(c), ['["pause", "0.5"]'])
     enter(page, "skip 1s")
-    assert c.world.now - before == 2 * SECOND
+    assert c.world.now - before == 1.5 * SECOND
 
 
-@pytest.mark.parametrize("in_workbench", [True, False])
-def test_a_task_with_a_short_watch_is_replayed_exactly(tmp_path, monkeypatch, in_workbench):
+@pytest.fixture
+def task(tmp_path, monkeypatch):
     (tmp_path / "week").mkdir()
     (tmp_path / "week/one.yaml").write_text(
         "kind: Task\ntitle: One\ntext: Run a pod.\nstart: {nodes: 1}\nhints: [Run it.]\n"
@@ -244,13 +264,32 @@ def test_a_task_with_a_short_watch_is_replayed_exactly(tmp_path, monkeypatch, in
         "solution: kubectl run a --image=nginx\n"
     )
     monkeypatch.chdir(tmp_path)
-    session = (learn.challenge if in_workbench else learn.practice)("week/one").session
+    return "week/one"
+
+
+def test_the_ending_after_a_passed_check_is_bounded(task, monkeypatch):
+    monkeypatch.setattr(budgets, "MAX_EVENTS", 500)
+    challenge = learn.challenge(task)
+    page, c = Page(challenge.view), challenge.cluster
+    enter(
+        page, "kubectl run a --image=nginx", "kubectl create deploy b --image=nginx --replicas=60"
+    )
+    size = len(c.trace)
+    page.ask("task", do="check")
+    assert 500 <= len(c.trace) - size <= 500 + SLACK
+    assert "Paused after" in challenge.view.innermost.alert
+
+
+@pytest.mark.parametrize("in_workbench", mark_others([True, False], "sweep", keep=1))
+def test_a_task_with_a_short_watch_is_replayed_exactly(task, in_workbench):
+    session = (learn.challenge if in_workbench else learn.practice)(task).session
     type_line = session.journal.type if in_workbench else session.journal.enter
     for line in (*LOOP, LOOK):
         type_line("feed", line)
     assert session.attempt.version == attempts.FOLDER_VERSION
     type_line("feed", WATCH)
     assert session.attempt.version == attempts.VERSION
+    assert attempts.build_output([session.attempt.item])[attempts.MIME_TYPE]["version"] == 6
     stored = attempts.Attempt.from_json(json.loads(json.dumps(session.attempt.to_json())))
     replayed = attempts.replay(stored, packs.load_pack("week"), "one")
     assert read_state(replayed.stage.cluster) == read_state(session.journal.cluster)

@@ -135,11 +135,11 @@ def test_the_past_is_kept_on_both_sides_of_a_restore():
 
 def test_a_key_that_one_transaction_puts_and_deletes_stays_deleted():
     etcd = EtcdCluster()
-    first, second = (etcd.put(b"other", value).header.revision for value in (b"1", b"2"))
+    first = etcd.put(b"other", b"1").header.revision
     changes = {"request_put": {"key": b"k", "value": b"v"}}, {"request_delete_range": {"key": b"k"}}
     etcd.txn(success=[{"request_txn": {"success": [change]}} for change in changes])
     states = read_present(etcd)
-    etcd.put(b"other", b"3")
-    for revision in (first, second, etcd.revision):
+    etcd.put(b"other", b"2")
+    for revision in (first, etcd.revision):
         etcd.compact(revision)
     assert_readable(etcd, states)

@@ -239,6 +239,9 @@ class Story:
             return self._build_ending(cluster, [], Outlook())
         if self.start == get_readings(cluster).closed_story:
             return self._build_ending(cluster, self.list_waits(cluster), Outlook())
+        if not (self.waves or self._action):
+            # A new cluster can be handed over while its controllers are still at work.
+            patience = max(patience, world.now + WAVE_GAP_NS)
         if world.now < patience and idle.has_work_before(world, patience):
             return None
         # A timer that was set again without any result will not bring the story any further.

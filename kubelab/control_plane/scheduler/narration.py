@@ -124,7 +124,7 @@ SCHEDULER: Table = {
             "ties are broken at random."
         ),
         "rival": (
-            "{who} picks {node} for pod {pod}: it scores {mine} points to {rival}'s {best}, "
+            "{who} picks {node} for pod {pod}: it leads {rival} by {lead:point}, "
             "mainly due to {cause}."
         ),
         "tried_first": (
@@ -266,7 +266,8 @@ def _find_runner_up(detail: Any) -> dict[str, Any]:
     if best == score and tied > 1:
         is_truncated = tied == len(scores) < detail["feasible"] - 1
         rival = f"{'at least ' * is_truncated}{tied} other nodes"
-    return {"rival": rival, "best": best, "mine": score, "cause": cause, "tied": best == score}
+    lead = score - best
+    return {"rival": rival, "lead": lead, "mine": score, "cause": cause, "tied": not lead}
 
 
 def _describe_retry_trigger(detail: Any) -> str:

@@ -288,6 +288,8 @@ def _iter_results(ending: Ending) -> Iterator[Sentence]:
             continue
         if one.facts and one.kind is EffectKind.CHANGED and one.subject in change.written:
             yield Need.LINK, describe_fact(one.facts[0], one.subject)
+        elif one.facts and one.kind is EffectKind.GONE and one.subject in change.written:
+            yield Need.OUTAGE, describe_fact(one.facts[0], one.subject)
         elif PODS_SPARED in one.facts and not ending.clients.lost:
             yield Need.DETAIL, describe_fact(PODS_SPARED)
 

@@ -32,6 +32,7 @@ LOOPBACK_NAMES = re.compile(r"127\.[\d.]+|0\.0\.0\.0|::1|(.*\.)?(localhost|local
 WILDCARD_DNS = re.compile(r"(?:.*[.-])?(\d+)[.-](\d+)[.-](\d+)[.-](\d+)\.(?:nip|sslip|xip)\.io")
 # Names that would not resolve on a real computer either.
 PRIVATE_NAMES = re.compile(r"[^.]*|.*\.(local|svc|default|test|invalid|example|internal)\.?")
+SERVICE_NAMES = re.compile(r"[^.]+|.+\.svc(\.cluster\.local)?\.?")
 # The time that a client program takes to start and connect.
 CONNECT_SECONDS = 0.01
 FORWARD_TIMEOUT_SECONDS = 30
@@ -109,6 +110,11 @@ def send_request(
         script.error(
             f"kubelab: only the API server answers at {SERVER}. For a NodePort, use localhost "
             "or an address from `kubectl get nodes -o wide`."
+        )
+    elif is_unresolved and SERVICE_NAMES.fullmatch(target.host):
+        script.error(
+            "kubelab: the names of Services resolve only in pods. Use `kubectl exec` or "
+            "`kubectl port-forward`."
         )
     elif is_unresolved and not PRIVATE_NAMES.fullmatch(target.host):
         script.error(

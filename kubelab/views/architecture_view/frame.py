@@ -248,8 +248,8 @@ def _read_state(
         "tray": pods_by_node[""],
         "nodes": node_rows,
         "services": services,
+        "own_services": topic.services if services else [],
         # A single Service needs no ranking.
-        "own_services": topic.services if services[1:] else [],
         "clicked_services": _list_clicked_services(topic) if services[1:] else [],
         **_describe_story(story, tree, topic, own),
     }

@@ -174,7 +174,7 @@ def _summarize_requests(requests: list[Event]) -> Clients:
         title, failed = str(detail.get("pod") or "Client").rpartition("/")[2], _has_failed(event)
         facts = [cite(event, "status")]
         note = f"gets HTTP {detail['status']}" if detail.get("status") else "connects"
-        note = "gets no reply" if detail.get("error") else note
+        note = "gets an error" if detail.get("error") else note
     return {
         "load": str(detail.get("load", "")),
         "title": title,

@@ -106,7 +106,7 @@ def _add_api_server(picture: Picture, data: Frame) -> float:
     status = _format_status(*data["stored"])
     before = _format_status(*data["stored_before"] or data["stored"])
     ink = "ink" if before == status else MARK_INKS[CHANGED]
-    words = f"status: {status}" if data["exists"] else status
+    words = f"pod status: {status}" if data["exists"] else status
     if is_stopped:
         words = "stopped"
     elif before != status and measure_text(f"{before} → {status}", 12) < w - x - 10:

@@ -17,6 +17,7 @@ from urllib.parse import urlsplit
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, get, key_of
 from kubelab.api.references import NameOrObject
+from kubelab.explain.actions import has_changes
 from kubelab.explain.captions import Caption
 from kubelab.explain.index import index_of
 from kubelab.explain.outages import list_stopped_components
@@ -439,8 +440,9 @@ def _find_responses(cluster: ClusterLike, event: int, host: str) -> dict[str, li
 
 
 def _tally(cluster: ClusterLike, result: Event) -> str:
-    """Say how many of the latest connections to a request's host have failed, if any have."""
-    latest = list(islice(_iter_results(cluster, result.id, _get_host(result)), BATCH_SIZE))
+    """Say how many connections to a request's host have failed since the user's last change."""
+    results = islice(_iter_results(cluster, result.id, _get_host(result)), BATCH_SIZE)
+    latest = [one for one in results if not has_changes(cluster, one.id, result.id)]
     failed = sum(bool(one.detail.get("error")) for one in latest)
     return (
         f"{failed} of the last {len(latest)} connections failed." if failed and latest[1:] else ""

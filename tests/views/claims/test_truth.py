@@ -109,7 +109,7 @@ def test_no_sentence_contradicts_the_trace(built: Any, data: Any) -> None:
             other = {"node-1", "node-2"} - {chosen}
             assert chosen in said if chosen else re.search("cannot schedule|skip", said)
             named = any(name in said for name in other)
-            assert not chosen or not named or re.search("points to|ties", said)
+            assert not chosen or not named or re.search("leads|ties", said)
         elif event.target == "faults" and detail.get("stopped"):
             assert "stop" in said or "power off" in said
         elif event.target == "faults" and detail.get("started"):

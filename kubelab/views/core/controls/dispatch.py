@@ -252,6 +252,9 @@ def type_input(view: View, kind: str, text: str | None, *, in_notebook: bool) ->
     elif has_effect and not journal.was_look:
         show_action(view, start)
         view.position.remember_passed(seen)
+        # A command that waits, such as a drain, reports its progress up to the outcome.
+        if journal.entries[-1].has_waited and "\n" in journal.last_output.strip():
+            is_ahead = note_if_ahead(view, start)
     elif has_paused():
         player.pass_to_present(seen, was_over=was_over)
     elif journal.was_look:
@@ -264,7 +267,7 @@ def type_input(view: View, kind: str, text: str | None, *, in_notebook: bool) ->
 
 
 def note_if_ahead(view: View, start: int) -> bool:
-    """After a look that began at an event, say so if it may have seen more than the picture."""
+    """After a command that began at an event, say so if it may have seen more than the picture."""
     is_ahead = len(view.cluster.trace) > start and view.position.is_behind_cluster
     if is_ahead:
         get_journal(view.cluster).screen += AHEAD

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.control_plane.controllers.narration import ACTORS
-from kubelab.explain.chapter import CHAPTER, ENDING, STATE, STEP
+from kubelab.explain.chapter import ACTION, CHAPTER, ENDING, STATE, STEP
 from kubelab.explain.decisions import describe_actor
 from kubelab.explain.endings.wording import describe_traffic
 from kubelab.explain.story import get_story
@@ -22,6 +22,8 @@ from kubelab.views.core.stepping.position import get_subject
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
+
+PRESS_STEP = "Press Step to see what follows, or End for the outcome."
 
 
 def build_header(
@@ -84,10 +86,12 @@ def build_header(
         and (text := kind.explain(cluster, cursor, view.options))
     ):
         out["sentence"] = {"actor": "", "who": "", "text": text, **causes.split_sentence(text)}
+    elif view.has_acted and not kind.related and _shows_bare_action(view, out["sentence"]):
+        out["sentence"]["why"] = PRESS_STEP
     elif view.has_acted and kind.related and cursor.shows != STEP:
         sentence, story = out["sentence"], get_story(cluster, cursor.event)
         if cursor.shows == CHAPTER and view.is_present and not out["chapters"]["at"]:
-            sentence["why"] = "Press Step to see what follows, or End for the outcome."
+            sentence["why"] = PRESS_STEP
         elif (traffic := describe_traffic(cluster, story.start, cursor.event)) and (
             traffic[:-1] not in sentence["text"] and "details" not in sentence
         ):
@@ -102,6 +106,13 @@ def build_header(
     out["headline"] = headline.color_sentence(out["sentence"])
     game = view.game.to_json() if view.game is not None else {}
     return {**out, "question": None, "verdict": None, "score": "", **game}
+
+
+def _shows_bare_action(view: View, sentence: dict[str, str]) -> bool:
+    """Check whether a tab shows the user's latest action, and has nothing to add to it."""
+    chapter = view.cursor.chapter
+    is_action = chapter is not None and chapter.kind == ACTION and view.cursor.shows == CHAPTER
+    return is_action and view.is_present and not sentence["why"]
 
 
 def _describe_end(view: View) -> dict[str, object]:

@@ -11,6 +11,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
 from kubelab.sim.scans import MAX_SCANNED_EVENTS as MAX_SCANNED_EVENTS
 from kubelab.sim.scans import Index as Index
+from kubelab.sim.trace import Trace
 
 if TYPE_CHECKING:
     from kubelab.explain.actions import ActionLog
@@ -32,8 +33,16 @@ class Readings:
         self.stories: dict[int, Story] = {}
         # The length of the trace before each action in a view, which begins a story of its own.
         self.action_starts: list[int] = []
-        # The first event of a story that ends as it stands, because its question has been decided.
-        self.closed_story = 0
+        # The event by which a question was decided. Its story ends as it stands.
+        self.closing_event: Event | None = None
+
+    def find_closing_event(self, trace: Trace) -> int:
+        """Return the ID of the closing event, or 0. Forget one that a rewind has removed."""
+        event = self.closing_event
+        if event and trace.begins < event.id <= len(trace) and trace[event.id - 1] == event:
+            return event.id
+        self.closing_event = None
+        return 0
 
 
 _READINGS: weakref.WeakKeyDictionary[ClusterLike, Readings] = weakref.WeakKeyDictionary()

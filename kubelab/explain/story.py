@@ -237,7 +237,8 @@ class Story:
         world, trace, patience = cluster.world, cluster.trace, self.quiet_ns + MIN_WAIT_NS
         if self.is_cycling(cluster):
             return self._build_ending(cluster, [], Outlook())
-        if self.start == get_readings(cluster).closed_story:
+        closing = get_readings(cluster).find_closing_event(trace)
+        if closing and self.start == find_story_span(cluster, closing)[0]:
             return self._build_ending(cluster, self.list_waits(cluster), Outlook())
         if not (self.waves or self._action):
             # A new cluster can be handed over while its controllers are still at work.

@@ -3,7 +3,9 @@
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.explain.index import get_readings
 from kubelab.explain.problems import Problems
+from kubelab.explain.story import get_story
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Subject
 from kubelab.tools.kubectl.errors import KubectlError
@@ -278,3 +280,14 @@ def test_an_ending_tells_namesakes_apart():
     c.kubectl("label deployments -A -l app=web tier=front")
     view = step_until(views.architecture(c, by="chapter"))
     assert_tells(view, "Your change to Deployment web and Deployment team/web")
+
+
+def test_a_rewind_reopens_a_story_that_was_closed_early():
+    c = build_cluster()
+    before = len(c.trace)
+    c.kubectl("scale deployment web --replicas=5")
+    get_readings(c).closing_event = c.trace[len(c.trace) - 1]
+    assert get_story(c, len(c.trace)).list_chapters(c)[-1].ending
+    c.rewind(before)
+    c.kubectl("scale deployment web --replicas=6")
+    assert not get_story(c, len(c.trace)).list_chapters(c)[-1].ending

@@ -18,7 +18,7 @@ from kubelab import views
 from kubelab.explain.actions import has_actions
 from kubelab.explain.chapter import ENDING, STATE, STEP
 from kubelab.explain.index import get_readings
-from kubelab.explain.story import find_story_span, get_story
+from kubelab.explain.story import get_story
 from kubelab.explain.waits import format_duration
 from kubelab.learn.packs.course import CORE_FOLDER
 from kubelab.learn.packs.items import Evidence, Item, Script
@@ -187,7 +187,7 @@ class QuestionExperiment:
         start = view.now().cursor
         readings.action_starts.append(len(cluster.trace))
         self._run_commands(view, runs_waits=ends_early or not view.player.stepper.tells_waits)
-        readings.closed_story = find_story_span(cluster, len(cluster.trace))[0] if ends_early else 0
+        readings.closing_event = cluster.trace[len(cluster.trace) - 1] if ends_early else None
         cluster.history.end = float("inf")
         self.end = len(cluster.history.inputs)
         if self.is_edited:

@@ -42,9 +42,14 @@ def _compute_digest(journal: TaskJournal) -> str:
     item = journal.stage.item
     task = repr(replace(item, folder=Path(), previous=None))
     try:
-        # The setup and the checks can read the pack's files that they name.
-        names = [name for name in sorted(os.listdir(item.folder)) if name in task]
-        files = [path.read_bytes() for _, path in paths.walk(item.folder, names) if path.is_file()]
+        # `-f .` and kustomizations reach files that the task does not name. A notebook is no
+        # input, and changes whenever it is saved.
+        entries = list(paths.walk(item.folder, sorted(os.listdir(item.folder))))
+        files = [
+            (name, hashlib.sha256(path.read_bytes()).hexdigest())
+            for name, path in entries
+            if path.is_file() and path.suffix != ".ipynb"
+        ]
     except (OSError, ValueError):
         return ""
     work = journal.list_actions(), sorted(journal.files.items())

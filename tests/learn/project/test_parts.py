@@ -54,9 +54,13 @@ def test_own_files_survive_restarts_and_each_part_replays_alone(restart_kernel):
     assert list_buttons(second.again()) == ["bring", "copy"]
 
 
-@pytest.mark.parametrize("change", ["nothing", "release", "task", "setup", "file", "commands"])
+@pytest.mark.parametrize(
+    "change", ["nothing", "release", "task", "setup", "base", "file", "commands"]
+)
 def test_a_solved_part_is_checked_again_only_after_a_change(change, restart_kernel, monkeypatch):
     shutil.copytree(course.CORE_FOLDER / "project", "mine", ignore=lambda *_: ["lesson.yaml"])
+    Path("mine/unnamed-base").mkdir()
+    Path("mine/unnamed-base/kustomization.yaml").write_text("resources: []\n", "utf-8")
     task = learn.challenge("mine/pod")
     solve(task)
     assert task.check()
@@ -64,6 +68,7 @@ def test_a_solved_part_is_checked_again_only_after_a_change(change, restart_kern
     edited = {
         "task": "mine/pod.yaml",
         "setup": "mine/client.yaml",
+        "base": "mine/unnamed-base/kustomization.yaml",
         "file": f"{task.session.folder.location}/shop/pod.yaml",
     }
     if change == "release":

@@ -88,7 +88,7 @@ def _describe_overwrite(story: StoryKeys, entries: list[Entry]) -> Caption | Non
     )
 
 
-def _describe_unchanged(story: StoryKeys, entries: list[Entry]) -> str | Caption:
+def _describe_unchanged(story: StoryKeys, entries: list[Entry], prefix: str) -> str | Caption:
     """Sum up a story that has changed no key. The API server's refusal keeps its own ending."""
     cluster, compactions = story.cluster, story.journal.compactions
     latest = max([story.start, *story.told, *(one.event for one in entries)])
@@ -105,6 +105,9 @@ def _describe_unchanged(story: StoryKeys, entries: list[Entry]) -> str | Caption
             return ""
     if entries and entries[-1].type == "failed":
         return f"etcd stored nothing in {entries[-1].keys[0]}, because the condition was false"
+    if prefix not in ("", "/registry/") and cluster.trace[story.story.start - 1].target != "faults":
+        keys = list(cluster.at(event=len(cluster.trace)).keys(prefix))
+        return f"etcd has {format_count(len(keys), 'key')} under {prefix}"
     return describe_etcd(cluster)
 
 
@@ -125,7 +128,7 @@ def describe_stored(cluster: ClusterLike, options: Mapping[str, object]) -> str 
             if is_visible(key, options) and (key not in changes or change != "update"):
                 changes[key] = change
     if not changes:
-        return _describe_unchanged(story, entries)
+        return _describe_unchanged(story, entries, str(options["prefix"]))
     is_fault = cluster.trace[story.story.start - 1].target == "faults"
     if is_fault and not any(map(journal.find_kind, story.keys)):
         return describe_etcd(cluster)

@@ -24,6 +24,13 @@ DNS_ADDRESS = "10.96.0.10"
 OUTSIDE = "internet"
 
 
+class NoClientError(ApiError):
+    """Raised when a lookup has no pod to run in. The advice in it is not the API server's."""
+
+    def _render_traceback_(self) -> list[str]:
+        return [str(self)]
+
+
 def _locate_pod(cluster: ClusterLike, pod: NameOrObject, namespace: str | None) -> tuple[str, str]:
     """Return a pod's `namespace/name` and its node. The name is empty for the external host."""
     namespace, name, node = cluster.whereabouts(pod, namespace)
@@ -166,7 +173,7 @@ class DnsClient(PublicApi):
                 "one with pod=, or create one with "
                 'c.kubectl("run client --image=busybox -- sleep 86400") and c.settle()'
             )
-            raise ApiError(Obj(error.status, message=message)) from None
+            raise NoClientError(Obj(error.status, message=message)) from None
         result: Resolution = _run(self._cluster, node, "resolve", pod_key, name, record_type)
         return result
 

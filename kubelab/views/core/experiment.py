@@ -95,7 +95,7 @@ def _hide_cause(head: dict[str, Any], view: View, words: Words) -> None:
         if journal.task_tab == "dns" and _is_about_endpoints(view):
             # A Service's name resolves without endpoints, so that is no symptom of this task.
             counts = to_upper(summarize(view.cluster, view.cursor.event).counts)
-            what = words.alt.partition(". ")[0] if view.kind.name == "dns" else counts
+            what = words.summary or counts
             head["sentence"] = headline.Headline(what.removesuffix(".")).to_sentence()
             head["headline"] = headline.color_sentence(head["sentence"])
         head["sentence"] = {**head["sentence"], "why": "", "text": head["sentence"]["what"]}

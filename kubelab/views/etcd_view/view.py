@@ -87,6 +87,8 @@ def _describe_step(data: dict[str, Any]) -> str:
             f"{expiry['from']}, but the cache only goes back to {oldest}."
         )
     if current is None:
+        if data["revision"] == 1 and data["prefix"].startswith("/registry/"):
+            return "etcd has no keys yet: the API server writes the first ones when it starts."
         if data["revision"] == 1:
             return "etcd has no keys yet: put one."
         if data["prefix"] and not data["count"]:

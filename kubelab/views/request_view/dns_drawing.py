@@ -108,7 +108,15 @@ def draw(data: Frame, width: float) -> Picture:
         is_stale = bool(path["dnat"]) and not (
             path["server"] or dns_way.find_chosen_pod(path, data["servers"])
         )
-        dns_way.add_service(picture, path, service, data["node"], places.service, is_stale=is_stale)
+        dns_way.add_service(
+            picture,
+            path,
+            service,
+            data["node"],
+            places.service,
+            is_stale=is_stale,
+            is_starting="is_starting" in data,
+        )
     key = get_gate_key(gates[0], path["client"]) if gates else ""
     if gates:
         add_gate(picture, key, gates[0], *gate)
@@ -383,7 +391,8 @@ def _arrange_answers(
 def _add_coredns(picture: Picture, data: Frame, x: float, y: float, w: float, h: float) -> None:
     path, servers = data["path"], data["servers"]
     ready = compute("count", *(one["fact"] for one in servers if one["ready"]))
-    is_down = not (path["server"] or ready["value"])
+    is_absent = not (path["server"] or ready["value"])
+    is_down = is_absent and not data.get("is_starting")
     actor = path["actor"] if path["actor"] and path["actor"]["value"] == path["server"] else None
     body = draw_card(
         0, 0, w, h, tone="dns" * bool(path["server"]), active=bool(actor), failed=is_down, radius=10
@@ -392,9 +401,10 @@ def _add_coredns(picture: Picture, data: Frame, x: float, y: float, w: float, h:
     body += draw_label(14, 19, "CoreDNS", 80, size=14, bold=True, fill=ink)
     count = f"{ready['value']} ready"
     body += draw_label(w - 12, 19, count, 70, size=12, fill="muted", anchor="end")
-    if is_down and h > 100:
-        words = "Its pods are stopped or not ready. " * bool(servers)
-        body += draw_paragraph(14, 84, f"{words}No name can be looked up.", w - 28, fill=ink)[0]
+    if is_absent and h > 100:
+        words = "Its pods are stopped or not ready. " * bool(servers) + "No name can be looked up."
+        words = words if is_down else "Its pods have not started yet, because the cluster is new."
+        body += draw_paragraph(14, 84, words, w - 28, fill=ink)[0]
     picture.put(
         "server",
         x,
@@ -405,7 +415,7 @@ def _add_coredns(picture: Picture, data: Frame, x: float, y: float, w: float, h:
         layer=GROUND,
         kind="Deployment",
         name="kube-system/coredns",
-        state="failed" if is_down else "ready",
+        state="failed" if is_down else "waiting" if is_absent else "ready",
         label=f"CoreDNS, {count}",
         facts=(ready,),
         stands_for=(f"*/{path['server'].partition('/')[2]}", *get_packet_patterns(path["address"])),
@@ -432,7 +442,7 @@ def _add_coredns(picture: Picture, data: Frame, x: float, y: float, w: float, h:
     dns_way.add_chosen_pod(
         picture, path, servers, (x + 10, y + POD_Y - dns_way.POD_HEIGHT / 2), w - 20
     )
-    if not is_down and h > 100:
+    if not is_absent and h > 100:
         _add_plugins(picture, data, x + 14, y + 66, w - 28)
         _add_records(picture, data, x + 10, y + 88, w - 20, h - 90)
 

@@ -49,12 +49,20 @@ def add_client(
 
 
 def add_service(
-    picture: Picture, path: QueryPath, service: DnsService, node: str, at: Point, *, is_stale: bool
+    picture: Picture,
+    path: QueryPath,
+    service: DnsService,
+    node: str,
+    at: Point,
+    *,
+    is_stale: bool,
+    is_starting: bool,
 ) -> None:
     """Draw the name server's address, and what the rules on the client's node have made of it."""
     key, ready, w = service["key"], service["ready"], SERVICE_WIDTH
     is_empty, is_gone = bool(key) and not ready["value"], bool(key) and not service["exists"]
-    has_failed = path["rejected"] or is_stale or (is_empty and not path["dnat"])
+    is_alarming = is_empty and not is_starting
+    has_failed = path["rejected"] or is_stale or (is_alarming and not path["dnat"])
     title = f"Service {key.partition('/')[2]}" if key else "Name server"
     note = path["nameserver"]
     count = f"{note} · {plural(ready['value'], 'endpoint')}"
@@ -67,9 +75,9 @@ def add_service(
     body += draw_badge(w - 8, 29, GONE) if is_gone and has_rule else ""
     if key and not has_rule:
         words = "no pod to send it to" if is_empty else "rules on every node"
-        words = "does not exist" if is_gone else words
+        words = "does not exist" + " yet" * is_starting if is_gone else words
         body += draw_label(
-            8, 50, words, w - 14, size=12, fill="deep-alarm" if is_empty else "muted"
+            8, 50, words, w - 14, size=12, fill="deep-alarm" if is_alarming else "muted"
         )
     picture.put(
         "network",

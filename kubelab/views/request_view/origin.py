@@ -372,6 +372,7 @@ def describe_origin(origin: Origin) -> Words:
     )
     return Words(
         alt=result.text,
+        summary=result.title,
         actor="dns",
         who="CoreDNS",
         tables=tuple(one for one in tables if one.rows),

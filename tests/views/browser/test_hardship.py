@@ -68,7 +68,7 @@ def test_an_empty_cluster_says_what_to_do(notebook: Notebook) -> None:
     for kind in ("cluster", "scheduler", "etcd", "controllers", "owners", "timeline"):
         view = notebook.play(f"c = Cluster(nodes=1, dns=False)\nviews.{kind}(c)")
         said = notebook.drawn(view) + notebook.said(view)
-        assert ("put one" if kind == "etcd" else "press step") in said.lower(), kind
+        assert "press step" in said.lower(), kind
         notebook.press(view, "Step")
         assert int(view.get_attribute("data-event")) > 0, kind
 

@@ -9,12 +9,13 @@ from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.chapter import ACTION, CHAPTER, ENDING, STATE, STEP
 from kubelab.explain.decisions import describe_actor
 from kubelab.explain.endings.wording import describe_traffic
-from kubelab.explain.story import get_story
+from kubelab.explain.story import find_latest_start, get_story
 from kubelab.explain.writers import get_decision
+from kubelab.sim.settling import next_work_time
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.frames import headline
 from kubelab.views.core.frames.words import Words
-from kubelab.views.core.inspection import causes
+from kubelab.views.core.inspection import causes, health
 from kubelab.views.core.inspection.facts import describe_selection
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP, get_detail_levels
 from kubelab.views.core.stepping import moves
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
 PRESS_STEP = "Press Step to see what follows, or End for the outcome."
+RUN_CLOCK = "Simulated time stands still until you press Step or End, or call c.settle()."
 
 
 def build_header(
@@ -101,6 +103,8 @@ def build_header(
             sentence["why"] = " ".join(parts).strip()
     out |= _describe_end(view)
     out["outage"] = "" if swept or is_hypothetical else _find_outage(view, frame)
+    if not (swept or is_hypothetical) and (standstill := _describe_standstill(view, frame)):
+        out["outage"], out["sentence"] = "", headline.Headline(standstill, RUN_CLOCK).to_sentence()
     if out["outage"] and not out["sentence"]["what"].startswith(out["outage"]):
         out["sentence"] = _put_first(out["outage"], out["sentence"])
     out["headline"] = headline.color_sentence(out["sentence"])
@@ -131,6 +135,28 @@ def _find_outage(view: View, frame: dict[str, Any]) -> str:
     if get_journal(view.cluster).is_task or view.cluster.history.followed:
         return ""
     return view.kind.outage(view.cluster, view.cursor, frame)
+
+
+def _describe_standstill(view: View, frame: dict[str, Any]) -> str:
+    """Say so if a plain view has opened before the clock has run far enough for its story."""
+    cluster, name = view.cluster, view.kind.name
+    if not (view.is_plain and view.is_present) or view.player.has_moved:
+        return ""
+    if view.has_acted or view.desk.experiment or get_journal(cluster).is_task:
+        return ""
+    if view.kind.outage is None or next_work_time(cluster.world) is None:
+        return ""
+    outage = view.kind.outage(cluster, view.cursor, frame)
+    if name == "scheduler" and find_latest_start(cluster):
+        chapters = get_story(cluster, view.cursor.event).list_chapters(cluster)
+        has_begun = any(one.kind != ACTION for one in chapters)
+        is_waiting = not (has_begun or outage or view.options.get("pod"))
+        return "The cluster has not acted on your change yet" if is_waiting else ""
+    # etcd has writes to show from the first event on, but CoreDNS is the last to start.
+    is_empty = bool(outage) if name == "dns" else not cluster.trace
+    if is_empty and health.is_starting(cluster, view.cursor):
+        return f"The cluster has not {'finished starting' if cluster.trace else 'started'} yet"
+    return ""
 
 
 def _put_first(outage: str, sentence: dict[str, str]) -> dict[str, str]:

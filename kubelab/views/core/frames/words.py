@@ -86,6 +86,8 @@ class Words:
     tables: tuple[Table, ...] = field(default=())
     result: Caption | None = None
     result_who: str = ""
+    # What the picture shows, in one clause that gives no cause.
+    summary: str = ""
 
 
 plural = format_count

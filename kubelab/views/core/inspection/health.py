@@ -7,13 +7,21 @@ from collections.abc import Mapping
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get, labels_of, name_of
 from kubelab.explain.inference import is_ready
-from kubelab.explain.outages import Outages
+from kubelab.explain.outages import Outages, list_faults_until
 from kubelab.sim.links import OUTSIDE, get_role
 from kubelab.sim.plurals import join_names
-from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.frames.words import plural
 
 Frame = Mapping[str, object]
+
+
+def is_starting(cluster: ClusterLike, cursor: Cursor) -> bool:
+    """Check for a moment of the first boot, unless the user has already stopped something."""
+    startup = getattr(cluster, "startup", None)
+    if startup is None or get_time_ns(cluster.trace, cursor) >= startup.deadline_ns:
+        return False
+    return not list_faults_until(cluster, cursor.event)
 
 
 def describe_scheduler(cluster: ClusterLike, cursor: Cursor, frame: Frame) -> str:

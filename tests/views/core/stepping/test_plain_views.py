@@ -3,6 +3,7 @@
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.api.errors import ApiError
 from kubelab.views.core.exports.export import record_view
 from kubelab.views.core.exports.images import render_animation_svg
 from tests.views.core.controls.test_controls import Page
@@ -188,3 +189,40 @@ def test_the_sliders_say_that_they_set_requests(c, width):
     assert {"CPU request", "Memory request"} <= {
         one.label for one in view.kind.controls(view, view.frame)
     }
+
+
+@pytest.mark.parametrize("is_new", [True, False])
+def test_the_scheduler_says_that_the_clock_has_yet_to_run(c, is_new):
+    c = Cluster(nodes=2) if is_new else c
+    c.kubectl("cordon node-2")
+    c.kubectl("create deployment api --image=nginx --replicas=2")
+    size, page = len(c.trace), Page(views.scheduler(c))
+    assert page.head["sentence"]["what"] == "The cluster has not acted on your change yet."
+    assert "c.settle()" in page.head["sentence"]["why"] and len(c.trace) == size
+    page.ask("step")
+    assert "c.settle()" not in page.head["sentence"]["text"]
+    c.settle()
+    assert "has bound" in get_headline(views.scheduler(c))
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_cluster_that_has_not_started_is_no_outage(kind):
+    view = kind(Cluster(nodes=1))
+    assert get_headline(view) == "The cluster has not started yet."
+    assert all(piece.state != "failed" for piece in view.picture().pieces)
+    assert "put one" not in repr(view)
+    Page(view).ask("step")
+    assert len(view.cluster.trace) > 0
+
+
+def test_advice_about_a_lookup_is_not_attributed_to_the_api_server():
+    with pytest.raises(ApiError) as caught:
+        Cluster(nodes=1).dns.resolve("web")
+    assert caught.value._render_traceback_() == [str(caught.value)]
+
+
+def test_a_prefix_that_the_story_has_left_alone_ends_with_its_keys(c):
+    c.kubectl("label node node-1 a=b")
+    c.run(5)
+    page = Page(views.etcd(c, "/registry/pods/"))
+    assert page.head["sentence"]["what"] == "etcd has 5 keys under /registry/pods/."

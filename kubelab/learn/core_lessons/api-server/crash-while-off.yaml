@@ -14,8 +14,8 @@ then: |
   skip 20s
 evidence:
 - kubectl get pods
-- ssh node-1 crictl ps -a --name web
 - ssh node-2 crictl ps -a --name web
+- ssh node-1 crictl ps -a --name web
 options:
 - say: Yes, while the API server is still down.
   when: {shows: 'refused.*Running +web +1'}

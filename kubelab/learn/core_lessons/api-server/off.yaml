@@ -26,4 +26,4 @@ options:
   when: {shows: 'curl:'}
   because: A kubelet keeps its pods running while it cannot reach the API server.
 conclusion: Your apps keep running, but nothing can be changed.
-try: Type `kubectl get pods`. What can you no longer do?
+try: Type `kubectl scale deployment web --replicas=4`. Can you still change the app?

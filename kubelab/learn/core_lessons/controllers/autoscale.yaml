@@ -15,9 +15,9 @@ then: |
   set_rate 6
   skip 90s
 evidence:
-- kubectl get nodes
 - kubectl describe hpa web | tail -1
 - kubectl describe deployment web | grep cpu
+- kubectl get nodes
 options:
 - say: The size of the pod.
   when: {shows: 'cpu:', lacks: 'cpu: +500m'}

@@ -6,8 +6,8 @@ then: |
   kubectl delete $(kubectl get pods -o jsonpath=pod/{.items[0].metadata.name}) --wait=false
   skip 40s
 evidence:
-- kubectl get events --field-selector=reason=Killing
 - kubectl get pods
+- kubectl get events --field-selector=reason=Killing
 options:
 - say: web goes on with 2 pods.
   when: {shows: Running, lacks: '(Running.*){3}'}

@@ -10,7 +10,7 @@ then: |
   skip 40s
 evidence:
 - kubectl get replicasets
-- kubectl describe deployment web | tail -2
+- kubectl describe deployment web | tail -1
 options:
 - say: 1, because the latest change wins.
   when: {shows: 'web-\w+ +1 +1', lacks: 'web-\w+ +3 +3'}

@@ -14,9 +14,9 @@ then: |
   kubectl delete pods -n kube-system -l k8s-app=kube-dns --wait=false
   skip 30s
 evidence:
-- 1
-- kubectl get pods -n kube-system -l k8s-app=kube-dns
 - kubectl exec client -- host web
+- kubectl get pods -n kube-system -l k8s-app=kube-dns
+- 1
 options:
 - say: No, the names are lost with the pods.
   when: {shows: '^', lacks: has address}
@@ -25,7 +25,7 @@ options:
   when: {result: 1, fails: true}
   because: Nothing protects these pods. They belong to an ordinary Deployment, which replaces them.
 - say: Yes, new pods do the answering.
-  when: {shows: '(Running.*){2}has address'}
+  when: {shows: 'has address.*(Running.*){2}'}
   because: The ReplicaSet controller replaces them like any other pods, and the Service kube-dns leads to the new ones.
 conclusion: CoreDNS runs in ordinary pods, which are replaced like any others.
 try: Type `kubectl exec client -- nslookup web`. Which server does the client ask?

@@ -12,8 +12,8 @@ start:
     settle
 then: kubectl exec client -- nslookup web
 evidence:
-- kubectl exec client -- nslookup web
-- kubectl get service web
+- kubectl exec client -- nslookup web | grep -A1 Name
+- kubectl describe service web | grep '^IP:'
 options:
 - say: The address of the Service itself.
   when: {shows: 'Address: 10\.110\.22\.14'}

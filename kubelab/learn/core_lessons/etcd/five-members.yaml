@@ -12,8 +12,8 @@ then: |
   partition $leader $follower1 from $follower2 $follower3 $follower4
   ! etcdctl --endpoints=$leader:2379 put /demo/color blue
 evidence:
-- 2
 - etcdctl --endpoints=etcd-1:2379,etcd-2:2379,etcd-3:2379,etcd-4:2379,etcd-5:2379 endpoint health
+- 2
 options:
 - say: Only the side with two.
   when: {shows: '(is healthy.*){2}', lacks: '(is healthy.*){3}'}

@@ -12,8 +12,8 @@ start:
     etcdctl put /demo/color green
 then: etcdctl del /demo/color
 evidence:
-- etcdctl get /demo/color --rev=42
-- etcdctl get /demo/color --rev=44
+- etcdctl get /demo/color --rev=42 --print-value-only
+- etcdctl get /demo/color --rev=44 --print-value-only
 options:
 - say: Neither red nor green.
   when: {shows: '^', lacks: 'red|green'}

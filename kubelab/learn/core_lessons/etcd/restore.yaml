@@ -27,4 +27,4 @@ options:
   when: {shows: No resources}
   because: The backup has the Deployment and its first 2 pods, so those keep running.
 conclusion: Restoring a backup takes the whole cluster back to that moment.
-try: Type `kubectl get pods`. Were the two older pods restarted?
+try: Type `kubectl scale deployment web --replicas=4`, and press End. Do the same pods return?

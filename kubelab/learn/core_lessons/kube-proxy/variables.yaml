@@ -12,8 +12,8 @@ then: |
   settle
   kubectl exec client -- sh -c 'env | grep SERVICE_HOST'
 evidence:
-- kubectl get services
 - kubectl exec client -- env | grep SERVICE_HOST
+- kubectl get services
 options:
 - say: Those of web alone.
   when: {shows: WEB_SERVICE_HOST, lacks: SHOP_SERVICE_HOST}
@@ -25,4 +25,4 @@ options:
   when: {shows: shop, lacks: '(WEB|SHOP)_SERVICE_HOST'}
   because: By default, the kubelet adds variables for the Services that are already in the pod's namespace.
 conclusion: A container has variables only for the Services that its namespace had when it started.
-try: Click client, and choose More > Environment variables.
+try: Click client, and choose More › Environment variables.

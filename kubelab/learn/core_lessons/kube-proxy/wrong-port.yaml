@@ -12,9 +12,9 @@ then: |
   kubectl patch service web -p '{"spec":{"ports":[{"port":80,"targetPort":8080}]}}'
   skip 10s
 evidence:
-- 1
-- kubectl describe service web | grep -E 'Port|Endpoints'
 - kubectl exec deploy/web -- curl -sSI web | head -1
+- kubectl describe service web | grep -E 'Port|Endpoints'
+- 1
 options:
 - say: Their connections are refused.
   when: {shows: 'curl: \(7\)'}

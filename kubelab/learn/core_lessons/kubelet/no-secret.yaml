@@ -10,11 +10,11 @@ then: |
   skip 10s
 evidence:
 - kubectl get pod app
-- kubectl describe pod app | tail -4
+- kubectl describe pod app | tail -1
 options:
 - say: It is refused by the API server.
   when: {shows: NotFound}
-  because: It does not check that the Secret exists.
+  because: The API server does not check that the Secret exists.
 - say: It starts with an empty directory.
   when: {shows: Running}
   because: That happens only if the manifest marks the Secret as optional.

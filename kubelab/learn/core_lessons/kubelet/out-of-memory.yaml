@@ -11,7 +11,7 @@ then: |
   skip 5s
 evidence:
 - kubectl get pod cache
-- kubectl describe pod cache | grep -A2 'Last State'
+- kubectl describe pod cache | grep Reason
 options:
 - say: It borrows the node's spare memory.
   when: {shows: 'Running +0\s'}

@@ -12,8 +12,8 @@ then: |
   kubectl apply -f fast.yaml
   settle
 evidence:
-- kubectl get nodes -L disk
 - kubectl describe pod fast-pod | grep scheduler
+- kubectl get nodes -L disk
 options:
 - say: The pod squeezes onto node-1.
   when: {shows: to node-1}

@@ -10,14 +10,14 @@ then: |
   kubectl drain node-1 --ignore-daemonsets
   skip 30s
 evidence:
-- kubectl get events --field-selector=reason=Killing
 - kubectl get pods -o wide
+- kubectl get events --field-selector=reason=Killing
 options:
 - say: It moves to another node, still running.
   when: {shows: Running, lacks: 'Killing|node-1'}
   because: A pod never changes its node. It is deleted, and its ReplicaSet creates a different one.
 - say: It is replaced by a pod on another node.
-  when: {shows: 'Killing.*(Running.*){3}', lacks: node-1}
+  when: {shows: '(Running.*){3}Killing', lacks: node-1}
   because: A drain cordons the node and evicts its pods. The replacement cannot go to a cordoned node.
 - say: It stays, but new pods keep away.
   when: {shows: 'Running[^\n]*node-1'}

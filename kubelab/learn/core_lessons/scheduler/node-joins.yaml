@@ -10,8 +10,8 @@ then: |
   add_node
   skip 1m
 evidence:
-- kubectl get node node-3
 - kubectl get pods -o wide
+- kubectl get node node-3
 options:
 - say: Some pods move to the new node.
   when: {shows: 'web-[^\n]*node-3', count: 7}

@@ -10,7 +10,7 @@ then: |
   settle
 evidence:
 - kubectl get pod big-pod
-- kubectl describe pod big-pod | tail -3
+- kubectl describe pod big-pod | tail -1
 options:
 - say: It runs, split over two nodes.
   when: {shows: 'assigned.*assigned'}

@@ -12,7 +12,7 @@ then: |
   settle
 evidence:
 - kubectl get pod db-pod
-- kubectl events --for pod/db-pod
+- kubectl events --for pod/db-pod | tail -1
 options:
 - say: The pod waits for room on node-1.
   when: {shows: 'Pending.*FailedScheduling'}

@@ -9,8 +9,8 @@ then: |
   kubectl delete pods -l app=web
   skip 40s
 evidence:
-- 1
 - kubectl get pods
+- 1
 options:
 - say: The app stays down.
   when: {shows: No resources}

@@ -231,7 +231,7 @@ class MilestoneKind(Enum):
         {
             "is_cached": "The node has the image, but imagePullPolicy Always asks the registry "
             "again",
-            "": "The node has no copy of the image that it can use",
+            "": "A node pulls an image if it has no copy that it can use",
         },
         importance=5,
         is_minor=True,

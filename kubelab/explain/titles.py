@@ -23,6 +23,7 @@ from kubelab.explain.milestones import NEW, Milestone
 from kubelab.explain.naming import name_actors, name_subjects
 from kubelab.explain.placement import describe_placement
 from kubelab.explain.sentences import (
+    MAX_NOTE_LENGTH,
     join_sentences,
     shorten_message,
     shorten_note,
@@ -36,6 +37,7 @@ from kubelab.sim.tree import Obj
 
 # The space below a title, in characters.
 MAX_REASON_LENGTH = 210
+MIN_COMMAND_LENGTH = 40
 
 # Milestones that have the same key.
 Group = Sequence[Milestone]
@@ -257,10 +259,20 @@ def _describe_rejections(group: Group) -> str:
     return text
 
 
+def _quote_command(sentence: str) -> str:
+    """Put a command in quotation marks, and shorten it so that the rest of the sentence fits."""
+
+    def quote(match: re.Match[str]) -> str:
+        room = MAX_NOTE_LENGTH - (len(sentence) - len(match[1]))
+        return f"“{shorten_note(match[1], max(room + 1, MIN_COMMAND_LENGTH))}”"
+
+    return re.sub("`(.*?)`", quote, sentence)
+
+
 def _quote_narration(group: Group) -> str:
     """Fit the sentence of `c.tell` into a title."""
     first = group[0]
-    text = re.sub("`(.*?)`", r"“\1”", first.narration) if first.is_user else first.narration
+    text = _quote_command(first.narration) if first.is_user else first.narration
     if first.kind is MilestoneKind.NOT_DELIVERED:
         # Without the source address, the title has room for the reason. A ping has no port.
         text = re.sub(r"packet \S+ > (\S+?)(?::0)?(?=:? )", r"a packet to \1", text)

@@ -161,8 +161,8 @@ def test_an_ending_counts_only_the_pods_with_the_new_template(kind, strategy, ph
 @pytest.mark.parametrize(
     ("mount", "phrases", "color"),
     [
-        ({"mountPath": "/conf"}, "refreshes the mounted files|Environment variables", "blue"),
-        ({"mountPath": "/conf/color", "subPath": "color"}, "subPath are not refreshed", "red"),
+        ({"mountPath": "/conf"}, "Environment variables|mounted files follow a change", "blue"),
+        ({"mountPath": "/conf/color", "subPath": "color"}, "subPath keep their values", "red"),
     ],
 )
 def test_an_ending_says_whether_mounted_settings_are_refreshed(mount, phrases, color):
@@ -174,6 +174,15 @@ def test_an_ending_says_whether_mounted_settings_are_refreshed(mount, phrases, c
     assert_tells(step_until(views.architecture(c, by="chapter")), phrases)
     c.run(90)
     assert color in str(c.kubectl("exec deployment/app -- cat /conf/color"))
+
+
+def test_an_ending_gives_only_the_cause_of_a_failed_pull():
+    c = build_cluster()
+    c.kubectl("run hello --image=nginx:no-such-version")
+    ending = step_until(views.architecture(c, by="chapter")).chapters[-1]
+    told = f"{ending.title}. {ending.why}"
+    assert "cannot be pulled" in told and "not found" in told
+    assert "failed to pull and unpack" not in told
 
 
 class Painter:

@@ -58,8 +58,8 @@ TEXTS = {
     "filter": "a NetworkPolicy only filters their connections",
     "evictions": "a budget only limits evictions",
     "permissions": "the API server checks permissions anew for each request",
-    "refresh": "The kubelet refreshes the mounted files in about a minute. Environment variables "
-    "and files mounted with subPath are not refreshed until the container restarts",
+    "refresh": "Environment variables and files mounted with subPath keep their values until the "
+    "container restarts. Other mounted files follow a change within about a minute",
     # Apps.
     "many arrived": "{count} workloads have reached their desired state",
     "many gone": "{count} {nouns} are gone",

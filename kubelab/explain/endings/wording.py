@@ -32,6 +32,7 @@ from kubelab.explain.problems import Problem
 from kubelab.explain.sentences import (
     join_sentences,
     name_object,
+    shorten_message,
     shorten_note,
     split_title,
     to_lower,
@@ -187,6 +188,10 @@ def _describe_problem(problem: Problem, *, is_lasting: bool = False) -> str:
         return problem.root.text
     if problem.reason == "job failed" and problem.cause:
         return explain(problem, f"{app} has failed")
+    if problem.reason == "pull failed" and not problem.cause:
+        # The outer layers of the runtime's error only repeat the image's name.
+        error = shorten_message(str(problem.values.get("message", "")))
+        return ": ".join(filter(None, [explain(problem, f"{app} cannot start"), error]))
     if problem.cause and problem.cause.setting and problem.subject.kind == "Pod":
         return f"{app} fails, because {problem.root.brief}"
     if problem.cause and problem.reason == "probe fails":

@@ -141,7 +141,8 @@ def _add_components(picture: Picture, data: Frame, top: float) -> None:
     if data["is_acting"]:
         actors.add("kubelet")
     restarts = compute("sum", *(row["facts"]["restarts"] for row in data["containers"]))
-    count = plural(restarts["value"], "container restart") if restarts["value"] else "runs the pod"
+    total = restarts["value"]
+    count = plural(total, "container restart") if total else "manages the pod"
     images = data["interior"]["images"] or ["runs containers"]
     for key, title, lines, y, h in (
         ("kubelet", data.get("stand_in", "kubelet"), [count] if data["node"] else [], 34, 46),

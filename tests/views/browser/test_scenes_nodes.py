@@ -41,7 +41,7 @@ def test_a_failed_readiness_probe_kills_nothing(notebook: Notebook) -> None:
     for _ in range(3):
         notebook.press(view, "Run for 10 s")
     words = notebook.drawn(view)
-    assert "runs the pod" in words and "container restart" not in words
+    assert "manages the pod" in words and "container restart" not in words
     assert (
         notebook.python(
             '[x["conditions"]["ready"] for s in c.list("EndpointSlice", "default", '

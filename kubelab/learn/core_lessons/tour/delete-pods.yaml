@@ -10,7 +10,6 @@ then: |
   skip 40s
 evidence:
 - kubectl get pods
-- 1
 options:
 - say: The app stays down.
   when: {shows: No resources}

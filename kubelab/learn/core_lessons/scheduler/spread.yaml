@@ -11,7 +11,7 @@ then: |
   kubectl apply -f web-3.yaml
   settle
 evidence:
-- kubectl get pods -l app=web -o wide
+- kubectl get pod web-3 -o wide
 options:
 - say: It goes to the fullest node.
   when: {shows: 'web-3 [^\n]*node-3'}

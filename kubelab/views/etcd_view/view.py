@@ -322,8 +322,7 @@ def _browse(view: View, kind: str, name: str) -> None:
 def apply_input(view: View, name: str, value: str) -> View:
     """Apply one of the view's inputs."""
     if name == "since":
-        writes = (column for column in view.frame["ribbon"] if column["verb"] == "write")
-        return view.compare({str(write["revision"]): write["event"] for write in writes}.get(value))
+        return view.compare(revision=int(value) if value.isdecimal() else None)
     if name == "prefix":
         return view.change(prefix=value.strip(), owner="")
     if name == "noise":

@@ -161,3 +161,11 @@ NC = [
 @pytest.mark.parametrize(("command", "words"), NC)
 def test_nc_prints_busybox_messages(settled: Cluster, command: str, words: str) -> None:
     assert shell(settled.fork(), f"{command} 2>&1; true").rstrip("\n") == words
+
+
+def test_nc_names_the_cluster_ip_when_a_pod_behind_it_refuses(settled: Cluster) -> None:
+    cluster = settled.fork()
+    cluster.apply(service("wrong", "web", {"port": 80, "targetPort": 81}, clusterIP="10.96.3.5"))
+    cluster.settle()
+    said = shell(cluster, "nc -zv wrong 80 2>&1; true")
+    assert said == "nc: wrong (10.96.3.5:80): Connection refused\n"

@@ -67,8 +67,7 @@ def finish_nc(
     if not exchange.address:
         script.error(f"nc: bad address '{host}'")
         return 1
-    address = exchange.address if exchange.error else remote
-    target = f"{host} ({join_host_port(address, int(port))})"
+    target = f"{host} ({join_host_port(remote, int(port))})"
     if exchange.error:
         reason = exchange.error.rpartition(": ")[2]
         timed_out = limited and reason == "Connection timed out"

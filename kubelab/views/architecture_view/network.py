@@ -201,6 +201,8 @@ def _draw_service(
         notes = [f"an alias for {service['address']}", "an alias"]
     elif service["address"] == "None":
         notes.insert(0, f"headless, so only in DNS · {state}")
+    elif service["awaits_rules"]:
+        notes.insert(0, f"{service['address']} · {state}")
     else:
         proxies = {get_state(data, f"kube-proxy/{node['name']}") for node in data["nodes"]}
         rules = "no rules yet" if proxies == {"not started"} else "rules on every node"

@@ -66,6 +66,8 @@ class Service(TypedDict):
     count: Fact
     is_external: bool
     is_gone: bool
+    # Whether the story has created it, and has not yet told of kube-proxy's rules.
+    awaits_rules: bool
     # Why clients no longer reach it, in wordings from longest to shortest.
     obstacle: list[str]
 
@@ -204,6 +206,8 @@ def list_services(story: StoryState) -> list[Service]:
     for one in snapshot.list("EndpointSlice"):
         name = labels_of(one).get("kubernetes.io/service-name")
         slices.setdefault(f"{one['metadata'].get('namespace')}/{name}", []).append(one)
+    has_told_rules = any(one.kind is MilestoneKind.RULES for one in story.milestones)
+    is_before_rules = story.has_begun and not (story.ending or has_told_rules)
     services: list[Service] = []
     # The oldest Service is usually the one that clients use.
     for name, original in sorted(
@@ -226,6 +230,7 @@ def list_services(story: StoryState) -> list[Service]:
             "count": compute("ready endpoints", *lists),
             "is_external": bool(external),
             "is_gone": name not in stored,
+            "awaits_rules": is_before_rules and name not in originals,
             "obstacle": _describe_obstacle(lost.get(name)),
         }
         if name != DNS_SERVICE:

@@ -196,6 +196,9 @@ def _add_queries(picture: Picture, data: Frame, x: float, y: float, w: float) ->
         summary += f", all {sent[0]['outcome'] or 'unanswered'}"
     if len({(one["name"], one["type"]) for one in sent}) < len(sent):
         summary += ", counting retries" * (picture.width >= STACK_BELOW)
+    if sent and data.get("completed_by") == "busybox":
+        # Each of its queries is a lookup of its own, so the picture cannot count them.
+        summary = "One query at a time is shown"
     if not data["asked"]:
         rows = [_describe_earlier_lookups(row) for row in data["earlier"]]
         heading, summary = "Earlier lookups" if rows else "The queries will appear here.", ""

@@ -6,6 +6,7 @@ from kubelab import Cluster
 from tests.views.core.controls.test_controls import Page
 from tests.views.core.controls.test_pauses import CLIENT, CURL, FORWARD, LOOK, enter, press
 from tests.views.laws.test_subject import read_picture
+from tests.views.scheduler_view.test_scheduler import drawn_text
 
 pytestmark = pytest.mark.slow
 
@@ -103,3 +104,19 @@ def test_a_command_that_is_cut_off_says_how_to_keep_it_running(page, line):
     output = enter(page, line)
     assert "end the line with &" in output
     assert ("timeout 120" in output) == ("does not end" in output)
+
+
+def test_a_new_service_has_rules_only_once_kube_proxy_has_written_them(scene):
+    bench = scene.fork().show()
+    page = Page(bench)
+    enter(page, "kubectl expose deployment web --name=shop --port=80")
+    drawn = drawn_text(bench.innermost, "service/default/shop")
+    assert "0 endpoints" in drawn and "rules" not in drawn
+    press(page, "finish")
+    assert "rules on every node" in drawn_text(bench.innermost, "service/default/shop")
+
+
+def test_one_of_nslookups_queries_is_not_given_as_their_total(scene):
+    bench = scene.fork().show().select("tab", "dns")
+    enter(Page(bench), "kubectl exec client -- nslookup nosuch")
+    assert drawn_text(bench.innermost, "queries") == "One query at a time is shown"

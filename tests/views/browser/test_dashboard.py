@@ -36,7 +36,7 @@ def test_attention_leads_to_the_reasons_by_one_click(lab: Lab, page: Any) -> Non
     Bench(view).press(PROBLEM)
     assert "no node fits" in Bench(view).sentence.lower()
     lacks = [words.partition(",")[0] for words in drawn(view) if "no room for 30" in words]
-    assert sorted(lacks) == [*["has 0.1 of 4 CPU requested"] * 2, "has 0 of 4 CPU requested"]
+    assert sorted(lacks) == ["has 0 of 4 CPU requested", *["has 0.1 of 4 CPU requested"] * 2]
 
 
 def drawn(view: Any) -> list[str]:

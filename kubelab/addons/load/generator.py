@@ -326,7 +326,7 @@ class LoadGenerator(Component):
                     return load.client
             for container in runtime.containers.values():
                 if container.running and container.pod == spec.source and container.process:
-                    if load.caller is None or container.awaits_network(*load.caller[1]):
+                    if load.caller is None or container.awaits_network(*load.caller[1][:2]):
                         process = container.process
                         return Client(spec.source, spec.node, process.ip, process.lookup())
         load.is_running = False

@@ -83,4 +83,4 @@ class Load:
         self.unsent = -1
         self.ends = math.inf
         self.last_response = now
-        self.caller: tuple[str, tuple[str, str]] | None = None
+        self.caller: tuple[str, tuple[str, ...]] | None = None

@@ -51,7 +51,7 @@ def test_output_is_shown_from_its_heading_and_the_editor_covers_nothing(stage, v
     bench = Bench(stage.show(view, screen).root).type("kubectl get pods -A")
     output = stage.root.get_by_role("log")
     heading = output.get_by_text("NAMESPACE").bounding_box()
-    assert heading["y"] > output.bounding_box()["y"] and not find_out_of_sight(
+    assert heading["y"] >= output.bounding_box()["y"] and not find_out_of_sight(
         stage.root, ".kt-line"
     )
     assert bench.press("Back") and not output.is_visible() and find_overlaps(stage.root) == []

@@ -88,8 +88,10 @@ def test_a_weight_moved_on_a_fork_moves_the_winner(notebook: Notebook) -> None:
     drawn = notebook.thing(view, kind="score").evaluate_all(
         "all => all.map(g => [...g.querySelectorAll('text')].at(-1).textContent)"
     )
-    common = int(re.search(r"omit the (\d+) points", notebook.drawn(view))[1])
-    assert all(f": {int(number) + common}" in totals for number in drawn)
+    # The drawing leaves out the points that all nodes get.
+    real = sorted(map(int, re.findall(r": (\d+)", totals)))
+    pairs = zip(real, sorted(map(int, drawn)), strict=True)
+    assert len({total - number for total, number in pairs}) == 1
     assert len(drawn) == 3
     Bench(view).use("reset")
     assert winner.get_attribute("data-name") == before

@@ -63,6 +63,7 @@ def unwrap_start_error(message: str) -> str:
 def shorten_message(message: str) -> str:
     """Leave out the outer layers of a wrapped error and, if it is still long, its asides."""
     message = unwrap_start_error(message)
+    message = re.sub(r'^resource mapping not found .* from ".*": ', "", message)
     message = message.rpartition(" is forbidden: ")[2].rpartition("failed to resolve image: ")[2]
     if len(message) > MAX_NOTE_LENGTH:
         message = re.sub(r" \([^()]*\)|: server message: .*", "", message)

@@ -1703,10 +1703,11 @@ class Cluster(InspectionMixin):
     if not TYPE_CHECKING:
 
         def __getattr__(self, name: str) -> object:
-            if kinds.resolve(name) is None:
+            kind = name.removeprefix("get_").removeprefix("list_")
+            if kinds.resolve(kind) is None:
                 return object.__getattribute__(self, name)
             # Without a `name`, Python adds no guess of its own.
-            raise AttributeError(f"a cluster has no {name!r}; write c.list({name!r})", name=None)
+            raise AttributeError(f"a cluster has no {name!r}; write c.list({kind!r})", name=None)
 
     def __repr__(self) -> str:
         trace = self.world.trace

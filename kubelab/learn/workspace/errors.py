@@ -13,8 +13,6 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any
 
-from kubelab.api import kinds
-from kubelab.cluster.cluster import Cluster
 from kubelab.control_plane.etcd.records import EtcdError
 
 PACKAGE_DIR = str(Path(__file__).parents[2])
@@ -53,10 +51,6 @@ def _describe_misplaced_magic(name: str) -> str:
 
 
 def _suggest_attribute(owner: object, name: str) -> str:
-    word = name.removeprefix("get_").removeprefix("list_")
-    kind = kinds.resolve(word)
-    if isinstance(owner, Cluster) and kind and word == kind.plural:
-        return f'to get the {word}, write .list("{word}")'
     near = difflib.get_close_matches(name, dir(owner), n=1)
     if near:
         return f"did you mean {near[0]!r}?"
@@ -78,9 +72,13 @@ def explain_error(error: BaseException, trace: TracebackType | None, cell: str =
         )
     if type(error).__name__ == "UsageError" and (magic := MISPLACED_MAGIC.match(str(error))):
         return _describe_misplaced_magic(magic["name"])
-    places = []
+    places, is_ours = [], False
     while trace is not None:
-        places.append((trace.tb_frame.f_code.co_filename, trace.tb_lineno))
+        code = trace.tb_frame.f_code
+        is_ours = code.co_filename.startswith(PACKAGE_DIR)
+        # A missing attribute is the mistake of the line that asks for it.
+        if code.co_name != "__getattr__":
+            places.append((code.co_filename, trace.tb_lineno))
         trace = trace.tb_next
     ours = next(
         (n for n, (file, _) in enumerate(places) if file.startswith(PACKAGE_DIR)), len(places)
@@ -98,6 +96,9 @@ def explain_error(error: BaseException, trace: TracebackType | None, cell: str =
             f"In {line}: {error.name!r} is not defined yet. Next: run the cells above this "
             "one (Run > Run All Above Selected Cell), or check the spelling."
         )
+    # Where kubelab recognizes a guess, its error has no `name` and already says what to write.
+    if isinstance(error, AttributeError) and error.name is None and is_ours:
+        return f"In {line}: {error}."
     if isinstance(error, AttributeError) and type(error.obj).__module__.startswith("kubelab"):
         remedy = _suggest_attribute(error.obj, str(error.name))
         return f"In {line}: {type(error.obj).__name__} has no attribute {error.name!r}; {remedy}"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
@@ -80,8 +81,12 @@ def scheduler(
     view = View(cluster, KIND, options, by=by, play=play, projector=projector)
     if options["pod"]:
         # The user may yet create a workload of this name.
-        view.player.narrow = lambda view: choose_workload(view.cluster, view.options["pod"])
+        view.player.narrow = _choose_workload_again
     return view
+
+
+def _choose_workload_again(view: View) -> Mapping[str, object]:
+    return choose_workload(view.cluster, view.options["pod"])
 
 
 def apply_input(view: View, name: str, value: str) -> View:

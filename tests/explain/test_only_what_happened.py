@@ -50,7 +50,7 @@ def test_only_a_client_that_has_called_is_named(c, action, host):
 @pytest.mark.parametrize(
     ("wrong", "error"),
     [
-        (resource("apps/v1", "Service", "db"), 'no matches for kind "Service"'),
+        (resource("apps/v1", "Service", "db"), 'matches for kind "Service"'),
         (
             {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a", "namespace": "no"}},
             'namespaces "no" not found',

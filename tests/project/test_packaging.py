@@ -153,11 +153,16 @@ def test_the_tests_have_the_same_folders_as_the_package():
     assert tests == source | {"compat", "project", "stories", "support"}
 
 
-def test_the_architecture_lists_every_package():
-    rows = re.findall(r"(?m)^\| (`[^|]*`) \|", ARCHITECTURE.partition("## What to read")[0])
-    paths = [*ROOT.glob("kubelab/[a-z]*.py"), *ROOT.glob("kubelab/*/__init__.py")]
+@pytest.mark.parametrize(
+    ("folder", "heading"),
+    [("kubelab", "Folders"), ("kubelab/learn", "From a typed command to its mark")],
+)
+def test_the_architecture_lists_every_package(folder, heading):
+    section = ARCHITECTURE.partition(f"## {heading}\n")[2].partition("\n## ")[0]
+    rows = re.findall(r"(?m)^\| (`[^|]*`) \|", section)
+    paths = [*ROOT.glob(f"{folder}/[a-z]*.py"), *ROOT.glob(f"{folder}/*/__init__.py")]
     packages = {path.parent.name if path.stem == "__init__" else path.stem for path in paths}
-    assert set(re.findall(r"\w+", " ".join(rows))) == packages
+    assert set(re.findall(r"`(\w+)", " ".join(rows))) == packages
 
 
 def test_the_readmes_figures_are_those_of_the_performance_page():

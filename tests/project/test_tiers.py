@@ -36,7 +36,6 @@ EXTERNAL_FIXTURES = {"chromium", "fetched", "npm"}
 # The tests of the packages that have no test folder of the same name.
 TESTED_IN = {
     "_compat": "compat/",
-    "learn/grading": "compat/test_grading_files.py",
     "learn/playground": "project/site/test_lab.py",
     "tools/nodetools": "node/kubeadm/",
 }
@@ -107,9 +106,10 @@ def test_a_question_or_a_solution_of_every_lesson_runs(collected):
     assert lessons <= set(tested)
 
 
-def test_the_explanations_main_views_and_core_lessons_are_tested(collected):
+def test_the_explanations_views_and_core_lessons_are_tested(collected):
     expected = ["test_a_story_matches_its_transcript[", "explain/laws/"]
     expected += [f"/test_{view}.py" for view in ("scheduler", "etcd", "dns")]
+    expected += [f"tests/views/{path.name}/" for path in (ROOT / "tests/views").glob("*_view")]
     expected += [f"test_the_task_accepts_only_its_solutions[{name}]" for name in CORE_LESSONS]
     assert [name for name in expected if name not in collected] == []
 

@@ -2,12 +2,8 @@
 
 from __future__ import annotations
 
-import pytest
-
 from kubelab import views
 from tests.views.stand_in import StandIn
-
-pytestmark = pytest.mark.slow
 
 
 def told(lines: int = 8) -> list[str]:

@@ -24,7 +24,7 @@ from tests.learn.grading.hand_ins import (
     write_files,
 )
 
-pytestmark = [pytest.mark.slow, pytest.mark.native, pytest.mark.usefixtures("in_process")]
+pytestmark = [pytest.mark.native, pytest.mark.usefixtures("in_process")]
 
 ITEM = "week3/setting"
 RIGHT, WRONG = make_config_map(0), make_config_map(42)
@@ -62,6 +62,7 @@ def read_zip(data):
         return {name: archive.read(name) for name in archive.namelist()}
 
 
+@pytest.mark.slow
 def test_canvas_round_trip():
     write_files(Path(), {"week3/setting.yaml": TASK})
     link = make_link(ITEM, f"k create configmap shop --from-literal=color={COLORS[0]}")
@@ -126,12 +127,14 @@ def test_the_notebook_of_another_lesson_is_named_as_such():
     assert "not part of this assignment: 14-kube-proxy.ipynb" in feedback
 
 
+@pytest.mark.slow
 def test_a_roster_without_special_letters_still_gives_the_seed():
     export = {"I\u015f\u0131l Kaya/a.yaml": make_config_map(17), "bo/a.yaml": RIGHT}
     assert run(export, {"seeds.csv": "Isil Kaya,17\nbo,0"}, "--roster", "seeds.csv") == 0
     assert "Points: 1 of 1" in next(Path("grades/feedback").glob("I*")).read_text("utf-8")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("separator", ["/", "_/", "_"])
 def test_moodle_round_trip(separator):
     first = unicodedata.normalize("NFD", "Élodie Un")
@@ -143,6 +146,7 @@ def test_moodle_round_trip(separator):
     assert b"Points: 0 of 1" in uploads["Sam Lee_502_assignsubmission_file_/feedback.txt"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("prefix", "marks"),
     [
@@ -179,6 +183,7 @@ Teilnehmer/in6;Cy Do;;100;100;Ja
 TOTALS = MOODLE.replace("Élodie Un", "Al Bo").replace("501", "5") + "Total,,,,,300.00,\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("book", [GERMAN, GERMAN + "Summe;;;100;200;\n", TOTALS])
 def test_a_worksheet_from_a_spreadsheet_keeps_its_maximum(book):
     export = {"Al Bo_5_assignsubmission_file/a.yaml": RIGHT}
@@ -191,6 +196,7 @@ def test_a_roster_with_a_constant_number_is_not_a_worksheet():
     assert not Roster(Path("a.csv")).lms
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("groups", "folders", "marks"),
     [
@@ -218,6 +224,7 @@ def test_groups_with_similar_names_do_not_share_a_mark(capsys, groups, folders, 
     assert ("in the roster" in capsys.readouterr().err) == ("" in marks)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name", ["Al Bo (1)", "al bo copy 2", "Al Bo - Copy (2)", "Al Bo-Copy1", "Copy of Al Bo"]
 )
@@ -227,6 +234,7 @@ def test_a_second_copy_belongs_to_its_student(name):
     assert {k: row["points"] for k, row in read_grades(Path("grades")).items()} == {"Al Bo": "1"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "roster"),
     [
@@ -256,6 +264,7 @@ def test_a_roster_is_never_overlooked_silently(capsys, tables, status, message):
     assert message in capsys.readouterr().err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "encoding"), [("Żółć Ťuk", "cp1250"), ("Ѓорѓи", "cp1251"), ("山田", "shift_jis")]
 )
@@ -267,6 +276,7 @@ def test_a_gradebook_in_a_windows_code_page_keeps_its_bytes(capsys, name, encodi
     assert "Windows-1252 was assumed" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_a_run_sets_aside_what_an_earlier_one_wrote(capsys):
     def list_outputs():
         paths = Path("grades").rglob("*")
@@ -289,6 +299,7 @@ def test_a_run_sets_aside_what_an_earlier_one_wrote(capsys):
     assert "Kept the previous feedback.zip as feedback.previous.zip" in capsys.readouterr().out
 
 
+@pytest.mark.slow
 def test_reports_among_the_hand_ins_are_never_graded():
     for answer in (RIGHT, WRONG, RIGHT):
         write_files(Path(), {"week3/setting.yaml": TASK, "class/al.yaml": answer})
@@ -360,6 +371,7 @@ def test_roster_is_read_as_spreadsheets_save_it(content):
     assert [(one.name, one.seed) for one in Roster(Path("a.csv")).members] == [("Élodie Un", 17)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("tables", "message"),
     [
@@ -380,6 +392,7 @@ def test_unusable_files_are_explained(monkeypatch, capsys, tables, message):
     assert message in capsys.readouterr().err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("stray", "needs_review"),
     [
@@ -397,6 +410,7 @@ def test_a_dropped_student_does_not_put_others_under_review(stray, needs_review)
     assert ("could belong to this student" in row) == needs_review
 
 
+@pytest.mark.slow
 def test_a_late_moodle_hand_in_is_reported_without_a_penalty():
     book = (
         "Identifier,Full name,Status,Grade,Maximum grade\n"

@@ -8,7 +8,7 @@ from kubelab.cli.main import main
 from kubelab.learn.packs import course
 from tests.learn.grading.hand_ins import grade, make_notebook, write_files
 
-pytestmark = [pytest.mark.slow, pytest.mark.native, pytest.mark.usefixtures("in_process")]
+pytestmark = [pytest.mark.native, pytest.mark.usefixtures("in_process")]
 NAMES = {
     "dns": ("DNSServer", "dns/fewer-queries"),
     "kubelet": ("Kubelet", "kubelet/stuck"),
@@ -26,6 +26,7 @@ def make_lesson(name):
     return json.dumps(notebook)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", NAMES)
 def test_the_hand_ins_decide(tmp_path, capsys, name):
     def choose(folder, files, assignment=name):

@@ -17,7 +17,7 @@ from tests.learn.grading.hand_ins import grade, make_link, make_notebook
 from tests.learn.grading.student import open_notebook
 from tests.learn.project import student as project
 
-pytestmark = [pytest.mark.slow, pytest.mark.native, pytest.mark.usefixtures("in_process", "magics")]
+pytestmark = [pytest.mark.native, pytest.mark.usefixtures("in_process", "magics")]
 
 TASK, UNTOUCHED = "scheduler/gpu", "dns/fewer-queries"
 FLAGGED = ""
@@ -29,6 +29,7 @@ def solve(task):
     assert task.check()
 
 
+@pytest.mark.slow
 def test_no_cell_runs_even_if_a_task_was_not_attempted(tmp_path, capsys):
     trace = tmp_path / "ran"
     with open_notebook(tmp_path / "student") as student:
@@ -47,6 +48,7 @@ def test_no_cell_runs_even_if_a_task_was_not_attempted(tmp_path, capsys):
     assert not trace.exists() and "warning" not in capsys.readouterr().err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "opening",
     [
@@ -73,6 +75,7 @@ def test_no_code_runs_for_the_project(tmp_path):
     assert not trace.exists()
 
 
+@pytest.mark.slow
 def test_the_app_of_a_link_runs_only_with_a_warning(tmp_path, capsys, monkeypatch):
     link = make_link(
         TASK,
@@ -100,6 +103,7 @@ def test_an_exercise_is_flagged_if_its_code_may_not_run(tmp_path):
     assert grade(tmp_path, "07.1", files, "--replay-only")["ada"]["review"] == "07.1"
 
 
+@pytest.mark.slow
 def test_a_shipped_notebook_with_one_more_cell_is_a_plain_zero(tmp_path):
     files = {}
     for name in course.NAMED_LESSONS:
@@ -111,6 +115,7 @@ def test_a_shipped_notebook_with_one_more_cell_is_a_plain_zero(tmp_path):
     assert row["comments"].count("Not attempted.") == len(load_assignment("core,project").items)
 
 
+@pytest.mark.slow
 def test_the_overview_counts_first_predictions_and_no_mark_depends_on_them(tmp_path):
     question, files = "scheduler/too-big", {}
     for name, guesses in {"ada": "ac", "bob": "b", "cy": "b", "di": "c"}.items():
@@ -129,6 +134,7 @@ def test_the_overview_counts_first_predictions_and_no_mark_depends_on_them(tmp_p
     assert counts == [("2", options["b"].says), ("1", options["a"].says)]
 
 
+@pytest.mark.slow
 def test_the_project_counts_only_with_the_rosters_seed(tmp_path, capsys, monkeypatch):
     monkeypatch.setenv("KUBELAB_STUDENT_SEED", "")
     with open_notebook(tmp_path / "student") as student:
@@ -151,6 +157,7 @@ def test_the_project_counts_only_with_the_rosters_seed(tmp_path, capsys, monkeyp
     assert grade(tmp_path / "no roster", "project", {"bob.zip": relabeled})["bob"]["points"] == "1"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("roster", [{}, {"seeds.csv": "ada,17\nbob,17"}])
 def test_a_working_copy_under_another_seed_sends_a_pass_to_review(tmp_path, monkeypatch, roster):
     monkeypatch.setenv("KUBELAB_STUDENT_SEED", "")

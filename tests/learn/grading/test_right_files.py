@@ -9,7 +9,7 @@ from kubelab.learn.grading.assignment import GradingError, load_assignment
 from kubelab.learn.workspace import course_files
 from tests.learn.grading.hand_ins import TASK, grade, make_notebook, make_zip, write_files
 
-pytestmark = [pytest.mark.slow, pytest.mark.native, pytest.mark.usefixtures("in_process")]
+pytestmark = [pytest.mark.native, pytest.mark.usefixtures("in_process")]
 
 LESSON = """\
 kind: Lesson
@@ -78,6 +78,7 @@ def test_checks_read_the_teachers_files_and_answers_read_the_students():
     assert not Path("sums/scratch").exists()
 
 
+@pytest.mark.slow
 def test_a_whole_course_folder_is_graded_like_the_answer_in_it():
     course = course_files.read_course() | {"docs/removed.md": b"Run `kubectl get pods`."}
     write_files(Path("course"), course)

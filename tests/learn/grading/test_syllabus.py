@@ -4,13 +4,9 @@ from __future__ import annotations
 
 import re
 
-import pytest
-
 from kubelab import diy
 from kubelab.learn.grading.assignment import load_assignment
 from tests.support.tidy import ROOT
-
-pytestmark = pytest.mark.slow
 
 
 def test_every_week_can_be_graded_and_the_project_has_every_lab():

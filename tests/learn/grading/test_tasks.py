@@ -19,7 +19,7 @@ from tests.learn.grading.hand_ins import (
     write_files,
 )
 
-pytestmark = [pytest.mark.slow, pytest.mark.native, pytest.mark.usefixtures("in_process")]
+pytestmark = [pytest.mark.native, pytest.mark.usefixtures("in_process")]
 
 ITEM, FLAGGED = "week3/setting", ""
 RIGHT, WRONG = make_config_map(17), make_config_map(0)
@@ -85,6 +85,7 @@ def pack(tmp_path):
     write_files(tmp_path, {"week3/setting.yaml": TASK})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES)
 def test_hand_in_gets_the_right_mark(tmp_path, case):
     files, points = CASES[case]
@@ -93,6 +94,7 @@ def test_hand_in_gets_the_right_mark(tmp_path, case):
     assert (row["points"], bool(row["review"])) == (points, points == FLAGGED), row["comments"]
 
 
+@pytest.mark.slow
 def test_files_that_form_one_answer_are_applied_in_any_order(tmp_path):
     write_files(tmp_path, {"week3/setting.yaml": TASK.replace("get c", "get -n other c")})
     config_map = make_config_map(0).replace('"name"', '"namespace": "other", "name"')
@@ -100,6 +102,7 @@ def test_files_that_form_one_answer_are_applied_in_any_order(tmp_path):
     assert rows["ada"]["points"] == "1"
 
 
+@pytest.mark.slow
 def test_seed_comes_from_the_roster_or_else_from_the_work_file(tmp_path):
     work = make_zip({"kubelab-work.json": json.dumps({"version": 1, "seed": 17}), "a.yaml": RIGHT})
     files = {"ada.zip": work, "bob.zip": work, "cy.yaml": RIGHT, "di.py": start() + SOLVE}
@@ -108,6 +111,7 @@ def test_seed_comes_from_the_roster_or_else_from_the_work_file(tmp_path):
     assert "seed 17 instead of 42" in rows["di"]["comments"]
 
 
+@pytest.mark.slow
 def test_link_that_fails_after_replaying_differently_is_flagged(tmp_path):
     files = {
         "passes.txt": make_link(ITEM, f"k {CREATE}{COLORS[0]}", last=[1, "other", "event"]),
@@ -122,6 +126,7 @@ def test_link_that_fails_after_replaying_differently_is_flagged(tmp_path):
     assert "replays differently" in rows["differs"]["comments"]
 
 
+@pytest.mark.slow
 def test_task_that_cannot_start_is_flagged(tmp_path):
     broken = TASK.replace("nodes: 1", "nodes: 1, do: kubectl delete pod missing")
     write_files(tmp_path, {"week3/setting.yaml": broken})

@@ -15,8 +15,6 @@ from tests.views import worlds
 from tests.views.truth import Audit, find_problems, frames
 from tests.views.worlds import random_world, seeds
 
-pytestmark = pytest.mark.slow
-
 CLAIMED = {
     "write",
     "lease expiry",
@@ -73,6 +71,7 @@ def test_random_worlds_agree_with_the_trace():
     audit.assert_true(CLAIMED if len(seeds()) >= len(worlds.INCIDENTS) else ())
 
 
+@pytest.mark.slow
 def test_a_pod_travels_through_the_whole_map():
     world = random_world(1, [lambda world: world.add_pod("new", "1")])
     view = views.architecture(world.cluster)
@@ -116,6 +115,7 @@ def test_a_rejection_comes_from_the_stage_that_rejected(command, stage):
     assert [name for name, outcome in outcomes.items() if outcome == "failed"] == [stage]
 
 
+@pytest.mark.slow
 def test_the_leader_of_etcd_is_marked_and_changes():
     cluster = Cluster(nodes=1, etcd=3, apiservers=2, schedulers=2)
     cluster.run(10)
@@ -135,6 +135,7 @@ def test_the_leader_of_etcd_is_marked_and_changes():
     assert true_leader() in leaders() and first not in leaders()
 
 
+@pytest.mark.slow
 def test_an_expired_lease_is_not_drawn_as_a_request():
     for seed in (1, 0):
         view = views.architecture(random_world(seed, [worlds.lease_expiry]).cluster)
@@ -161,6 +162,7 @@ def test_requests_flow_and_failed_ones_are_marked():
     assert flows() == ["failed"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("nodes", [0, 8, 50, 150])
 def test_every_pod_is_visible_at_any_size(nodes):
     cluster = Cluster(nodes=nodes, dns=False)
@@ -179,6 +181,7 @@ def test_every_pod_is_visible_at_any_size(nodes):
         assert view.kind.at(view.frame, picture, "zone/", 8, 25) == ("Node", "node-1")
 
 
+@pytest.mark.slow
 def test_every_component_explains_itself_and_opens_its_view():
     view = views.architecture(random_world(1, []).cluster)
     for piece in view.picture().pieces:
@@ -190,6 +193,7 @@ def test_every_component_explains_itself_and_opens_its_view():
                 assert view.kind.related(view, "component", piece.name)[1]().picture().pieces
 
 
+@pytest.mark.slow
 def test_a_dead_node_shows_what_the_api_server_believes():
     c = Cluster(nodes=3)
     c.kubectl("create deployment web --image=nginx --replicas=3")
@@ -209,6 +213,7 @@ def test_a_dead_node_shows_what_the_api_server_believes():
         )
 
 
+@pytest.mark.slow
 def test_objects_that_do_not_fit_are_counted():
     c = Cluster(nodes=1)
     c.kubectl("create deployment web --image=nginx --replicas=3")
@@ -225,6 +230,7 @@ def test_objects_that_do_not_fit_are_counted():
     assert not list(find_problems(c, picture, view.cursor.event))
 
 
+@pytest.mark.slow
 def test_a_large_application_is_named_and_everything_can_be_selected():
     c, names = Cluster(nodes=6), [f"warehouseservice-{letter}" for letter in "abcdefghijkl"]
     c.settle()
@@ -254,6 +260,7 @@ def test_a_large_application_is_named_and_everything_can_be_selected():
             assert f" 1 {kind}<" in view.picture().piece("etcd-1").body
 
 
+@pytest.mark.slow
 def test_a_workload_keeps_its_color_in_every_view(tmp_path):
     c = Cluster(nodes=1)
     for name in ("app-1", "app-2"):
@@ -272,6 +279,7 @@ def test_a_workload_keeps_its_color_in_every_view(tmp_path):
             assert pods and all("var(--kl-amber)" in pod.body for pod in pods), show
 
 
+@pytest.mark.slow
 def test_kubeadm_components_have_static_pods_and_stop_with_their_manifests():
     c = Cluster(nodes=1, control_plane="kubeadm")
     c.settle()
@@ -299,6 +307,7 @@ def build_shop():
     return c
 
 
+@pytest.mark.slow
 def test_a_chapter_lights_its_actor_and_new_pods_wait_beside_the_scheduler():
     c = build_shop()
     c.kubectl("scale deployment web --replicas=8")
@@ -316,6 +325,7 @@ def test_a_chapter_lights_its_actor_and_new_pods_wait_beside_the_scheduler():
     assert all(pod.glides and bound.piece(pod.key).y > 100 for pod in waiting)
 
 
+@pytest.mark.slow
 def test_failing_requests_are_marked_where_they_fail():
     c = build_shop()
     c.load.start("http://web/", rps=20)

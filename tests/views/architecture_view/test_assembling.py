@@ -5,14 +5,13 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.learn.units.nb31_assembly.progress import STEPS, build_cluster
 
-pytestmark = pytest.mark.slow
-
 NAMES = (
     "architecture cluster dashboard etcd raft scheduler controllers kubelet owners timeline "
     "dns traffic load"
 )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("steps", [0, 1, 2])
 @pytest.mark.parametrize("name", NAMES.split())
 def test_a_view_draws_and_steps_an_incomplete_cluster(name, steps):
@@ -29,6 +28,7 @@ def test_every_outline_can_be_selected():
         assert name in str(view.select("component", name).state())
 
 
+@pytest.mark.slow
 def test_the_map_fills_in(tmp_path):
     for steps, added in enumerate(list(STEPS)[:5]):
         before, after = (views.architecture(build_cluster(n, 0)).frame for n in (steps, steps + 1))

@@ -12,8 +12,6 @@ from kubelab.views.core.drawing.picture import HEIGHT
 from tests.views.browser import cast
 from tests.views.stand_in import StandIn, node, pod, story
 
-pytestmark = pytest.mark.slow
-
 
 def test_a_pod_waits_in_the_tray_until_it_is_bound() -> None:
     cluster = story(fits=True, cpu="1")
@@ -46,6 +44,7 @@ def test_stopped_parts_follow_from_the_faults_up_to_the_moment() -> None:
     assert {p.name: p.state for p in view.picture().pieces}["scheduler"] == "running"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("nodes", [0, 1, 3, 4, 5, 60, 1000])
 @pytest.mark.parametrize("width", [360, 900, 1240])
 def test_any_number_of_nodes_is_drawn(nodes: int, width: int) -> None:
@@ -130,6 +129,7 @@ def test_a_node_before_the_mosaic_holds_its_pods(width: int) -> None:
     assert all(piece.y + piece.h <= card.y + card.h for piece in named)
 
 
+@pytest.mark.slow
 def test_a_picture_of_more_pods_than_are_usually_remembered(monkeypatch) -> None:
     """The cache grows with the number of pods, so a redraw recomputes none of them."""
     c = Cluster(nodes=2, dns=False)
@@ -147,6 +147,7 @@ def test_a_picture_of_more_pods_than_are_usually_remembered(monkeypatch) -> None
     assert not tallied
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("wrong", ["--image=ngnix:1.99", "--image=busybox -- false"])
 def test_a_failing_pod_is_drawn_on_a_full_node(wrong: str) -> None:
     """Every pod is drawn, and a failing one is marked even if the step does not involve it."""

@@ -13,8 +13,6 @@ from tests.explain.laws.laws import press
 from tests.views.core.controls.test_controls import Page
 from tests.views.truth import find_problems
 
-pytestmark = pytest.mark.slow
-
 
 def apply(manifest):
     return f"echo '{manifest}' | kubectl apply -f -"
@@ -74,6 +72,7 @@ def read(picture, prefix=""):
     return [" ".join(text for text, *_ in list_texts(one.markup())) for one in pieces]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("setup", "command", "words"),
     [
@@ -104,6 +103,7 @@ def test_the_last_picture_says_what_happened(scene, setup, command, words):
         assert ("selected-yaml" in view.drawn_controls) == is_object
 
 
+@pytest.mark.slow
 def test_a_deleted_namespace_leaves_no_refusal(scene):
     setup = "kubectl create ns test\nkubectl -n test create deployment api --image=nginx\nsettle"
     view, pictures = play(scene, "kubectl delete namespace test", setup)
@@ -111,6 +111,7 @@ def test_a_deleted_namespace_leaves_no_refusal(scene):
     assert view.frame["refusal"] is None
 
 
+@pytest.mark.slow
 def test_a_rollout_marks_its_pods_and_moves_nothing(scene):
     _, pictures = play(scene, "kubectl set image deployment/web nginx=nginx:1.28")
     assert not read(pictures[0], "gone/") and len(read(pictures[0], "card/ReplicaSet")) == 1
@@ -125,6 +126,7 @@ def test_a_rollout_marks_its_pods_and_moves_nothing(scene):
                 assert (later.x, later.y) == (piece.x, piece.y), piece.key
 
 
+@pytest.mark.slow
 def test_each_pod_shows_the_value_that_it_started_with(scene):
     view, pictures = play(scene, SET_COLOR % "blue", f"{SET_COLOR % 'green'}\n{SCALE}\nsettle")
     assert read(pictures[-1], "card/ConfigMap") == ["ConfigMap settings COLOR: green → blue"]
@@ -158,11 +160,13 @@ def test_the_text_check_finds_problems(scene):
     assert "'You' overlaps 'Scheduler'" in problems and "'etcd' leaves the picture" in problems
 
 
+@pytest.mark.slow
 def test_a_failed_pod_is_not_marked_as_new(scene):
     _, pictures = play(scene, "kubectl run bad --image=nginx:nope")
     assert "new" not in read(pictures[-1], "pod/default/bad")[0].split()
 
 
+@pytest.mark.slow
 def test_coredns_is_drawn_large_only_in_its_own_story(scene):
     def measure(command):
         picture = play(scene, command)[1][-1]
@@ -173,6 +177,7 @@ def test_coredns_is_drawn_large_only_in_its_own_story(scene):
     assert min(measure("kubectl delete pods -n kube-system -l k8s-app=kube-dns")) >= 40
 
 
+@pytest.mark.slow
 def test_one_long_name_does_not_shrink_the_pods(scene):
     setup = "kubectl create deployment ingress-nginx-controller --image=nginx --replicas=3\nsettle"
     _, pictures = play(scene, "kubectl run client --image=nginx", setup)

@@ -21,8 +21,6 @@ from tests.views.browser import cast
 from tests.views.laws.sessions import Session, build_cluster
 from tests.views.truth import find_problems
 
-pytestmark = pytest.mark.slow
-
 
 def act(cluster, *commands):
     for command in commands:
@@ -57,6 +55,7 @@ def test_folding_loses_no_pod_and_names_the_most_relevant():
         assert min(named) == min(pod["relevance"] for pod in pods)
 
 
+@pytest.mark.slow
 def test_the_panels_follow_the_action_and_then_a_click(c):
     view = act(c, "scale deploy web --replicas=18", "-n shop scale deploy billing --replicas=3")
     counts = Counter(pod["spec"]["nodeName"] for pod in c.list("Pod", selector="app=web"))
@@ -76,6 +75,7 @@ def test_the_panels_follow_the_action_and_then_a_click(c):
     assert read(act(c, "delete deployment worker").picture(), "workload") == ["worker: deleted"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", mark_others(range(6), "sweep", keep=1))
 def test_cards_keep_their_order_and_no_text_overlaps(seed):
     session, pairs = Session(seed, tabs=("map",)), set()
@@ -102,6 +102,7 @@ def test_volumes_and_old_replica_sets_are_counted_in_later_stories(c):
     assert f"{folded} more objects" in read(view.picture(), "etcd-1")[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("nodes", [3, 4, 8])
 def test_every_component_of_a_node_is_named(nodes):
     view = act(Cluster(nodes=nodes), "create deployment web --image=nginx --replicas=16")
@@ -113,11 +114,13 @@ def test_every_component_of_a_node_is_named(nodes):
         assert not list(find_text_problems(picture))
 
 
+@pytest.mark.slow
 def test_a_large_cluster_opens_a_node_of_the_story():
     apps = [f"create deployment {name} --image=nginx" for name in ("web", "api")]
     assert list_keys(act(Cluster(nodes=12), *apps).picture(), "pod/default/api")
 
 
+@pytest.mark.slow
 def test_requests_between_apps_are_drawn_up_to_their_failure():
     c = Cluster(nodes=3)
     c.apply(kubelab.DEMO_SHOP)
@@ -149,6 +152,7 @@ def test_views_count_the_same_endpoints(c):
     assert request.picture().piece("rules").label.endswith("· 2 endpoints")
 
 
+@pytest.mark.slow
 def test_other_views_use_the_names_and_marks_of_the_map(c):
     original = c.fork()
     view = act(c, "scale deployment web --replicas=3")
@@ -171,6 +175,7 @@ def test_other_views_use_the_names_and_marks_of_the_map(c):
     assert "web: 3 → 4" in read(views.load(c).picture(), "marker/")
 
 
+@pytest.mark.slow
 def test_service_accounts_and_custom_resources_are_counted_in_later_stories(c):
     before = act(c, "create configmap other").frame["card_names"]
     c.apply(

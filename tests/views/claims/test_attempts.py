@@ -1,15 +1,11 @@
 """Under faults, the etcd, Raft, DNS, traffic and scheduler views claim only what happened."""
 
-import pytest
-
 from kubelab import Cluster, views
 from kubelab.explain.writers import list_messages
 from tests.views import request_stories as stories
 from tests.views.raft_view.test_raft import led
 from tests.views.request_view.test_request_truth import read
 from tests.views.truth import frames
-
-pytestmark = pytest.mark.slow
 
 
 def test_a_write_is_traced_to_its_own_call_when_another_write_commits_it():

@@ -6,8 +6,6 @@ from kubelab import Cluster, views
 from kubelab.explain.summary import summarize
 from tests.views.browser.cast import deployment
 
-pytestmark = pytest.mark.slow
-
 
 def build_cluster(*commands, **options):
     c = Cluster(**{"nodes": 1, "dns": False, **options})
@@ -26,6 +24,7 @@ def get_lane(view, name):
     return next(row for row in view.frame["lanes"] if row["name"] == name)
 
 
+@pytest.mark.slow
 def test_a_card_does_not_repeat_a_comparison_that_is_out_of_date():
     view = views.controllers(build_cluster("create deployment web --image=nginx --replicas=3"))
     assert (get_lane(view, "replicaset")["current"], view.frame["sends"]) == ("3", [])
@@ -33,12 +32,14 @@ def test_a_card_does_not_repeat_a_comparison_that_is_out_of_date():
     assert get_lane(view.replay().step(2), "replicaset")["act"] == "create 3"
 
 
+@pytest.mark.slow
 def test_an_old_action_is_marked_in_the_table_and_is_not_highlighted():
     view = views.controllers(build_cluster("create namespace shop"), "serviceaccount")
     assert "earlier: create 1" in repr(view)
     assert not view.picture().piece("loop/serviceaccount").ring
 
 
+@pytest.mark.slow
 def test_the_chapters_of_a_pod_leave_out_other_pods():
     c = build_cluster()
     c.kubectl("run other --image=busybox -- sh -c 'exit 1'")
@@ -56,6 +57,7 @@ def test_the_chapters_of_a_pod_leave_out_other_pods():
     assert ending == "Pod web is Ready on node-1"
 
 
+@pytest.mark.slow
 def test_a_chapter_of_another_view_does_not_announce_the_next_chapter_of_a_pod():
     c = build_cluster("create deployment web --image=nginx")
     pod = views.kubelet(c, c.list("Pod", "default")[0]["metadata"]["name"])
@@ -64,6 +66,7 @@ def test_a_chapter_of_another_view_does_not_announce_the_next_chapter_of_a_pod()
     assert "create" not in get_head(pod)["sentence"]["what"]
 
 
+@pytest.mark.slow
 def test_a_new_container_does_not_inherit_failed_probes():
     c, manifest = build_cluster(), deployment("web", 1)
     probe = {"tcpSocket": {"port": 81}, "periodSeconds": 5}
@@ -77,12 +80,14 @@ def test_a_new_container_does_not_inherit_failed_probes():
     )
 
 
+@pytest.mark.slow
 def test_a_pod_on_a_node_without_power_is_not_called_running():
     c = build_cluster("run web --image=nginx")
     c.faults.stop_node("node-1")
     assert "was last at stage ready. Not running" in get_head(views.kubelet(c, "web"))["alt"]
 
 
+@pytest.mark.slow
 def test_watchers_are_numbered_if_they_have_replicas():
     c = build_cluster("create configmap one", apiservers=2)
     view = views.etcd(c, "/registry/configmaps/default/")
@@ -90,6 +95,7 @@ def test_watchers_are_numbered_if_they_have_replicas():
     assert "at your request" in get_head(view)["alt"]
 
 
+@pytest.mark.slow
 def test_a_restarted_kubelet_does_not_blame_the_history():
     c = build_cluster("run web --image=nginx")
     c.faults.stop("kubelet/node-1")
@@ -98,6 +104,7 @@ def test_a_restarted_kubelet_does_not_blame_the_history():
     assert "history" not in get_head(views.kubelet(c, "web"))["alt"]
 
 
+@pytest.mark.slow
 def test_a_status_that_cannot_be_sent_is_not_called_reported():
     c = build_cluster("run web --image=nginx")
     c.faults.stop("apiserver-1")
@@ -113,6 +120,7 @@ def test_a_stopped_runtime_is_not_blamed_on_the_kubelet():
     assert views.kubelet(c, "web").frame["outage"].startswith("The container runtime is stopped.")
 
 
+@pytest.mark.slow
 def test_a_secret_that_exists_is_not_asked_for():
     c, manifest = build_cluster(), deployment("web", 1)
     manifest["spec"]["template"]["spec"]["containers"][0]["envFrom"] = [
@@ -125,6 +133,7 @@ def test_a_secret_that_exists_is_not_asked_for():
     assert "it has been created since" in view.frame["waits"]
 
 
+@pytest.mark.slow
 def test_the_retry_delay_of_a_crash_loop_is_its_back_off():
     c = build_cluster()
     c.kubectl("run crash --image=busybox -- sh -c 'exit 1'")
@@ -133,6 +142,7 @@ def test_the_retry_delay_of_a_crash_loop_is_its_back_off():
     assert float(next(filter(None, delays)).removesuffix(" s")) > 5
 
 
+@pytest.mark.slow
 def test_a_controller_only_tries_to_create_pods_that_are_refused():
     c = build_cluster("label namespace default pod-security.kubernetes.io/enforce=restricted")
     c.apply(deployment("web", 1))
@@ -140,6 +150,7 @@ def test_a_controller_only_tries_to_create_pods_that_are_refused():
     assert "tries to create 1 pod" in views.controllers(c).replay().step(2).told
 
 
+@pytest.mark.slow
 def test_a_later_chapter_does_not_show_the_comparison_of_an_earlier_one():
     c = build_cluster("create deployment web --image=nginx")
     view = views.controllers(c, by="chapter").replay().step(4)
@@ -154,6 +165,7 @@ def test_one_idle_controller_does_not_speak_for_the_others():
     )
 
 
+@pytest.mark.slow
 def test_the_periodic_check_for_garbage_is_not_a_deletion():
     c = build_cluster("run web --image=nginx", "delete node node-1")
     c.run(60)
@@ -165,6 +177,7 @@ def test_the_periodic_check_for_garbage_is_not_a_deletion():
     )
 
 
+@pytest.mark.slow
 def test_a_pod_is_not_mixed_with_its_namesake_on_another_node():
     c = build_cluster(nodes=2)
     command = 'run db --image=busybox --overrides=\'{"spec": {"nodeName": "%s"}}\' -- sleep 999'
@@ -196,6 +209,7 @@ def list_steps(view, count):
     return " ".join(view.step().told for _ in range(count))
 
 
+@pytest.mark.slow
 def test_decisions_that_follow_a_response_are_steps():
     c = build_cluster("create job pi --image=busybox -- true")
     assert "marks Job pi as Complete" in list_steps(views.controllers(c, "job"), 2)
@@ -205,6 +219,7 @@ def test_decisions_that_follow_a_response_are_steps():
     assert "from 1 to 2" in list_steps(views.controllers(c, "horizontalpodautoscaler"), 1)
 
 
+@pytest.mark.slow
 def test_an_owner_exists_during_a_foreground_deletion():
     c = build_cluster(
         "create deployment web --image=nginx", "delete deployment web --cascade=foreground"
@@ -213,6 +228,7 @@ def test_an_owner_exists_during_a_foreground_deletion():
     assert "is being deleted" in told and "no longer exists" not in told
 
 
+@pytest.mark.slow
 def test_proportional_scaling_names_every_replica_set():
     c = build_cluster(
         "create deployment web --image=nginx --replicas=4",
@@ -222,6 +238,7 @@ def test_proportional_scaling_names_every_replica_set():
     assert "scales several ReplicaSets at once" in list_steps(views.controllers(c), 1)
 
 
+@pytest.mark.slow
 def test_a_failed_pull_names_the_new_image_and_no_doubtful_delay():
     view = views.kubelet(
         build_cluster("run web --image=nginx", "set image pod/web web=nginx:no"), "web"
@@ -232,17 +249,20 @@ def test_a_failed_pull_names_the_new_image_and_no_doubtful_delay():
     assert "nginx:no cannot be pulled" in summarize(view.cluster, view.cursor.event).problems[0]
 
 
+@pytest.mark.slow
 def test_a_pod_of_a_deleted_node_is_not_evicted():
     c = build_cluster("run web --image=nginx", "delete node node-1")
     c.run(60)
     assert "evicted" not in str(views.kubelet(c, "web").chapters)
 
 
+@pytest.mark.slow
 def test_the_scheduler_view_says_that_its_pod_is_missing_while_others_wait():
     c = build_cluster("cordon node-1", "run other --image=nginx")
     assert "There is no pod default/web" in get_head(views.scheduler(c, "web"))["alt"]
 
 
+@pytest.mark.slow
 def test_a_watcher_is_stopped_when_its_static_pod_is():
     c = build_cluster(control_plane="kubeadm")
     c.shell("control-plane", "mv /etc/kubernetes/manifests/kube-scheduler.yaml /root/")
@@ -252,6 +272,7 @@ def test_a_watcher_is_stopped_when_its_static_pod_is():
     assert [row["stopped"] for row in readers if row["name"] == "scheduler"] == [True]
 
 
+@pytest.mark.slow
 def test_pods_that_start_together_all_wait_for_their_volumes():
     c = build_cluster(
         "cordon node-1", "create deployment web --image=nginx --replicas=3", "uncordon node-1"
@@ -260,6 +281,7 @@ def test_pods_that_start_together_all_wait_for_their_volumes():
         assert "not needed" not in repr(views.kubelet(c, pod["metadata"]["name"]))
 
 
+@pytest.mark.slow
 def test_an_address_is_released_only_once():
     c = build_cluster("run web --image=nginx", "delete pod web")
     assert sum("releases IP address" in c.tell(event) for event in c.trace) == 1
@@ -271,6 +293,7 @@ def test_the_user_does_not_allocate_the_address_of_a_service():
     assert "The API server created IPAddress" in told
 
 
+@pytest.mark.slow
 def test_a_quota_that_is_gone_does_not_reject_pods():
     c = build_cluster("create quota q --hard=pods=0", "create deployment web --image=nginx")
     c.kubectl("delete quota q")
@@ -278,6 +301,7 @@ def test_a_quota_that_is_gone_does_not_reject_pods():
     assert "quota" not in summarize(c, len(c.trace)).describe_troubles()
 
 
+@pytest.mark.slow
 def test_a_pod_is_not_blocked_while_its_container_is_recreated():
     c = build_cluster()
     c.kubectl("run crash --image=busybox -- sh -c 'exit 1'")
@@ -286,6 +310,7 @@ def test_a_pod_is_not_blocked_while_its_container_is_recreated():
     assert not view.frame["waits"]
 
 
+@pytest.mark.slow
 def test_a_long_outage_is_not_blamed_on_a_lease():
     c = build_cluster(apiservers=2, controller_managers=2, seed=115)
     c.run(5)
@@ -295,6 +320,7 @@ def test_a_long_outage_is_not_blamed_on_a_lease():
     assert "The scheduler acquires" in titles and "Lease to expire" not in titles
 
 
+@pytest.mark.slow
 def test_a_second_init_container_does_not_finish_again():
     c, manifest = build_cluster(), deployment("web", 1)
     manifest["spec"]["template"]["spec"]["initContainers"] = [
@@ -305,6 +331,7 @@ def test_a_second_init_container_does_not_finish_again():
     assert not any("again" in one.title for one in views.controllers(c).chapters)
 
 
+@pytest.mark.slow
 def test_a_fault_names_the_replica_that_it_affects():
     c = build_cluster(apiservers=2)
     c.faults.stop("apiserver-1")
@@ -312,6 +339,7 @@ def test_a_fault_names_the_replica_that_it_affects():
     assert views.controllers(c).chapters[0].title == "You stop API server 1"
 
 
+@pytest.mark.slow
 def test_a_liveness_loop_is_not_done_while_the_probe_passes():
     c, manifest = build_cluster(), deployment("web", 1)
     spec = manifest["spec"]["template"]["spec"]

@@ -8,8 +8,6 @@ from kubelab.views.core.inspection.causes import split_sentence
 from tests.addons.load.apps import URL, web
 from tests.views.truth import frames
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(scope="module")
 def alpine():
@@ -46,12 +44,14 @@ def test_an_alpine_lookup_without_a_server_waits_for_no_other_query(alpine):
     assert "other query" not in sentences and "too late" not in sentences
 
 
+@pytest.mark.slow
 def test_a_label_with_dots_stays_whole_in_the_diff(alpine):
     c = alpine.fork()
     c.kubectl("label pod web a.io/tier=x")
     assert "+     a.io/tier: x" in views.etcd(c).picture().svg()
 
 
+@pytest.mark.slow
 def test_the_load_view_lists_the_current_failure_first():
     c = web()
     c.load.start(URL, 10, timeout=1)
@@ -102,6 +102,7 @@ def test_a_retry_does_not_take_the_server_for_the_name(alpine):
     assert "sends the query again to all servers" in look_up(c)
 
 
+@pytest.mark.slow
 def test_the_load_view_dates_a_failure_that_has_stopped():
     c = web()
     c.load.start(URL, 20, timeout=1)
@@ -127,6 +128,7 @@ def test_side_by_side_numbers_a_stopped_replica():
     assert why == "controller-manager-1: running → stopped. scheduler: running → stopped."
 
 
+@pytest.mark.slow
 def test_the_owners_view_says_what_is_owned(alpine):
     c = alpine.fork()
     c.kubectl("expose pod web --name=other --port=80")

@@ -9,8 +9,6 @@ from tests.views.browser import cast
 from tests.views.scheduler_view.test_scheduler import audit_of, drawn_text, settled
 from tests.views.truth import find_problems
 
-pytestmark = pytest.mark.slow
-
 
 def pod(name, cpu="100m", memory="64Mi", **spec):
     obj = cast.pod(name, **spec)
@@ -23,6 +21,7 @@ def get_panel(view, kind, name):
     return view.select(kind, name).state()["head"]["selected"]
 
 
+@pytest.mark.slow
 def test_memory_ties_and_arithmetic_are_shown():
     c = settled(4)
     c.apply(pod("cache", "1", "6Gi", nodeName="node-1"))
@@ -56,6 +55,7 @@ def test_the_budget_that_spared_a_pod_is_named():
     assert "PodDisruptionBudget keep" in drawn_text(view, "budgets")
 
 
+@pytest.mark.slow
 def test_the_author_of_a_field_is_found_and_all_keys_are_listed():
     c = settled(2)
     c.kubectl("create deployment web --image=nginx")
@@ -77,6 +77,7 @@ def test_the_author_of_a_field_is_found_and_all_keys_are_listed():
     assert not list(find_problems(c, view.picture(), view.cursor.event))
 
 
+@pytest.mark.slow
 def test_pods_keep_the_name_of_their_workload_and_taints_are_drawn():
     names = ["billing-5d9c7b4f6-pqsdp", "billing-5d9c7b4f6-bcc5h"]
     assert shorten_names(names, 80) == ["billing…dp", "billing…5h"]
@@ -89,6 +90,7 @@ def test_pods_keep_the_name_of_their_workload_and_taints_are_drawn():
     assert "taint gpu" in drawn_text(view, "node/node-1")
 
 
+@pytest.mark.slow
 def test_long_srv_targets_can_be_told_apart():
     c, service = Cluster(nodes=1), "orders-postgresql-headless"
     c.settle()

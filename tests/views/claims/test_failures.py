@@ -7,8 +7,6 @@ from tests.views.browser.cast import pod
 from tests.views.scheduler_view.test_scheduler import drawn_text
 from tests.views.truth import find_problems, frames
 
-pytestmark = pytest.mark.slow
-
 
 def build_shop(replicas=3, nodes=3, **options):
     c = Cluster(nodes=nodes, **options)
@@ -38,6 +36,7 @@ def discard_history(c):
         c.history.trim(1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_reopened", [True, False])
 def test_pods_that_are_older_than_the_history(c, tmp_path, is_reopened):
     c.kubectl("run typo --image=nginx:nope")
@@ -66,6 +65,7 @@ def test_pods_that_are_older_than_the_history(c, tmp_path, is_reopened):
     assert views.kubelet(c, "client").frame["station"] == "gone"
 
 
+@pytest.mark.slow
 def test_a_partition_outlasts_the_history(c):
     c.faults.partition(["node-2"])
     discard_history(c)
@@ -74,6 +74,7 @@ def test_a_partition_outlasts_the_history(c):
     assert not views.architecture(c).frame["isolated"]
 
 
+@pytest.mark.slow
 def test_a_countdown_on_the_map_ends_with_the_eviction(c):
     c.faults.stop_node("node-2")
     c.run(120)
@@ -95,6 +96,7 @@ def test_no_lease_is_renewed_without_the_store(c, name):
     assert "controller manager stops leading" in story and "renews" not in story
 
 
+@pytest.mark.slow
 def test_the_side_without_a_quorum_is_marked_and_raft_draws_any_event():
     c = build_shop(1, 1, etcd=3, apiservers=2)
     c.faults.partition(["etcd-1", "apiserver-1"], ["etcd-2", "etcd-3", "apiserver-2"])
@@ -115,6 +117,7 @@ def test_the_side_without_a_quorum_is_marked_and_raft_draws_any_event():
         assert raft.jump(number).picture().piece("quorum")
 
 
+@pytest.mark.slow
 def test_a_packet_that_wakes_a_node_has_only_its_own_hops():
     c = build_shop(12, 60)
     start = len(c.trace)
@@ -148,6 +151,7 @@ def test_a_pod_that_no_scheduler_will_take_says_why(c, fault, spec, reason):
     assert reason in text and "in the queue" not in text and "Press Step" not in text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_power", [True, False])
 def test_evicted_pods_are_running_only_if_their_containers_are(c, has_power):
     c.faults.partition(["node-2"])

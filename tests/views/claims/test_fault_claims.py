@@ -13,8 +13,6 @@ from kubelab.views.scheduler_view.requirements import read_requirements
 from tests.views.claims.test_fault_matrix import build_cluster, inject
 from tests.views.stories import STORIES
 
-pytestmark = pytest.mark.slow
-
 
 def break_cluster(calls, seconds=0, kind="default"):
     c = build_cluster(kind).fork()
@@ -35,6 +33,7 @@ def list_titles(c):
     return [chapter.title for chapter in views.architecture(c).chapters]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("call", "words"),
     [
@@ -49,6 +48,7 @@ def test_a_fault_is_told_as_what_it_is(call, words):
     assert words in c.tell(find_last(c, lambda one: one.target == "faults"))
 
 
+@pytest.mark.slow
 def test_an_expired_certificate_is_a_fault_until_it_is_renewed():
     c = break_cluster("expire apiserver", 1, "kubeadm")
     broken = len(c.trace)
@@ -58,6 +58,7 @@ def test_an_expired_certificate_is_a_fault_until_it_is_renewed():
     assert summarize(c, broken).faults == ["the apiserver certificate on control-plane has expired"]
 
 
+@pytest.mark.slow
 def test_pods_that_a_shutdown_ended_are_neither_faults_nor_replicas():
     c = break_cluster("shutdown_node node-2", 35)
     c.faults.start_node("node-2")
@@ -73,6 +74,7 @@ def test_a_kubelet_that_fails_to_start_is_still_stopped():
     assert "kubelet on node-1" in list_faults(c)[0]
 
 
+@pytest.mark.slow
 def test_a_member_that_catches_up_does_not_retell_old_writes():
     c = break_cluster("partition etcd-3", 5, "ha")
     c.kubectl("scale deployment shop --replicas=3")
@@ -86,6 +88,7 @@ def test_a_response_is_not_told_after_a_later_fault():
     assert "curl" not in " ".join(list_titles(break_cluster("stop_node node-2", 1)))
 
 
+@pytest.mark.slow
 def test_a_leader_is_marked_as_soon_as_it_has_the_lease():
     c = break_cluster("", kind="ha")
     event = find_last(c, lambda one: one.detail.get("act") == "lead")
@@ -104,6 +107,7 @@ def test_a_single_member_does_not_replicate():
     assert c.tell(event).endswith(f"as entry {event.detail['index']}.")
 
 
+@pytest.mark.slow
 def test_blocked_pods_are_not_undercounted():
     c = break_cluster("")
     STORIES["missing Secret"][0](c, 3)
@@ -132,6 +136,7 @@ def test_a_faster_link_is_not_called_slower():
     assert list_titles(c)[0].startswith("You change the link")
 
 
+@pytest.mark.slow
 def test_the_pod_of_a_stopped_etcd_is_not_drawn_as_running():
     pods = views.kubelet(break_cluster("stop etcd-1", 5, "kubeadm")).frame["pods"]
     assert {pod["name"]: pod["word"] for pod in pods if not pod["done"]} == {
@@ -139,6 +144,7 @@ def test_the_pod_of_a_stopped_etcd_is_not_drawn_as_running():
     }
 
 
+@pytest.mark.slow
 def test_a_liveness_loop_is_not_done_between_restarts():
     c = break_cluster("")
     STORIES["liveness"][0](c, 3)
@@ -147,12 +153,14 @@ def test_a_liveness_loop_is_not_done_between_restarts():
     assert problem.startswith("3 pods of") and "the liveness probe keeps failing" in problem
 
 
+@pytest.mark.slow
 def test_an_old_reconciliation_is_marked():
     view = views.controllers(break_cluster(""))
     assert "earlier: " in view.state()["picture"].svg()
     assert "Earlier: " not in view.back().state()["picture"].svg()
 
 
+@pytest.mark.slow
 def test_workloads_are_not_paired_with_nodes():
     c = break_cluster("")
     c.kubectl("run one --image=nginx")
@@ -161,6 +169,7 @@ def test_workloads_are_not_paired_with_nodes():
     assert "(one and two) across node-1 and node-2" in " ".join(list_titles(c))
 
 
+@pytest.mark.slow
 def test_old_results_and_samples_of_a_load_are_not_presented_as_current_totals():
     c = break_cluster("")
     c.load.start("http://web/", 2)
@@ -183,6 +192,7 @@ def test_old_actions_in_small_rows_are_marked():
     assert "earlier: " not in picture.piece("loop/deployment").body
 
 
+@pytest.mark.slow
 def test_a_toleration_does_not_hold_up_the_replacement_of_ended_pods():
     c = break_cluster("shutdown_node node-2", 40)
     assert c.get("deployment/shop")["status"]["readyReplicas"] == 2
@@ -191,6 +201,7 @@ def test_a_toleration_does_not_hold_up_the_replacement_of_ended_pods():
     assert "replace" not in text
 
 
+@pytest.mark.slow
 def test_evicted_pods_are_counted_and_not_called_completed():
     c = break_cluster("fill_disk node-2", 40)
     assert "2 failed pods are still listed" in summarize(c, len(c.trace)).counts
@@ -201,6 +212,7 @@ def test_evicted_pods_are_counted_and_not_called_completed():
     assert views.kubelet(c, "web").frame["reports"][-1]["text"] == "Failed"
 
 
+@pytest.mark.slow
 def test_a_missed_request_is_labeled_and_says_who_is_stopped():
     c = break_cluster("stop apiserver-1", 3)
     event = find_last(c, lambda one: one.verb == "request")
@@ -208,6 +220,7 @@ def test_a_missed_request_is_labeled_and_says_who_is_stopped():
     assert "not delivered" in views.architecture(c).jump(event.id).state()["picture"].svg()
 
 
+@pytest.mark.slow
 def test_replies_without_a_quorum_do_not_sound_like_successes():
     c = break_cluster("stop etcd-2; stop etcd-3", 5, "ha")
     start = len(c.trace)
@@ -224,6 +237,7 @@ def test_the_owners_view_does_not_draw_a_dead_pod_as_running():
     assert picture.piece("own/Pod/default/client").state == "ready"
 
 
+@pytest.mark.slow
 def test_overlapping_steps_are_neither_added_up_nor_drawn_early():
     c = break_cluster("")
     c.kubectl("scale deployment shop --replicas=5")
@@ -235,6 +249,7 @@ def test_overlapping_steps_are_neither_added_up_nor_drawn_early():
     assert frame["subjects"] and {pod["name"] for pod in frame["tray"]} >= set(frame["subjects"])
 
 
+@pytest.mark.slow
 def test_a_heartbeat_in_a_large_cluster_belongs_to_its_kubelet():
     c = break_cluster("stop runtime/node-39", 30, "large")
     event = find_last(c, lambda one: one.target == "kubelets" and "leases/" in str(one.detail))
@@ -258,6 +273,7 @@ def test_a_quiet_second_and_a_repair_do_not_look_like_outages():
     assert "none was due" in c.tell(find_last(c, lambda one: one.detail.get("requests") == 0))
 
 
+@pytest.mark.slow
 def test_powering_on_neither_kills_pods_nor_reports_them():
     c = break_cluster("stop_node control-plane", 5, "kubeadm")
     c.faults.start_node("control-plane")
@@ -267,6 +283,7 @@ def test_powering_on_neither_kills_pods_nor_reports_them():
     assert summarize_event(start)[1] == "starts"
 
 
+@pytest.mark.slow
 def test_a_stopped_coredns_is_neither_running_nor_a_usable_endpoint():
     c = break_cluster("stop coredns", 30)
     pods = [pod for node in views.cluster(c).frame["nodes"] for pod in node["pods"]]
@@ -280,6 +297,7 @@ def test_the_timeline_gives_the_age_of_an_old_decision():
     assert "ago" in view.state()["head"]["sentence"]["why"]
 
 
+@pytest.mark.slow
 def test_retries_are_told_as_attempts():
     c = break_cluster("")
     c.kubectl("create quota small --hard=pods=4")
@@ -305,6 +323,7 @@ def test_a_load_is_attributed_neither_to_a_pod_nor_to_kubelets():
     assert not [one for one in views.dns(c, "web").stops.ids if start < one <= end]
 
 
+@pytest.mark.slow
 def test_a_failed_pod_is_not_drawn_as_running_while_its_report_travels():
     c = break_cluster("fill_disk node-2", 20)
     event = find_last(c, lambda one: one.detail.get("call") == "stop_pod_sandbox")
@@ -312,6 +331,7 @@ def test_a_failed_pod_is_not_drawn_as_running_while_its_report_travels():
     assert words[event.detail["pod"]] == "Failed, API says Running"
 
 
+@pytest.mark.slow
 def test_earlier_writes_are_not_drawn_as_effects_of_a_fault():
     c = break_cluster("set_latency apiserver-1 etcd-1 0.2")
     c.kubectl("scale deployment shop --replicas=3")
@@ -321,11 +341,13 @@ def test_earlier_writes_are_not_drawn_as_effects_of_a_fault():
     assert not views.cluster(c).jump(event.id).frame["hops"]
 
 
+@pytest.mark.slow
 def test_a_rejection_says_that_the_listed_endpoints_are_not_ready():
     view = views.traffic(break_cluster("stop_node node-2", 60), "client", "http://web/")
     assert "No endpoint is ready." in view.step(4).state()["picture"].svg()
 
 
+@pytest.mark.slow
 def test_a_pod_that_has_been_given_a_node_is_not_in_the_queue():
     c = break_cluster("")
     c.kubectl("scale deployment shop --replicas=5")
@@ -376,6 +398,7 @@ def test_a_repair_is_not_marked_as_a_fault(call, text):
     assert (get_marker_tone(event) == "alarm") == text.startswith("fault")
 
 
+@pytest.mark.slow
 def test_a_cluster_in_a_liveness_loop_is_not_called_settled():
     c = break_cluster("")
     STORIES["liveness"][0](c, 3)
@@ -383,6 +406,7 @@ def test_a_cluster_in_a_liveness_loop_is_not_called_settled():
     assert "no further step" in views.dns(c, "web", by="message").step(9).alert
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "calls"), [("ha", "stop scheduler"), ("default", "stop scheduler; start scheduler")]
 )
@@ -396,10 +420,12 @@ def test_a_scheduler_without_the_lease_is_not_about_to_take_a_pod(kind, calls):
     assert not views.scheduler(c, "later").frame.get("obstacle")
 
 
+@pytest.mark.slow
 def test_components_do_not_share_a_leader_lease():
     assert "lose their leader Leases" in str(list_titles(break_cluster("stop etcd-1", 20)))
 
 
+@pytest.mark.slow
 def test_an_old_write_is_not_presented_as_the_effect_of_a_fault():
     view = views.etcd(break_cluster("stop metrics-server", 3), by="chapter").back()
     assert "shows another write" in read_sentence(view)
@@ -426,6 +452,7 @@ def test_a_probe_of_the_api_server_does_not_come_from_a_pod():
     assert "a request over the network" in c.tell(probe)
 
 
+@pytest.mark.slow
 def test_an_exit_that_a_returning_kubelet_reports_is_not_told_as_new():
     c = break_cluster("stop kubelet/node-2; kill_container web web", 60)
     c.faults.start("kubelet/node-2")
@@ -433,6 +460,7 @@ def test_an_exit_that_a_returning_kubelet_reports_is_not_told_as_new():
     assert "finds pod web dead" in str(list_titles(c))
 
 
+@pytest.mark.slow
 def test_a_pod_has_not_been_terminating_since_it_became_unready():
     c = break_cluster("stop_node node-2", 70)
     c.kubectl("delete pod web --wait=false")
@@ -442,6 +470,7 @@ def test_a_pod_has_not_been_terminating_since_it_became_unready():
     ].rows
 
 
+@pytest.mark.slow
 def test_the_routine_errors_of_a_restarted_api_server_are_not_a_chapter():
     c = break_cluster("stop apiserver-1; start apiserver-1", 3)
     assert any(one.detail.get("code") == 422 for one in c.trace)
@@ -450,6 +479,7 @@ def test_the_routine_errors_of_a_restarted_api_server_are_not_a_chapter():
     assert MilestoneKind.ACTION in kinds and MilestoneKind.REFUSED not in kinds
 
 
+@pytest.mark.slow
 def test_the_cleanup_after_a_shutdown_is_not_an_eviction():
     # The cluster's own pods are told only if it has no others.
     c = Cluster(nodes=2, control_plane="kubeadm")
@@ -466,6 +496,7 @@ def test_a_breadcrumb_does_not_name_a_repair_after_its_fault():
     assert summarize_event(event)[1] == "repair"
 
 
+@pytest.mark.slow
 def test_curl_is_not_said_to_connect_before_it_has():
     c = break_cluster("stop_node node-2", 60)
     c.curl("client", "http://web/")
@@ -490,6 +521,7 @@ def test_a_binding_does_not_bypass_admission_and_validation():
     assert stages["admission"] == stages["validation"] == "passed"
 
 
+@pytest.mark.slow
 def test_a_watcher_whose_pod_has_ended_is_not_merely_behind():
     c = break_cluster("shutdown_node node-2", 28)
     write = find_last(c, lambda one: "endpointslices/" in str(one.detail.get("compared")))
@@ -497,6 +529,7 @@ def test_a_watcher_whose_pod_has_ended_is_not_merely_behind():
     assert any(row["stopped"] for row in rows if row["label"].startswith("CoreDNS"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "is_red"), [("ha", False), ("default", True)])
 def test_controllers_are_not_drawn_as_stopped_after_a_failover(kind, is_red):
     picture = views.cluster(break_cluster("stop controller-manager", 20, kind)).state()["picture"]
@@ -504,12 +537,14 @@ def test_controllers_are_not_drawn_as_stopped_after_a_failover(kind, is_red):
     assert ("deep-alarm" in card.body) == is_red
 
 
+@pytest.mark.slow
 def test_a_stopped_api_server_is_not_said_to_be_notifying():
     view = views.etcd(break_cluster("stop apiserver-1", 3))
     assert not any(piece.way for piece in view.picture().pieces)
     assert "notifies" not in read_sentence(view)
 
 
+@pytest.mark.slow
 def test_refused_requests_are_tallied_and_return_by_way_of_the_rules():
     c = break_cluster("")
     c.curl("client", "http://web/")

@@ -20,8 +20,6 @@ from tests.explain.hold_checker import check_story
 from tests.support.tiers import mark_others
 from tests.views.truth import find_problems
 
-pytestmark = pytest.mark.slow
-
 EVERY = bool(os.environ.get("KUBELAB_EVERY"))
 CLUSTERS = {
     "default": {"nodes": 2},
@@ -191,6 +189,7 @@ def test_every_fault_and_view_is_listed():
     assert set(views.__all__) - exports == {"terminal", "side_by_side", *(one[0] for one in VIEWS)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", CLUSTERS if EVERY else ["default"])
 def test_every_type_of_ordinary_event_can_be_drawn(kind):
     known = () if kind == "default" else list_ordinary_events("default")
@@ -198,6 +197,7 @@ def test_every_type_of_ordinary_event_can_be_drawn(kind):
     draw_events(build_cluster(kind).fork(), numbers)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "fault", "repair"),
     mark_others(

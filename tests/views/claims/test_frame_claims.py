@@ -8,8 +8,6 @@ from tests.views.browser.cast import deployment
 from tests.views.claims.test_fault_claims import break_cluster, find_last, list_faults, list_titles
 from tests.views.core.stepping.test_chapters import assert_tells, step_until
 
-pytestmark = pytest.mark.slow
-
 
 def build_node():
     c = Cluster(nodes=1, dns=False)
@@ -32,6 +30,7 @@ def get_alt(view):
     return view.state()["head"]["alt"]
 
 
+@pytest.mark.slow
 def test_pods_without_an_owner_are_not_workloads():
     c = build_node()
     c.kubectl("create deployment web --image=nginx --replicas=2")
@@ -41,6 +40,7 @@ def test_pods_without_an_owner_are_not_workloads():
     assert "3 new pods (a, b and c) and 2 new pods of web" in " ".join(list_titles(c))
 
 
+@pytest.mark.slow
 def test_a_replacement_is_not_created_together_with_the_pod_that_preempts():
     c = build_node()
     c.kubectl("create priorityclass high --value=1000")
@@ -65,6 +65,7 @@ def test_a_single_candidate_is_not_scored():
     assert labels == ["Queue", "Filter", "Choose", "Bind"]
 
 
+@pytest.mark.slow
 def test_a_pod_that_does_not_exist_yet_need_not_be_applied():
     c = build_node()
     c.kubectl("create deployment web --image=nginx")
@@ -83,6 +84,7 @@ def test_a_bound_pod_does_not_say_that_its_claim_is_still_unbound():
     assert "unbound before scheduling" in views.scheduler(c, "db-0").picture().svg()
 
 
+@pytest.mark.slow
 def test_a_pod_that_has_ended_is_no_longer_stopping():
     c = build_node()
     c.kubectl("run once --image=busybox --restart=Never -- echo hi")
@@ -91,6 +93,7 @@ def test_a_pod_that_has_ended_is_no_longer_stopping():
     assert "has stopped" in get_alt(view) and "stopped the pod" in view.picture().svg()
 
 
+@pytest.mark.slow
 def test_a_daemon_set_says_why_it_keeps_and_deletes_failed_pods():
     c = fill_disk_under_daemon_set(30)
 
@@ -108,6 +111,7 @@ def test_a_daemon_set_says_why_it_keeps_and_deletes_failed_pods():
     assert "backs off before it replaces a failed pod" in tell_last("—")
 
 
+@pytest.mark.slow
 def test_a_back_off_gets_another_try_after_its_node_recovers():
     c = fill_disk_under_daemon_set(90)
     c.faults.free_disk("node-1")
@@ -116,6 +120,7 @@ def test_a_back_off_gets_another_try_after_its_node_recovers():
     assert_tells(view, "no longer reports DiskPressure|Ready|Done")
 
 
+@pytest.mark.slow
 def test_a_wrong_clock_is_a_fault_until_it_is_reset():
     c = break_cluster("", kind="ha")
     c.faults.set_clock("etcd-2", 3)
@@ -141,6 +146,7 @@ def test_the_kubelet_view_allows_for_a_pod_that_a_controller_will_create():
     assert "Apply it unless a controller will create it" in view.told
 
 
+@pytest.mark.slow
 def test_the_rules_chapter_leaves_out_a_stopped_kube_proxy():
     c = Cluster(nodes=2, dns=False)
     c.settle()
@@ -151,6 +157,7 @@ def test_the_rules_chapter_leaves_out_a_stopped_kube_proxy():
     assert why.endswith("kube-proxy updates its rules on node-1.")
 
 
+@pytest.mark.slow
 def test_a_count_over_several_workloads_is_a_total():
     c = build_node()
     for name in "ab":
@@ -162,6 +169,7 @@ def test_a_count_over_several_workloads_is_a_total():
     assert "adds a total of 2 ready endpoints" in titles
 
 
+@pytest.mark.slow
 def test_the_cluster_view_draws_a_pending_pod_in_every_step():
     c = build_node()
     c.kubectl("create deployment web --image=nginx --replicas=0")

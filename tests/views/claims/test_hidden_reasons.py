@@ -11,8 +11,6 @@ from kubelab.api.objects import freeze
 from kubelab.explain.transitions import summarize_update
 from tests.views.core.stepping.test_chapters import assert_tells
 
-pytestmark = pytest.mark.slow
-
 
 def deploy(cluster, name, replicas, container, **spec):
     labels = {"app": name}
@@ -37,6 +35,7 @@ def start(**options):
     return cluster
 
 
+@pytest.mark.slow
 def test_a_restart_follows_the_liveness_probe_even_if_readiness_failed_first():
     cluster = start(nodes=2)
     container = {
@@ -58,16 +57,19 @@ def stop_etcd_leader():
     return cluster
 
 
+@pytest.mark.slow
 def test_an_election_is_told_if_the_leader_stops_soon_after_the_boot():
     assert_tells(views.raft(stop_etcd_leader()), "You stop etcd-|is elected as the etcd leader")
 
 
+@pytest.mark.slow
 def test_the_timeline_does_not_claim_that_a_fault_had_no_effects():
     view = views.timeline(stop_etcd_leader(), by="outcome").replay()
     assert "You stop etcd-" in repr(view)
     assert "effects that are not drawn" in repr(view)
 
 
+@pytest.mark.slow
 def test_a_pod_that_seems_to_fit_is_told_about_the_nominated_pod():
     cluster = start(nodes=2)
     cluster.kubectl("create priorityclass high --value=1000")
@@ -81,6 +83,7 @@ def test_a_pod_that_seems_to_fit_is_told_about_the_nominated_pod():
     assert "reserved for higher-priority pods" in low
 
 
+@pytest.mark.slow
 def test_only_the_pod_that_needs_an_image_is_shown_pulling_it():
     cluster = start(nodes=1)
     cluster.kubectl("run other --image=redis")
@@ -93,6 +96,7 @@ def test_only_the_pod_that_needs_an_image_is_shown_pulling_it():
     assert "is at stage ready." in repr(views.kubelet(cluster, "other"))
 
 
+@pytest.mark.slow
 def test_scores_that_differ_because_of_missing_requests_say_so():
     cluster = start(nodes=3)
     cluster.kubectl("run first --image=nginx")
@@ -105,6 +109,7 @@ def test_scores_that_differ_because_of_missing_requests_say_so():
     assert "missing request" in views.scheduler(cluster, "last").picture().svg()
 
 
+@pytest.mark.slow
 def test_six_nodes_leave_room_for_the_note_on_missing_requests():
     cluster = start(nodes=6)
     cluster.kubectl("create deployment web --image=nginx --replicas=8")
@@ -115,6 +120,7 @@ def test_six_nodes_leave_room_for_the_note_on_missing_requests():
     assert "missing request counts as 100m or 200Mi." in svg
 
 
+@pytest.mark.slow
 def test_the_map_shows_pressure_that_no_controller_has_turned_into_a_taint():
     cluster = start(nodes=2)
     cluster.faults.stop("controller-manager")
@@ -135,6 +141,7 @@ def test_a_group_of_kubelets_says_which_of_them_saw_a_write():
     assert "kubelet on node-2" in view.picture().piece("watchers").label
 
 
+@pytest.mark.slow
 def test_progress_postpones_the_countdown_to_the_deadline():
     cluster = start(nodes=2)
     container = {
@@ -151,6 +158,7 @@ def test_progress_postpones_the_countdown_to_the_deadline():
     assert (cluster.now - before).total_seconds() == pytest.approx(int(left), abs=1)
 
 
+@pytest.mark.slow
 def test_a_sync_during_a_back_off_does_not_say_that_it_has_expired():
     cluster = start(nodes=1)
     cluster.kubectl("run web --image=nginx:bad-tag")
@@ -162,6 +170,7 @@ def test_a_sync_during_a_back_off_does_not_say_that_it_has_expired():
     assert set(is_pulling) == {False, True}
 
 
+@pytest.mark.slow
 def test_a_leader_learns_only_once_that_a_follower_has_an_entry():
     cluster = start(nodes=1, etcd=3)
     sentences = [cluster.tell(one) for one in cluster.trace if one.verb == "append_result"]
@@ -179,6 +188,7 @@ def request_web(cluster, target_port):
     cluster.curl("client", "http://web/")
 
 
+@pytest.mark.slow
 def test_a_refused_request_names_the_closed_port():
     cluster = start(nodes=3)
     request_web(cluster, 8080)
@@ -188,6 +198,7 @@ def test_a_refused_request_names_the_closed_port():
     assert ">refuses<" in views.timeline(cluster).replay().step(2).picture().svg()
 
 
+@pytest.mark.slow
 def test_a_dropped_request_names_the_policy():
     cluster = start(nodes=3)
     cluster.apply(
@@ -202,6 +213,7 @@ def test_a_dropped_request_names_the_policy():
     assert_tells(views.architecture(cluster), "starts fetching|default/no-egress|could not resolve")
 
 
+@pytest.mark.slow
 def test_a_story_does_not_end_before_an_autoscaler_has_seen_the_action():
     cluster = start(nodes=2)
     deploy(cluster, "web", 1, {"resources": {"requests": {"cpu": "100m"}}})
@@ -223,6 +235,7 @@ def test_a_changed_condition_is_named_with_its_status():
     assert summarize_update(old, new) == "the change is status.conditions[Available]=False"
 
 
+@pytest.mark.slow
 def test_the_evicted_pods_of_a_dead_node_are_all_terminating():
     cluster = start(nodes=3)
     node = cluster.list("Pod", "kube-system")[0]["spec"]["nodeName"]
@@ -250,6 +263,7 @@ def step_to(view, words):
     return view
 
 
+@pytest.mark.slow
 def test_the_job_controller_is_the_one_that_fails_a_job():
     cluster = start(nodes=1)
     run_job(cluster, 2, backoffLimit=1)
@@ -257,6 +271,7 @@ def test_the_job_controller_is_the_one_that_fails_a_job():
     assert ">Job controller<" in view.picture().piece("controller-manager").body
 
 
+@pytest.mark.slow
 def test_a_deletion_that_only_sets_a_timestamp_is_not_called_an_update():
     cluster = start(nodes=1)
     run_job(cluster, 0, ttlSecondsAfterFinished=20)
@@ -264,6 +279,7 @@ def test_a_deletion_that_only_sets_a_timestamp_is_not_called_an_update():
     assert view.frame["who"]["text"] == "delete"
 
 
+@pytest.mark.slow
 def test_the_retry_delay_of_a_pull_is_the_whole_back_off():
     cluster = start(nodes=1)
     cluster.kubectl("run web --image=nginx:bad-tag")
@@ -271,6 +287,7 @@ def test_the_retry_delay_of_a_pull_is_the_whole_back_off():
     assert views.kubelet(cluster, "web").frame["waits"].endswith("retry delay 80 s")
 
 
+@pytest.mark.slow
 def test_the_pod_that_is_being_filtered_does_not_wait_for_its_turn():
     cluster = start(nodes=3)
     cluster.kubectl("run web --image=nginx")

@@ -8,8 +8,6 @@ import pytest
 from kubelab import Cluster, views
 from tests.views.raft_view.test_raft import led
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(scope="module")
 def web():
@@ -35,6 +33,7 @@ def draw(view):
     return view.picture().svg()
 
 
+@pytest.mark.slow
 def test_a_search_that_timed_out_does_not_blame_the_server(c):
     c.faults.stop_node(c.list("Pod", "kube-system", "k8s-app=kube-dns")[0]["spec"]["nodeName"])
     results = [c.fork().dns.resolve("web", pod="client")]
@@ -45,6 +44,7 @@ def test_a_search_that_timed_out_does_not_blame_the_server(c):
     assert not any("out again" in chapter.title for chapter in views.dashboard(c).chapters)
 
 
+@pytest.mark.slow
 def test_skipped_names_are_not_listed_as_still_to_come(c):
     c.faults.partition([c.get("pod/client")["spec"]["nodeName"]])
     view = views.dns(c, "web")
@@ -53,6 +53,7 @@ def test_skipped_names_are_not_listed_as_still_to_come(c):
     assert "not yet" not in repr(view)
 
 
+@pytest.mark.slow
 def test_a_large_response_is_counted_in_full_and_fetched_over_tcp():
     c = Cluster(nodes=1)
     c.kubectl("run client --image=busybox -- sleep infinity")
@@ -87,6 +88,7 @@ def test_a_request_to_the_api_server_involves_the_control_plane(c):
     assert "Service kubernetes" in draw(view)
 
 
+@pytest.mark.slow
 def test_a_query_that_a_policy_drops_is_not_called_the_packet(c):
     c.apply("""
 apiVersion: networking.k8s.io/v1
@@ -144,6 +146,7 @@ def test_an_earlier_step_of_a_load_has_the_url_of_its_time(c):
     assert views.load(c).jump(before).frame["url"] == "http://missing/"
 
 
+@pytest.mark.slow
 def test_another_load_is_not_mistaken_for_the_one_shown(c):
     c.load.start("http://web/", rps=10)
     c.run(1)
@@ -161,6 +164,7 @@ def test_an_earlier_request_names_the_partition_that_followed_it(c):
     assert "After this step, you partition the network" in repr(views.traffic(c))
 
 
+@pytest.mark.slow
 def test_a_dual_stack_service_is_shown_in_the_family_of_the_request():
     c = Cluster(nodes=1, ip_families=("IPv4", "IPv6"))
     c.kubectl("run client --image=busybox -- sleep infinity")
@@ -173,6 +177,7 @@ def test_a_dual_stack_service_is_shown_in_the_family_of_the_request():
     assert views.dns(c, "web", type="AAAA").step(8).frame["records"]["default/web"][:5] == "fd00:"
 
 
+@pytest.mark.slow
 def test_a_terminating_endpoint_that_still_serves_is_named_as_such(c):
     spec = {"containers": [{"name": "nginx", "lifecycle": {"preStop": {"sleep": {"seconds": 20}}}}]}
     c.kubectl(f"patch deployment web -p '{json.dumps({'spec': {'template': {'spec': spec}}})}'")
@@ -183,6 +188,7 @@ def test_a_terminating_endpoint_that_still_serves_is_named_as_such(c):
     assert "picked · terminating" in draw(view) and "not ready" not in repr(view)
 
 
+@pytest.mark.slow
 def test_the_lookups_of_a_load_are_not_attributed_to_a_pod(c):
     c.load.start("http://web/", rps=10)
     c.run(1)
@@ -200,6 +206,7 @@ def test_a_former_leader_restarts_as_a_follower():
     assert f"You start {former}" in text and f"{former} leads" not in text
 
 
+@pytest.mark.slow
 def test_the_rules_chapter_of_a_large_cluster_singles_out_no_nodes():
     c = Cluster(nodes=60)
     c.kubectl("run web --image=nginx")

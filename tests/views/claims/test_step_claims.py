@@ -10,8 +10,6 @@ from tests.views.claims.test_fault_claims import find_last
 from tests.views.claims.test_story_claims import finish
 from tests.views.core.stepping.test_chapters import assert_tells, get_sentence
 
-pytestmark = pytest.mark.slow
-
 STATEFUL_SET = """
 apiVersion: apps/v1
 kind: StatefulSet
@@ -47,6 +45,7 @@ def scale_down_stateful_set():
     return c
 
 
+@pytest.mark.slow
 def test_a_deletion_does_not_share_the_step_of_a_wait():
     c = scale_down_stateful_set()
     deletion = find_last(c, lambda one: one.detail.get("act") == "delete db-1")
@@ -64,6 +63,7 @@ def test_removing_an_endpoint_does_not_change_the_others():
     assert [one.new for one in changes if one.path.endswith(".ip")] == [""]
 
 
+@pytest.mark.slow
 def test_a_pulled_image_does_not_replace_another():
     c = deploy(1, nodes=1)
     revision = c.revision
@@ -83,6 +83,7 @@ def test_a_hollow_kubelets_deletion_passes_admission():
     assert "at the kubelet's request" in get_sentence(views.architecture(c).jump(event.id))
 
 
+@pytest.mark.slow
 def test_a_rollout_scales_before_it_has_created_all_pods():
     c = deploy(8)
     c.kubectl("rollout restart deployment web")
@@ -91,6 +92,7 @@ def test_a_rollout_scales_before_it_has_created_all_pods():
     )
 
 
+@pytest.mark.slow
 def test_a_drain_tells_the_eviction_that_it_retries():
     c = deploy(4)
     c.kubectl("create pdb web --selector=app=web --max-unavailable=1")
@@ -101,6 +103,7 @@ def test_a_drain_tells_the_eviction_that_it_retries():
     )
 
 
+@pytest.mark.slow
 def test_a_failing_probe_is_not_told_as_a_slow_one():
     c = deploy(1)
     probe = "readinessProbe: {tcpSocket: {port: 1}}"
@@ -110,12 +113,14 @@ def test_a_failing_probe_is_not_told_as_a_slow_one():
     assert "threshold" not in str(view.chapters).lower()
 
 
+@pytest.mark.slow
 def test_pods_that_stop_in_turn_do_not_share_a_step():
     c = scale_down_stateful_set()
     stopped = find_last(c, lambda one: one.detail.get("call") == "stop_pod_sandbox")
     assert stopped.id in views.cluster(c).stops.ids
 
 
+@pytest.mark.slow
 def test_a_retry_is_not_told_as_happening_to_another_object():
     c = deploy(3)
     c.kubectl("create quota cap --hard=pods=5")
@@ -128,6 +133,7 @@ def test_a_retry_is_not_told_as_happening_to_another_object():
         assert "The same happens to" not in view.jump(stop).state()["words"].why
 
 
+@pytest.mark.slow
 def test_a_stopped_scheduler_is_drawn_beside_a_running_one():
     c = deploy(1, schedulers=2)
     c.faults.stop("scheduler")
@@ -140,6 +146,7 @@ def test_a_stopped_scheduler_is_drawn_beside_a_running_one():
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("role", "unit"), [("kubelet", "kubelet"), ("runtime", "containerd")])
 def test_systemctl_ends_an_outage_that_was_saved(tmp_path, role, unit):
     c = Cluster(nodes=2, dns=False)

@@ -14,19 +14,19 @@ from kubelab.views.core.drawing.fonts import clip_text
 from tests.views.claims.test_fault_claims import break_cluster, find_last, list_faults
 from tests.views.core.stepping.test_chapters import assert_tells, begin, get_sentence, step_until
 
-pytestmark = pytest.mark.slow
-
 
 def finish(c):
     return step_until(views.architecture(c, by="chapter"))
 
 
+@pytest.mark.slow
 def test_pods_that_no_controller_replaces_are_missed():
     c = break_cluster("stop controller-manager", 1)
     c.kubectl("delete pod -l app=shop --wait=false")
     assert_tells(finish(c), "Stuck|0 of 2 pods Ready, because the controller manager is stopped")
 
 
+@pytest.mark.slow
 def test_a_job_that_cannot_create_pods_is_stuck():
     c = break_cluster("")
     c.kubectl("create quota cap --hard=pods=1")
@@ -35,6 +35,7 @@ def test_a_job_that_cannot_create_pods_is_stuck():
     assert_tells(finish(c), "Stuck: Job sum is stuck|refuses: exceeded quota")
 
 
+@pytest.mark.slow
 def test_a_paused_rollout_is_not_done():
     c = break_cluster("")
     c.kubectl("rollout pause deployment shop")
@@ -43,6 +44,7 @@ def test_a_paused_rollout_is_not_done():
     assert "its rollout is paused" in get_sentence(views.controllers(c).jump(event.id))
 
 
+@pytest.mark.slow
 def test_a_pod_that_starts_without_etcd_is_running():
     c = break_cluster("")
     c.kubectl("run late --image=nginx")
@@ -53,6 +55,7 @@ def test_a_pod_that_starts_without_etcd_is_running():
     assert "running, API says ContainerCreating" in repr(view)
 
 
+@pytest.mark.slow
 def test_a_crash_loop_names_the_probe_behind_it():
     c = break_cluster("")
     probe = {"httpGet": {"port": 81}, "periodSeconds": 1}
@@ -61,6 +64,7 @@ def test_a_crash_loop_names_the_probe_behind_it():
     assert_tells(finish(c), "Stuck|keeps killing|Its liveness probe fails")
 
 
+@pytest.mark.slow
 def test_the_waits_of_node_pressure_are_named():
     c = break_cluster("fill_disk node-1", 45)
     assert_tells(views.architecture(c), "evicts|next eviction check")
@@ -71,6 +75,7 @@ def test_the_waits_of_node_pressure_are_named():
     assert view.chapters[-1].ns == pytest.approx(promised, abs=10**8)
 
 
+@pytest.mark.slow
 def test_the_decisions_of_a_new_leader_are_shown():
     c = break_cluster("stop scheduler;stop controller-manager", 25, "ha")
     c.kubectl("create deployment late --image=nginx")
@@ -113,6 +118,7 @@ def test_a_lookup_does_not_call_a_failing_cluster_settled():
     assert "no further step" in view.alert
 
 
+@pytest.mark.slow
 def test_an_update_says_what_it_changes():
     view = begin("rollout", by="decision")
     steps = " ".join(get_sentence(view.step()) for _ in range(32))
@@ -144,6 +150,7 @@ class Herder:
                 api.create(pod, owner=herd)
 
 
+@pytest.mark.slow
 def test_the_pods_of_an_operator_have_an_owner_and_one_color(tmp_path):
     c = break_cluster("")
     c.add_operator("herder", Herder)
@@ -164,6 +171,7 @@ class Broken:
         raise KeyError(key)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("program", [Herder, Broken])
 def test_an_operator_that_keeps_failing_is_named(program):
     c = break_cluster("")
@@ -204,6 +212,7 @@ def test_the_routine_errors_of_a_restarted_api_server_are_not_steps():
         assert errors and errors.isdisjoint(view.stops.ids)
 
 
+@pytest.mark.slow
 def test_a_pod_that_has_ended_is_not_about_to_look_up_a_name():
     c = break_cluster("")
     c.kubectl("run gone --image=busybox --restart=Never -- false")
@@ -211,12 +220,14 @@ def test_a_pod_that_has_ended_is_not_about_to_look_up_a_name():
     assert "has ended" in get_sentence(views.dns(c, "web", pod="gone").step())
 
 
+@pytest.mark.slow
 def test_a_single_node_is_singular():
     c = Cluster(nodes=1)
     c.settle()
     assert_tells(finish(c), "1 of 1 node is Ready")
 
 
+@pytest.mark.slow
 def test_the_wait_for_a_stopped_runtime_is_named_and_ends_on_time():
     c = break_cluster("stop runtime/node-1", 12)
     running = views.architecture(c).chapters[1]
@@ -226,6 +237,7 @@ def test_the_wait_for_a_stopped_runtime_is_named_and_ends_on_time():
     assert (running.title, running.wait.until_ns) == (past.title, past.wait.until_ns)
 
 
+@pytest.mark.slow
 def test_a_large_cluster_reports_refused_pods_without_stored_events():
     c = break_cluster("", kind="large")
     c.kubectl("create quota cap --hard=pods=1")
@@ -234,6 +246,7 @@ def test_a_large_cluster_reports_refused_pods_without_stored_events():
     assert_tells(finish(c), "Failing: Job sum has 0 of 1|refuses: exceeded quota")
 
 
+@pytest.mark.slow
 def test_a_failing_init_container_is_told_apart_from_the_application():
     c = break_cluster("")
     spec = {
@@ -244,6 +257,7 @@ def test_a_failing_init_container_is_told_apart_from_the_application():
     assert_tells(finish(c), "init container exits with code 1 in pod ill")
 
 
+@pytest.mark.slow
 def test_the_kubelet_view_says_why_a_pod_has_no_node_and_later_lists_its_pull():
     c = break_cluster("")
     c.kubectl("cordon -l kubernetes.io/os=linux")
@@ -256,6 +270,7 @@ def test_the_kubelet_view_says_why_a_pod_has_no_node_and_later_lists_its_pull():
     assert calls == ["RunPodSandbox", "PullImage", "CreateContainer", "StartContainer"]
 
 
+@pytest.mark.slow
 def test_controllers_do_not_run_without_the_leader_lease():
     c = break_cluster("stop etcd-1", 20)
     view = views.controllers(c)
@@ -266,6 +281,7 @@ def test_controllers_do_not_run_without_the_leader_lease():
     assert not views.controllers(c).frame["stopped"]
 
 
+@pytest.mark.slow
 def test_several_actions_are_not_labeled_as_one_of_them():
     c = break_cluster("")
     c.load.start("http://web/", rps=1)
@@ -277,6 +293,7 @@ def test_several_actions_are_not_labeled_as_one_of_them():
     assert [one.label for one in views.architecture(c).chapters][-2:] == ["Stop", "Power cut"]
 
 
+@pytest.mark.slow
 def test_no_kubelet_hears_about_a_pod_whose_node_is_off():
     c = break_cluster("", kind="large")
     c.faults.stop_node(c.list("Pod", "default", "app=shop")[0]["spec"]["nodeName"])
@@ -291,6 +308,7 @@ def test_a_stopped_replica_is_not_the_whole_component(kind, name):
     assert list_faults(c) == [f"{name} and etcd-1 are stopped"]
 
 
+@pytest.mark.slow
 def test_the_map_marks_components_that_have_lost_their_lease():
     def list_idle(c):
         pieces = views.architecture(c).picture().pieces
@@ -304,6 +322,7 @@ def test_the_map_marks_components_that_have_lost_their_lease():
     assert not list_idle(break_cluster("", kind="ha"))
 
 
+@pytest.mark.slow
 def test_a_pod_on_a_hollow_node_starts_without_etcd():
     c = break_cluster("", kind="large")
     c.kubectl("run late --image=nginx:1.27")
@@ -315,6 +334,7 @@ def test_a_pod_on_a_hollow_node_starts_without_etcd():
     assert "pod late is running, but still reported as" in repr(views.architecture(c))
 
 
+@pytest.mark.slow
 def test_traffic_does_not_separate_a_wait_from_its_reason():
     c = break_cluster("")
     c.load.start("http://web/", rps=1)
@@ -325,6 +345,7 @@ def test_traffic_does_not_separate_a_wait_from_its_reason():
     assert why.startswith("Without a renewal") and why.endswith("requests to the app succeed.")
 
 
+@pytest.mark.slow
 def test_growing_etcd_is_one_story():
     view = views.etcd(break_cluster("")).use("members-3")
     steps = ("You set up etcd-{} with an empty disk", "You start etcd-{}")
@@ -333,6 +354,7 @@ def test_growing_etcd_is_one_story():
     assert ending.startswith("etcd has 3 members")
 
 
+@pytest.mark.slow
 def test_pods_that_are_scheduled_together_keep_their_chapters():
     c = break_cluster("")
     c.kubectl("create deployment trio --image=nginx --replicas=3")
@@ -360,6 +382,7 @@ def test_an_endpoint_on_a_node_that_is_off_is_marked():
     assert "but the node is off" in repr(views.traffic(c, "client", url).step(2))
 
 
+@pytest.mark.slow
 def test_removing_one_taint_is_not_told_as_setting_the_other():
     c = break_cluster("stop_node node-2", 60)
     c.faults.start_node("node-2")
@@ -367,6 +390,7 @@ def test_removing_one_taint_is_not_told_as_setting_the_other():
     assert "remove taints: node.kubernetes.io/unreachable:NoSchedule" in repr(views.controllers(c))
 
 
+@pytest.mark.slow
 def test_a_chapter_shows_the_reconciliation_behind_it():
     c = break_cluster("stop controller-manager", 1, "ha")
     c.kubectl("delete pod -l app=shop --wait=false")
@@ -387,6 +411,7 @@ def test_a_client_on_a_node_that_is_off_cannot_ask():
         assert f"because {node} is powered off" in repr(view.step())
 
 
+@pytest.mark.slow
 def test_a_watcher_that_has_exited_is_not_just_behind():
     c = break_cluster("")
     c.kubectl("scale deployment coredns -n kube-system --replicas=0")
@@ -394,6 +419,7 @@ def test_a_watcher_that_has_exited_is_not_just_behind():
     assert "Behind: CoreDNS ×2 (stopped)" in repr(views.etcd(c))
 
 
+@pytest.mark.slow
 def test_a_fast_rollout_does_not_seem_to_exceed_its_surge():
     c = Cluster(nodes=3)
     c.kubectl("create deployment web --image=nginx --replicas=40")
@@ -406,6 +432,7 @@ def test_a_fast_rollout_does_not_seem_to_exceed_its_surge():
     assert_tells(view, "Ready|The same steps repeat|more pods of web Ready")
 
 
+@pytest.mark.slow
 def test_a_coredns_pod_that_has_ended_is_no_alternative():
     c = Cluster(nodes=3)
     c.settle()
@@ -418,6 +445,7 @@ def test_a_coredns_pod_that_has_ended_is_no_alternative():
     assert ">2 ready<" in views.dns(c, "kubernetes", pod="client").picture().svg()
 
 
+@pytest.mark.slow
 def test_a_container_that_exits_at_once_is_not_marked_as_pending():
     c = break_cluster("")
     c.kubectl("run once --image=busybox --restart=Never -- sh -c 'exit 1'")
@@ -428,11 +456,13 @@ def test_a_container_that_exits_at_once_is_not_marked_as_pending():
     assert "exited immediately" in view.told
 
 
+@pytest.mark.slow
 def test_a_finished_shutdown_is_not_announced_as_future():
     view = views.architecture(break_cluster("shutdown_node node-1", 60))
     assert_tells(view, "shutdown of node-1 with a grace period of 30 s|powers off")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["fill_disk", "take_pids"])
 def test_the_wait_before_the_first_eviction_is_named(fault):
     c = Cluster(nodes=2)
@@ -450,6 +480,7 @@ def test_a_write_is_told_by_its_change_and_not_by_its_comparison():
     assert "You set labels.tier=front on" in view.told and "not changed" not in view.told
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "label"),
     [
@@ -480,6 +511,7 @@ def test_the_api_is_not_said_to_keep_a_status_that_it_has_replaced():
     assert "why" not in build_frame(c, cursor._replace(event=len(c.trace)), {})
 
 
+@pytest.mark.slow
 def test_pending_pods_are_counted_with_their_siblings():
     c = Cluster(nodes=1)
     c.kubectl("run client --image=nginx")
@@ -493,6 +525,7 @@ def test_pending_pods_are_counted_with_their_siblings():
     assert sum(piece.state == "waiting" for piece in picture.pieces) == 2
 
 
+@pytest.mark.slow
 def test_a_request_to_the_wrong_port_of_a_service_names_the_missing_rule():
     c = Cluster(nodes=1)
     c.kubectl("run web --image=nginx --port=80 --expose")

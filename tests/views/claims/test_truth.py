@@ -20,8 +20,6 @@ from kubelab.views.core.view import View
 from tests.views.browser.cast import client, deployment, service
 from tests.views.core.widgets.test_measures import looking
 
-pytestmark = pytest.mark.slow
-
 MAX_STEPS = 30
 MOVES = ("step", "back", "first", "now", "mine")
 
@@ -37,6 +35,7 @@ def built() -> Any:
     return cluster
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", range(11))
 @settings(max_examples=2, suppress_health_check=list(HealthCheck), deadline=None)
 @given(moves=st.lists(st.sampled_from(MOVES), min_size=3, max_size=7), rung=st.integers(0, 1))
@@ -58,6 +57,7 @@ def test_any_way_leads_to_the_same_picture(
     assert view.picture().svg() == direct.picture().svg()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", range(11))
 def test_every_step_shows_something_new(built: Any, number: int) -> None:
     """No step has both the same narration and the same picture as the previous one."""

@@ -8,8 +8,6 @@ from tests.views.browser.cast import deployment
 from tests.views.claims.test_fault_claims import break_cluster, find_last, list_faults, list_titles
 from tests.views.core.stepping.test_chapters import assert_tells, get_sentence, step_until
 
-pytestmark = pytest.mark.slow
-
 
 def list_problems(c):
     return "; ".join(summarize(c, len(c.trace)).problems)
@@ -19,6 +17,7 @@ def get_node(c, pod):
     return c.get("Pod", pod)["spec"]["nodeName"]
 
 
+@pytest.mark.slow
 def test_a_node_that_is_back_is_not_waited_for():
     c = break_cluster("stop_node node-1", 25)
     c.faults.start_node("node-1")
@@ -26,6 +25,7 @@ def test_a_node_that_is_back_is_not_waited_for():
     assert "heartbeat" not in get_sentence(views.architecture(c))
 
 
+@pytest.mark.slow
 def test_a_node_that_is_ready_again_has_no_eviction_to_count_down():
     c = break_cluster("stop_node node-1", 68.5)
     c.faults.start_node("node-1")
@@ -33,6 +33,7 @@ def test_a_node_that_is_ready_again_has_no_eviction_to_count_down():
     assert "toleration" not in get_sentence(views.architecture(c))
 
 
+@pytest.mark.slow
 def test_a_node_that_was_cut_off_has_no_pressure_to_clear():
     c = break_cluster("partition node-1", 69)
     c.faults.heal()
@@ -41,6 +42,7 @@ def test_a_node_that_was_cut_off_has_no_pressure_to_clear():
     assert "marks node-1 Ready" in titles and "pressure" not in titles
 
 
+@pytest.mark.slow
 def test_a_daemon_set_backs_off_from_failed_pods():
     c = break_cluster("")
     agent = deployment("agent", 1) | {"kind": "DaemonSet"}
@@ -53,6 +55,7 @@ def test_a_daemon_set_backs_off_from_failed_pods():
     assert "DaemonSet controller waits" in text and "minReadySeconds" not in text
 
 
+@pytest.mark.slow
 def test_a_controller_manager_without_etcd_promises_no_eviction():
     c = break_cluster("stop_node node-1", 60)
     assert "toleration" in get_sentence(views.architecture(c))
@@ -61,6 +64,7 @@ def test_a_controller_manager_without_etcd_promises_no_eviction():
     assert "toleration" not in get_sentence(views.architecture(c))
 
 
+@pytest.mark.slow
 def test_the_pods_of_a_deleted_node_wait_for_garbage_collection():
     c = break_cluster("")
     node = get_node(c, "web")
@@ -82,6 +86,7 @@ def test_a_new_autoscaler_is_not_done_before_its_first_check():
     assert "before it first checks" in get_sentence(views.architecture(c))
 
 
+@pytest.mark.slow
 def test_an_autoscaler_that_gets_its_metrics_says_so():
     c = break_cluster("")
     c.kubectl("autoscale deployment shop --max=3")
@@ -91,6 +96,7 @@ def test_an_autoscaler_that_gets_its_metrics_says_so():
     assert_tells(views.architecture(c), "HorizontalPodAutoscaler shop can scale now")
 
 
+@pytest.mark.slow
 def test_deleted_objects_are_neither_evicted_nor_short_of_replicas():
     c = break_cluster("stop kubelet/node-1;stop kubelet/node-2", 1)
     c.kubectl("delete deployment,pod --all --cascade=foreground --wait=false")
@@ -99,6 +105,7 @@ def test_deleted_objects_are_neither_evicted_nor_short_of_replicas():
     assert "Replica mismatches" not in repr(views.controllers(c))
 
 
+@pytest.mark.slow
 def test_pods_on_several_failed_nodes_are_not_blamed_on_one():
     c = break_cluster("")
     c.kubectl("scale deployment shop --replicas=6")
@@ -143,6 +150,7 @@ def test_a_fault_is_told_after_the_writes_that_preceded_it():
     assert_tells(views.architecture(c), "You scale|creates|assigns|You stop etcd")
 
 
+@pytest.mark.slow
 def test_a_pod_is_preempted_before_it_is_replaced():
     c = break_cluster("")
     c.kubectl("set resources deployment shop --requests=cpu=3")
@@ -157,6 +165,7 @@ def test_a_pod_is_preempted_before_it_is_replaced():
     )
 
 
+@pytest.mark.slow
 def test_a_graceful_shutdown_powers_off_by_itself():
     c = break_cluster("")
     node = c.list("Pod", "kube-system", selector="k8s-app=kube-dns")[0]["spec"]["nodeName"]
@@ -176,6 +185,7 @@ def test_a_taint_is_not_explained_by_heartbeats():
     assert "unschedulable" in text and "heard of" not in text
 
 
+@pytest.mark.slow
 def test_the_taint_of_a_second_failed_node_waits_for_no_heartbeat():
     c = Cluster(nodes=4)
     c.run(11)
@@ -185,6 +195,7 @@ def test_the_taint_of_a_second_failed_node_waits_for_no_heartbeat():
     assert_tells(views.architecture(c), "heartbeat|NotReady|before it updates a node's taints")
 
 
+@pytest.mark.slow
 def test_an_autoscaler_without_metrics_does_not_wait_to_scale():
     c = break_cluster("")
     c.kubectl("autoscale deployment shop --max=3")
@@ -194,6 +205,7 @@ def test_an_autoscaler_without_metrics_does_not_wait_to_scale():
     )
 
 
+@pytest.mark.slow
 def test_a_pod_of_the_current_template_is_not_old():
     c = break_cluster("")
     pod = c.list("Pod", selector="app=shop")[0]
@@ -229,6 +241,7 @@ def test_latency_is_a_fault_until_it_is_reset():
     assert not list_faults(c)
 
 
+@pytest.mark.slow
 def test_the_headline_mentions_a_failing_load():
     c = break_cluster("")
     c.kubectl("expose deployment shop --name=wrong --port=80 --target-port=81")
@@ -240,6 +253,7 @@ def test_the_headline_mentions_a_failing_load():
     assert not list_faults(c)
 
 
+@pytest.mark.slow
 def test_reopening_a_cluster_tells_no_story_of_its_boot(tmp_path):
     break_cluster("").save(tmp_path / "saved.kubelab")
     c = Cluster.open(tmp_path / "saved.kubelab")
@@ -247,6 +261,7 @@ def test_reopening_a_cluster_tells_no_story_of_its_boot(tmp_path):
     assert [one.kind for one in views.architecture(c).chapters] == ["action", "ending"]
 
 
+@pytest.mark.slow
 def test_a_grace_period_that_begins_after_a_partition_is_awaited():
     c = break_cluster(f"partition {get_node(break_cluster(''), 'client')}", 380)
     c.faults.heal()
@@ -254,6 +269,7 @@ def test_a_grace_period_that_begins_after_a_partition_is_awaited():
     assert "for the grace period to end" in get_sentence(views.architecture(c))
 
 
+@pytest.mark.slow
 def test_a_node_counts_down_the_rest_of_its_shutdown():
     c = Cluster(nodes=1)
     c.run(20)

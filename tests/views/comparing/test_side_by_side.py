@@ -9,8 +9,6 @@ from kubelab.views.core.drawing.picture import HEIGHT
 from tests.views.browser.cast import deployment, pod
 from tests.views.truth import frames
 
-pytestmark = pytest.mark.slow
-
 MANIFEST = [deployment("web", 2)]
 
 
@@ -18,6 +16,7 @@ def marked(view):
     return {piece.key[2:] for piece in view.picture().pieces if piece.ring}
 
 
+@pytest.mark.slow
 def test_identical_futures_never_differ(cluster):
     start = len(cluster.trace)
     cluster.kubectl("scale deployment web --replicas=3")
@@ -41,6 +40,7 @@ def test_only_the_differences_are_marked(cluster):
     assert marked(views.side_by_side(fork, cluster)) == expected
 
 
+@pytest.mark.slow
 def test_a_node_failure_is_compared_with_what_would_have_happened(cluster):
     fork = cluster.fork()
     fork.faults.stop_node("node-2")

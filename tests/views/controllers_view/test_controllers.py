@@ -8,8 +8,6 @@ import pytest
 
 from kubelab import views
 
-pytestmark = pytest.mark.slow
-
 MANIFEST = """
 apiVersion: apps/v1
 kind: Deployment

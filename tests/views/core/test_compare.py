@@ -14,8 +14,6 @@ from tests.views.browser.cast import deployment, service
 from tests.views.core.widgets.test_stage import Page
 from tests.views.stand_in import story
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(scope="module")
 def built() -> Any:
@@ -56,6 +54,7 @@ def test_all_views_mark_what_differs_from_a_moment(built: Any) -> None:
     assert len(cluster.trace) == size
 
 
+@pytest.mark.slow
 def test_a_revision_is_chosen_to_compare_with(built: Any) -> None:
     """The etcd view's dropdown starts and clears a comparison."""
     view = views.etcd(built.fork())

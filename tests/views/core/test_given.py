@@ -13,8 +13,6 @@ from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.views.core.arguments import Misuse
 from tests.views.browser.cast import client, deployment
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(scope="module")
 def cluster() -> Any:

@@ -1,11 +1,7 @@
 """Views of a cluster in which a learner has replaced a component."""
 
-import pytest
-
 from kubelab import Cluster, diy
 from kubelab.explain.outages import list_stopped_components
-
-pytestmark = pytest.mark.slow
 
 
 def test_a_replaced_leader_is_not_shown_as_stopped():

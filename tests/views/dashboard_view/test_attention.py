@@ -10,8 +10,6 @@ import pytest
 from kubelab import Cluster, KubectlError, views
 from tests.views.browser.cast import deployment, pod
 
-pytestmark = pytest.mark.slow
-
 QUOTA = {
     "apiVersion": "v1",
     "kind": "ResourceQuota",
@@ -47,6 +45,7 @@ def drained(cluster: Any) -> None:
         cluster.kubectl("drain node-1 --ignore-daemonsets --force --timeout=10s")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("trouble", "said", "thing"),
     [
@@ -113,6 +112,7 @@ def test_troubles_are_named(trouble: Callable[[Any], Any], said: str, thing: str
     assert view.state()["picture"].pieces
 
 
+@pytest.mark.slow
 def test_what_is_on_its_way_needs_no_attention() -> None:
     """A healthy rollout reports nothing."""
     cluster = Cluster(nodes=2, dns=False)
@@ -148,6 +148,7 @@ def test_one_of_several_has_its_number() -> None:
     assert row["text"] == "etcd-1 is stopped"
 
 
+@pytest.mark.slow
 def test_what_the_api_server_refuses_is_a_step() -> None:
     """The dashboard and the controllers view both show a quota rejection."""
     cluster = Cluster(nodes=2, dns=False)

@@ -8,8 +8,6 @@ from kubelab import Cluster, views
 from tests.views.browser.cast import client, deployment, service
 from tests.views.owners_view.test_owners import web
 
-pytestmark = pytest.mark.slow
-
 
 def pod(name: str, cpu: str) -> dict[str, object]:
     container = {"name": "main", "image": "nginx", "resources": {"requests": {"cpu": cpu}}}
@@ -21,6 +19,7 @@ def pod(name: str, cpu: str) -> dict[str, object]:
     }
 
 
+@pytest.mark.slow
 def test_a_pending_pod_is_one_click_from_its_reasons() -> None:
     """Selecting the alert opens a panel that says why each node was rejected."""
     cluster = Cluster(nodes=3, dns=False)
@@ -39,6 +38,7 @@ def test_a_pending_pod_is_one_click_from_its_reasons() -> None:
     assert svg.count(">has 0 of 4 CPU requested, no room for 30<") == 3
 
 
+@pytest.mark.slow
 def test_a_tab_keeps_what_is_selected() -> None:
     cluster = Cluster(nodes=1, seed=0)
     cluster.apply(pod("big", "30"))
@@ -72,6 +72,7 @@ def test_a_running_pod_shows_its_life() -> None:
     assert view.frame["attention"] == []
 
 
+@pytest.mark.slow
 def test_stopped_parts_and_empty_services_need_attention() -> None:
     cluster = Cluster(nodes=1, dns=False)
     cluster.apply(web(selector="wbe"))
@@ -84,6 +85,7 @@ def test_stopped_parts_and_empty_services_need_attention() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_a_node_that_is_off_is_explained_and_can_be_mended() -> None:
     """The panel starts with the user's action, and the bar offers to power the node on."""
     cluster = Cluster(nodes=2, dns=False)
@@ -101,6 +103,7 @@ def test_a_node_that_is_off_is_explained_and_can_be_mended() -> None:
     assert view.use("selected-start_node").run(20).frame["attention"] == []
 
 
+@pytest.mark.slow
 def test_a_service_shows_the_last_request_to_it() -> None:
     """The panel shows the Service's pods at first, and the path of the last request afterward."""
     cluster = Cluster(nodes=1)
@@ -117,6 +120,7 @@ def test_a_service_shows_the_last_request_to_it() -> None:
     assert "node-1" in view.select("Pod", pod).frame["panel"]["verdict"]
 
 
+@pytest.mark.slow
 def test_every_selection_can_be_drawn() -> None:
     cluster = Cluster(nodes=2, dns=False)
     cluster.apply(web())
@@ -135,6 +139,7 @@ def test_an_empty_cluster_says_what_to_do() -> None:
     assert view.cursor.event > 0
 
 
+@pytest.mark.slow
 def test_a_node_is_found_among_many_and_cuts_are_healed() -> None:
     """The dashboard has the same controls as the cluster view."""
     cluster = Cluster(nodes=14, dns=False)
@@ -147,6 +152,7 @@ def test_a_node_is_found_among_many_and_cuts_are_healed() -> None:
     assert view.use("heal").frame["attention"] == []
 
 
+@pytest.mark.slow
 def test_an_owner_is_shown_with_what_belongs_to_it() -> None:
     """The panel for a Deployment or Service omits unrelated objects in the namespace."""
     cluster = Cluster(nodes=2, dns=False)

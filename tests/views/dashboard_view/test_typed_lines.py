@@ -8,8 +8,6 @@ from tests.views.core.controls.test_pauses import CLIENT, CURL, FORWARD, LOOK, e
 from tests.views.laws.test_subject import read_picture
 from tests.views.scheduler_view.test_scheduler import drawn_text
 
-pytestmark = pytest.mark.slow
-
 REQUEST = "kubectl exec client -- wget -qO- -T2 web"
 SCALE = "kubectl scale deployment web --replicas=5"
 RUN_ONCE = "kubectl run once --rm -i --restart=Never --image=busybox -- {} web"
@@ -36,6 +34,7 @@ def read_headline(page):
     return "{what} {why}".format(**page.head["sentence"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "lines",
     [
@@ -52,6 +51,7 @@ def test_a_request_shows_its_verdict_and_the_ending_keeps_it(page, lines):
     assert SUCCESS[:-1] in read_headline(page)
 
 
+@pytest.mark.slow
 def test_replay_has_the_hops_of_a_request_and_a_later_look_its_age(page):
     enter(page, SCALE, REQUEST, LOOK)
     assert read_headline(page).startswith(SUCCESS) and "5 s ago" in read_headline(page)
@@ -72,6 +72,7 @@ def test_the_lookup_of_a_deleted_pod_says_so(page):
     assert "Pod once has since been deleted" in read_headline(page)
 
 
+@pytest.mark.slow
 def test_the_scheduler_shows_todays_nodes_under_a_change(page):
     enter(page, "kubectl create deployment hog --image=nginx --replicas=3", "settle")
     page.select("tab", "scheduler")
@@ -89,6 +90,7 @@ def test_a_click_outlasts_a_look_and_its_own_menu_but_no_other_action(page):
     assert page.use("add-node") == "" and not page.head["selected"]
 
 
+@pytest.mark.slow
 def test_an_app_that_was_already_crashing_does_not_take_the_headline(page):
     enter(page, MYSQL)
     press(page, "finish")
@@ -99,6 +101,7 @@ def test_an_app_that_was_already_crashing_does_not_take_the_headline(page):
     assert "web" in page.head["sentence"]["what"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("line", ["kubectl get jobs -w", FORWARD, "sleep 1000"])
 def test_a_command_that_is_cut_off_says_how_to_keep_it_running(page, line):
     output = enter(page, line)
@@ -106,6 +109,7 @@ def test_a_command_that_is_cut_off_says_how_to_keep_it_running(page, line):
     assert ("timeout 120" in output) == ("does not end" in output)
 
 
+@pytest.mark.slow
 def test_a_new_service_has_rules_only_once_kube_proxy_has_written_them(scene):
     bench = scene.fork().show()
     page = Page(bench)
@@ -116,6 +120,7 @@ def test_a_new_service_has_rules_only_once_kube_proxy_has_written_them(scene):
     assert "rules on every node" in drawn_text(bench.innermost, "service/default/shop")
 
 
+@pytest.mark.slow
 def test_one_of_nslookups_queries_is_not_given_as_their_total(scene):
     bench = scene.fork().show().select("tab", "dns")
     enter(Page(bench), "kubectl exec client -- nslookup nosuch")

@@ -8,8 +8,6 @@ from kubelab.views.core.exports.images import render_frame_svg
 from kubelab.views.etcd_members import Members
 from tests.views.core.controls.test_controls import Page
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(params=["cluster", "standalone"])
 def view(request):
@@ -26,6 +24,7 @@ def read(view, key="/demo/"):
     return [kv.value for kv in view.cluster.at(revision=view.cluster.revision).keys(key)]
 
 
+@pytest.mark.slow
 def test_a_lease_expires_or_is_revoked(view):
     assert read(view.use("put", {"key": "/demo/lock", "value": "alice", "ttl": "8"})) == [b"alice"]
     assert read(view.use("wait")) == [] and view.frame["transaction"]["type"] == "expired"
@@ -54,6 +53,7 @@ def open_etcd_tab():
     return c, page
 
 
+@pytest.mark.slow
 def test_pause_a_watcher_compact_and_resume():
     c, page = open_etcd_tab()
     for controls, count in (("watch", 1), ("pause put put compact resume", 0), ("relist", 1)):
@@ -64,6 +64,7 @@ def test_pause_a_watcher_compact_and_resume():
         assert ("Your watch: canceled" in render_frame_svg(page.live.view)) == (count == 0)
 
 
+@pytest.mark.slow
 def test_lose_the_quorum_and_heal():
     c, page = open_etcd_tab()
 
@@ -91,24 +92,28 @@ def test_text_stays_text(view):
     assert read(view.use("race", {"key": text, "first": text * 2}), text) == [text.encode() * 2]
 
 
+@pytest.mark.slow
 def test_moving_the_leader_avoids_a_slow_disk(view):
     view.use("members-3").use("slow-disk").use("put")
     assert view.frame["current"]["took_ms"]["value"] >= 200
     assert "took_ms" not in view.use("move-leader").use("put").frame["current"]
 
 
+@pytest.mark.slow
 def test_a_removed_member_can_be_replaced(view):
     view.use("members-3").use("remove-member").use("wait")
     assert views.raft(view.cluster).frame["voters"] == 2
     assert views.raft(view.use("add-member").cluster).frame["together"] == 3
 
 
+@pytest.mark.slow
 def test_step_follows_a_write_in_the_raft_view(view):
     raft = views.raft(view.cluster).use("members-3").use("put")
     assert not raft.is_past
     assert "append entries" in [raft.step().frame["message"]["verb"] for _ in range(4)]
 
 
+@pytest.mark.slow
 def test_a_pod_deleted_from_etcd_is_replaced():
     c = Cluster(nodes=1, dns=False)
     c.kubectl("create deployment demo --image=nginx --replicas=2")
@@ -119,6 +124,7 @@ def test_a_pod_deleted_from_etcd_is_replaced():
     assert not read(view, key) and c.kubectl("get pods").count("Running") == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("controls", "count"), [(["add-member"], 2), (["members-3", "remove-member"], 2)]
 )

@@ -16,8 +16,6 @@ from tests.views.laws.claims import Screen
 from tests.views.scheduler_view.test_scheduler import drawn_text
 from tests.views.truth import find_problems
 
-pytestmark = pytest.mark.slow
-
 WIDGETS = """
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -59,6 +57,7 @@ def read_fields(bench):
     return " ".join(drawn_text(bench, "field/").split())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "marks", "diff"),
     [
@@ -96,6 +95,7 @@ def test_the_last_picture_sums_up_the_story(command, marks, diff):
     assert list(find_problems(view.cluster, view.picture(), view.cursor.event)) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "name", "key", "text"),
     [
@@ -119,6 +119,7 @@ def is_part_of(part, whole):
     return part == (whole if isinstance(whole, str) else str(whole).lower())
 
 
+@pytest.mark.slow
 def test_the_lines_of_every_kind_are_its_yaml_with_whole_names():
     records = build_scene().moment().keys("/registry/")
     for kv in {one.key.split(b"/")[2]: one for one in records if flatten_value(one)}.values():
@@ -133,6 +134,7 @@ def test_the_lines_of_every_kind_are_its_yaml_with_whole_names():
                 assert field["levels"][-1]["text"] in "".join(map(str.strip, lines))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("revision", "events"),
     [("1", "3 events: red, green, blue"), ("3", "2 events: green, blue"), ("", "1 event: blue")],
@@ -145,11 +147,13 @@ def test_every_event_of_a_watch_is_drawn(revision, events):
     assert len(arrows) == int(events[0]) and audit_of(view) == []
 
 
+@pytest.mark.slow
 def test_a_refused_request_shows_no_older_write():
     view = play("create configmap b --as=alice").innermost
     assert "refused" in drawn_text(view, "verdict") and not read_fields(view)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("spec", [{"containers": 3}, {"containers": [3]}, {"tolerations": "a"}])
 def test_a_value_of_the_wrong_type_reaches_no_component(spec):
     cluster = build_scene().fork()
@@ -179,6 +183,7 @@ def list_pills(view):
     return [one for one in view.picture().pieces if one.kind == "write"]
 
 
+@pytest.mark.slow
 def test_every_pod_is_created_bound_and_ready_and_a_click_reads_a_write():
     view = play("scale deployment web --replicas=4").innermost
     pills = [one for one in list_pills(view) if "/pods/" in one.name]
@@ -197,6 +202,7 @@ def test_every_pod_is_created_bound_and_ready_and_a_click_reads_a_write():
     assert not view.back().frame["is_clicked"] and list_pills(view)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("compares", "ending", "loser"),
     [
@@ -227,12 +233,14 @@ def test_a_stopped_client_is_named_only_for_a_write_that_it_misses():
     assert not any("scheduler" in one.label for one in view.picture().pieces)
 
 
+@pytest.mark.slow
 def test_a_stuck_story_ends_with_its_cause():
     bench = play("create quota small --hard=pods=2")
     Page(bench).ask("type", kind="feed", text="kubectl scale deployment web --replicas=3")
     assert "quota" in Screen(bench.end().innermost).sentence.lower()
 
 
+@pytest.mark.slow
 def test_the_writes_from_before_the_story_can_be_reached():
     view = play("label configmap a tier=x").innermost
     assert drawn_text(view, "write/") == "1 value tier=x"
@@ -243,6 +251,7 @@ def test_the_writes_from_before_the_story_can_be_reached():
     assert list_pills(view)[0].label.endswith("create by You, replicas: 1")
 
 
+@pytest.mark.slow
 def test_the_whole_value_names_the_resource_version_that_the_api_server_reports():
     view = play("scale deployment web --replicas=2").innermost
     view.select("ConfigMap", "default/a").select("fold", "whole value")
@@ -251,6 +260,7 @@ def test_the_whole_value_names_the_resource_version_that_the_api_server_reports(
     assert list(find_problems(view.cluster, view.picture(), view.cursor.event)) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["secret generic", "configmap"])
 def test_only_a_secret_explains_its_encoding(kind):
     view = play(f"create {kind} db --from-literal=password=x").innermost
@@ -270,6 +280,7 @@ def test_the_prefixes_count_every_key_once_and_lead_to_their_keys():
     assert {"default/web", "kube-system/coredns"} <= {row["object"] for row in rows}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "request_",
     [
@@ -304,6 +315,7 @@ def test_a_made_up_version_blames_no_write():
     assert "resourceVersion 1, but the key is at" in view.state()["head"]["sentence"]["why"]
 
 
+@pytest.mark.slow
 def test_the_address_of_a_service_has_no_row():
     view = play("expose deployment web --port=80 --name=front").innermost
     assert "IPAddress" not in {row["kind"] for row in view.frame["rows"]}
@@ -331,11 +343,13 @@ def test_adding_changing_and_removing_a_taint_are_told_apart():
     assert [one["text"] for one in cells[-4:]] == ["tainted", "value: 2", "tainted", "untainted"]
 
 
+@pytest.mark.slow
 def test_the_link_counts_the_changes_of_an_update_and_the_fields_of_a_new_object():
     assert "(+1 change)" in drawn_text(play("scale deployment web --replicas=2").innermost)
     assert "more fields)" in drawn_text(play("run lone --image=nginx").innermost)
 
 
+@pytest.mark.slow
 def test_the_tab_returns_to_the_story_after_a_key_in_the_root():
     bench = build_scene().fork().show().select("tab", "etcd")
     for command in ("etcdctl put /a 1", "kubectl create configmap b"):
@@ -344,6 +358,7 @@ def test_the_tab_returns_to_the_story_after_a_key_in_the_root():
     assert drawn_text(bench.innermost, "scope") == "The story's writes"
 
 
+@pytest.mark.slow
 def test_a_transaction_that_took_its_failure_branch_has_won_no_race():
     bench = build_scene().fork().show().select("tab", "etcd")
     for failure in ("put /k other\n", ""):
@@ -353,6 +368,7 @@ def test_a_transaction_that_took_its_failure_branch_has_won_no_race():
     assert frame["current"]["verb"] == "failed" and not frame["race"]
 
 
+@pytest.mark.slow
 def test_the_footer_of_a_long_value_counts_lines():
     pairs = " ".join(f"--from-literal=k{number}=x" for number in range(120))
     view = play(f"create configmap long {pairs}").innermost
@@ -363,6 +379,7 @@ def test_the_footer_of_a_long_value_counts_lines():
     assert footer.scroll.items == total and f">{total - shown} more" in footer.body
 
 
+@pytest.mark.slow
 def test_a_new_cluster_opens_on_its_latest_write():
     cluster = Cluster(nodes=1)
     cluster.settle()
@@ -370,6 +387,7 @@ def test_a_new_cluster_opens_on_its_latest_write():
     assert history["last"] == history["total"] - 1
 
 
+@pytest.mark.slow
 def test_the_menu_of_a_row_leads_to_its_history():
     view = play("scale deployment web --replicas=2").innermost.select("Deployment", "default/web")
     assert view.use("selected-history").frame["history"]["is_detail"]

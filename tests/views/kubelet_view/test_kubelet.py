@@ -14,8 +14,6 @@ from tests.views.browser.cast import pod
 from tests.views.core.controls.test_controls import Page
 from tests.views.truth import find_problems
 
-pytestmark = pytest.mark.slow
-
 SECRET = """
 apiVersion: v1
 kind: Pod
@@ -65,6 +63,7 @@ def test_a_missing_secret_halts_the_strip_until_it_is_there(cluster: Any) -> Non
     assert cluster.moment().get("Pod", "web")["metadata"]["uid"] == uid
 
 
+@pytest.mark.slow
 def test_failed_probes_are_ticks_and_lead_to_a_restart(cluster: Any) -> None:
     """The container restarts after three consecutive failures, and the pod keeps its IP address."""
     cluster.apply("{apiVersion: v1, kind: Secret, metadata: {name: db}}")
@@ -88,6 +87,7 @@ def test_back_shows_the_same_drawing_again(cluster: Any) -> None:
     assert cluster.world.now == now
 
 
+@pytest.mark.slow
 def test_a_deleted_pods_life_can_be_looked_at(cluster: Any) -> None:
     """A deleted pod is at the `gone` stage, and the stages it never reached stay empty."""
     cluster.delete("Pod", "web")
@@ -112,6 +112,7 @@ def test_a_pod_that_nobody_knows_says_so(cluster: Any) -> None:
     assert "Apply it unless a controller will create it" in " ".join(lines)
 
 
+@pytest.mark.slow
 def test_the_same_pod_can_be_seen_under_another_runtime(cluster: Any) -> None:
     """Choosing another runtime creates a fork that shows its calls. The original is unchanged."""
     cluster.apply("{apiVersion: v1, kind: Secret, metadata: {name: db}}")
@@ -139,6 +140,7 @@ def test_of_many_pods_the_longest_stuck_stands_first(cluster: Any) -> None:
     assert view.use("all").frame["pods"][0] == first
 
 
+@pytest.mark.slow
 def test_what_a_container_died_of_stands_where_it_is_held_up() -> None:
     """A crash-looping container shows its exit code and the remaining backoff."""
     made = Cluster(nodes=1, dns=False)
@@ -158,6 +160,7 @@ def test_what_a_container_died_of_stands_where_it_is_held_up() -> None:
     )
 
 
+@pytest.mark.slow
 def test_pull_stage_is_marked_not_needed_only_for_a_cached_image(tmp_path):
     c = Cluster(nodes=1, dns=False)
     notes = []
@@ -191,6 +194,7 @@ def test_the_parts_of_a_pod_appear_once_its_secret_exists(cluster):
     assert (old["cause"], old["probes"][0]["results"]) == ("killed by the kubelet", [False] * 3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("chosen", [None, "app"])
 def test_each_duty_has_a_step_whose_picture_adds_its_result(cluster, chosen):
     cluster.kubectl("create secret generic key")
@@ -222,6 +226,7 @@ def test_each_duty_has_a_step_whose_picture_adds_its_result(cluster, chosen):
     assert [one for one in seen.items() if one[0] in expected] == list(expected.items())
 
 
+@pytest.mark.slow
 def test_a_changed_configmap_reaches_the_files_but_not_the_variables(cluster):
     cluster.kubectl("create configmap app --from-literal=A=1")
     mounts = [{"name": "a", "mountPath": "/a"}, {"name": "b", "mountPath": "/b", "subPath": "A"}]
@@ -247,6 +252,7 @@ def test_a_label_outdates_no_variables_and_a_missing_source_gives_none(cluster):
     assert [one["text"] for one in volumes[:2]] == ["as variables", "does not exist"]
 
 
+@pytest.mark.slow
 def test_a_restart_that_cannot_pull_its_image_is_not_called_a_crash(cluster):
     cluster.kubectl("run app --image=nginx")
     cluster.run(20)
@@ -256,6 +262,7 @@ def test_a_restart_that_cannot_pull_its_image_is_not_called_a_crash(cluster):
         assert "nginx:nope cannot be pulled" in view.run(15).frame["interior"]["note"]
 
 
+@pytest.mark.slow
 def test_a_killed_sidecar_is_called_a_sidecar(cluster):
     sidecar = {"name": "proxy", "image": "redis", "restartPolicy": "Always"}
     cluster.apply(pod("app", image="nginx", initContainers=[sidecar]))
@@ -265,6 +272,7 @@ def test_a_killed_sidecar_is_called_a_sidecar(cluster):
     assert "The sidecar exits with code 137 in pod app" in titles
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("width", [340, 720, 1240])
 def test_a_failing_container_is_never_among_those_that_are_folded(cluster, width):
     manifest = pod("app", restartPolicy="Never")
@@ -282,6 +290,7 @@ def test_a_failing_container_is_never_among_those_that_are_folded(cluster, width
 SLEEPER = {"name": "first", "image": "busybox", "command": ["sleep", "99"]}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("manifest", "key", "words"),
     [
@@ -318,6 +327,7 @@ def test_termination_counts_down_the_grace_period(cluster):
     assert view.frame["interior"]["note"].endswith("(20 s left)")
 
 
+@pytest.mark.slow
 def test_without_a_choice_the_view_follows_the_pod_in_trouble(cluster):
     cluster.kubectl("run healthy --image=nginx")
     cluster.run(8)
@@ -344,6 +354,7 @@ def test_a_stopped_kubelet_is_marked_and_does_nothing(cluster, width):
         assert picture.height == pytest.approx(HEIGHT)
 
 
+@pytest.mark.slow
 def test_a_static_pod_is_known_to_its_kubelet():
     c = Cluster(nodes=1, control_plane="kubeadm")
     c.settle()
@@ -352,6 +363,7 @@ def test_a_static_pod_is_known_to_its_kubelet():
     assert read_parts(view)[0] == "container etcd, running"
 
 
+@pytest.mark.slow
 def test_the_gone_container_shows_the_memory_limit_that_killed_it():
     view = learn.what_if("kubelet/out-of-memory", tabs=False)
     assert not view.frame["interior"]["mark"]
@@ -376,6 +388,7 @@ def test_memory_follows_a_leak(cluster):
     assert used > 10 and drawn["memory"] == f"memory {used}Mi of 4Gi"
 
 
+@pytest.mark.slow
 def test_a_hollow_node_says_that_it_has_no_steps():
     c = Cluster(nodes=53, dns=False)
     c.kubectl("run web --image=nginx")

@@ -9,8 +9,6 @@ from kubelab.views.core.arguments import Misuse
 from tests.addons.load.apps import URL, pods, web
 from tests.views.truth import Audit
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(scope="module")
 def quiet():
@@ -35,6 +33,7 @@ def pieces(view, prefix):
     return [piece for piece in view.picture().pieces if piece.key.startswith(prefix)]
 
 
+@pytest.mark.slow
 def test_every_number_comes_from_the_trace(spike, quiet):
     audit = Audit()
     audit.check(views.load(spike.fork()), since=len(quiet.trace))
@@ -65,6 +64,7 @@ def test_clicking_an_error_explains_it(spike):
     assert any(text.startswith("KUBE-SVC") for text in rows.values())
 
 
+@pytest.mark.slow
 def test_the_slider_changes_the_rate_now_or_in_a_what_if(spike):
     c = spike.fork()
     view = views.load(c)
@@ -78,6 +78,7 @@ def test_the_slider_changes_the_rate_now_or_in_a_what_if(spike):
             view.now().use("rps", value)
 
 
+@pytest.mark.slow
 def test_a_view_without_a_load_offers_to_start_one_and_steps_through_time(quiet):
     c = quiet.fork()
     view = views.load(c)
@@ -91,6 +92,7 @@ def test_a_view_without_a_load_offers_to_start_one_and_steps_through_time(quiet)
         views.load(c, "x")
 
 
+@pytest.mark.slow
 def test_traffic_flows_on_the_architecture_map(spike):
     c = spike.fork()
     flows = pieces(views.architecture(c), "flow/default/")
@@ -104,6 +106,7 @@ def test_traffic_flows_on_the_architecture_map(spike):
     assert pieces(views.architecture(c), "flow/") == []
 
 
+@pytest.mark.slow
 def test_a_node_failure_is_named_and_sample_requests_are_not_called_curl(quiet):
     c = quiet.fork()
     node = c.list("Pod", "default")[0]["spec"]["nodeName"]
@@ -136,6 +139,7 @@ def test_a_label_does_not_hide_the_next_marker(spike):
     assert first.x + first.w <= second.x
 
 
+@pytest.mark.slow
 def test_an_outage_of_several_nodes_is_labeled_even_with_little_room(quiet):
     c = quiet.fork()
     c.load.start(URL, 5)
@@ -163,6 +167,7 @@ def test_stopping_a_load_does_not_empty_the_pool(quiet):
     assert columns[6]["cpu"] == pytest.approx(0.5, abs=0.05)
 
 
+@pytest.mark.slow
 def test_the_time_axis_of_an_opened_cluster_starts_over_like_the_clock(quiet, tmp_path):
     c = quiet.fork()
     c.load.start(URL, 5)
@@ -184,6 +189,7 @@ def test_the_text_alternative_dates_the_last_second_of_a_stopped_load(quiet):
     assert f"In the second up to {words.tables[0].rows[-1][0]}, " in words.alt
 
 
+@pytest.mark.slow
 def test_a_stopped_load_says_when_its_results_end_and_marks_no_later_event(quiet):
     c = quiet.fork()
     c.load.start(URL, 5)
@@ -205,6 +211,7 @@ def test_the_table_of_events_prefers_decisions_to_endpoint_updates(spike):
     assert set(decisions) <= {sentence for _, sentence in rows}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("later", [50, 10])
 def test_a_scale_up_from_an_earlier_recommendation_names_that_cause(later):
     """The first step is limited to 4 replicas, and the second follows although usage has fallen."""

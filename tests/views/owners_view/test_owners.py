@@ -11,8 +11,6 @@ from kubelab import Cluster, views
 from kubelab.views.core.drawing.picture import LABELS
 from kubelab.views.owners_view import tree
 
-pytestmark = pytest.mark.slow
-
 
 def web(replicas: int = 3, selector: str = "web") -> list[dict[str, Any]]:
     """Build a Deployment and a Service. With any other `selector`, the Service matches no pods."""
@@ -67,6 +65,7 @@ def test_a_deployment_owns_a_replica_set_that_owns_pods() -> None:
     assert service["ready"] == 3
 
 
+@pytest.mark.slow
 def test_a_typo_in_a_selector_is_shown_beside_the_nearest_labels() -> None:
     """A Service that selects nothing shows the closest pod and the label that differs."""
     view = views.owners(made(selector="wbe"))
@@ -77,6 +76,7 @@ def test_a_typo_in_a_selector_is_shown_beside_the_nearest_labels() -> None:
     assert "selects no pod" in view.state()["head"]["alt"]
 
 
+@pytest.mark.slow
 def test_siblings_fold() -> None:
     """Only five pods are drawn, and the rest are shown as a count."""
     view = views.owners(made(replicas=20))
@@ -172,6 +172,7 @@ def test_what_is_deleted_is_seen_going() -> None:
     assert piece is not None and piece.state == "leaving"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("width", [340, 700, 860, 1100, 1300])
 def test_cards_keep_apart_at_every_width(width: int) -> None:
     """Objects and message labels stay inside the picture and do not overlap."""

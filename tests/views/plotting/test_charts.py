@@ -10,8 +10,6 @@ from kubelab import views
 from kubelab.views.charts import _choose_styles
 from tests.views.owners_view.test_owners import web
 
-pytestmark = pytest.mark.slow
-
 MANIFEST: Any = [
     *web(),
     {
@@ -59,6 +57,7 @@ def test_a_pod_that_has_ended_requests_nothing(cluster: Any, exit_code: int) -> 
     assert max(cpu) > cpu[-1] == before
 
 
+@pytest.mark.slow
 def test_a_chart_without_pods_counts_in_whole_numbers(cluster: Any) -> None:
     pytest.importorskip("matplotlib")
     assert list(views.chart(cluster, namespace="empty").axes[0].get_yticks()) == [0, 1]

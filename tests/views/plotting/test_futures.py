@@ -12,8 +12,6 @@ from tests.addons.load import apps
 from tests.views.browser.cast import pod
 from tests.views.owners_view.test_owners import web
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture(scope="module")
 def c() -> Cluster:
@@ -28,6 +26,7 @@ def scaled(cluster: Any, replicas: int) -> None:
     cluster.kubectl(f"scale deployment web --replicas={replicas}")
 
 
+@pytest.mark.slow
 def test_each_value_has_a_future(c: Cluster) -> None:
     """Each row matches a fork with the same change, and the original cluster does not advance."""
     before = (len(c.trace), c.now)
@@ -44,6 +43,7 @@ def test_each_value_has_a_future(c: Cluster) -> None:
     assert {row.cluster.now for row in found} == {twin.now}
 
 
+@pytest.mark.slow
 def test_futures_are_a_table_and_a_chart(c: Cluster) -> None:
     """The table escapes the values, and the chart has one line for each value."""
     pytest.importorskip("matplotlib")
@@ -91,6 +91,7 @@ def test_a_what_if_of_the_scheduler_is_a_short_table(c: Cluster) -> None:
     assert len(rows) == len(c.list("Node")) and all("rejected: " in row for row in rows)
 
 
+@pytest.mark.slow
 def test_seeds_repeat_each_value_and_the_chart_shows_their_spread(c: Cluster) -> None:
     url = f"http://{c.list('Pod', 'default')[0]['status']['podIP']}/"
     options = {"measure": lambda fork: fork.load.stats(), "label": "load (requests/s)"}
@@ -132,6 +133,7 @@ def test_invalid_seeds_are_rejected(c: Cluster, seeds: Any) -> None:
         c.sweep(scaled, [1], seeds=seeds)
 
 
+@pytest.mark.slow
 def test_a_chart_over_time_shades_the_range_between_seeds() -> None:
     pytest.importorskip("matplotlib")
 

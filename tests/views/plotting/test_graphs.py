@@ -9,8 +9,6 @@ import pytest
 from kubelab import Cluster
 from tests.views.owners_view.test_owners import web
 
-pytestmark = pytest.mark.slow
-
 networkx = pytest.importorskip("networkx")
 
 

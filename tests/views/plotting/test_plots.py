@@ -9,8 +9,6 @@ import pytest
 
 from kubelab.views.plotting import plots
 
-pytestmark = pytest.mark.slow
-
 networkx = pytest.importorskip("networkx")
 
 

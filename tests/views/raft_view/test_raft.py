@@ -11,8 +11,6 @@ from kubelab.control_plane.etcd import EtcdCluster
 from tests.views.scheduler_view.test_scheduler import drawn_text
 from tests.views.truth import find_problems
 
-pytestmark = pytest.mark.slow
-
 
 def led(members: int = 3) -> EtcdCluster:
     """Return an idle etcd cluster that has a leader."""
@@ -45,6 +43,7 @@ def test_back_shows_what_members_held_then() -> None:
     assert (len(cluster.trace), cluster.now) == (size, now)
 
 
+@pytest.mark.slow
 def test_a_write_is_drawn_from_its_call_on() -> None:
     """The client is highlighted while it sends or receives a message."""
     cluster = led()
@@ -110,6 +109,7 @@ def test_a_write_on_the_small_side_is_never_committed() -> None:
     assert any("never committed" in text for text in told)
 
 
+@pytest.mark.slow
 def test_a_whole_cluster_has_the_same_view() -> None:
     """The view shows the etcd members of a Kubernetes cluster, whether there are three or one."""
     view = views.raft(Cluster(nodes=1, etcd=3, dns=False))
@@ -174,6 +174,7 @@ def test_what_the_network_drops_ends_in_a_cross() -> None:
     assert view.frame["groups"] == sorted([[leader], others])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("width", [340, 800, 1300])
 @pytest.mark.parametrize("members", [1, 3, 5, 7])
 def test_members_and_logs_keep_apart(members: int, width: int) -> None:
@@ -212,6 +213,7 @@ def running_cluster() -> Cluster:
     return cluster
 
 
+@pytest.mark.slow
 def test_a_write_to_an_isolated_leader_is_followed_until_it_is_lost() -> None:
     view = views.raft(running_cluster(), by="chapter")
     old = view.frame["leader"]
@@ -234,6 +236,7 @@ def test_a_write_to_an_isolated_leader_is_followed_until_it_is_lost() -> None:
     assert "Your write is lost, because" in view.step().told
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("by", ["chapter", "decision"])
 def test_the_death_of_the_leader_takes_three_steps(by: str) -> None:
     view = views.raft(running_cluster(), by=by)
@@ -244,6 +247,7 @@ def test_the_death_of_the_leader_takes_three_steps(by: str) -> None:
     assert view.frame["leader"] in told[2] and "leader" in told[2]
 
 
+@pytest.mark.slow
 def test_a_read_shows_its_value_and_fails_without_a_quorum() -> None:
     view = views.raft(led(), by="chapter")
     assert "Your write is committed" in view.use("put").step().told
@@ -263,6 +267,7 @@ def test_the_top_line_says_how_many_members_may_fail(members: int, outlook: str)
     assert drawn_text(views.raft(led(members)), "quorum").endswith(f"quorum {outlook}")
 
 
+@pytest.mark.slow
 def test_a_member_that_is_far_behind_shows_where_its_log_ends() -> None:
     cluster = led()
     behind = next(name for name in ("etcd-1", "etcd-2") if name != cluster.leader)
@@ -285,6 +290,7 @@ def test_a_bad_link_is_a_step_and_a_request_needs_a_running_member() -> None:
     assert "no member is running" in view.use("put").alert
 
 
+@pytest.mark.slow
 def test_the_cluster_does_not_run_ahead_of_an_overwritten_write() -> None:
     view = learn.what_if("etcd/isolated-leader", tabs=False)
     start_ns = view.cluster.world.now

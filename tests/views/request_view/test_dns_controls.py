@@ -12,8 +12,6 @@ from tests.views.request_stories import build_namespaces
 from tests.views.request_view.test_request_truth import check_meaning, read
 from tests.views.truth import Audit
 
-pytestmark = pytest.mark.slow
-
 
 @cache
 def build_scene():
@@ -30,6 +28,7 @@ def summarize(view):
     return frame["result"], len(frame["questions"]), len(frame["answers"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("edits", "expected"),
     [
@@ -50,6 +49,7 @@ def test_a_control_repeats_the_lookup(view, edits, expected):
     assert summarize(view) == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("client", ["client", "api-"])
 @pytest.mark.parametrize(
     ("edits", "expected"),
@@ -71,6 +71,7 @@ def test_applying_a_draft_does_what_its_preview_showed(view, client, edits, expe
     assert summarize(view.use("apply")) == expected
 
 
+@pytest.mark.slow
 def test_the_menus_of_drawn_objects_repeat_the_lookup(view):
     view.use("look-up").select("Service", "default/api").use("selected-delete")
     assert summarize(view) == ("NXDOMAIN", 4, 0)
@@ -79,6 +80,7 @@ def test_the_menus_of_drawn_objects_repeat_the_lookup(view):
     assert "because CoreDNS is down" in view.told
 
 
+@pytest.mark.slow
 def test_an_unready_pod_leaves_only_a_headless_name(view):
     view.use("name", "kv-headless").select("Pod", "default/kv-2").use("selected-fail-probe")
     assert summarize(view) == ("NOERROR", 1, 2) and "kv-2 not ready" in read(view.picture())
@@ -103,6 +105,7 @@ def test_a_name_from_another_namespace_shows_where_it_is_and_what_to_try(view):
     assert summarize(view.use("remedy")) == ("NOERROR", 2, 1)
 
 
+@pytest.mark.slow
 def test_a_remedy_is_offered_only_if_it_works_for_that_pod(view):
     view.use("pod", "shop/client").use("dns-policy", {"policy": "None", "server": "10.96.0.10"})
     assert get_placed(view.use("apply"))["remedy"] == "Try its full name"
@@ -110,12 +113,14 @@ def test_a_remedy_is_offered_only_if_it_works_for_that_pod(view):
     assert view.frame["result"] == "NXDOMAIN" and "remedy" not in get_placed(view)
 
 
+@pytest.mark.slow
 def test_one_click_is_enough_in_an_empty_cluster():
     view = views.dns(Cluster(nodes=1))
     assert get_placed(view)["look-up"] == "Look up"
     assert "www.example.com resolves to 192.0.2.80" in view.use("look-up").told
 
 
+@pytest.mark.slow
 def test_a_lookup_continues_into_its_request(view):
     view.climb("chapter").use("look-up").use("request")
     assert "The request to api gets HTTP 200" in view.told
@@ -141,6 +146,7 @@ def test_bad_input_is_refused_and_changes_nothing(view):
     assert len(view.cluster.trace) == events
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("width", [340, 800])
 def test_long_names_are_shown_in_full(view, width):
     view.width, name = width, "_http._tcp.kv-headless"
@@ -151,6 +157,7 @@ def test_long_names_are_shown_in_full(view, width):
     assert "x" * 63 in read(view.use("name", "x" * 63).picture(), "query/1").replace(" ", "")
 
 
+@pytest.mark.slow
 def test_a_cluster_ip_answers_without_coredns(view):
     journal = get_journal(view.use("coredns", "0").cluster)
     assert "--replicas=0" in journal.last_command
@@ -159,6 +166,7 @@ def test_a_cluster_ip_answers_without_coredns(view):
     assert view.picture().piece("rules").name == "default/api"
 
 
+@pytest.mark.slow
 def test_the_tab_follows_a_typed_lookup_of_another_name(view):
     bench = view.cluster.show().select("tab", "dns").use("name", "api").end()
     Page(bench).ask("type", kind="feed", text="kubectl exec client -- nslookup example.com.")
@@ -175,6 +183,7 @@ def test_a_wrong_selector_is_not_blamed_on_coredns(view):
     ]
 
 
+@pytest.mark.slow
 def test_the_slider_belongs_to_the_pod_that_is_named_beside_it():
     cluster = Cluster(nodes=1)
     cluster.kubectl("create deployment app --image=nginx:1.27")

@@ -6,8 +6,6 @@ import pytest
 
 from kubelab.views.request_view.rules import PHRASES, explain_rule
 
-pytestmark = pytest.mark.slow
-
 CLIENT, SERVICE, POD = "10.244.1.3:32769", "10.110.51.81:80", "10.244.2.3:8080"
 ASKED, SENT = f"{CLIENT} > {SERVICE}", f"{CLIENT} > {POD}"
 

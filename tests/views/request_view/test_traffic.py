@@ -9,8 +9,6 @@ import pytest
 from kubelab import views
 from kubelab.addons.ingress import nginx
 
-pytestmark = pytest.mark.slow
-
 MANIFEST = """
 apiVersion: apps/v1
 kind: Deployment
@@ -172,6 +170,7 @@ def test_a_request_from_outside_comes_by_a_node_port(cluster: Any) -> None:
     assert data["answered_by"] in [row["name"] for row in data["endpoints"]]
 
 
+@pytest.mark.slow
 def test_an_ingress_is_followed_to_the_pod_behind_it(cluster: Any) -> None:
     """The path continues from the ingress controller to the backend pod and back."""
     cluster.apply(str(nginx.MANIFEST))

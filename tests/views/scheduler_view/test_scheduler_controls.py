@@ -11,8 +11,6 @@ from tests.views import scheduler_scenes
 from tests.views.browser import cast
 from tests.views.scheduler_view.test_scheduler import drawn_text
 
-pytestmark = pytest.mark.slow
-
 NODE_3 = "kubernetes.io/hostname=node-3"
 SCORE = ("select", "score", "node-1")
 REMOVE_SELECTOR = ("select", "rule", "requires hostname=node-3"), ("remove-nodeSelector", "")
@@ -36,6 +34,7 @@ def explain(view, plugin, node):
     return dict(view.state()["head"]["selected"]["rows"])[plugin]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("edits", "node"),
     [
@@ -79,6 +78,7 @@ def test_previews_leave_the_cluster_alone_and_can_be_reset():
     assert view.use("again").frame["totals"] == before["totals"]
 
 
+@pytest.mark.slow
 def test_a_workload_gets_the_draft_in_its_template():
     view = start("zones")
     for domain in ("node", "zone"):
@@ -102,6 +102,7 @@ def test_a_request_counts_the_sidecar_and_raises_the_limit():
     assert (view.frame["cpu"], view.frame["bound"]) == (3000, "node-2")
 
 
+@pytest.mark.slow
 def test_a_preview_before_the_binding_compares_with_the_real_decision():
     cluster = start().cluster
     cluster.kubectl("delete pod report")
@@ -111,6 +112,7 @@ def test_a_preview_before_the_binding_compares_with_the_real_decision():
         assert words in view.use("cpu", cpu).state()["head"]["sentence"]["text"]
 
 
+@pytest.mark.slow
 def test_the_scoring_survives_saving(tmp_path):
     view = start().use("strategy", "MostAllocated").use("weight", "3").use("apply")
     view.cluster.save(tmp_path / "packed.kubelab")
@@ -119,12 +121,14 @@ def test_the_scoring_survives_saving(tmp_path):
     assert opened.frame["winner"] == "node-3"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("argument", ["Most", "Nope=1", "NodeAffinity=-1", "NodeAffinity=x"])
 def test_invalid_scoring_is_refused(argument):
     output = str(start().cluster.terminal(f"set_scoring {argument}; echo status $?"))
     assert argument.partition("=")[0] in output and "status 0" not in output
 
 
+@pytest.mark.slow
 def test_the_smallest_change_works_and_a_smaller_one_does_not():
     view = start("full")
     assert "request 500m cpu instead of 2" in drawn_text(view, "fix")
@@ -133,6 +137,7 @@ def test_the_smallest_change_works_and_a_smaller_one_does_not():
     assert view.cluster.get("pod/report")["status"]["phase"] == "Running"
 
 
+@pytest.mark.slow
 def test_each_score_is_explained_from_its_inputs():
     view = start("zones").use(*near("prefers not to", "store"))
     view.use("node-affinity", {"strength": "prefers to", "label": NODE_3})
@@ -147,6 +152,7 @@ def test_each_score_is_explained_from_its_inputs():
     assert "Mi × 3/3 nodes that have it" in explain(view, "ImageLocality", "node-1")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("component", "reason"),
     [
@@ -163,6 +169,7 @@ def test_a_preview_says_what_would_prevent_it(component, reason):
     assert reason in drawn_text(view, "obstacle")
 
 
+@pytest.mark.slow
 def test_a_real_change_is_no_preview_and_survives_reset():
     view = start().select("Node", "node-1").use("selected-taint", {})
     for _ in range(2):
@@ -174,6 +181,7 @@ def test_a_real_change_is_no_preview_and_survives_reset():
     assert "before the change to node-1" in drawn_text(view.use("original"), "changed")
 
 
+@pytest.mark.slow
 def test_a_plugin_keeps_its_color_when_another_one_decides():
     def find_color(view):
         return re.search(r'fill="([^"]+)">free room<', view.picture().piece("header").body)[1]
@@ -185,12 +193,14 @@ def test_a_plugin_keeps_its_color_when_another_one_decides():
     assert "packing" in drawn_text(view.use("strategy", "MostAllocated"), "header")
 
 
+@pytest.mark.slow
 def test_the_picture_has_at_most_six_controls():
     view = start("full").use("priority", "500")
     placed = [one.name for one in list_controls(view) if one.at]
     assert placed == ["cpu", "memory", "priority", "rules", "apply", "reset"]
 
 
+@pytest.mark.slow
 def test_an_old_decision_can_be_explained_and_edited_after_a_compaction():
     view = start("zones")
     before = explain(view, "PodTopologySpread", "node-1")

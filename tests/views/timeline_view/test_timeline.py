@@ -9,8 +9,6 @@ import pytest
 from kubelab import Cluster, views
 from tests.views.owners_view.test_owners import made
 
-pytestmark = pytest.mark.slow
-
 
 def test_the_chain_of_an_event_stays_whole() -> None:
     """Every cause of the current event is drawn, linked by arcs back to the user's action."""
@@ -36,6 +34,7 @@ def test_what_followed_from_a_selected_event() -> None:
     assert all(act in [event.id for event in cluster.why(number)] for number in followed)
 
 
+@pytest.mark.slow
 def test_quiet_stretches_are_folded() -> None:
     """The five-minute wait before eviction is collapsed into a gap labeled with its length."""
     cluster = made()
@@ -114,6 +113,7 @@ def test_lines_join_only_rows_that_exchanged_a_message() -> None:
         assert cause in [event.id for event in cluster.why(effect)][:-1]
 
 
+@pytest.mark.slow
 def test_a_hollow_node_reports_a_pod_as_a_kubelet_does():
     c = Cluster(nodes=50)
     c.settle()

@@ -18,8 +18,6 @@ from kubelab.views.dashboard_view.tabs import TABS
 from tests.support.tiers import mark_others
 from tests.views.worlds import seeds
 
-pytestmark = pytest.mark.slow
-
 WEB, NODE = ("Deployment", "default/web"), ("Node", "node-2")
 
 
@@ -86,6 +84,7 @@ def page(c):
     return Page(c.show())
 
 
+@pytest.mark.slow
 def test_a_new_app_is_selected_and_its_story_is_not_given_away():
     page = Page(Cluster().show())
     assert page.use("add-deployment") == ""
@@ -94,6 +93,7 @@ def test_a_new_app_is_selected_and_its_story_is_not_given_away():
     assert page.head["console"]["output"] == "deployment.apps/web created"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["", "Deployment", "Pod", "Service", "Node", "component"])
 def test_every_control_works_with_its_defaults(c, kind):
     c.kubectl("rollout restart deployment web")
@@ -109,6 +109,7 @@ def test_every_control_works_with_its_defaults(c, kind):
         assert error == "", control.name
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("control", "value", "outcome"),
     [
@@ -129,6 +130,7 @@ def test_a_bad_version_has_the_effect_that_its_label_promises(page, control, val
     assert outcome in page.head["sentence"]["text"]
 
 
+@pytest.mark.slow
 def test_the_headline_says_what_became_of_the_traffic(page):
     page.select(*WEB)
     page.use("selected-traffic")
@@ -138,6 +140,7 @@ def test_the_headline_says_what_became_of_the_traffic(page):
     assert "100% of the requests fail" in page.head["sentence"]["why"]
 
 
+@pytest.mark.slow
 def test_a_blocked_drain_says_why_and_leaves_the_cordon(c, page):
     page.select(*WEB)
     page.use("selected-budget")
@@ -161,6 +164,7 @@ def act_at_random(page, chance):
     page.use(control.name, str(chance.choice(values.get(control.type) or [control.value])))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", mark_others(seeds(3), "sweep", keep=1))
 def test_undo_and_the_copied_cell_are_exact(seed):
     chance, c = random.Random(seed), Cluster(seed=seed)
@@ -192,6 +196,7 @@ def test_undo_and_the_copied_cell_are_exact(seed):
     assert read_state(c) == read_state(twin)
 
 
+@pytest.mark.slow
 def test_a_refused_action_changes_nothing(c, page):
     before = read_state(c)
     manifest = "\n---\n".join(
@@ -203,6 +208,7 @@ def test_a_refused_action_changes_nothing(c, page):
     assert read_state(c) == before and not page.head["console"]["undo"]
 
 
+@pytest.mark.slow
 def test_text_stays_text_in_commands_and_in_the_cell(c):
     twin, page = c.fork(), Page(c.show())
     text = '$(stop scheduler) `x` \'""" \\n é'
@@ -211,6 +217,7 @@ def test_text_stays_text_in_commands_and_in_the_cell(c):
     assert twin.get("configmap/settings")["data"] == {"a": text}
 
 
+@pytest.mark.slow
 def test_typed_commands_and_the_editor_can_be_undone_and_copied(c):
     twin, page, before = c.fork(), Page(c.show()), read_state(c)
     page.ask("type", kind="feed", text="kubectl edit deployment web")
@@ -223,6 +230,7 @@ def test_typed_commands_and_the_editor_can_be_undone_and_copied(c):
     assert read_state(c) == before
 
 
+@pytest.mark.slow
 def test_undo_asks_before_it_discards_the_work_of_a_cell(c, page):
     page.use("add-node")
     c.kubectl("create configmap mine")
@@ -239,6 +247,7 @@ def test_a_rewind_removes_later_actions(c, page):
     assert page.ask("undo")["refusal"]["text"] == "There is nothing to undo."
 
 
+@pytest.mark.slow
 def test_the_past_is_changed_only_in_a_fork_which_all_tabs_show(c, page):
     page.select(*NODE)
     page.ask("back")
@@ -254,6 +263,7 @@ def test_the_past_is_changed_only_in_a_fork_which_all_tabs_show(c, page):
     assert page.head["mode"] == "past" and read_state(c) == before
 
 
+@pytest.mark.slow
 @pytest.mark.native
 def test_a_served_cluster_goes_back_only_in_a_fork_and_its_follower_changes_a_copy(c, tmp_path):
     config = str(tmp_path / "config")
@@ -276,6 +286,7 @@ def test_a_served_cluster_goes_back_only_in_a_fork_and_its_follower_changes_a_co
     assert [one.get("deployment/web")["spec"]["replicas"] for one in clusters] == [3, 1]
 
 
+@pytest.mark.slow
 def test_the_tabs_share_the_selection_and_the_moment(c, page):
     page.select("Pod", f"default/{c.moment().list('Pod', 'default')[0]['metadata']['name']}")
     page.ask("back")
@@ -287,6 +298,7 @@ def test_the_tabs_share_the_selection_and_the_moment(c, page):
     assert page.head["sentence"] == first["sentence"]
 
 
+@pytest.mark.slow
 def test_step_in_python_keeps_its_size(c):
     c.kubectl("scale deployment web --replicas=5")
     board, bench = views.cluster(c.fork()), c.show()
@@ -296,6 +308,7 @@ def test_step_in_python_keeps_its_size(c):
     assert page.head["by"] == "chapter"
 
 
+@pytest.mark.slow
 def test_save_keeps_other_files_and_can_download(c, page, tmp_path):
     path = tmp_path / "mine.kubelab"
     path.write_text("earlier work")
@@ -309,6 +322,7 @@ def test_save_keeps_other_files_and_can_download(c, page, tmp_path):
     assert Cluster.open(path).get("deployment/web")
 
 
+@pytest.mark.slow
 @pytest.mark.native
 def test_the_widget_has_observable_traits(c):
     view, seen = c.show(), []
@@ -341,6 +355,7 @@ def test_a_verb_explains_a_bad_argument(c, line, error):
     assert output.status == 1 and error in output
 
 
+@pytest.mark.slow
 def test_the_command_line_shows_what_an_action_did_without_its_waits(page):
     page.use("add-namespace")
     console = page.head["console"]
@@ -351,6 +366,7 @@ def test_the_command_line_shows_what_an_action_did_without_its_waits(page):
     assert page.head["console"]["command"] == "skip 10s"
 
 
+@pytest.mark.slow
 def test_each_action_has_its_own_story_even_after_undo(c, page):
     starts = []
     for action in (("selected-replicas", "4"), ("add-node", ""), ("selected-replicas", "5")):
@@ -374,6 +390,7 @@ def test_the_commands_of_one_action_share_a_story(c):
     assert get_story(c, len(c.trace)).start <= journal.entries[0].end.last_event.id
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "outcome"), [("fill_disk", "disk-pressure"), ("stop_node", "unreachable")]
 )
@@ -385,6 +402,7 @@ def test_end_waits_for_a_fault_just_before_the_last_action(c, page, fault, outco
     assert outcome in str(c.get("node/node-2")["spec"])
 
 
+@pytest.mark.slow
 def test_a_larger_node_takes_a_pod_that_fits_nowhere_else(c, page):
     page.use("add-deployment", {"name": "big", "replicas": "1", "cpu": "6"})
     assert page.use("add-sized-node") == ""
@@ -393,6 +411,7 @@ def test_a_larger_node_takes_a_pod_that_fits_nowhere_else(c, page):
     assert c.get("node/node-4")["status"]["allocatable"]["memory"] == "16Gi"
 
 
+@pytest.mark.slow
 def test_an_action_of_several_commands_ends_on_a_summary(page):
     assert page.use("add-configured-app") == ""
     assert page.head["summary"] and "is running with" in page.head["sentence"]["text"]
@@ -404,6 +423,7 @@ def test_typed_output_opens_only_if_it_does_not_fit_beside_its_command(page):
     assert page.head["console"]["output"] == "namespace/a created"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("line", ["etcdctl snapshot restore a.db", "kubectl oops", "touch a"])
 def test_a_command_that_never_reaches_the_cluster_leaves_the_ending_in_place(page, line):
     page.ask("type", kind="feed", text="kubectl scale deployment web --replicas=5")
@@ -414,6 +434,7 @@ def test_a_command_that_never_reaches_the_cluster_leaves_the_ending_in_place(pag
     assert page.head["console"]["command"] == line
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("tab", ["map", "owners"])
 def test_a_deleted_pod_is_selected_until_it_is_gone(c, page, tab):
     pod = "default/" + c.moment().list("Pod", "default")[0]["metadata"]["name"]
@@ -437,6 +458,7 @@ def test_the_request_tab_asks_for_a_url_and_sends_it_from_a_running_pod(page):
     assert page.live.view.step().settle().frame["end"] == "answer 200"
 
 
+@pytest.mark.slow
 def test_isolating_the_leader_elects_another(c, page):
     page.select("tab", "etcd")
     assert page.use("members-3") == page.use("isolate-leader") == ""
@@ -449,6 +471,7 @@ def read_rows(c, kind):
     return {row["title"]: row["status"] for row in rows if row["kind"] == kind}
 
 
+@pytest.mark.slow
 def test_a_changed_configmap_reaches_a_container_only_after_a_restart(c, page):
     assert page.use("add-configured-app") == page.use("selected-data", {"value": "red"}) == ""
     c.settle()
@@ -462,6 +485,7 @@ def test_a_changed_configmap_reaches_a_container_only_after_a_restart(c, page):
     assert list(read_rows(c, "ConfigMap")) == ["app"]
 
 
+@pytest.mark.slow
 def test_deleting_a_namespace_deletes_its_app(c, page):
     assert page.use("add-namespace") == page.use("add-namespace") == ""
     assert page.use("selected-delete") == ""
@@ -470,6 +494,7 @@ def test_deleting_a_namespace_deletes_its_app(c, page):
     assert set(read_rows(c, "Deployment")) == {"web", "team", "coredns"}
 
 
+@pytest.mark.slow
 def test_the_map_shows_the_status_of_jobs_and_claims(c, page):
     assert page.use("add-job") == page.use("add-job", {"result": "fails", "seconds": "1"}) == ""
     assert read_rows(c, "Job")["batch"] == "0 of 1 done"
@@ -503,6 +528,7 @@ def select_coredns(page):
     page.select("component", next(name for name in names if name.startswith("coredns/")))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "control", "value", "outcome"),
     [
@@ -523,6 +549,7 @@ def test_the_ending_says_what_has_changed(page, kind, control, value, outcome):
     assert outcome in finish(page)
 
 
+@pytest.mark.slow
 def test_the_ending_survives_an_undo_in_another_tab():
     page = Page(Cluster().show())
     page.use("add-deployment")
@@ -535,6 +562,7 @@ def test_the_ending_survives_an_undo_in_another_tab():
     assert page.head["sentence"] == before
 
 
+@pytest.mark.slow
 def test_a_request_by_name_needs_coredns(page):
     select_first(page, "Pod")
     assert page.use("selected-request") == ""
@@ -544,6 +572,7 @@ def test_a_request_by_name_needs_coredns(page):
     assert "Could not resolve host" in page.use("selected-request")
 
 
+@pytest.mark.slow
 def test_a_restarted_dns_server_is_not_called_stopped(page):
     select_coredns(page)
     page.use("selected-stop")
@@ -551,6 +580,7 @@ def test_a_restarted_dns_server_is_not_called_stopped(page):
     assert "restarted the container in pod coredns" in ending and "is stopped" not in ending
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "count"), [("scheduler", 4), ("kube-proxy/node-1", 3)])
 def test_a_group_of_components_stops_and_starts_together(c, page, name, count):
     page.select("component", name)
@@ -559,12 +589,14 @@ def test_a_group_of_components_stops_and_starts_together(c, page, name, count):
         assert sum(one.stopped for one in c.world.components.values()) == expected
 
 
+@pytest.mark.slow
 def test_etcd_loses_its_quorum_on_the_map(page):
     page.select("component", "etcd-1")
     assert page.use("selected-members-3") == page.use("selected-lose-quorum") == ""
     assert "etcdserver" in page.use("add-configmap")
 
 
+@pytest.mark.slow
 def test_a_pod_that_uses_up_the_memory_is_evicted(c, page):
     page.select(*NODE)
     assert page.use("selected-fill-memory") == ""
@@ -579,6 +611,7 @@ def test_a_pod_that_names_its_node_needs_no_scheduler(c, page):
     assert c.get("pod/solo")["status"]["phase"] == "Running"
 
 
+@pytest.mark.slow
 def test_the_bar_of_an_etcd_member_names_it_and_offers_to_break_the_quorum(c, page):
     def list_buttons():
         return [one["name"] for one in page.head["controls"]["selection"]]
@@ -593,6 +626,7 @@ def test_the_bar_of_an_etcd_member_names_it_and_offers_to_break_the_quorum(c, pa
     assert "selected-lose-quorum" not in list_buttons()
 
 
+@pytest.mark.slow
 def test_the_lookups_controls_stay_in_place_while_coredns_is_scaled(c, page):
     def find_field():
         return next(one["at"] for one in page.head["controls"]["picture"] if one["name"] == "name")
@@ -611,6 +645,7 @@ def list_menu(page):
     return [one["label"] for one in page.head["controls"]["selection"]]
 
 
+@pytest.mark.slow
 def test_a_menu_starts_with_the_likeliest_question_and_its_answer_is_drawn(c, page):
     pod = c.moment().list("Pod", "default")[0]
     name, node = f"default/{pod['metadata']['name']}", pod["spec"]["nodeName"]
@@ -632,6 +667,7 @@ def test_a_menu_starts_with_the_likeliest_question_and_its_answer_is_drawn(c, pa
     assert f"{node} is powered off" in page.head["sentence"]["text"]
 
 
+@pytest.mark.slow
 def test_the_panes_of_the_etcd_tab_switch_in_a_fork_too(c, page):
     page.select("tab", "etcd")
     page.ask("fork")
@@ -641,6 +677,7 @@ def test_the_panes_of_the_etcd_tab_switch_in_a_fork_too(c, page):
         assert [one["name"] for one in page.head["tabs"] if one["is_current"]] == ["etcd"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "command",
     mark_others([None, ["test", "!", "-e", "/tmp/x"], ["cat", "/etc/passwd"]], "sweep", keep=1),
@@ -660,6 +697,7 @@ def test_a_pod_fails_its_readiness_probe_and_passes_it_again(c, page, command):
         assert c.get("deployment/web")["status"]["readyReplicas"] == ready
 
 
+@pytest.mark.slow
 def test_traffic_right_after_expose_does_not_fail():
     page = Page(Cluster().show())
     for control in ("add-deployment", "selected-expose", "selected-traffic"):
@@ -668,6 +706,7 @@ def test_traffic_right_after_expose_does_not_fail():
     assert stats.requests and not stats.errors
 
 
+@pytest.mark.slow
 def test_a_still_shows_the_values_on_the_picture_and_a_page_does_not_show_them_twice(c):
     view = c.show().select("tab", "etcd")
     svg = view.innermost.state()["picture"].svg()

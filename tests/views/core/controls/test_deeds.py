@@ -8,9 +8,8 @@ from kubelab import Cluster, views
 from kubelab.views.core.widgets import actions
 from tests.views.owners_view.test_owners import made
 
-pytestmark = pytest.mark.slow
 
-
+@pytest.mark.slow
 def test_a_fork_leaves_the_cluster_alone_and_marks_what_differs() -> None:
     cluster = made()
     view = views.cluster(cluster).back(3)
@@ -58,6 +57,7 @@ def test_rewind_here_takes_the_cluster_back() -> None:
     assert view.state()["head"]["mode"] == "now"
 
 
+@pytest.mark.slow
 def test_html_in_names_and_annotations_is_text() -> None:
     cluster = made()
     evil = "<script>alert(1)</script>"
@@ -77,6 +77,7 @@ def test_html_in_names_and_annotations_is_text() -> None:
     assert evil not in bundle["text/html"]
 
 
+@pytest.mark.slow
 def test_mine_stays_at_an_action_that_is_the_last_event():
     c = Cluster(nodes=2)
     c.settle()

@@ -6,8 +6,6 @@ from kubelab import Cluster
 from kubelab.api.objects import key_of
 from tests.views.core.controls.test_controls import Page, deploy_web
 
-pytestmark = pytest.mark.slow
-
 TABS = ("map", "scheduler", "etcd", "dns", "node")
 KINDS = ("Pod", "Node", "Service", "Deployment", "ReplicaSet", "EndpointSlice", "ConfigMap")
 KINDS += ("Namespace", "ServiceAccount", "ClusterRole", "Secret", "Cake")
@@ -34,6 +32,7 @@ def scene():
     return c
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_every_tab_offers_the_same_menu(scene, kind):
     c = scene.fork()
@@ -55,6 +54,7 @@ def test_every_tab_offers_the_same_menu(scene, kind):
     assert page.use("selected-describe") == page.use("selected-yaml", {"text": text}) == ""
 
 
+@pytest.mark.slow
 def test_a_service_is_made_headless_and_gets_a_cluster_ip_again(scene):
     c = scene.fork()
     page = Page(c.show())

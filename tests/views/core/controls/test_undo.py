@@ -14,8 +14,6 @@ from tests.support.tiers import mark_others
 from tests.views.core.controls.test_controls import Page, read_state
 from tests.views.worlds import seeds
 
-pytestmark = pytest.mark.slow
-
 # Each of these leaves its argument, a unique word, in the cluster or in the terminal.
 COMMANDS = (
     "kubectl create configmap {}",
@@ -78,6 +76,7 @@ def page(c):
     return Page(c.show())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", mark_others(seeds(3), "sweep", keep=1))
 def test_nothing_that_was_done_elsewhere_disappears_without_a_question(c, page, seed):
     chance, numbers = random.Random(seed), count()
@@ -122,6 +121,7 @@ def test_nothing_that_was_done_elsewhere_disappears_without_a_question(c, page, 
         move("undo")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", mark_others(seeds(3), "sweep", keep=1))
 def test_a_copied_cell_is_exact_or_marks_the_gap(seed):
     chance, c = random.Random(seed), Cluster(nodes=1, dns=False, seed=seed)
@@ -157,6 +157,7 @@ def test_a_copied_cell_marks_what_was_prepared_in_the_terminal(c, line):
     assert cell.count("#") == 1 and cell.index("Add those changes") < cell.index("touch mine")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "line",
     ["chmod +x notes", "rm notes", "ln -s notes link", "cd /tmp", "docker pull nginx", "vi notes"],
@@ -186,6 +187,7 @@ def test_redo_is_offered_until_the_next_action_and_can_be_undone(c, page):
     assert page.ask("redo")["refusal"]["text"] == "There is nothing to redo."
 
 
+@pytest.mark.slow
 def test_redo_reopens_the_editor_and_does_not_outlive_a_rewind(c, page):
     type_line(page, "vi notes")
     page.ask("undo")
@@ -198,6 +200,7 @@ def test_redo_reopens_the_editor_and_does_not_outlive_a_rewind(c, page):
     assert page.ask("redo")["refusal"]["text"] == "There is nothing to redo."
 
 
+@pytest.mark.slow
 def test_looking_does_not_use_up_the_undo_steps(c):
     journal = get_journal(c)
     for number in range(MAX_UNDO_STEPS):

@@ -10,8 +10,6 @@ import pytest
 
 from kubelab.views.core.drawing import palette, shapes
 
-pytestmark = pytest.mark.slow
-
 THEMES = pytest.mark.parametrize("theme", [palette.LIGHT, palette.DARK], ids=["light", "dark"])
 
 # Matrices that simulate dichromacy in linear RGB (Machado, Oliveira and Fernandes, 2009).

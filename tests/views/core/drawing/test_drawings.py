@@ -11,8 +11,6 @@ from kubelab import views
 from tests.views.core.frames.test_frames import GOLDEN, SHOWN
 from tests.views.stand_in import StandIn, story
 
-pytestmark = pytest.mark.slow
-
 # The single-column, compact and wide layouts.
 WIDTHS = (378, 948, 1180)
 

@@ -12,8 +12,6 @@ from kubelab.views.core.drawing.picture import draw_text
 from tests.views.browser.cast import deployment
 from tests.views.truth import Audit, find_problems
 
-pytestmark = pytest.mark.slow
-
 MANIFEST = [deployment("web", 1)]
 ARROW = "arrow/2/apiserver-1/scheduler"
 

@@ -15,8 +15,6 @@ from tests.views.core.widgets.test_measures import looking
 from tests.views.owners_view.test_owners import made, web
 from tests.views.stand_in import story
 
-pytestmark = pytest.mark.slow
-
 
 def test_the_page_stands_alone_and_moves_nothing(tmp_path: Path) -> None:
     """The page loads nothing external, and exporting does not move the view's cursor."""
@@ -30,6 +28,7 @@ def test_the_page_stands_alone_and_moves_nothing(tmp_path: Path) -> None:
     assert text == views.export(view)
 
 
+@pytest.mark.slow
 def test_a_name_cannot_end_the_script() -> None:
     """Markup in an object's fields cannot close the page's script element."""
     cluster = made()
@@ -52,6 +51,7 @@ def test_the_sheet_has_numbered_frames() -> None:
     assert "<b>8.</b>" in text
 
 
+@pytest.mark.slow
 def test_each_frame_is_its_own_moment() -> None:
     """Each frame shows a different step, even if the view is at the present."""
     view = views.etcd(made(), by="decision")
@@ -66,12 +66,14 @@ def test_each_frame_is_its_own_moment() -> None:
     assert not view.pinned and not view.is_past
 
 
+@pytest.mark.slow
 def test_a_recording_counts_only_its_own_steps() -> None:
     view = views.cluster(made(), by="message")
     heads = [land["head"] for _, land in record_view(view, steps=60)[0]["steps"]]
     assert [(head["position"], head["stops"]) for head in heads] == [(n + 1, 60) for n in range(60)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("id", ["scheduler/too-big", "etcd/lease"])
 def test_a_played_question_ends_in_a_verdict_for_each_prediction(id: str) -> None:
     view = learn.what_if(id, tabs=False)
@@ -85,6 +87,7 @@ def test_a_played_question_ends_in_a_verdict_for_each_prediction(id: str) -> Non
         play_question(view)
 
 
+@pytest.mark.slow
 @pytest.mark.browser
 def test_every_view_steps_in_a_browser_without_a_kernel(chromium: str, tmp_path: Path) -> None:
     """Each exported view steps back and forward exactly, with no errors or network requests."""

@@ -11,8 +11,6 @@ from kubelab import views
 from kubelab.views.core.drawing.palette import DARK
 from tests.views.browser.cast import deployment
 
-pytestmark = pytest.mark.slow
-
 MANIFEST = [deployment("web", 1)]
 SVG = "{http://www.w3.org/2000/svg}"
 
@@ -32,6 +30,7 @@ def test_a_frame_is_saved_with_its_caption(cluster, kind, tmp_path):
     assert DARK["paper"] in bare.read_text("utf-8")
 
 
+@pytest.mark.slow
 def test_a_story_begins_with_the_last_action_and_moves_nothing(cluster, tmp_path):
     cluster.kubectl("create deployment shop --image=nginx")
     cluster.settle()
@@ -43,6 +42,7 @@ def test_a_story_begins_with_the_last_action_and_moves_nothing(cluster, tmp_path
     assert (view.cursor, len(cluster.trace)) == before
 
 
+@pytest.mark.slow
 @pytest.mark.native
 def test_png_and_gif(cluster, tmp_path):
     pytest.importorskip("resvg_py")
@@ -73,6 +73,7 @@ def test_invalid_arguments_write_nothing(cluster, tmp_path, name, options, messa
     assert not list(tmp_path.iterdir())
 
 
+@pytest.mark.slow
 def test_the_readme_animation_tells_the_whole_story(tmp_path):
     readme_animation.main(tmp_path / "readme.svg")
     for path in (tmp_path / "readme.svg", readme_animation.TARGET):

@@ -15,8 +15,6 @@ from kubelab.views.core.exports.export import record_states
 from kubelab.views.core.frames.headline import Headline, color_sentence
 from tests.views.stand_in import story
 
-pytestmark = pytest.mark.slow
-
 
 def test_the_picture_is_an_image_with_alt_text() -> None:
     """The drawing is a data URL, because untrusted notebooks show images but not inline SVG."""
@@ -85,6 +83,7 @@ def test_a_still_says_where_its_buttons_are():
     assert "Run the cell to get Step" in still.render_html(views.etcd(story()).state())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["etcd", "dns", "scheduler", "kubelet", "traffic", "raft"])
 def test_a_still_shows_the_values_of_controls_and_nothing_to_press(name: str) -> None:
     cluster = Cluster(nodes=2)

@@ -11,8 +11,6 @@ from tests.views.claims.test_frame_claims import build_node, fill_disk_under_dae
 from tests.views.core.stepping.test_chapters import assert_tells
 from tests.views.truth import find_problems, frames
 
-pytestmark = pytest.mark.slow
-
 
 def build_web(replicas=2, **options):
     c = Cluster(**{"nodes": 2, "dns": False, **options})
@@ -28,6 +26,7 @@ def list_heads(view):
     return [view.state()["head"] for _ in frames(view, start)]
 
 
+@pytest.mark.slow
 def test_a_step_of_a_concurrent_change_is_marked():
     c = build_web(1)
     c.kubectl("create quota few --hard=pods=2")
@@ -44,6 +43,7 @@ def test_a_step_of_a_concurrent_change_is_marked():
     assert MEANWHILE not in {note for text, note in notes.items() if "pulling" in text}
 
 
+@pytest.mark.slow
 def test_a_chapter_draws_only_the_messages_of_its_own_change():
     c = build_web(12)
     c.kubectl("set image deployment web nginx=nginx:1.27")
@@ -53,6 +53,7 @@ def test_a_chapter_draws_only_the_messages_of_its_own_change():
     assert "pod" not in " ".join(hop["label"] for hop in view.frame["hops"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "change", ["set image deployment web nginx=nginx:1.27", "rollout restart deployment web"]
 )
@@ -73,6 +74,7 @@ def test_the_restart_of_a_daemon_set_is_no_rollback():
     assert list_titles(c)[0] == "You restart DaemonSet agent"
 
 
+@pytest.mark.slow
 def test_a_repeat_leaves_out_other_workloads_and_counts_every_failure():
     c = build_web(1, nodes=1)
     agent = deployment("agent", 1) | {"kind": "DaemonSet"}
@@ -88,6 +90,7 @@ def test_a_repeat_leaves_out_other_workloads_and_counts_every_failure():
     assert not any("of web" in one for one in repeats)
 
 
+@pytest.mark.slow
 def test_a_story_does_not_end_between_two_evictions():
     c = build_web(3, nodes=1)
     c.faults.fill_disk("node-1")
@@ -96,6 +99,7 @@ def test_a_story_does_not_end_between_two_evictions():
         c.run(1)
 
 
+@pytest.mark.slow
 def test_a_failed_pod_of_a_daemon_set_awaits_its_replacement():
     title = list_titles(fill_disk_under_daemon_set(90))[-1]
     assert "agent is stuck with 0 of 1 pod Ready" in title
@@ -118,6 +122,7 @@ def test_the_scheduler_does_not_hold_a_pod_that_names_another_one():
     assert "no scheduler can take it" in repr(views.scheduler(c, "late"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("show", [views.architecture, views.cluster])
 def test_a_force_deleted_pod_is_drawn_beside_its_replacement(show):
     c = Cluster(nodes=2, dns=False)
@@ -133,6 +138,7 @@ def test_a_force_deleted_pod_is_drawn_beside_its_replacement(show):
     assert not list(find_problems(c, picture, len(c.trace)))
 
 
+@pytest.mark.slow
 def test_the_owners_view_shows_each_deletion_once_and_names_a_deleted_owner():
     c = build_web(etcd=3)
     c.kubectl("delete deployment web")
@@ -143,6 +149,7 @@ def test_the_owners_view_shows_each_deletion_once_and_names_a_deleted_owner():
     assert any("(not shown or deleted)" in text for text in texts)
 
 
+@pytest.mark.slow
 def test_a_namespace_is_emptied_by_its_controller():
     c = build_node()
     c.kubectl("create namespace shop")
@@ -160,6 +167,7 @@ def test_a_namespace_is_emptied_by_its_controller():
     assert "kube-proxy on node-1 removes its rules for Service shop/cart" in drawn
 
 
+@pytest.mark.slow
 def test_the_cluster_view_shows_an_orphaned_replica_set():
     c = build_web(1)
     c.kubectl("delete deployment web --cascade=orphan")
@@ -167,6 +175,7 @@ def test_the_cluster_view_shows_an_orphaned_replica_set():
     assert views.cluster(c).picture().piece("workload").kind == "ReplicaSet"
 
 
+@pytest.mark.slow
 def test_a_replica_set_grows_before_its_pods_are_created():
     c = build_web(1)
     c.kubectl("create deployment api --image=nginx")
@@ -177,6 +186,7 @@ def test_a_replica_set_grows_before_its_pods_are_created():
     assert_tells(views.cluster(c), "up to 3|creates|new pods from web and api")
 
 
+@pytest.mark.slow
 def test_a_refused_eviction_creates_no_pod():
     c = build_web(1, nodes=1)
     c.kubectl("create pdb web --selector=app=web --min-available=1")
@@ -188,6 +198,7 @@ def test_a_refused_eviction_creates_no_pod():
     assert set(refused) == {"evict"}
 
 
+@pytest.mark.slow
 def test_a_job_at_its_deadline_says_why_its_pod_and_then_the_job_are_deleted():
     c = build_node()
     job = deployment("slow", 1) | {"apiVersion": "batch/v1", "kind": "Job"}
@@ -202,6 +213,7 @@ def test_a_job_at_its_deadline_says_why_its_pod_and_then_the_job_are_deleted():
     assert "removes the last finalizer of Job slow" in told
 
 
+@pytest.mark.slow
 def test_the_pods_of_a_stateful_set_terminate_in_turn():
     c = build_node()
     c.apply(deployment("db", 3) | {"kind": "StatefulSet"})
@@ -221,6 +233,7 @@ def test_a_suspended_job_is_not_done():
     assert (ending.label, ending.title) == ("Settled", "Job slow is suspended")
 
 
+@pytest.mark.slow
 def test_a_hook_is_not_the_program_of_its_container():
     c = build_node()
     web = deployment("web", 1)
@@ -234,6 +247,7 @@ def test_a_hook_is_not_the_program_of_its_container():
         assert_tells(views.cluster(c), "for the preStop hook to finish")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("strategy", "reason"),
     [
@@ -253,6 +267,7 @@ def test_an_old_replica_set_that_shrinks_first_says_why(strategy, reason):
     assert reason in next(c.tell(one) for one in c.trace[start:] if " 2 → " in str(one.detail))
 
 
+@pytest.mark.slow
 def test_the_cluster_view_names_a_stopped_replica():
     c = build_web(1, schedulers=2, controller_managers=2)
     c.faults.stop("scheduler")
@@ -260,6 +275,7 @@ def test_the_cluster_view_names_a_stopped_replica():
     assert "Stopped: controller-manager and scheduler." in repr(views.cluster(c))
 
 
+@pytest.mark.slow
 def test_the_cluster_view_shows_every_replica_of_the_scheduler():
     c = build_web(1, schedulers=2)
     c.faults.stop("scheduler")

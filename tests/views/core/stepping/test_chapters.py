@@ -24,8 +24,6 @@ from tests.support.tiers import mark_others
 from tests.views.core.widgets.test_stage import Page
 from tests.views.stories import PREPARED_STORIES, STORIES, build_cluster, node_group_grows
 
-pytestmark = pytest.mark.slow
-
 LARGE = STORIES if os.environ.get("KUBELAB_EVERY") else ("rollout", "power cut", "full disk")
 
 
@@ -60,6 +58,7 @@ def connect(view):
     return page
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "replicas"),
     mark_others(
@@ -72,6 +71,7 @@ def test_the_titles_retell_the_story(name, replicas):
     assert_whole_story(begin(name, replicas), STORIES[name][1])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("replicas", [3, 40] if os.environ.get("KUBELAB_EVERY") else [3])
 @pytest.mark.parametrize("story", PREPARED_STORIES)
 def test_the_titles_retell_a_story_on_a_prepared_cluster(story, replicas):
@@ -86,6 +86,7 @@ def assert_whole_story(view, phrases):
     check_story(view.cluster)
 
 
+@pytest.mark.slow
 def test_each_step_reveals_one_chapter_and_back_retraces_them():
     view, sentences = begin("rollout"), []
     while view.chapters[-1].kind != "ending":
@@ -110,6 +111,7 @@ def test_a_chapter_shows_what_its_title_says_and_opens_into_steps():
         view.open_chapter(30)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "seconds", "label", "outcome"),
     [
@@ -129,6 +131,7 @@ def test_a_countdown_agrees_with_the_clock(name, seconds, label, outcome):
     assert outcome in str(view.run(0.4).chapters)
 
 
+@pytest.mark.slow
 def test_a_fork_counts_down_to_the_removal_of_a_node():
     cluster = node_group_grows(3)
     cluster.run(90)
@@ -137,12 +140,14 @@ def test_a_fork_counts_down_to_the_removal_of_a_node():
     assert "before it resizes the cluster" in get_sentence(views.architecture(cluster.fork()))
 
 
+@pytest.mark.slow
 def test_a_canceled_eviction_has_no_countdown():
     view = begin("power cut").run(60)
     view.cluster.faults.start_node("node-2")
     assert "waits" not in view.run(30).frame
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("by", ["decision", "chapter"])
 @pytest.mark.parametrize(("name", "word"), [("power cut", "evict"), ("hourly CronJob", "Job")])
 def test_one_press_of_step_crosses_a_wait(name, word, by):
@@ -154,6 +159,7 @@ def test_one_press_of_step_crosses_a_wait(name, word, by):
     assert view.cluster.world.now - before > 280 * SECOND
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("by", ["decision", "chapter"])
 def test_play_counts_down_in_the_present_and_in_a_replay(by):
     view = begin("power cut", by=by).run(1)
@@ -164,6 +170,7 @@ def test_play_counts_down_in_the_present_and_in_a_replay(by):
         view.replay()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["architecture", "cluster", "owners", "etcd", "controllers"])
 def test_a_view_opens_on_the_present_and_replays_the_action(name):
     cluster = begin("bad rollout").run(60).cluster
@@ -173,6 +180,7 @@ def test_a_view_opens_on_the_present_and_replays_the_action(name):
     assert "You set the image" in get_sentence(view.climb("chapter").replay())
 
 
+@pytest.mark.slow
 def test_an_opened_cluster_knows_its_waits(tmp_path):
     view = begin("power cut").run(100)
     view.cluster.save(tmp_path / "outage")
@@ -180,6 +188,7 @@ def test_an_opened_cluster_knows_its_waits(tmp_path):
     assert_tells(step_until(opened), "toleration|evicts|Ready|Settled|node-2 is powered off")
 
 
+@pytest.mark.slow
 def test_a_story_continues_after_its_beginning_was_discarded():
     view = begin("power cut").run(250)
     view.cluster.history.copied = view.cluster.world.components.copied
@@ -192,12 +201,14 @@ def test_a_story_continues_after_its_beginning_was_discarded():
     assert get_sentence(view.back(20)) and view.alert
 
 
+@pytest.mark.slow
 def test_a_rewind_forgets_the_later_chapters():
     view = step_until(begin("create")).back(3).rewind()
     assert "Ready" not in str(view.chapters)
     assert_tells(step_until(view), STORIES["create"][1])
 
 
+@pytest.mark.slow
 def test_the_boot_is_not_part_of_a_story():
     cluster = Cluster(nodes=2)
     cluster.kubectl("run web --image=nginx")
@@ -230,12 +241,14 @@ def test_views_of_one_thing_have_their_own_chapters():
         view.settle()
 
 
+@pytest.mark.slow
 def test_an_export_has_one_frame_for_each_chapter():
     view = step_until(begin("scale down"))
     steps = json.loads(json.dumps(record_view(view)))[0]["steps"]
     assert [land["head"]["chapters"]["at"] for _, land in steps] == list(range(len(view.chapters)))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "seed", mark_others(range(60 if os.environ.get("KUBELAB_EVERY") else 8), "sweep", keep=3)
 )
@@ -263,6 +276,7 @@ def test_the_controls_work_in_any_order(seed):
         )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("value", ["junk", '{"kind":"Pod","metadata":{},"spec":3,"status":[1]}'])
 def test_a_damaged_object_in_etcd_does_not_break_the_story(value):
     cluster = build_cluster()
@@ -273,6 +287,7 @@ def test_a_damaged_object_in_etcd_does_not_break_the_story(value):
     assert "stopped" in get_sentence(view)
 
 
+@pytest.mark.slow
 def test_a_playground_link_replays_a_step_across_a_long_wait(monkeypatch):
     page = Playground(worker.create_cluster())
     monkeypatch.setattr(worker, "page", page)
@@ -301,6 +316,7 @@ def test_a_static_list_counts_the_rows_that_it_omits():
     assert picture.height == 80
 
 
+@pytest.mark.slow
 def test_write_that_waited_for_a_quorum_is_not_attributed_to_you():
     cluster = Cluster(nodes=1)
     cluster.settle()

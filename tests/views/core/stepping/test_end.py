@@ -7,8 +7,6 @@ import pytest
 from kubelab import Cluster, views
 from tests.views.core.controls.test_controls import Page
 
-pytestmark = pytest.mark.slow
-
 
 def press_end(page):
     while page.ask("finish")["update"]["head"]["searching"]:
@@ -25,6 +23,7 @@ def c():
     return c
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("by", ["message", "decision", "chapter"])
 def test_end_finishes_a_story_and_keeps_the_step_size(c, by):
     page = Page(views.architecture(c, by=by))

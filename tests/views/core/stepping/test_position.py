@@ -11,8 +11,6 @@ from kubelab import Cluster, learn, views
 from kubelab.explain.story import Story
 from tests.views.core.controls.test_controls import Page
 
-pytestmark = pytest.mark.slow
-
 TABS = ("scheduler", "etcd", "dns", "node", "map")
 
 
@@ -73,6 +71,7 @@ def test_every_tab_opens_on_the_pod_that_has_just_been_created(page):
     assert get_label(page) == "Queue"
 
 
+@pytest.mark.slow
 def test_a_look_between_steps_stays_in_place_and_says_when_the_cluster_is_ahead(page):
     screen = press(page, "step", 2)
     assert "ahead of the picture" in type_line(page, "kubectl get pods")["screen"]
@@ -88,6 +87,7 @@ def test_a_look_between_steps_stays_in_place_and_says_when_the_cluster_is_ahead(
     assert press(page, "step") == later
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("tab", TABS)
 def test_back_retraces_step_and_the_end_stands(page, tab):
     press(page, "finish")
@@ -104,6 +104,7 @@ def test_back_retraces_step_and_the_end_stands(page, tab):
     assert page.head["mode"] == "now"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("id", ["scheduler/too-big", "dns/service-name", "kubelet/liveness"])
 def test_a_question_keeps_its_reason_after_the_end(id):
     page = Page(learn.what_if(id))
@@ -129,6 +130,7 @@ def test_a_decision_stays_with_its_pod_and_the_other_tabs_follow(page):
     assert (page.live.view.frame["pod"], get_label(page)) == (pods[-1], "Scheduled")
 
 
+@pytest.mark.slow
 def test_the_etcd_tab_folds_status_reports_and_reaches_the_ending(page):
     press(page, "finish")
     page.select("tab", "etcd")
@@ -138,6 +140,7 @@ def test_the_etcd_tab_folds_status_reports_and_reaches_the_ending(page):
     assert page.live.view.position.chapter.kind == "ending"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("tab", "fault", "headline"),
     [
@@ -155,6 +158,7 @@ def test_a_tab_says_first_that_its_component_is_broken(page, tab, fault, headlin
     assert page.head["sentence"]["what"].startswith(headline)
 
 
+@pytest.mark.slow
 def test_a_lookup_and_a_write_wait_for_step(page):
     press(page, "finish")
     page.select("tab", "dns")
@@ -168,6 +172,7 @@ def test_a_lookup_and_a_write_wait_for_step(page):
     assert get_label(page) == "Your write" and "committed" in press(page, "step")[1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("command", "method"), [("back", "back"), ("finish", "end")])
 def test_a_button_does_what_its_method_does(command, method):
     cluster = Cluster(nodes=1)
@@ -177,6 +182,7 @@ def test_a_button_does_what_its_method_does(command, method):
     assert press(page, command)[1] == getattr(view, method)().state()["head"]["sentence"]["text"]
 
 
+@pytest.mark.slow
 def test_ctrl_c_ends_a_long_step_and_the_next_one_continues(page, monkeypatch, request):
     # Ctrl-C is ignored if the tests run in the background.
     inherited = signal.signal(signal.SIGINT, signal.default_int_handler)

@@ -4,12 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-import pytest
-
 from kubelab import views
 from tests.views.stand_in import pod
-
-pytestmark = pytest.mark.slow
 
 PROBE = {"httpGet": {"path": "/", "port": 80}, "periodSeconds": 10}
 PROBED = pod("probed")

@@ -12,8 +12,6 @@ from kubelab.views.core.widgets import widget
 from kubelab.views.core.widgets.widget import LiveView
 from tests.views.stand_in import StandIn, story
 
-pytestmark = pytest.mark.slow
-
 
 class Page:
     """A fake widget that records the messages it is sent."""

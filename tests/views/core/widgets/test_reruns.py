@@ -11,7 +11,7 @@ from tests.support.tiers import mark_others
 
 pytest.importorskip("anywidget")
 pytest.importorskip("ipykernel")
-pytestmark = [pytest.mark.native, pytest.mark.xdist_group("reruns")]
+pytestmark = [pytest.mark.native, pytest.mark.slow, pytest.mark.xdist_group("reruns")]
 
 COUNT = "sum(type(one) is Cluster for one in gc.get_objects())"
 FORK = 'c = experiment("fork", start="base")\n'
@@ -107,7 +107,6 @@ def test_the_cell_is_recognized_in_each_front_end(notebook, metadata):
     assert not is_alive(notebook, "old")
 
 
-@pytest.mark.slow
 def test_the_running_cell_is_known_in_jupyterlite(monkeypatch):
     """The Pyodide kernel's `get_parent` takes no channel, unlike that of ipykernel."""
     parent = {"metadata": {"cellId": "cell"}, "header": {"msg_id": "run"}}

@@ -16,12 +16,12 @@ from pathlib import Path
 from typing import Any
 
 from kubelab.learn.decks.records import MIME_TYPE
-from kubelab.learn.packs.course import CORE_LESSONS, NOTEBOOK_FILES
+from kubelab.learn.packs.course import MAIN_LESSONS, NOTEBOOK_FILES
 from tests.project.notebook_run.pictures import collect_pictures, link_pictures
 from tests.support.tidy import ROOT
 
 FOLDER = ROOT / "notebooks"
-CORE_NOTEBOOKS = [FOLDER / NOTEBOOK_FILES[lesson] for lesson in CORE_LESSONS]
+CORE_NOTEBOOKS = [FOLDER / NOTEBOOK_FILES[lesson] for lesson in MAIN_LESSONS]
 RECORD_SLIDES = f"""
 __import__("sys").path.insert(0, {str(ROOT)!r})
 __import__("importlib").import_module("tests.project.notebook_run.extension").record_slides()
@@ -101,8 +101,8 @@ def run(path: Path, show: bool = False) -> list[str]:
         del notebook.cells[0]
         link_pictures(notebook)
         for name, svg in collect_pictures(notebook).items():
-            (FOLDER / name).parent.mkdir(parents=True, exist_ok=True)
-            (FOLDER / name).write_bytes(svg)
+            (path.parent / name).parent.mkdir(parents=True, exist_ok=True)
+            (path.parent / name).write_bytes(svg)
     texts = [get_output_text(cell) for cell in notebook.cells]
     hidden = find_revealing_cells(notebook.cells)
     for index, text in enumerate(texts):

@@ -67,7 +67,7 @@ def _copy_lesson(example: str, name: str) -> dict[str, str]:
     }
     book = json.loads(files.pop(notebook.name))
     own = _read(lesson.folder) | _copy_code(lesson.folder) if lesson.folder else {}
-    if lesson.folder and lesson.id in course.CORE_LESSONS:
+    if lesson.folder and lesson.id in course.MAIN_LESSONS:
         own = _select_used_files(own, lesson.folder, json.dumps(book))
         # An older kubelab then asks to be upgraded, instead of rejecting a question's fields.
         own[packs.HEAD] = f"format: {packs.FORMAT}\n"

@@ -1,7 +1,8 @@
 """The lessons of the course, where their notebooks are, and how a copy of the course is found.
 
-A core lesson's ID is its name, such as `scheduler`. The ID of a lesson in `more/` is the number
-that its file name began with in earlier releases, such as `07`.
+A core lesson's ID is its name, such as `scheduler`, and a lesson in `apps/` has a prefix, as in
+`app-jobs`. The ID of a lesson in `more/` is the number that its file name began with in earlier
+releases, such as `07`.
 """
 
 from __future__ import annotations
@@ -21,10 +22,18 @@ CORE_LESSONS = (
     *("tour", "api-server", "etcd", "controllers", "scheduler"),
     *("kubelet", "kube-proxy", "dns", "assemble"),
 )
+# The lessons in `apps/`, which have the same form.
+APP_LESSONS = (
+    *("app-configuration", "app-releases", "app-storage"),
+    *("app-traffic", "app-autoscaling", "app-jobs"),
+)
+MAIN_LESSONS = (*CORE_LESSONS, *APP_LESSONS)
+# The lessons of each part of the course, by the ID that stands for all of them.
+PARTS: dict[str, tuple[str, ...]] = {"core": CORE_LESSONS, "apps": APP_LESSONS}
 CORE_FOLDER = PACKAGE / "learn" / "core_lessons"
 PROJECT = "project"
 # The lessons whose folders are in CORE_FOLDER.
-NAMED_LESSONS = (*CORE_LESSONS, PROJECT)
+NAMED_LESSONS = (*MAIN_LESSONS, PROJECT)
 NUMBERED_LESSONS = {
     "0": "primer",
     "00": "python-tour",
@@ -63,6 +72,10 @@ NUMBERED_LESSONS = {
 # Each lesson's notebook by ID, relative to a copy of the course.
 NOTEBOOK_FILES = {
     **{name: f"{position}-{name}.ipynb" for position, name in enumerate(CORE_LESSONS, 1)},
+    **{
+        name: f"apps/{position}-{name.removeprefix('app-')}.ipynb"
+        for position, name in enumerate(APP_LESSONS, 1)
+    },
     PROJECT: "project.ipynb",
     **{number: f"more/{topic}.ipynb" for number, topic in NUMBERED_LESSONS.items()},
 }

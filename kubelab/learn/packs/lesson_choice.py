@@ -46,7 +46,7 @@ def choose_lesson(text: str) -> Choice:
         notice = f"{text} means lesson {name}, {files[name]}. For {files[core]}, write `{core}`."
     if name not in files:
         raise packs.NotFoundError(
-            f"there is no lesson {text!r}; choose one of {', '.join(course.CORE_LESSONS)}, "
+            f"there is no lesson {text!r}; choose one of {', '.join(course.MAIN_LESSONS)}, "
             f"or the number of a lesson in more/, from 00 to {max(course.NUMBERED_LESSONS)}"
         )
     return Choice(name, course.list_lesson_folders().get(name), notice=notice)

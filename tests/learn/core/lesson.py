@@ -4,7 +4,7 @@ import json
 import os
 from pathlib import Path
 
-from kubelab.learn.packs.course import CORE_LESSONS
+from kubelab.learn.packs.course import NOTEBOOK_FILES
 from kubelab.learn.whatif.cell import open_cell
 from tests.views.core.controls.test_controls import Page
 
@@ -12,9 +12,14 @@ NOTEBOOKS = Path(__file__).parents[3] / "notebooks"
 MAX_STEPS = 60
 
 
+def get_folder(lesson):
+    """Return the folder of a lesson's notebook."""
+    return (NOTEBOOKS / NOTEBOOK_FILES[lesson]).parent
+
+
 def read_cells(lesson):
     """Return a lesson's cells, each with its source as one string."""
-    path = NOTEBOOKS / f"{CORE_LESSONS.index(lesson) + 1}-{lesson}.ipynb"
+    path = NOTEBOOKS / NOTEBOOK_FILES[lesson]
     cells = json.loads(path.read_text("utf-8"))["cells"]
     return [{**cell, "source": "".join(cell["source"])} for cell in cells]
 
@@ -28,8 +33,9 @@ def find_experiments(lesson):
 
 def run_cell(id, lesson=None):
     """Run the cell of an experiment beside its notebook, and return the page that shows it."""
-    commands, before = find_experiments(lesson or id.partition("/")[0])[id], Path.cwd()
-    os.chdir(NOTEBOOKS)
+    lesson = lesson or id.partition("/")[0]
+    commands, before = find_experiments(lesson)[id], Path.cwd()
+    os.chdir(get_folder(lesson))
     try:
         return Page(open_cell(id, commands))
     finally:

@@ -8,10 +8,10 @@ import pytest
 
 from kubelab.learn.decks.records import LAST_PICTURE
 from kubelab.learn.packs import packs
-from kubelab.learn.packs.course import CORE_LESSONS
+from kubelab.learn.packs.course import CORE_LESSONS, MAIN_LESSONS
 from kubelab.learn.packs.items import TASK
 from kubelab.learn.tasks import selftest
-from tests.learn.core.lesson import NOTEBOOKS, find_experiments, read_cells
+from tests.learn.core.lesson import NOTEBOOKS, find_experiments, get_folder, read_cells
 from tests.learn.student_shell import open_shell
 from tests.learn.whatif.plays import list_cases, play
 from tests.learn.whatif.test_questions import QUESTIONS, load
@@ -20,7 +20,7 @@ from tests.views.core.controls.test_controls import Page
 MAX_WORDS = 1600
 FOLD = "<details>\n<summary>Conclusion (open it after the experiment)</summary>\n\n"
 MAX_HEADLINES = 16
-pytestmark = pytest.mark.parametrize("lesson", list_cases(CORE_LESSONS))
+pytestmark = pytest.mark.parametrize("lesson", list_cases(MAIN_LESSONS))
 
 
 def list_code(lesson):
@@ -31,8 +31,12 @@ def list_code(lesson):
 def test_a_lesson_is_short_and_needs_no_python(lesson):
     texts = [LAST_PICTURE.sub("", cell["source"]) for cell in read_cells(lesson)]
     assert sum(len(text.split()) for text in texts) <= MAX_WORDS
-    assert 5 <= len(find_experiments(lesson)) <= 8
-    first, *experiments, task, report, _optional = list_code(lesson)
+    if lesson in CORE_LESSONS:
+        first, *experiments, task, report, _optional = list_code(lesson)
+        assert 5 <= len(experiments) <= 8
+    else:
+        first, *experiments, task, report = list_code(lesson)
+        assert 4 <= len(experiments) <= 6
     assert "%load_ext kubelab" in first and report == f'report("{lesson}")'
     assert all(source.startswith("%%experiment ") for source in experiments)
     assert re.fullmatch(rf'challenge\("{lesson}/[\w-]+"(, tab="\w+")?\)', task)
@@ -53,12 +57,12 @@ def test_a_lesson_shows_yaml_and_links_to_the_documentation_and_the_project(less
     text = "\n".join(cell["source"] for cell in read_cells(lesson))
     blocks = re.findall(r"```yaml\n(.*?)```", text, re.S)
     assert blocks and "](https://kubernetes.io/docs/" in text
-    (anchor,) = re.findall(r"\(project\.ipynb#(.*?)\)", text)
+    (anchor,) = re.findall(r"\((?:\.\./)?project\.ipynb#(.*?)\)", text)
     assert f"# {anchor.replace('-', ' ')}" in (NOTEBOOKS / "project.ipynb").read_text("utf-8")
     for cell in read_cells(lesson):
         # An excerpt that follows a link to a manifest says what that file says.
         if quoted := re.search(r"\((manifests/.*?)\).*```yaml\n(.*?)```", cell["source"], re.S):
-            manifest = (NOTEBOOKS / quoted[1]).read_text("utf-8")
+            manifest = (get_folder(lesson) / quoted[1]).read_text("utf-8")
             assert all(line.strip() in manifest for line in quoted[2].splitlines())
 
 
@@ -76,7 +80,7 @@ def test_no_hint_or_suggestion_quotes_a_command_of_the_solution(lesson):
 
 @pytest.mark.slow
 def test_cells_run_in_any_order_and_twice_and_each_experiment_asks_its_question(lesson, tmp_path):
-    shutil.copytree(NOTEBOOKS / "manifests", tmp_path / "manifests")
+    shutil.copytree(get_folder(lesson) / "manifests", tmp_path / "manifests")
     first, *others = list_code(lesson)
     with open_shell(tmp_path) as shell:
         assert shell.run(first).error is None

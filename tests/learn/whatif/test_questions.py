@@ -8,7 +8,7 @@ from kubelab import Cluster, learn
 from kubelab.explain.chapter import ENDING
 from kubelab.explain.story import get_story
 from kubelab.learn.packs import packs
-from kubelab.learn.packs.course import CORE_LESSONS
+from kubelab.learn.packs.course import MAIN_LESSONS
 from kubelab.learn.packs.evidence import collect_evidence
 from kubelab.learn.packs.items import QUESTION
 from kubelab.learn.packs.runner import Runner
@@ -37,7 +37,7 @@ def load(id, seed=0):
 def test_the_menu_agrees_with_the_files():
     for group in menu.GROUPS.values():
         assert group.questions == {one: load(one).title for one in group.questions}
-    ids = [f"{lesson}/{name}" for lesson in CORE_LESSONS for name in packs.load_pack(lesson).files]
+    ids = [f"{lesson}/{name}" for lesson in MAIN_LESSONS for name in packs.load_pack(lesson).files]
     assert sorted(one for one in ids if load(one).kind == QUESTION) == sorted(QUESTIONS)
 
 

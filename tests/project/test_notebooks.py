@@ -62,7 +62,7 @@ def test_a_notebook_gives_its_outputs_verdicts_and_deck(name, tmp_path, monkeypa
         assert not capsys.readouterr().err
     if path in CORE_NOTEBOOKS:
         pictures = collect_pictures(executed)
-        outdated = [file for file, svg in pictures.items() if (FOLDER / file).read_bytes() != svg]
+        outdated = [one for one, svg in pictures.items() if (path.parent / one).read_bytes() != svg]
         assert pictures and not outdated, f"run python -m tests.support.make_outputs {name}"
 
 

@@ -11,7 +11,7 @@ import pytest
 import kubelab
 from kubelab import diy, views
 from kubelab.learn.exercises import lookup
-from kubelab.learn.packs.course import CORE_LESSONS
+from kubelab.learn.packs.course import MAIN_LESSONS
 from tests.support.make_outputs import list_notebooks
 from tests.support.tidy import ROOT
 
@@ -110,7 +110,7 @@ def test_the_explanations_views_and_core_lessons_are_tested(collected):
     expected = ["test_a_story_matches_its_transcript[", "explain/laws/"]
     expected += [f"/test_{view}.py" for view in ("scheduler", "etcd", "dns")]
     expected += [f"tests/views/{path.name}/" for path in (ROOT / "tests/views").glob("*_view")]
-    expected += [f"test_the_task_accepts_only_its_solutions[{name}]" for name in CORE_LESSONS]
+    expected += [f"test_the_task_accepts_only_its_solutions[{name}]" for name in MAIN_LESSONS]
     assert [name for name in expected if name not in collected] == []
 
 

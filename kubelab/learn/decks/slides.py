@@ -83,9 +83,11 @@ def _render_deck(slides: list[Slide], labels: Mapping[str, str], language: str) 
 
 
 def list_lessons(folder: Path) -> list[Path]:
-    """Return the numbered lessons in a copy of the course and those in `more/`, or else all."""
+    """Return the numbered lessons in a copy of the course, with `apps/` and `more/`, or else all."""
     numbered = sorted(set(folder.glob("[0-9]*-*.ipynb")) - {folder / course.START_PAGE})
-    return numbered + sorted(folder.glob("more/*.ipynb" if numbered else "*.ipynb"))
+    if not numbered:
+        return sorted(folder.glob("*.ipynb"))
+    return numbered + sorted(folder.glob("apps/*.ipynb")) + sorted(folder.glob("more/*.ipynb"))
 
 
 def write_decks(source: Path, target: Path) -> int:

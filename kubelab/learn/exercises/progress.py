@@ -41,7 +41,7 @@ if TYPE_CHECKING:
 
 EMPTY_MESSAGE = "No progress yet. Your answers and solved tasks will appear here."
 STORED_NOTE = "This report is not live. Run the cell to see your current progress."
-WHOLE_PATH = "core"
+PART_HEADINGS = {"core": "Tasks solved", "apps": "Tasks solved in part two"}
 # A restored entry can have any name, and looking up a URL or an archive would fetch it.
 QUESTION_ID = re.compile(r"[\w -]+/[\w -]+")
 
@@ -57,8 +57,8 @@ def _read_titles(lesson: str) -> dict[str, str]:
 class ProgressReport(work.WithButtons):
     """The learner's progress, and the misconceptions to review.
 
-    If `lesson` is the ID of a core lesson, the report has only its task. If it is WHOLE_PATH, the
-    report begins with the core lessons even if the learner has started none.
+    If `lesson` is the ID of a core lesson, the report has only its task. If it names a part of
+    the course, the report lists that part's lessons even if the learner has started none.
     """
 
     opens_views = True
@@ -94,13 +94,17 @@ class ProgressReport(work.WithButtons):
                 f"✓ Task solved: {title}" if is_solved else f"○ Task not solved yet: {title}"
                 for title, is_solved in self._list_tasks(self.lesson)
             ]
+        return [line for part in course.PARTS for line in self._describe_part(part)]
+
+    def _describe_part(self, part: str) -> list[str]:
+        lessons = course.PARTS[part]
         with_entries = {name.partition("/")[0] for name, entry in self.entries.items() if entry}
-        started = [name for name in course.CORE_LESSONS if name in with_entries]
-        if not (started or self.lesson):
+        started = [name for name in lessons if name in with_entries]
+        if not (started or self.lesson == part):
             return []
         solved = [name for name in started if any(done for _, done in self._list_tasks(name))]
-        marks = [f"{'✓' if name in solved else '○'} {name}" for name in course.CORE_LESSONS]
-        return [f"Tasks solved: {len(solved)} of {len(marks)}", "   ".join(marks)]
+        marks = [f"{'✓' if name in solved else '○'} {name}" for name in lessons]
+        return [f"{PART_HEADINGS[part]}: {len(solved)} of {len(marks)}", "   ".join(marks)]
 
     def build_rows(self) -> list[list[str]]:
         """Return a header and a row for each started notebook, for the incidents and for each
@@ -140,7 +144,7 @@ class ProgressReport(work.WithButtons):
                     row = [title, "", "", f"{solved} of {count}"]
                 elif lesson := find_lesson(name):
                     row = self._build_row(lesson.title, *list_ids(lesson))
-                elif name in course.CORE_LESSONS:
+                elif name in course.MAIN_LESSONS:
                     continue
                 elif name == course.PROJECT and load_pack(name).folder.parent == course.CORE_FOLDER:
                     parts = [is_solved for _, is_solved in self._list_tasks(name)]
@@ -239,7 +243,7 @@ class ProgressReport(work.WithButtons):
         self.remark = get_progress_store().remark
         state: dict[str, object] = {
             "html": self._format_html([]),
-            "canRestore": self.lesson not in course.CORE_LESSONS,
+            "canRestore": self.lesson not in course.MAIN_LESSONS,
             "missed": list(self.list_missed().items()),
         }
         if self.lesson == course.PROJECT:
@@ -293,9 +297,10 @@ def report(lesson: str = "") -> ProgressReport:
     """Show your progress and the questions that you missed, with buttons that save and hand in.
 
     Args:
-        lesson: The ID of a core lesson, such as `scheduler`, to show only its task, or `core` to
-            show all of them. `project` shows the project's parts, and a field for your seed. By
-            default, the report has everything that you have started.
+        lesson: The ID of a lesson, such as `scheduler` or `app-jobs`, to show only its task.
+            `core` and `apps` list every lesson of that part of the course. `project` shows the
+            project's parts, and a field for your seed. By default, the report has everything that
+            you have started.
 
     Returns:
         The report, for display. Its `csv` method exports all of your results for a teacher.
@@ -306,7 +311,7 @@ def report(lesson: str = "") -> ProgressReport:
     Example:
         >>> text = learn.report().csv()
     """
-    choices = (WHOLE_PATH, *course.NAMED_LESSONS)
+    choices = (*course.PARTS, *course.NAMED_LESSONS)
     if lesson and lesson not in choices:
         raise ValueError(f"lesson must be one of {', '.join(choices)}, got {lesson!r}")
     progress = get_progress_store()

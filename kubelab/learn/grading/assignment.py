@@ -21,7 +21,6 @@ from kubelab.learn.packs.lesson_file import read_lesson_file
 from kubelab.learn.packs.source import PackError
 
 LAB_PREFIX = "build"
-WHOLE_CORE = "core"
 TROUBLESHOOTING_LESSON = "21"
 EXAMPLES = "such as scheduler, project, 07, 07.2, 'incident 3', cka/refused or build/scheduler"
 
@@ -241,11 +240,11 @@ def _resolve_lesson(path: Path) -> list[GradedItem] | None:
 def _resolve_core_lesson(name: str, folder: Path) -> list[GradedItem] | None:
     """Return the task of a core lesson, unless a teacher's pack in `folder` has the same name."""
     lesson = name.partition("/")[0]
-    if lesson not in (WHOLE_CORE, *course.NAMED_LESSONS):
+    if lesson not in (*course.PARTS, *course.NAMED_LESSONS):
         return None
     if lesson in packs.list_pack_names() or any(map(packs.is_item, (folder / lesson).glob("*"))):
         return None
-    names = course.CORE_LESSONS if name == WHOLE_CORE else [name]
+    names = course.PARTS.get(name, (name,))
     items = [item for one in names for item in _resolve_lesson(course.CORE_FOLDER / one) or ()]
     if name == course.PROJECT:
         order = packs.read_pack(course.CORE_FOLDER / name).order

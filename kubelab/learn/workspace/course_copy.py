@@ -94,11 +94,15 @@ def warn_if_missing(cell: str | None) -> None:
     for parent, name in MANIFEST_PATH.findall(cell or ""):
         if os.path.exists(NOTEBOOKS / name) and not os.path.exists(f"{parent}manifests"):
             change_folder = " and `%cd more`" if parent else ""
-            sys.stderr.write(
-                "The course's files are not in this folder. Next: run `from kubelab import learn; "
-                f"learn.copy_course()`{change_folder}, and then this cell.\n"
-            )
-            return
+        elif os.path.exists(NOTEBOOKS / "apps" / name) and not os.path.exists(name):
+            change_folder = " and `%cd apps`"
+        else:
+            continue
+        sys.stderr.write(
+            "The course's files are not in this folder. Next: run `from kubelab import learn; "
+            f"learn.copy_course()`{change_folder}, and then this cell.\n"
+        )
+        return
 
 
 def update_copy(folder: Path, course: Mapping[str, bytes]) -> Changes:

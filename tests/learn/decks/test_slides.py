@@ -202,7 +202,7 @@ def test_the_command_takes_several_lessons(tmp_path, capsys):
 
 def test_a_lecture_comes_after_the_lectures_that_it_builds_on():
     order = [lesson.id for week in read_lectures() for lesson in week]
-    assert [name for name in order if name in course.CORE_LESSONS] == list(course.CORE_LESSONS)
+    assert [name for name in order if name in course.MAIN_LESSONS] == list(course.MAIN_LESSONS)
     for at, name in enumerate(order):
         cells = execution.read_cells(NOTEBOOKS / course.NOTEBOOK_FILES[name])
         objectives = "".join(cell.source for cell in cells if "objectives" in cell.tags)

@@ -36,8 +36,26 @@ def test_the_start_page_links_to_every_lesson_and_numbers_only_the_core():
     text = "".join(line for cell in cells for line in cell["source"])
     path = re.findall(r"^\d\. \[.+\]\((.+?)\)", text, re.M)
     assert path == [course.NOTEBOOK_FILES[name] for name in course.CORE_LESSONS]
-    more = re.findall(r"\[[^]\d]+\]\(more/(.+?)\.ipynb\)", text)
-    assert sorted(more) == sorted(course.NUMBERED_LESSONS.values())
+    apps = re.findall(r"\]\((apps/\S+)", text)
+    assert apps == [course.NOTEBOOK_FILES[name] for name in course.APP_LESSONS]
+    assert re.findall(r"\((more/.+?)\)", text) == ["more/README.md"]
+    assert all(f"({name}.ipynb)" in text for name in ("project", "sandbox", "exam-practice"))
+
+
+def test_the_index_omits_only_the_python_lessons_that_the_course_covers():
+    text = (course.NOTEBOOKS / "more/README.md").read_text("utf-8")
+    omitted = [key for key, topic in course.NUMBERED_LESSONS.items() if f"({topic}." not in text]
+    assert omitted == ["01", "02", "10", "16", "24", "27", "29", "31"]
+
+
+def test_part_two_is_counted_separately_once_it_is_started():
+    assert "part two" not in learn.report("core").plain()
+    assert learn.report("apps").plain().startswith("Tasks solved in part two: 0 of 6\n")
+    (task,) = progress._read_titles("app-jobs")
+    get_progress_store().get_entry(task).update(passed=True)
+    first, _, second, marks = learn.report("core").plain().splitlines()
+    assert (first, second) == ("Tasks solved: 0 of 9", "Tasks solved in part two: 1 of 6")
+    assert marks.endswith("✓ app-jobs")
 
 
 def test_the_report_names_a_further_lesson_by_its_notebook():
@@ -72,7 +90,7 @@ def test_only_a_task_counts_toward_the_core_path():
     title = packs.load_item(*packs.resolve_location(TASK)).title
     assert learn.report("scheduler").plain() == f"✓ Task solved: {title}"
     assert re.fullmatch("Tasks solved: 1 of 9\n.*✓ scheduler.*", learn.report().plain())
-    with pytest.raises(ValueError, match="must be one of core, tour"):
+    with pytest.raises(ValueError, match="must be one of core, apps, tour"):
         learn.report("07")
 
 

@@ -275,9 +275,10 @@ def test_a_copy_of_a_built_in_lesson_has_its_own_ids_code_and_files(tmp_path, nu
     # An experiment is found by the ID of its question or exercise.
     assert not re.search(rf"(?:experiment|start)\W+{number}\.\w\b", text)
     for path in re.findall(r"(?<!/)(?:manifests|figures)/[\w./-]*\w", text):
-        original = ROOT / "notebooks" / path
+        base = ROOT / ("notebooks/apps" if number in course.APP_LESSONS else "notebooks")
+        original = base / path
         for file in (original, *original.rglob("*")):
-            assert (folder / file.relative_to(ROOT / "notebooks")).exists() == file.exists()
+            assert (folder / file.relative_to(base)).exists() == file.exists()
     # Whatever the copy imports must keep working in later releases.
     declared, _ = read_declared_names()
     for file in folder.glob("*.py"):

@@ -10,14 +10,14 @@ import pytest
 
 from kubelab import learn
 from kubelab.learn.packs import packs
-from kubelab.learn.packs.course import CORE_LESSONS
+from kubelab.learn.packs.course import MAIN_LESSONS
 from kubelab.views.dashboard_view.tabs import TABS
 from tests.learn.whatif.test_questions import QUESTIONS, load
 from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
 
-ITEMS = [f"{lesson}/{name}" for lesson in CORE_LESSONS for name in packs.load_pack(lesson).files]
+ITEMS = [f"{lesson}/{name}" for lesson in MAIN_LESSONS for name in packs.load_pack(lesson).files]
 TASKS = [one for one in ITEMS if one not in QUESTIONS]
 LOOKS = (
     "kubectl get pods -A -o wide",

@@ -13,12 +13,12 @@ from pathlib import Path
 
 from playwright.sync_api import sync_playwright
 
-from kubelab.learn.packs.course import CORE_LESSONS
+from kubelab.learn.packs.course import MAIN_LESSONS
 from tests.project.site.conftest import LAPTOP, Files, count_bytes, serve
 from tests.project.site.test_course import READY
 from tests.project.site.test_live_lessons import check, go_live, hand_in, start_task, wait_for_cache
 
-PAGES = ("", "gallery/", "gallery/scheduler/too-big/", *(f"lessons/{one}/" for one in CORE_LESSONS))
+PAGES = ("", "gallery/", "gallery/scheduler/too-big/", *(f"lessons/{one}/" for one in MAIN_LESSONS))
 # The condition under which each part with Python has started.
 APPS = {
     "play/": "document.documentElement.dataset.kubelab",
@@ -80,7 +80,7 @@ def main():
             return
         page = browser.new_page(viewport=LAPTOP, reduced_motion="reduce")
         page.set_default_timeout(600_000)
-        for lesson, note in zip(CORE_LESSONS, ("live", "live, as the next lesson"), strict=False):
+        for lesson, note in zip(MAIN_LESSONS, ("live", "live, as the next lesson"), strict=False):
             first, total = measure_live(page, address, lesson)
             ratio = f"{total / totals['play/']:.2f} times the playground"
             print_row(f"`/lessons/{lesson}/`, {note} ({ratio})", first, total)

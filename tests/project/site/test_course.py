@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from kubelab.learn.packs.course import CORE_LESSONS, NOTEBOOK_FILES
+from kubelab.learn.packs.course import MAIN_LESSONS, NOTEBOOK_FILES
 from kubelab.learn.saved_work import work_file
 from tests.project.site.conftest import CLASSROOM, built, is_in_sight
 from tests.project.site.test_live_lessons import enter, start_task
@@ -139,7 +139,7 @@ def run_all(page):
     "lesson",
     [
         pytest.param(one, marks=() if one == "scheduler" else pytest.mark.sweep)
-        for one in (*CORE_LESSONS, "project")
+        for one in (*MAIN_LESSONS, "project")
     ],
 )
 def test_run_all_ends_without_an_error(visit, lesson):

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from kubelab.learn.packs.course import CORE_LESSONS
+from kubelab.learn.packs.course import MAIN_LESSONS
 from tests.project.site.conftest import BELOW
 from tests.support.tiers import mark_others
 
@@ -32,7 +32,7 @@ Reader().{call}
 """
 
 
-@pytest.mark.parametrize("lesson", mark_others(CORE_LESSONS, "sweep", keep=["dns"]))
+@pytest.mark.parametrize("lesson", mark_others(MAIN_LESSONS, "sweep", keep=["dns"]))
 def test_a_lesson_imports_nothing_beyond_the_snapshot(site, node, lesson):
     html = (site / BELOW / f"lessons/{lesson}/index.html").read_text("utf-8")
     experiments = re.findall(r'class="player" id="(.+?)"', html)

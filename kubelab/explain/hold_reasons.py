@@ -41,6 +41,7 @@ class HoldReason(NamedTuple):
         is_retry: Whether it is a back-off after a failure.
         telling: When it gets a chapter of its own.
         setting: The value that its rule quotes. A wait with another such value is told again.
+        lag_seconds: How long after the time that it names its holder acts. No countdown shows this.
     """
 
     label: str
@@ -53,6 +54,7 @@ class HoldReason(NamedTuple):
     is_retry: bool = False
     telling: Telling = Telling.IF_OPEN
     setting: str = ""
+    lag_seconds: int = 0
 
 
 def _retry(
@@ -116,7 +118,7 @@ HOLD_REASONS = {
         "{subject} has {seconds} s to make progress (progressDeadlineSeconds)",
         "for the rollout's progress deadline",
         recurs=True,
-    ),
+    )._replace(lag_seconds=1),
     "minReadySeconds": HoldReason(
         "minReadySeconds",
         "a pod of {subject} is available only after it has been Ready for {seconds} s",

@@ -87,9 +87,10 @@ def describe_hold(hold: Hold, now_ns: int = 0) -> str:
     """Describe a hold in a clause. Given a time, add how much of the hold is left."""
     reason = get_reason(hold)
     text = fill_hold_text(reason.sentence, hold)
-    if not 0 < now_ns < hold.until_ns:
+    due_ns = hold.until_ns - reason.lag_seconds * SECOND
+    if not 0 < now_ns < due_ns:
         return text
-    left = format_duration(hold.until_ns - now_ns)
+    left = format_duration(due_ns - now_ns)
     return f"{text} (next try in {left})" if reason.is_retry else f"{text} ({left} left)"
 
 

@@ -299,6 +299,13 @@ class MilestoneKind(Enum):
         uses_decision=False,
         importance=14,
     )
+    REFRESHED = Row(
+        "Files updated",
+        "{actor} update{v} the files from {notes} in {who}",
+        "A kubelet rewrites a pod's mounted files about once a minute, and restarts no container",
+        lists_notes=True,
+        is_ageless=True,
+    )
 
     # The kubelet's duties, which only the view of one pod tells.
     FETCHED = Row(

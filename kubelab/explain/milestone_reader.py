@@ -18,7 +18,7 @@ from kubelab.explain.past import find_object, split_name
 from kubelab.explain.waits import MIN_WAIT_NS
 from kubelab.explain.write_reader import HEARTBEAT_KEYS, WriteReader
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import Hold
+from kubelab.sim.reasons import Hold, Subject
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import EMPTY
 
@@ -36,6 +36,7 @@ class MilestoneReader:
         self.events: dict[int, Milestone] = {}
         self.writes: dict[int, int] = {}
         self._write_reader = WriteReader()
+        self._written: set[Subject] = set()
 
     def read(
         self, cluster: ClusterLike, event: Event, holds: Sequence[Hold] = ()
@@ -44,12 +45,15 @@ class MilestoneReader:
         if "exits" in event.detail:
             self._write_reader.remember_exits(event)
         found = self._read_event(cluster, event)
+        for pod, source in event.detail.get("refreshed_files", ()):
+            found += self._read_refresh(cluster, event, pod, source)
         for hold in holds:
             found += self._read_hold(cluster, event, hold)
         if not found:
             return found
         cause = self._find_cause(cluster.trace, event)
         self.events[event.id] = found[-1]
+        self._written.update(one.subject for one in found if one.is_user)
         self.may_drop |= any(map(_may_cause_drops, found))
         return [one._replace(cause=cause) for one in found]
 
@@ -118,6 +122,18 @@ class MilestoneReader:
                 continue
             if not self.is_boot_write(cluster, event, key):
                 yield from self._write_reader.read(cluster, event, record, key)
+
+    def _read_refresh(
+        self, cluster: ClusterLike, event: Event, pod: str, title: str
+    ) -> list[Milestone]:
+        """Tell of new files in one of the user's pods, if this story has changed their source."""
+        namespace, (kind, _, name) = split_name(pod)[0], title.partition(" ")
+        source = Subject(kind, f"{namespace}/{name}")
+        if source not in self._written or namespace == SYSTEM:
+            return []
+        milestone = Milestone(event.id, event.ns, MilestoneKind.REFRESHED, title, source=source)
+        milestone = milestone._replace(subject=Subject("Pod", pod), actor=event.target)
+        return [self._identify_pod(cluster, milestone)]
 
     def _read_hold(self, cluster: ClusterLike, event: Event, hold: Hold) -> list[Milestone]:
         if not self._is_rule(hold, event.ns) or self._is_boot(cluster, event):

@@ -51,7 +51,7 @@ class Wave:
 
 
 def build_wait_chapter(wait: Wait, start: int, end: int) -> Chapter:
-    label = f"{wait.timer.label}, {format_duration(wait.until_ns - wait.since_ns)}"
+    label = f"{wait.timer.label}, {format_duration(wait.measure())}"
     chapter = Chapter(wait.describe(), label, WAIT, start, end, wait.since_ns, wait.timer.why, wait)
     subject = wait.hold.subject if wait.hold and wait.hold.subject.kind else None
     return chapter._replace(subject=subject, actor=wait.actor)

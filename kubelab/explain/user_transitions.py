@@ -8,20 +8,25 @@ from kubelab.explain.field_changes import has_changed, list_changed_fields
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Transition
 from kubelab.explain.transitions import list_images, list_new_taints
+from kubelab.sim.kernel import Event
 from kubelab.sim.tree import EMPTY
 
 LIMIT_RANGER = "kubernetes.io/limit-ranger"
 RESTARTED_AT = ("spec", "template", "metadata", "annotations", "kubectl.kubernetes.io/restartedAt")
 
 
-def find_user_transition(old: Obj | None, new: Obj | None, subresource: str) -> Transition | None:
+def find_user_transition(old: Obj | None, new: Obj | None, request: Event) -> Transition | None:
     """Return what the user's write does, or None if it is only a side effect."""
+    subresource = request.detail.get("subresource", "")
     if old is None:
         return Transition(MilestoneKind.USER_CREATED)
     if new is None or is_terminating(new) != is_terminating(old):
         return _read_deletion(old, subresource)
     if subresource == "eviction":
         return None
+    # The other rollout commands send strategic merge patches.
+    if request.detail.get("json_patch_by") == "kubectl-rollout":
+        return Transition(MilestoneKind.USER_ROLLED_BACK)
     return _find_node_change(old, new) or _find_rollout(old, new) or _read_edit(old, new)
 
 
@@ -49,8 +54,6 @@ def _find_rollout(old: Obj, new: Obj) -> Transition | None:
     is_later = str(get(new, *RESTARTED_AT, default="")) > str(get(old, *RESTARTED_AT, default=""))
     if is_later and not has_changed(old, new, "spec", "template", "spec"):
         return Transition(MilestoneKind.USER_RESTARTED)
-    if has_changed(old, new, "spec", "template") and _is_written_by(old, new, "kubectl-rollout"):
-        return Transition(MilestoneKind.USER_ROLLED_BACK)
     if images := [image for image in list_images(new) if image not in list_images(old)]:
         changes = [one for one in list_changed_fields(old, new) if _is_setting(one.path)]
         return Transition(MilestoneKind.USER_SET_IMAGE, images[0], Obj(changes=changes))
@@ -66,19 +69,6 @@ def _read_edit(old: Obj, new: Obj) -> Transition:
     if [one.path for one in changes] == ["spec.replicas"] and changes[0].value:
         return Transition(MilestoneKind.USER_SCALED, changes[0].value)
     return Transition(MilestoneKind.USER_EDITED, repr(changes), Obj(changes=changes))
-
-
-def _is_written_by(old: Obj, new: Obj, manager: str) -> bool:
-    """Check whether an update is recorded under a field manager. One that only removes is not."""
-    before, after = (
-        [
-            get(one, "time")
-            for one in get(obj, "metadata", "managedFields") or ()
-            if get(one, "manager") == manager
-        ]
-        for obj in (old, new)
-    )
-    return any(time not in before for time in after)
 
 
 def find_server_effects(old: Obj | None, new: Obj) -> Obj:

@@ -78,9 +78,14 @@ class Wait(NamedTuple):
         hold = self.hold
         return bool(hold and hold.reason in PROBE_TIMERS and hold.subject.key.startswith(SYSTEM))
 
+    def measure(self, now_ns: int = 0) -> int:
+        """Return the length to show: all of it or, given a time, what is left."""
+        lag_ns = get_reason(self.hold).lag_seconds * SECOND if self.hold else 0
+        return max(self.until_ns - lag_ns - (now_ns or self.since_ns), 0)
+
     def describe(self, now_ns: int = 0) -> str:
         """Say who waits for what: for how long in all or, given a time, for how much longer."""
-        length = format_duration(self.until_ns - (now_ns or self.since_ns))
+        length = format_duration(self.measure(now_ns))
         length = f"another {length}" if now_ns else length
         if self.hold is None:
             return f"Nothing changes for {length}"
@@ -89,13 +94,13 @@ class Wait(NamedTuple):
 
     def to_json(self, now_ns: int) -> dict[str, str | float]:
         """Return the countdown at a time, for the picture and the strip."""
-        left = max(self.until_ns - now_ns, 0)
+        left = self.measure(now_ns)
         return {
             "holder": self.holder,
             "label": self.timer.label,
             "text": format_duration(left),
             "left": left / SECOND,
-            "total": max(self.until_ns - self.since_ns, left, 1) / SECOND,
+            "total": max(self.measure(), left, 1) / SECOND,
         }
 
 

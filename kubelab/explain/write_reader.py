@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from kubelab.api.client.reasons import REASONS
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, namespace_of
 from kubelab.control_plane.controllers.deployment.rolling import REVISION
@@ -164,7 +165,7 @@ def _read_plain_key(event: Event, record: Obj, key: str) -> list[Milestone]:
 def _list_transitions(write: Write) -> list[Transition]:
     kind, old, new = write.obj["kind"], write.old, write.new
     if write.is_users_own:
-        own = find_user_transition(old, new, write.request.detail.get("subresource", ""))
+        own = find_user_transition(old, new, write.request)
         return [own] if own else []
     if kind in BOOKKEEPING_KINDS or (kind, write.obj["metadata"]["name"]) in BOOKKEEPING_OBJECTS:
         return []
@@ -182,7 +183,9 @@ def _iter_known_transitions(write: Write) -> Iterator[Transition]:
     if kind == "EndpointSlice":
         yield from transitions.iter_endpoint_transitions(old, new, get_reason(write.event.detail))
     elif transition := transitions.find_lifecycle_transition(kind, old, new):
-        yield transition
+        reason = get_reason(write.event.detail)
+        is_news = reason in REASONS and REASONS[reason].is_news
+        yield transition._replace(note=reason) if is_news else transition
     elif old and new and not is_terminating(new):
         for one in UPDATE_READERS.get(kind, transitions.iter_other_transitions)(old, new):
             # After a kill has been told, the exit is no further news.

@@ -24,6 +24,7 @@ class Reason(NamedTuple):
         link: What joins the action and the clause in one sentence.
         detail: A fuller clause that replaces `because` in a chapter, which has a line for it.
         plural: The clause for a chapter about several subjects, if it differs.
+        is_news: Whether its write gets a chapter even after a like one with another reason.
         label: The label of a chapter of its own, for a decision that leads to no write.
         noun: What the `{count}` in `act` counts, for a caption.
     """
@@ -34,6 +35,7 @@ class Reason(NamedTuple):
     link: str = " because "
     detail: str = ""
     plural: str = ""
+    is_news: bool = False
     label: str | None = None
     noun: str = ""
 
@@ -163,6 +165,15 @@ REASONS = {
         "CronJob {key} is due to run",
         detail="CronJob {key} is due to run, as it is whenever the time matches {schedule}",
     ),
+    "overlap-job": Reason(
+        "create {job}",
+        "creates Job {job}",
+        "CronJob {key} is due to run",
+        detail="{count:earlier Job} {count:has|have} not finished, but concurrencyPolicy Allow "
+        "lets runs overlap",
+        plural="concurrencyPolicy Allow starts each run even if an earlier one has not finished",
+        is_news=True,
+    ),
     "skip-job": Reason(
         "skip: the previous Job is still running",
         "skips a run of CronJob {key}",
@@ -171,9 +182,7 @@ REASONS = {
     "replace-job": Reason(
         "", "deletes Job {job}", "the next run is due and concurrencyPolicy is Replace"
     ),
-    "delete-old-job": Reason(
-        "", "deletes Job {job}", "CronJob {key} keeps only a few finished Jobs"
-    ),
+    "delete-old-job": Reason("", "deletes Job {job}", "the {field} of CronJob {key} is {limit}"),
     "wait-for-job-ttl": Reason(
         "wait {seconds} s",
         "will delete Job {key} in {seconds} s",

@@ -24,7 +24,7 @@ from typing import Any
 from kubelab.api import errors, kinds
 from kubelab.api.kinds import CustomKind
 from kubelab.api.objects import EMPTY, Arr, Obj, get
-from kubelab.api.rest import Request, Response
+from kubelab.api.rest import JSON_PATCH, Request, Response
 from kubelab.control_plane.apiserver import aggregation, bootstrap, metrics, routes, unsimulated
 from kubelab.control_plane.apiserver.access import (
     authentication,
@@ -175,6 +175,8 @@ class APIServer(CacherMixin, WebhookMixin):
             )
             if route.subresource:
                 self.note(subresource=route.subresource)
+            if "fieldManager" in request.query and JSON_PATCH in request.headers.values():
+                self.note(json_patch_by=request.query["fieldManager"])
             if request.query and not route.name:
                 chosen = request.query.get("fieldSelector") or request.query.get("labelSelector")
                 if chosen:

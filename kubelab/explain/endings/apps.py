@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from kubelab.api.objects import Obj, get, name_of, uid_of
+from kubelab.explain.endings import releases, runs
 from kubelab.explain.endings.comparison import App, Comparison
 from kubelab.explain.endings.record import Fact
 from kubelab.explain.inference import count_restarts, count_wanted_pods, get_subject, is_ready
@@ -23,9 +24,6 @@ MAX_NAMED_NODES = 2
 def find_result(old: App | None, new: App) -> Fact:
     """Return what an app that has reached its desired state has come to."""
     obj, kind, count = new.obj, new.obj["kind"], len(new.active)
-    if kind == "CronJob":
-        done = sum(get(pod, "status", "phase") == "Succeeded" for pod in new.pods)
-        return Fact("on schedule", {"count": done})
     if get(obj, "spec", "suspend"):
         return Fact("suspended")
     if kind == "Job" and not count:
@@ -128,7 +126,17 @@ def list_failure_facts(story: Comparison, problem: Problem) -> tuple[Fact, ...]:
         problem = next(troubles, problem)
     fact = Fact("problem", {"problem": problem})
     evidence = next(_iter_evidence(story, problem.root), None)
-    return (fact, evidence) if evidence else (fact,)
+    app = story.now.apps.get(problem.subject)
+    return fact, *filter(None, [evidence]), *(list_background(story, app) if app else ())
+
+
+def list_background(story: Comparison, app: App) -> list[Fact]:
+    """Return what an app's release, settings or earlier runs add to its result or its problem."""
+    if app.subject.kind == "CronJob":
+        return [] if story.is_unrelated(app.subject) else list(runs.Runs(story, app).iter_details())
+    if app.subject.kind == "Job":
+        return runs.list_attempt_facts(app.obj)
+    return releases.list_release_facts(story, app)
 
 
 def _iter_evidence(story: Comparison, root: Problem) -> Iterator[Fact]:

@@ -11,6 +11,7 @@ from kubelab.explain.cycles import OUSTING_KINDS
 from kubelab.explain.endings import apps
 from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.components import count_objects
+from kubelab.explain.endings.configuration import list_source_facts
 from kubelab.explain.endings.record import Change, Fact, Fate, Rank
 from kubelab.explain.faults import lacks_majority
 from kubelab.explain.field_changes import list_changed_fields
@@ -225,7 +226,11 @@ def _find_unserved_ingress(story: Comparison) -> Change | None:
 def _build_success(story: Comparison) -> Change:
     """Return a change that is in effect. Its facts are told only if it has changed no app."""
     for subject, write in story.writes.items():
-        if facts := tuple(_iter_write_facts(story, write)):
+        facts = tuple(_iter_write_facts(story, write))
+        if subject.kind in SETTINGS:
+            refreshed, outdated = list_source_facts(story, subject)
+            facts = (*(refreshed or facts), *outdated)
+        if facts:
             return Change(Fate.IN_EFFECT, subject, Rank.CHANGE, facts)
     first = next(iter(story.writes), None)
     if first is None:
@@ -253,8 +258,6 @@ def _iter_write_facts(story: Comparison, write: Milestone) -> Iterator[Fact]:
         yield Fact("endpoints", {"count": _count_endpoints(story, obj)})
     elif not _has_removed_pod(story) and (rule := _find_sparing_rule(story, write)):
         yield Fact("no pod changed because", {"rule": rule})
-        if kind in SETTINGS:
-            yield Fact("refresh")
 
 
 def _has_new_endpoints(story: Comparison, service: Subject) -> bool:

@@ -190,7 +190,8 @@ class Comparison:
     def changed(self) -> list[App]:
         """The apps that the story has changed. Those that the user wrote come first."""
         # A pod that was not Ready for a while ends as it began, but the story has told of it.
-        told = {one.subject for one in self.milestones if not one.is_user}
+        steps = (one for one in self.milestones if one.kind is not MilestoneKind.REFRESHED)
+        told = {one.subject for one in steps if not one.is_user}
         changed = [
             app
             for subject, app in (self.now.apps.items() if self.action else ())

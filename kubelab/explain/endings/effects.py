@@ -9,6 +9,8 @@ from kubelab.api.podstatus import is_true
 from kubelab.explain.endings import apps
 from kubelab.explain.endings.comparison import OWNERS, App, Comparison, is_system
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
+from kubelab.explain.endings.releases import is_rolled_back
+from kubelab.explain.endings.runs import Runs
 from kubelab.explain.faults import lacks_majority
 from kubelab.explain.holds import find_subject
 from kubelab.explain.inference import get_subject, is_active
@@ -55,12 +57,14 @@ def _build_arrival(story: Comparison, app: App) -> Effect:
         EffectKind.REPAIRED if is_repaired else kind,
         subject,
         _rank_app(story, subject, is_repaired=is_repaired),
-        _list_arrival_facts(story, old, app),
+        (*_list_arrival_facts(story, old, app), *apps.list_background(story, app)),
         fields=story.list_fields(subject),
     )
 
 
 def _list_arrival_facts(story: Comparison, old: App | None, app: App) -> tuple[Fact, ...]:
+    if app.subject.kind == "CronJob":
+        return (Runs(story, app).find_result(),)
     if (owner := story.before.get_owner(app.subject)) != app.subject and app.obj["kind"] == "Pod":
         return (Fact("released", {"owner": owner.key.rpartition("/")[2]}),)
     if old and not old.problem and not story.writes:
@@ -73,6 +77,8 @@ def _list_arrival_facts(story: Comparison, old: App | None, app: App) -> tuple[F
     scaled_ns = ready_ns and story.measure_delay(app.subject, [MilestoneKind.SCALED])
     delay_ns = max(ready_ns, scaled_ns) or story.measure_delay(app.subject)
     result = _add_delay(story, apps.find_result(old, app), delay_ns)
+    if result.name == "new template" and is_rolled_back(story, app):
+        result = result._replace(name="earlier template")
     turnover = apps.find_turnover(story, old, app) if old else None
     earlier = story.find_earlier_problem(app.subject)
     if earlier and app.pods and earlier.root.reason != "paused":

@@ -17,11 +17,24 @@ CAUSES = {
     "OnDelete": "the OnDelete strategy gives a pod the new template only when you delete it",
     "partition": "the partition keeps the old template in pods with an ordinal below {partition}",
     "paused": "a paused Deployment replaces no pods",
+    "deadline passed": "Its progress deadline of {seconds} s has passed, but Kubernetes never "
+    "rolls back by itself",
+    "rollback kept": "A rollback restores only the pod template, so {kept}",
+    "unprobed": "The new pods have no readiness probe, so they got requests as soon as they ran",
+    "attempts": "{count} of its pods failed, and its backoffLimit is {limit}",
+    "Allow": "A run was due before the previous one had finished, and concurrencyPolicy Allow "
+    "lets them overlap",
+    "Forbid": "A run was due before the previous one had finished, and concurrencyPolicy Forbid "
+    "held it back",
+    "Replace": "It deleted {bound}{count:unfinished Job} to start the next run, because "
+    "concurrencyPolicy is Replace",
     "open ports": "They listen on {open_ports}, so connections are refused",
     "pod's port": "pod {pod} runs {images}, and listens on {open_ports} instead of {port}",
+    "no port": "pod {pod} is Ready, but listens on no port",
     "no probe": "It has no readiness probe, so {subject} sends it requests anyway",
     "still selected": "It is Ready, so {subject} sends it requests anyway",
 }
+STILL_HAS = "{who} still {count:has|have} {what}, because "
 TURNOVER = "It lost {lost:pod}{old_place} and got {gained:new pod}{new_place}"
 ETCD_LEADER = "{size:member} at revision {revision}, and {leader} leads term {term}"
 TEXTS = {
@@ -58,8 +71,44 @@ TEXTS = {
     "filter": "a NetworkPolicy only filters their connections",
     "evictions": "a budget only limits evictions",
     "permissions": "the API server checks permissions anew for each request",
-    "refresh": "Environment variables and files mounted with subPath keep their values until the "
-    "container restarts. Other mounted files follow a change within about a minute",
+    # The values from ConfigMaps and Secrets.
+    "refreshed": "{who} {count:has|have} {what}{after}",
+    "same program": "A program sees the change only when it reads the file again",
+    "has value": "{who} {count:has|have} {what}",
+    "old variable": STILL_HAS + "variables are set only when a container starts",
+    "old subPath": STILL_HAS + "a subPath mount is set only when a container starts",
+    "old file": STILL_HAS + "the kubelet has not updated the volume yet",
+    "orphaned copy": STILL_HAS + "a running container keeps its copy",
+    "pods of": "{count:pod} of {names}",
+    "named pods": "{names:pod|pods} {names}",
+    "plain variable": "{name}={text}",
+    "hidden variable": "the {age} value of {name}",
+    "missing variable": "no variable {name}",
+    "plain file": "“{text}” in the file {name}",
+    "hidden file": "the {age} version of the file {name}",
+    "missing file": "no file {name}",
+    "both": "{first} and {second}",
+    # Rollbacks.
+    "rollback": "A rollback restores only the pod template",
+    "kept value": "{source} still has {key}={text}",
+    "kept change": "the change to {key} in {source} remains",
+    "kept size": "replicas stays at {count}",
+    "kept missing": "{names} {names:is|are} still missing",
+    "kept objects": "it leaves {names} alone",
+    "kept data": "the claims keep their present data",
+    # Jobs and CronJobs.
+    "active Jobs": "{app} has {count:active Job}",
+    "no active Job": "{app} has no active Job until its next run",
+    "overlapping Jobs": "{app} has {count} Jobs active at the same time",
+    "suspended with Jobs": "{app} is suspended, which does not stop its {count:active Job}",
+    "good runs": "{since}, {bound}{completed:run} {completed:has|have} completed",
+    "bad runs": "{since}, {bound}{failed:run} {failed:has|have} failed",
+    "mixed runs": "{since}, {bound}{completed:run} completed and {bound}{failed} failed",
+    "so far": "So far",
+    "since change": "Since your change",
+    "at least": "at least ",
+    "history": "Older Jobs are deleted, because {field} is {limit}",
+    "failed before": "Along the way, {count:pod} failed",
     # Apps.
     "many arrived": "{count} workloads have reached their desired state",
     "many gone": "{count} {nouns} are gone",
@@ -71,9 +120,9 @@ TEXTS = {
     "moved": "{app} now runs on {nodes}{took}",
     "new image": "{app} now runs {images} in {count:pod}",
     "new template": "{app} now runs the new template in {count:pod}",
+    "earlier template": "{app} now runs its earlier template in {count:pod}",
     "partly new image": "{app} now runs {images} in {updated} of {count:pod}",
     "partly new template": "{app} now runs the new template in {updated} of {count:pod}",
-    "on schedule": "{app} has {count:completed pod} so far",
     "suspended": "{app} is suspended",
     "job complete": "{app} is complete with {count:successful pod}{after}",
     "job came and went": "{app} completed with {count:successful pod}, and is gone{after}",

@@ -8,11 +8,13 @@ from functools import lru_cache
 from typing import TypedDict
 
 from kubelab.api.objects import Obj, get
+from kubelab.explain.endings.releases import has_missed_deadline
 from kubelab.explain.inference import get_subject, is_active, is_deleted
 from kubelab.sim.reasons import Subject
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.architecture_view import card_text, store
 from kubelab.views.architecture_view.story_state import Objects, StoryState, read_kind, read_subject
+from kubelab.views.architecture_view.versions import Version
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute, constant
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
 from kubelab.views.core.drawing.workload_colors import get_workload_colors
@@ -62,6 +64,8 @@ class Card(TypedDict):
     """One object in etcd.
 
     Attributes:
+        versions: What tells a ReplicaSet from the others, longest first. It replaces the title.
+        is_old: Whether its pods are drawn pale, because their template is outdated.
         tone: The color of its pods, if it is a workload.
         owner: The `key` of its owner's card, if it has one.
         rank: Its place in the order in which cards get room.
@@ -73,6 +77,8 @@ class Card(TypedDict):
     kind: str
     name: str
     title: str
+    versions: list[str]
+    is_old: bool
     text: str
     mark: str
     tone: str
@@ -233,25 +239,29 @@ class Cards:
             subjects += read_kind(snapshot, definition.key)
         return list(filter(_is_users_own, subjects))
 
-    def list_cards(self) -> list[Card]:
+    def list_cards(self, versions: dict[Subject, Version]) -> list[Card]:
         """Return the most important cards, from top to bottom."""
         ranked = sorted(self.marks, key=self._find_priority)
         families = (one for subject in ranked for one in reversed(self.lineages[subject]))
         chosen = list(dict.fromkeys(families))[:MAX_CARDS]
         placed = sorted(chosen, key=self._get_place)
-        return [self._build_card(one, chosen.index(one)) for one in placed]
+        return [self._build_card(one, chosen.index(one), versions.get(one)) for one in placed]
 
-    def _build_card(self, subject: Subject, rank: int) -> Card:
+    def _build_card(self, subject: Subject, rank: int, version: Version | None) -> Card:
         owners, title = self.lineages[subject][:-1], subject.key.removeprefix("default/")
         if owners and subject.kind == "ReplicaSet":
             title = subject.key.replace(f"{owners[-1].key}-", "…")
         facts, written = list(self._iter_facts(subject)), self.story.written
+        names = [*version.names, *version.numbers] if version else []
+        facts += map(constant, names)
         is_colored = subject.kind in COLORED_KINDS and _is_users_own(subject)
         return {
             "key": get_card_key(subject),
             "kind": subject.kind,
             "name": subject.key,
             "title": title,
+            "versions": names,
+            "is_old": bool(version and version.is_old),
             "text": self._describe(subject, facts),
             "mark": self.marks[subject],
             "tone": self.colors.find(*subject) if is_colored else "",
@@ -285,6 +295,8 @@ class Cards:
                 has = self._count_pods(new, facts)
                 return f"wants {changes[0].before} → {changes[0].after}, has {has}"
             text = card_text.describe_changes(new, changes)
+            if text and has_missed_deadline(new):
+                text += "\ndeadline exceeded"
             return text or self._describe_reversal(subject, old, facts)
         return self._summarize(new, facts)
 

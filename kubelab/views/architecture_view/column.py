@@ -16,7 +16,7 @@ from kubelab.views.core.drawing.marks import (
     measure_badge,
 )
 from kubelab.views.core.drawing.picture import GROUND, Picture, draw_path, draw_text
-from kubelab.views.core.drawing.shapes import draw_disc, draw_workload_stripe
+from kubelab.views.core.drawing.shapes import draw_disc, draw_workload_stripe, fade
 
 TITLE_HEIGHT, LINE_HEIGHT, MAX_LINES = 21, 14, 3
 INDENT, INSET, MAX_DEPTH = 12, 8, 2
@@ -92,6 +92,12 @@ def draw_cards(picture: Picture, placed: list[tuple[Card, Box]]) -> None:
         picture.add("owners", 0, 0, draw_path(links, stroke="line", width=1), layer=GROUND)
 
 
+def _choose_title(card: Card, room: float) -> str:
+    room -= measure_text(card["kind"], 12) + 4
+    titles = (f"for {one}" for one in card["versions"])
+    return next((one for one in titles if measure_text(one, 12, True) <= room), card["title"])
+
+
 def _draw_card(card: Card, box: Box) -> str:
     mark = card["mark"]
     ink = MARK_INKS[mark] if mark in (CHANGED, GONE) else "ink"
@@ -100,10 +106,10 @@ def _draw_card(card: Card, box: Box) -> str:
         ink = "deep-alarm"
     body = draw_marked_box(0, 0, box.w, box.h, mark)
     if card["tone"]:
-        body += draw_workload_stripe(box.h, card["tone"])
-    body += draw_card_title(
-        card["kind"], card["title"], box.w - 2 * INSET - 12 * card["is_cause"], mark
-    )
+        stripe = draw_workload_stripe(box.h, card["tone"])
+        body += fade(stripe) if card["is_old"] else stripe
+    room = box.w - 2 * INSET - 12 * card["is_cause"]
+    body += draw_card_title(card["kind"], _choose_title(card, room), room, mark)
     for row, line in enumerate(_list_lines(card, box.w, int(box.h - TITLE_HEIGHT) // LINE_HEIGHT)):
         body += draw_text(INSET, 29 + LINE_HEIGHT * row, line, size=12, fill=ink)
     if card["is_cause"]:

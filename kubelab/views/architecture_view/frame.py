@@ -31,6 +31,7 @@ from kubelab.views.architecture_view.story_state import (
     find_story,
     get_setup_end,
 )
+from kubelab.views.architecture_view.versions import Version
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_object, compute
@@ -58,8 +59,6 @@ def _get_event_topic(event: Event) -> str:
     detail = event.detail
     if "change" in detail and steps.is_write(event):
         return "write"
-    if event.verb == "start_container":
-        return f"start/{detail.get('pod')}/{detail.get('container')}"
     is_election = "leads" in detail or (get_reason(detail) in ("lead", "stop-leading"))
     if is_election or ("role" in detail and event.target.startswith("etcd")):
         return f"role/{event.target}"
@@ -214,7 +213,7 @@ def _read_state(
     ]
     gone = list_gone_pods(pod_rows, story, pods, names)
     drawn = [row for name in (*names, "") for row in pods_by_node[name]]
-    mark_pods([*drawn, *gone], story, tree, index)
+    versions = mark_pods([*drawn, *gone], story, tree, topic)
     step_pods = [pod for one in events if (pod := store.get_pod_name(cluster.trace, one))]
     rank_pods([*drawn, *gone], topic, step_pods)
     for row, node in zip(node_rows, nodes, strict=True):
@@ -251,7 +250,7 @@ def _read_state(
         "own_services": topic.services if services else [],
         # A single Service needs no ranking.
         "clicked_services": _list_clicked_services(topic) if services[1:] else [],
-        **_describe_story(story, tree, topic, own),
+        **_describe_story(story, tree, topic, own, versions),
     }
 
 
@@ -268,11 +267,15 @@ def date_facts(data: object, cut: Cut) -> None:
 
 
 def _describe_story(
-    story: StoryState, tree: store.ObjectTree, topic: Topic, waiting: list[Obj]
+    story: StoryState,
+    tree: store.ObjectTree,
+    topic: Topic,
+    waiting: list[Obj],
+    versions: dict[Subject, Version],
 ) -> Frame:
     refusal = obstacles.find_refusal(story)
     stored = Cards(story, tree, topic, obstacles.list_causes(story, refusal))
-    cards = stored.list_cards()
+    cards = stored.list_cards(versions)
     if story.cut.versions:
         date_facts([card["facts"] for card in cards], story.cut)
     return {

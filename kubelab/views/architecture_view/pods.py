@@ -29,7 +29,7 @@ from kubelab.views.core.drawing.marks import (
     measure_badge,
 )
 from kubelab.views.core.drawing.picture import Picture, draw_rect, draw_text, translate_markup
-from kubelab.views.core.drawing.shapes import draw_pod, get_pod_symbol
+from kubelab.views.core.drawing.shapes import draw_old_pod, draw_pod, get_pod_symbol
 
 LARGE_RADIUS, SYSTEM_RADIUS = 20, 8
 # The range of widths of a large pod with its captions, and the height of a pod in a list.
@@ -161,8 +161,10 @@ def _add_pod(
     below: float = 0,
 ) -> None:
     """Add a pod that is centered on a point, with room `below` for its captions."""
-    facts = tuple(map(constant, (pod["title"], pod["status"], *pod["note"])))
-    details = dict.fromkeys(filter(None, (pod["status"], pod["mark"], *pod["note"][:1])))
+    notes = [one for one in (pod["note"], *pod.get("more_notes", ())) if one]
+    wordings = [words for note in notes for words in note]
+    facts = tuple(map(constant, (pod["title"], pod["status"], *wordings)))
+    details = dict.fromkeys(filter(None, (pod["status"], pod["mark"], *(one[0] for one in notes))))
     label = f"pod {pod['title']}: {', '.join(details)}"
     if pod["state"] == GONE:
         body = draw_heptagon(0, 0, pod["caption"], r=r, tone="line", style="dashed") + text
@@ -177,7 +179,10 @@ def _add_pod(
     if (is_involved and pod["node"]) or pod["name"] in data["selected_pods"]:
         halo = draw_heptagon(0, 0, r=r + min(r / 2, 7), tone=tone)
         body = f'<g opacity=".25">{halo}</g>'
-    body += draw_pod(get_pod_symbol(pod["state"], pod["word"]), r, tone, pod["caption"])
+    if pod.get("is_old") and pod["state"] == "ready":
+        body += draw_old_pod(r, tone, pod["caption"])
+    else:
+        body += draw_pod(get_pod_symbol(pod["state"], pod["word"]), r, tone, pod["caption"])
     picture.add(
         get_pod_key(pod),
         x - r,
@@ -311,6 +316,13 @@ def _draw_large_pod(picture: Picture, data: Frame, pod: Frame, cell: Box) -> Non
         # Without its suffix, a replica would look like a single pod of the same name.
         status = pod["suffix"], "muted"
     lines = [line for line in (name, status) if line[0]]
+    note_ink = "muted" if pod["state"] == GONE else MARK_INKS[CHANGED]
+    lines += [(choose_wording(one, room), note_ink) for one in pod.get("more_notes", ())]
+    most = 2 + max(int(cell.h - 2 * r - CAPTIONS_HEIGHT) // 13, 0)
+    if len(lines) > most and is_inside and name[0]:
+        # What a pod has says more than its suffix.
+        del lines[0]
+    del lines[most:]
     text = "".join(
         draw_text(0, r + 12 + 13 * row, words, size=12, fill=ink, anchor="middle")
         for row, (words, ink) in enumerate(lines)

@@ -221,7 +221,10 @@ class CronJobController(Controller):
             "spec": template["spec"],
         }
         self.note(due=format_timestamp(to_ns(due)))
-        self.decide("start-job", job=name, schedule=owner["spec"]["schedule"])
+        if active and policy != "Replace":
+            self.decide("overlap-job", job=name, count=len(active))
+        else:
+            self.decide("start-job", job=name, schedule=owner["spec"]["schedule"])
         self.create(freeze(manifest), "on_job_created", format_timestamp(to_ns(due)))
 
     def on_job_created(self, response: Response, due: str) -> bool:
@@ -261,17 +264,17 @@ class CronJobController(Controller):
 
     def _cleanup_finished_jobs(self, owner: Obj, jobs: list[Obj]) -> bool:
         """Delete the finished Jobs beyond the history limits, and return whether there were any."""
-        surplus: list[Obj] = []
+        surplus: list[tuple[Obj, str, int]] = []
         for type_, field, default in HISTORY:
             ended = [job for job in jobs if is_condition_true(job, type_)]
             ended.sort(key=lambda job: (get(job, "status", "startTime", default=""), name_of(job)))
             keep = owner["spec"].get(field, default)
-            surplus += ended[: max(0, len(ended) - keep)]
-        surplus = [job for job in surplus if not is_terminating(job)]
-        for job in surplus:
+            oldest = ended[: max(0, len(ended) - keep)]
+            surplus += [(job, field, keep) for job in oldest if not is_terminating(job)]
+        for job, field, keep in surplus:
             body = {"propagationPolicy": "Background"}
             namespace, name = namespace_of(job), name_of(job)
-            decision = self.build_decision("delete-old-job", job=name)
+            decision = self.build_decision("delete-old-job", job=name, field=field, limit=keep)
             self.delete(
                 "batch/v1/Job",
                 namespace,

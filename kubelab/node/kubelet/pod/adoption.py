@@ -93,6 +93,7 @@ class PodAdopter:
                 except ConfigError:
                     self.frozen_containers[item["name"]] = None
                     continue
+                worker.copies.record_container(item)
                 healthy = is_real and bool(row.get("ready")) and record.state == RUNNING
                 runtime.adopt_container(sandbox, container_config, record, well=healthy)
         worker.kubelet.note(pod=worker.key, adopts=True)

@@ -21,6 +21,7 @@ from typing import TYPE_CHECKING, Any
 from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of, uid_of
 from kubelab.api.status_conditions import get_condition
 from kubelab.node.kubelet import admission, usage
+from kubelab.node.kubelet.config_copies import CopyRecorder
 from kubelab.node.kubelet.devices import DevicePreparer
 from kubelab.node.kubelet.object_cache import ObjectRef
 from kubelab.node.kubelet.pod import container_actions, env
@@ -81,6 +82,7 @@ class PodWorker:
         self.mirror = ""
         self.network_event_recorded = False
         self.adopting = PodAdopter(self)
+        self.copies = CopyRecorder(self)
         self.mounting = VolumeManager(self)
         self.preparing = DevicePreparer(self)
         self.sandboxing = SandboxManager(self)

@@ -135,6 +135,7 @@ class ContainerStarter:
             worker.record_start_failure(self.name, "CreateContainerConfigError", str(error))
             return
         assert sandbox is not None
+        worker.copies.record_container(self.container)
         worker.kubelet.cri(
             worker, "starting.on_container_created", "create_container", sandbox.id, config
         )

@@ -55,6 +55,19 @@ def get_pod_symbol(state: str, status: str) -> str:
 
 
 @lru_cache(maxsize=1024)
+def fade(markup: str) -> str:
+    """Give a shape the pale shade of an outdated version."""
+    return f'<g opacity=".4">{markup}</g>'
+
+
+def draw_old_pod(r: float, tone: str, name: str) -> str:
+    """Draw a Ready pod whose workload has a newer template."""
+    body = diagram.draw_heptagon(0, 0, r=r, tone="paper") + fade(draw_pod("ready", r, tone))
+    if diagram.fits_heptagon(name, r):
+        body += draw_text(0, 4.5, name, size=12, anchor="middle", bold=True)
+    return body
+
+
 def draw_pod(state: str, r: float = 16, tone: str = "api", name: str = "") -> str:
     """Draw a pod as a heptagon around the origin, with its `name` or a mark for its state."""
     tones = {"failed": "alarm", "leaving": "muted", "unknown": "muted", "stopped": "muted"}

@@ -333,7 +333,7 @@ def _describe_stop(chapter: Chapter, start_ns: int) -> list[object]:
     if chapter.kind == WAIT and (wait := chapter.wait):
         name = wait.timer.label
         name = name.lower() if name == name.capitalize() else name
-        label = f"{format_duration(wait.until_ns - wait.since_ns)}: {name}"
+        label = f"{format_duration(wait.measure())}: {name}"
     seconds = (chapter.ns - start_ns) / SECOND
     weight = min(chapter.importance, DETAIL + 1)
     # A step that a whole crowd takes matters more than the peculiarities of one workload.

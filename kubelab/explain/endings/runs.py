@@ -1,0 +1,85 @@
+"""Count a CronJob's runs and a Job's attempts, and say what happened when two runs met.
+
+A CronJob deletes its old Jobs, so its runs are counted from the story's milestones.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from kubelab.api.objects import Obj, get
+from kubelab.api.status_conditions import get_condition
+from kubelab.control_plane.controllers.job.completion import is_finished
+from kubelab.explain.endings.comparison import App, Comparison
+from kubelab.explain.endings.record import Fact
+from kubelab.explain.index import MAX_SCANNED_EVENTS
+from kubelab.explain.inference import get_subject, is_deleted
+from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.sim.reasons import Decision
+
+
+def list_attempt_facts(job: Obj) -> list[Fact]:
+    """Return the number of a finished Job's failed pods, if they were its attempts."""
+    failed, limit = get(job, "status", "failed", default=0), get(job, "spec", "backoffLimit")
+    if not failed or not is_finished(job):
+        return []
+    reason = get_condition(job, "Failed").get("reason")
+    if reason is None:
+        return [Fact("failed before", {"count": failed})]
+    is_replaced = get(job, "spec", "template", "spec", "restartPolicy") == "Never"
+    if reason == "BackoffLimitExceeded" and is_replaced:
+        return [Fact("attempts", {"count": failed, "limit": limit})]
+    return []
+
+
+class Runs:
+    """The Jobs that one CronJob has had during a story."""
+
+    def __init__(self, story: Comparison, app: App) -> None:
+        self.story, self.app = story, app
+        jobs = story.now.problems.stored.list_owned(app.obj)
+        self.active = sum(not is_finished(one) and not is_deleted(one) for one in jobs)
+        decided = [one for one in story.milestones if one.source == app.subject]
+        self.decisions = [one.decision for one in decided if one.decision]
+        self.jobs = {one.subject for one in decided} | set(map(get_subject, jobs))
+
+    def find_result(self) -> Fact:
+        state = Fact("active Jobs" if self.active else "no active Job", {"count": self.active})
+        if get(self.app.obj, "spec", "suspend"):
+            state = Fact("suspended with Jobs" if self.active else "suspended", state.values)
+        elif self.active > 1:
+            state = Fact("overlapping Jobs", state.values)
+        return state
+
+    def iter_details(self) -> Iterator[Fact]:
+        yield from self._iter_conflicts()
+        completed = self._count(MilestoneKind.MARKED_COMPLETE)
+        failed = self._count(MilestoneKind.MARKED_FAILED)
+        if completed or failed:
+            name = "mixed runs" if completed and failed else "bad runs" if failed else "good runs"
+            since = Fact("since change" if self.app.subject in self.story.before.apps else "so far")
+            counts = {"completed": completed, "failed": failed}
+            yield Fact(name, {**counts, "since": since, "bound": self._find_bound()})
+        for one in self._list_decisions("delete-old-job")[-1:]:
+            yield Fact("history", one.values)
+
+    def _iter_conflicts(self) -> Iterator[Fact]:
+        holds = (one.hold for one in self.story.milestones if one.subject == self.app.subject)
+        if self._list_decisions("overlap-job"):
+            yield Fact("Allow")
+        elif replaced := {one.values["job"] for one in self._list_decisions("replace-job")}:
+            yield Fact("Replace", {"count": len(replaced), "bound": self._find_bound()})
+        elif any(hold and hold.reason == "Forbid" for hold in holds):
+            yield Fact("Forbid")
+
+    def _find_bound(self) -> Fact | None:
+        """Qualify a count if the story is too long to have been read in full."""
+        start = self.story.action.id if self.story.action else 0
+        is_partial = len(self.story.cluster.trace) - start > MAX_SCANNED_EVENTS
+        return Fact("at least") if is_partial else None
+
+    def _list_decisions(self, reason: str) -> list[Decision]:
+        return [one for one in self.decisions if one.reason == reason]
+
+    def _count(self, kind: MilestoneKind) -> int:
+        return len(self.jobs & {one.subject for one in self.story.milestones if one.kind is kind})

@@ -80,7 +80,8 @@ export class TaskPanel {
     if (task.title !== this.title) this.showTask(task);
     this.showControls(task);
     this.showHelp(task);
-    if (task.hints.length > previous?.hints.length || (task.solution && !previous?.solution))
+    const isNew = (field) => task[field] && !previous?.[field];
+    if (task.hints.length > previous?.hints.length || isNew("solution") || isNew("warning"))
       byId("help").lastChild?.scrollIntoView({ block: "nearest" });
     if (task.solved) this.actions.solved();
     if (task.exam?.results) this.showResults(task.exam);
@@ -146,10 +147,12 @@ export class TaskPanel {
     this.showTimeLeft();
   }
 
-  showHelp({ hints, solution }) {
+  showHelp({ hints, solution, warning }) {
+    byId("solution").textContent = warning ? "Show it anyway" : "Solution";
     const box = (title, ...content) => element("div", {}, element("b", {}, title), ...content);
     byId("help").replaceChildren(
       ...hints.map((hint, index) => box(`Hint ${index + 1} `, ...withCode(hint))),
+      ...(warning ? [box("Solution ", ...withCode(warning))] : []),
       ...(solution ? [box("Solution", element("pre", { tabIndex: 0 }, solution.trim()))] : []),
     );
   }

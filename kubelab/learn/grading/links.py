@@ -100,10 +100,10 @@ def _grade_link(item: GradedItem, link: dict[str, object]) -> Mark:
         replay = playground.on_restore(link, trusted=True)
     except ValueError as error:
         return flag_item(item, f"The link could not be replayed: {error}.")
-    assert playground.session is not None
-    if playground.session.entry.shown:
+    assert playground.task is not None
+    if playground.task.has_used_solution:
         return Mark(item.id, 0, checks.USED_SOLUTION, checks.USED_SOLUTION)
-    mark = checks.grade_task(item, playground.session.stage)
+    mark = checks.grade_task(item, playground.task.sitting.stage)
     if replay["differs"]:
         doubt = "The link replays differently, so it may be from another release or pack."
         return checks.doubt_failure(item, mark, doubt)

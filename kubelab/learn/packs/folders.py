@@ -21,12 +21,17 @@ from kubelab.tools.terminal.notebook_folder import MANIFEST_SUFFIXES
 from kubelab.tools.terminal.session import TerminalSession
 
 
+def is_manifest(path: str, folder: str) -> bool:
+    """Check whether `kubectl apply -f FOLDER` reads a file."""
+    return posixpath.dirname(path) == folder and path.endswith(MANIFEST_SUFFIXES)
+
+
 def read_manifests(session: TerminalSession, folder: str) -> dict[str, str]:
     """Return the files that `kubectl apply -f FOLDER` would read, in the same order."""
     return {
         path: session.read_file(f"{HOME}/{path}")
         for path in sorted(session.list_files())
-        if posixpath.dirname(path) == folder and path.endswith(MANIFEST_SUFFIXES)
+        if is_manifest(path, folder)
     }
 
 
@@ -56,5 +61,9 @@ def build_archive(files: Mapping[str, str]) -> bytes:
     buffer = io.BytesIO()
     with zipfile.ZipFile(buffer, "w") as archive:
         for path, text in files.items():
-            archive.writestr(zipfile.ZipInfo(path), text.encode("utf-8", "replace"))
+            try:
+                data = text.encode("utf-8", "surrogateescape")
+            except UnicodeEncodeError:
+                data = text.encode("utf-8", "replace")
+            archive.writestr(zipfile.ZipInfo(path), data)
     return buffer.getvalue()

@@ -210,7 +210,8 @@ class PracticeSession:
                 "points, "
                 "for example: cause service/web"
             )
-        return "Solved." + (" Type `next` to continue." if self.at + 1 < len(self.entries) else "")
+        solved = load_labels(self.item.folder)["solved"]
+        return solved + (" Type `next` to continue." if self.at + 1 < len(self.entries) else "")
 
     def _grade(self) -> list[CheckResult]:
         """Grade the cluster and record the result."""
@@ -251,6 +252,8 @@ class PracticeSession:
             return Note("there are no hints in an exam", "type `next` to continue")
         if entry.hints >= len(hints):
             word = "no more hints" if hints else "no hints for this task"
+            if not self.has_solution:
+                return Note(f"there are {word}")
             return Note(
                 f"there are {word}",
                 "type `solution` to see a solution, but a hand-in that uses it earns no points",
@@ -261,6 +264,11 @@ class PracticeSession:
         get_progress_store().save()
         return TextOutput(f"Hint {entry.hints} of {len(hints)}: {hints[entry.hints - 1]}")
 
+    @property
+    def has_solution(self) -> bool:
+        """Whether the current item has a solution that a learner may see."""
+        return bool(self.item.solution.steps) and not self.item.manifests
+
     def solution(self) -> Renderable:
         """Show a solution that can be pasted into the shell."""
         if self.exam and not self.over:
@@ -269,7 +277,7 @@ class PracticeSession:
             return Note(
                 "a question has no stored solution", "choose an option to see what the cluster does"
             )
-        if self.item.manifests or not self.item.solution.steps:
+        if not self.has_solution:
             return Note("this task has no solution to show", "type `hint` for help")
         self.entry.shown = True
         return TextOutput(*self.item.solution.text.splitlines())

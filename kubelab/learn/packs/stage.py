@@ -9,7 +9,8 @@ so objects have realistic ages. With `until`, the setup ends at exactly that tim
 
 from __future__ import annotations
 
-import tempfile
+import re
+from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
@@ -150,20 +151,14 @@ class Stage:
         Raises:
             SetupError: If a file cannot be copied, or its source or target is outside its folder.
         """
-        size = 0
         try:
-            for name, path in paths.walk(self.item.folder, list(self.item.files)):
+            for name, data in self._iter_handouts():
                 target = paths.resolve_inside(folder, name)
-                if path.is_dir():
+                if data is None:
                     target.mkdir(parents=True, exist_ok=True)
                     continue
                 if target.exists() and not replaces:
                     continue
-                data = path.read_bytes()
-                with suppress(UnicodeDecodeError):
-                    data = substitute_variables(data.decode(), self.item.names).encode()
-                size += len(data)
-                paths.check_totals(0, size)
                 if target.is_file() and (earlier := target.read_bytes()) != data:
                     copy = paths.resolve_inside(folder, f"{REPLACED_FOLDER}/{name}")
                     copy.parent.mkdir(parents=True, exist_ok=True)
@@ -176,13 +171,28 @@ class Stage:
 
     def read_handouts(self) -> dict[str, str]:
         """Return the item's files for a simulated terminal, by relative path."""
-        with tempfile.TemporaryDirectory() as folder:
-            self.hand_out(Path(folder))
-            return {
-                path.relative_to(folder).as_posix(): path.read_text("utf-8", "replace")
-                for path in sorted(Path(folder).rglob("*"))
-                if path.is_file()
-            }
+        try:
+            files = {Path(name): data for name, data in self._iter_handouts() if data is not None}
+        except (ValueError, OSError) as error:
+            raise SetupError(f"cannot copy the files of {self.item.id}: {error}") from None
+        return {
+            path.as_posix(): re.sub(r"\r\n?", "\n", files[path].decode("utf-8", "replace"))
+            for path in sorted(files)
+        }
+
+    def _iter_handouts(self) -> Iterator[tuple[str, bytes | None]]:
+        """Yield the name and the contents of each of the item's files, or None for a folder."""
+        size = 0
+        for name, path in paths.walk(self.item.folder, list(self.item.files)):
+            if path.is_dir():
+                yield name, None
+                continue
+            data = path.read_bytes()
+            with suppress(UnicodeDecodeError):
+                data = substitute_variables(data.decode(), self.item.names).encode()
+            size += len(data)
+            paths.check_totals(0, size)
+            yield name, data
 
     def reset(self) -> None:
         """Reset the cluster to its initial state."""

@@ -17,6 +17,7 @@ from kubelab.learn.packs.items import INCIDENT, Item, Pack
 from kubelab.learn.packs.labels import Labels
 from kubelab.learn.packs.progress import get_progress_store
 from kubelab.learn.packs.session import PracticeSession
+from kubelab.learn.tasks.task_commands import TaskCommands
 
 # Where the visitor's own packs are unpacked.
 PACKS = Path("packs")
@@ -113,8 +114,9 @@ def choose_exam(path: str, minutes: int, seed: int, solved: list[str]) -> list[t
     return selection.select_items(replace(pack, files=files), seed, minutes, exam=True)
 
 
-def describe(session: PracticeSession) -> dict[str, Any]:
+def describe(task: TaskCommands) -> dict[str, Any]:
     """Return what the task panel shows. An exam reveals no checks, and no score until its end."""
+    session = task.sitting
     item, entry = session.item, session.entry
     return {
         "title": item.title,
@@ -129,6 +131,7 @@ def describe(session: PracticeSession) -> dict[str, Any]:
         "hints": list(item.hints[: entry.hints]),
         "hints_left": len(item.hints) - entry.hints,
         "solution": item.solution.text if entry.shown else "",
+        "warning": task.solution_warning,
         "solved": not session.exam and entry.share == 1,
         "needs_cause": item.kind == INCIDENT
         and (session.exam or (0 < entry.share < 1 and not entry.missing)),

@@ -4,7 +4,7 @@ Every action of the visitor is logged with the time of the terminal session. The
 deterministic, so a link only needs that log to rebuild the cluster, the files and the scrollback.
 A link has these fields:
 
-    version   5
+    version   6
     start     {"nodes", "seed"}, or {"item"} for a practice task, with the `files` that the visitor
               had changed earlier. If the visitor continued from a link of version 1, it also has
               that link's `acts` and `end`.
@@ -52,7 +52,8 @@ from kubelab.views.dashboard_view.tabs import MAP, TABS
 
 # Version 3 only added kinds of action and fields of the cursor, so version 2 needs no conversion.
 # In version 5, a task has the same rules as in a notebook, and Start over keeps its files.
-LINK_VERSION = 5
+# In version 6, `solution` warns first.
+LINK_VERSION, SHARED_RULES_VERSION = 6, 5
 # Limits on what a shared link can request.
 MAX_NODES, MAX_ACTIONS, MAX_EVENTS = 100, 2000, 300_000
 # The most simulated time that one command can skip. A day takes a browser several seconds.
@@ -177,7 +178,7 @@ class Playground(worker.Page):
             "page": page and _describe_page(page),
             "stale_view": self.live is None or self.live.source.cluster is not self.cluster,
             "seconds": (self.cluster.world.now - EPOCH_NS) // SECOND,
-            "task": self.session and practice.describe(self.session),
+            "task": self.task and practice.describe(self.task),
             "task_key": format_task_key(self.session) if self.session else "",
             "files_changed": self.kept_files is not None and self.kept_files.take_change(),
             "blocked_python": self.blocked_python,
@@ -208,6 +209,8 @@ class Playground(worker.Page):
             task.write_files(*arguments)
         elif task and kind == "old rules":
             task.has_old_rules = bool(arguments[0])
+        elif task and kind == "warns":
+            task.warns_of_solution = bool(arguments[0])
         elif kind == "view":
             scene, options, content = arguments
             old_links.send_command(old_links.SCENES[scene](self.cluster).change(**options), content)
@@ -416,7 +419,10 @@ class Playground(worker.Page):
             )
         if max([end, *(action[0] for action in actions)]) > MAX_SECONDS * SECOND:
             raise LinkRefusedError("a link can cover at most a week of simulated time")
-        if start.get("item") and link.get("version") != LINK_VERSION:
+        version = link.get("version", 1)
+        if start.get("item") and version < LINK_VERSION:
+            actions = [[0, "warns", False], *actions, [end, "warns", True]]
+        if start.get("item") and version < SHARED_RULES_VERSION:
             actions = [[0, "old rules", True], *actions, [end, "old rules", False]]
         self._start(start)
         for time, kind, *arguments in actions:
@@ -461,7 +467,7 @@ class Playground(worker.Page):
 
 def _migrate(link: dict[str, Any]) -> dict[str, Any]:
     """Convert a link of version 1, whose manifest becomes a file."""
-    if link.get("version", 1) in (2, 3, 4, LINK_VERSION):
+    if link.get("version", 1) in (2, 3, 4, 5, LINK_VERSION):
         return link
     if "version" in link:
         raise LinkRefusedError("it was made by a newer version of kubelab")

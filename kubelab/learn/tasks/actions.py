@@ -9,6 +9,7 @@ Each action is a JSON list:
     ["cells", COUNT]          Cells had made this many changes so far. Only they can repeat those.
     ["files", JSON]           Store copies of the notebook's files, which a replay never reads.
     ["task files", JSON]      Store the files that have changed in a task's folder.
+    ["replies", JSON]         What commands such as `check` reply during the next input.
     [KIND, TEXT]              Give an input to the journal's terminal.
     [KIND, TEXT, MODE]        The same, with the rules of one of the modes in `journal.py`.
     ["feed", TEXT, MODE, NS]  The same, but interrupt a watch after this many nanoseconds.
@@ -35,6 +36,7 @@ from kubelab.views.core.controls.pauses import PAUSE
 
 Action = list[object]
 
+REPLIES = "replies"
 # What Step starts, without a command, in the DNS and traffic views.
 PROBE_VERBS = ("resolve", "curl", "connect")
 MAX_REPLAY_EVENTS = 500_000
@@ -50,6 +52,11 @@ def is_pause(action: str) -> bool:
 def is_short_watch(action: str) -> bool:
     """Check whether a stored action says when its watch ends. Only such a line ends in a number."""
     return action.startswith('["feed",') and action[-2].isdecimal()
+
+
+def is_replies(action: str) -> bool:
+    """Check whether a stored action holds the replies of a task's own commands."""
+    return action.startswith(f'["{REPLIES}",')
 
 
 def list_entries(journal: Journal) -> list[Entry]:
@@ -111,6 +118,8 @@ def list_actions(journal: Journal, start: Mark | None = None) -> list[Action]:
         if has_moved:
             actions.append(["step", mark.events, mark.ns - EPOCH_NS])
         if entry:
+            if entry.replies:
+                actions.append([REPLIES, json.dumps(entry.replies, ensure_ascii=False)])
             actions.append(_format_input(entry))
             if entry.is_cut:
                 actions.append(["cut", len(entry.sent)])

@@ -23,6 +23,7 @@ from kubelab.learn.packs.session import PracticeSession, TextOutput
 from kubelab.learn.packs.source import PackError
 from kubelab.learn.packs.stage import SetupError
 from kubelab.learn.tasks import attempts, file_tabs, practice_widget
+from kubelab.learn.tasks.rules import IMMEDIATE_COMMANDS
 from kubelab.learn.tasks.session import TaskSession
 from kubelab.learn.workspace import latest, student
 from kubelab.views.core.controls.dispatch import open_journal, remember_place, show_action
@@ -97,7 +98,7 @@ class Challenge(Renderable):
         self._reply: dict[str, object] = {}
         # The buttons that answer the question in the alert.
         self._choices: Offers = {}
-        self._shows_files = self._is_solved = self._has_warned = False
+        self._shows_files = self._is_solved = False
         self.results: list[str] = []
         # The checklist outlasts `results`, because the learner reads it while fixing a file.
         self._last_check: list[CheckResult] = []
@@ -127,23 +128,26 @@ class Challenge(Renderable):
 
     def check(self) -> Renderable:
         """Check the cluster, record the result and return it."""
-        if not self.sitting.stage.leads_to(self.cluster):
-            self.results, self._is_solved = [self.labels["rewound"]], False
-            self.alert, self._last_check = self.labels["rewound"], []
-            return TextOutput(*self.results, good=False)
-        self.alert, self._shows_files = "", False
-        results = self.session.check()
-        self._show_results(results)
-        is_solved = all(result.holds for result in results)
-        if self.item.previous and self.session.needs_files and not is_solved:
+        self.alert = ""
+        self.session.run_command("check")
+        self._show_check()
+        self._redraw()
+        return attempts.attach_record(TextOutput(*self.results, good=self._is_solved), self.id)
+
+    def _show_check(self) -> None:
+        self._shows_files = False
+        if not self.session.results:
+            self.alert, self._last_check = self.session.output.plain(), []
+            self.results, self._is_solved = [self.alert], False
+            return
+        self._show_results(self.session.results)
+        if self.item.previous and self.session.needs_files and not self._is_solved:
             self.results.insert(0, self.labels.fill("bring_first", title=self.item.previous.title))
             self.alert = f"{self.results[0]} {self.alert}".strip()
-        self._redraw()
-        return attempts.attach_record(TextOutput(*self.results, good=is_solved), self.id)
 
     def hint(self) -> Renderable:
         """Reveal the next hint, and return all that have been revealed."""
-        self.sitting.hint()
+        self.session.run_command("hint")
         self._redraw()
         return TextOutput(*self._list_hints())
 
@@ -331,20 +335,16 @@ class Challenge(Renderable):
         self._redraw()
 
     def _on_request(self, word: str) -> None:
-        """Run a command such as `hint` that was typed in the command line."""
+        """Follow a command such as `again` that was typed in the command line."""
         if word == "again":
             self.again()
         elif word in ("next", "back"):
             self.journal.print_output("A challenge is a single task. Continue in the notebook.\n")
-        elif word == "solution" and self.session.solution_costs_points and not self._has_warned:
-            self._has_warned = True
-            self.journal.print_output(f"{self.labels['solution_costs']}\n")
-        else:
-            own = {"check": self.check, "hint": self.hint, "solution": self.session.show_solution}
-            output = own[word]() if word in own else self.sitting.run_command(word, "")
-            self.journal.print_output(f"{output.plain()}\n")
-        if word == "check":
+        elif word == "check":
+            self._show_check()
             self.show_outcome()
+        elif word not in IMMEDIATE_COMMANDS:
+            self.journal.print_output(f"{self.session.run_command(word).plain()}\n")
         self._redraw()
 
     def record(self, is_solved: bool) -> None:

@@ -20,6 +20,7 @@ from kubelab.learn.tasks import actions, rules
 from kubelab.learn.tasks.folder_journal import FolderJournal
 from kubelab.learn.tasks.old_records import rules as old_rules
 from kubelab.learn.tasks.old_records.attempts import OLD_CHALLENGE, OLD_PAUSE_SECONDS, OLD_PRACTICE
+from kubelab.learn.tasks.replies import SILENCE, Replies, Reply, parse_replies
 from kubelab.sim.history import EventLimitReached
 from kubelab.tools.terminal.preview import Page
 from kubelab.tools.terminal.session import TerminalSession
@@ -54,7 +55,8 @@ class TaskJournal(FolderJournal):
         page: The page that the last input to that widget has loaded, if any.
         reply: What `answer` or `cause` replied during the last input.
         typed_answer: The answer that was typed last, to detect one that was given from Python.
-        on_request: Runs a session command, such as `check`, after the input that contains it.
+        run_typed: Runs `check`, `hint` or `solution` within an input. A replay has none.
+        on_request: Called with each session command, after the input that contains it.
     """
 
     def __init__(self, sitting: PracticeSession, in_workbench: bool) -> None:
@@ -72,6 +74,10 @@ class TaskJournal(FolderJournal):
         self.transcript = self.reply = self.typed_answer = ""
         self.page: Page | None = None
         self.on_request: Callable[[str], object] = lambda _: None
+        self.run_typed: rules.RunCommand | None = None
+        # The replies of the input that is being applied, and those that a replay has for the next.
+        self._replies: Replies | None = None
+        self._next_replies: list[Reply] = []
         self._requests: dict[str, None] = {}
         self._task_start = self.mark()
         self.runner.read_manifests = self.read_manifests
@@ -80,6 +86,15 @@ class TaskJournal(FolderJournal):
         """Return the learner's files in the task's folder of manifests, and record them."""
         self.load_files()
         return folders.read_manifests(self.terminal, self.stage.item.manifests)
+
+    @property
+    def is_in_input(self) -> bool:
+        """Whether an input is being applied, so that neither the record nor the folder has it."""
+        return self._replies is not None
+
+    def load_files(self, command: str = "") -> None:
+        if not self.is_in_input:
+            super().load_files(command)
 
     # Permissions and the task's own commands.
 
@@ -96,7 +111,11 @@ class TaskJournal(FolderJournal):
     def _run_word(self, word: str, args: list[str], stdin: str) -> tuple[str, int]:
         if word in rules.SESSION_COMMANDS:
             self._requests[word] = None
-            return "", 0
+            if word not in rules.IMMEDIATE_COMMANDS or self._replies is None:
+                return SILENCE
+            if self.run_typed is None:
+                return self._replies.repeat()
+            return self._replies.record(partial(self.run_typed, word, args, stdin))
         limit, answer = self.cluster.history.end, self.runner.answer
         self.reply = self.sitting.run_command(word, " ".join(args)).plain()
         self.cluster.history.end = limit
@@ -176,8 +195,25 @@ class TaskJournal(FolderJournal):
         if kind == "answer":
             self.runner.answer = self.typed_answer = text or ""
             return "", 0
+        if kind == actions.REPLIES:
+            self._next_replies = parse_replies(text or "")
+            return "", 0
         self._apply_rules(mode)
-        before, entries, result = self._copy_terminal(), self.entries, ("", 0)
+        before, replies = self._copy_terminal(), Replies(self._next_replies)
+        self._replies, self._next_replies = replies, []
+        try:
+            result, entries = self._apply_input(kind, text, mode)
+        finally:
+            self._replies = None
+        sent = tuple(self.cluster.history.inputs[entries[-1].start.inputs :])
+        entries[-1] = entries[-1]._replace(
+            mode=mode, terminal=before, sent=sent, replies=tuple(replies.given)
+        )
+        return result
+
+    def _apply_input(self, kind: str, text: str | None, mode: str) -> tuple[Reply, list[Entry]]:
+        """Return an input's output and exit status, and the list that now ends with its entry."""
+        entries, result = self.entries, SILENCE
         if mode in PAUSE_SECONDS:
             entries = self.observed
             self._perform_in_widget(kind, text, PAUSE_SECONDS[mode])
@@ -190,9 +226,7 @@ class TaskJournal(FolderJournal):
             entries.append(self.entries.pop())
         else:
             result = Journal.perform(self, kind, text)
-        sent = tuple(self.cluster.history.inputs[entries[-1].start.inputs :])
-        entries[-1] = entries[-1]._replace(mode=mode, terminal=before, sent=sent)
-        return result
+        return result, entries
 
     def _perform_in_widget(self, kind: str, text: str | None, pause_seconds: int) -> None:
         start, problem = self.mark(), ""
@@ -339,12 +373,14 @@ class TaskJournal(FolderJournal):
         """Repeat actions, without the folder or the progress file. Raises ValueError."""
         folder, saves_progress = self.folder, self.sitting.saves_progress
         self.folder, self.sitting.saves_progress = None, False
+        run_typed, self.run_typed = self.run_typed, None
         try:
             # In `practice`, each input has its own limit on events.
             for batch in [recorded] if self.in_workbench else [[one] for one in recorded]:
                 actions.repeat_actions(self, batch)
         finally:
             self.folder, self.sitting.saves_progress = folder, saves_progress
+            self.run_typed, self._next_replies = run_typed, []
         kinds = [entry.kind for entry in self.entries if entry.kind in ("run", "feed")]
         if kinds and kinds[-1] == "run":
             # The last of a control's commands is often a wait that the learner never saw.

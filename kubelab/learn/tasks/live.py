@@ -30,6 +30,8 @@ class LiveSession(TaskSession):
     Attributes:
         files: The task's files as the terminal has them.
         has_old_rules: Whether the inputs come from a link of kubelab 0.4.0 or earlier.
+        warns_of_solution: False for the inputs from a link of kubelab 0.5.0 or earlier, where the
+            solution was shown at once and always cost the mark.
     """
 
     def __init__(self, sitting: PracticeSession) -> None:
@@ -37,6 +39,7 @@ class LiveSession(TaskSession):
         # No input passes through the journal, so it must not copy the folder over newer files.
         self.terminal, self.journal.folder = self.journal.terminal, None
         self.files, self.has_old_rules = dict(self.journal.starting_files), False
+        self.warns_of_solution, self._is_solution_free = True, False
         self._cluster = self.stage.cluster
         # What the editor has saved last, until that becomes a version.
         self._edits: dict[str, str | None] = {}
@@ -54,14 +57,21 @@ class LiveSession(TaskSession):
     def _run_word(self, word: str, arguments: list[str], stdin: str) -> tuple[str, int]:
         if word == "next" and not self.sitting.exam:
             return "To continue, press Next task above the terminal.\n", 0
-        output = self.run_command(word, " ".join(arguments), stdin)
-        return output.plain() + "\n", 0 if output else 1
+        return self.run_typed(word, arguments, stdin)
 
-    def run_command(self, word: str, rest: str, stdin: str = "") -> Renderable:
-        """Run one of the task's own commands, such as `check`."""
-        if word == "check":
-            return self.sitting.check(self.check)
-        return self.sitting.run_command(word, rest, stdin)
+    @property
+    def solution_costs_points(self) -> bool:
+        return self.warns_of_solution and super().solution_costs_points
+
+    def show_solution(self) -> Renderable:
+        if not self._entry.shown:
+            self._is_solution_free = self.warns_of_solution and self._has_passed
+        return super().show_solution()
+
+    @property
+    def has_used_solution(self) -> bool:
+        """Whether the solution has been shown at the cost of the mark."""
+        return self._entry.shown and not self._is_solution_free
 
     def iter_checks(self) -> Iterator[CheckResult]:
         """Run the checks one at a time, without counting that as a try."""

@@ -16,7 +16,6 @@ from collections.abc import Callable, Mapping
 from typing import Any, Protocol
 
 from kubelab.learn.packs import packs
-from kubelab.learn.packs.checks import CheckResult
 from kubelab.learn.packs.feedback import format_results, list_goals
 from kubelab.learn.packs.items import QUESTION
 from kubelab.learn.packs.rendering import Note, Renderable, is_static
@@ -27,7 +26,7 @@ from kubelab.learn.packs.stage import SetupError
 from kubelab.learn.predictions import page
 from kubelab.learn.tasks import attempts
 from kubelab.learn.tasks.journal import format_task_key
-from kubelab.learn.tasks.rules import SESSION_COMMANDS
+from kubelab.learn.tasks.rules import IMMEDIATE_COMMANDS, SESSION_COMMANDS
 from kubelab.learn.tasks.session import TaskSession
 from kubelab.learn.workspace import latest
 from kubelab.tools.terminal.session import END_OF_INPUT, INTERRUPT, make_printable
@@ -110,9 +109,8 @@ class Practice(Renderable):
         self.said, self._shows_files = "", False
         self._resume = resume and not is_static()
         self._tasks: dict[str, TaskSession] = {}
-        # The results of each item's last check, and the items whose solution has had its warning.
-        self._results: dict[str, list[CheckResult]] = {}
-        self._warned: set[str] = set()
+        # What a typed command has said last, which the terminal already shows.
+        self._printed = ""
         # The reply to the terminal's last message. The count makes equal replies reach the page.
         self._reply: dict[str, object] = {}
         self._message_count = 0
@@ -148,17 +146,13 @@ class Practice(Renderable):
     def check(self) -> Renderable:
         """Run the current item's checks and return the results."""
         self.alert = ""
-        result = self.sitting.check(self._run_checks)
+        result = self.session.run_command("check")
         self._redraw()
         return attempts.attach_record(result, self.sitting.item.id)
 
-    def _run_checks(self) -> list[CheckResult]:
-        results = self._results[self.sitting.item.id] = self.session.check()
-        return results
-
     def hint(self) -> Renderable:
         """Return the next hint."""
-        return self.sitting.hint()
+        return self.session.run_command("hint")
 
     def next(self) -> Practice | Renderable:
         """Move to the next item. `.cluster` then refers to that item's cluster."""
@@ -170,7 +164,6 @@ class Practice(Renderable):
     def again(self) -> Practice:
         """Reset the cluster of the current item, and keep its files."""
         self.said = ""
-        self._results.pop(self.sitting.item.id, None)
         self.session.start_over()
         return self
 
@@ -220,9 +213,10 @@ class Practice(Renderable):
         """Return the state that the widget displays."""
         item, sitting = self.sitting.item, self.sitting
         question, terminal = item.kind == QUESTION, self.session.journal.terminal
-        results, labels = self._results.get(item.id, []), self.session.labels
+        results, labels = self.session.results, self.session.labels
         hides_goals = question or sitting.exam
         goals = [] if hides_goals else list_goals(item, results, labels, opens_forks=False)
+        remark = "" if self.said == self._printed else self.said
         return {
             "kind": "task",
             "id": self.id,
@@ -234,8 +228,8 @@ class Practice(Renderable):
             "said": self.said,
             "goals": [goal._asdict() for goal in goals],
             # The page draws the checklist itself, and needs only what follows it.
-            "remark": self.said.removeprefix("\n".join(format_results(results, labels))).strip(),
-            "has_warned": item.id in self._warned and self.session.solution_costs_points,
+            "remark": remark.removeprefix("\n".join(format_results(results, labels))).strip(),
+            "has_warned": bool(self.session.solution_warning),
             "lines": self.lines[-200:],
             "terminal": {
                 "output": self.session.journal.transcript,
@@ -280,18 +274,19 @@ class Practice(Renderable):
     def _run_session_command(self, word: str) -> None:
         if word in ("next", "again"):
             getattr(self, word)()
-        elif word == "solution" and self._needs_warning():
-            self._warned.add(self.sitting.item.id)
-            self.said = self.session.labels["solution_costs"]
         elif word in ("back", "task"):
             message = getattr(self.sitting, word)().plain()
             self.said = message if self.sitting.over else ""
             self._open_task()
         else:
-            self.said = getattr(self.sitting if word == "story" else self, word)().plain()
+            self.said, self._printed = self.session.run_command(word).plain(), ""
 
-    def _needs_warning(self) -> bool:
-        return self.sitting.item.id not in self._warned and self.session.solution_costs_points
+    def _on_request(self, word: str) -> None:
+        if word in IMMEDIATE_COMMANDS:
+            self.said = self._printed = self.session.output.plain()
+        else:
+            self._run_session_command(word)
+        self._redraw()
 
     def _handle_terminal(self, message: Mapping[str, object]) -> None:
         """Handle a message from `terminal.js`."""
@@ -321,9 +316,12 @@ class Practice(Renderable):
     def run_commands(self, text: str) -> None:
         """Run typed commands as a terminal would, and record them and their output."""
         journal, word = self.session.journal, text.strip()
-        if word in SESSION_COMMANDS and journal.terminal.prompt not in (None, "", "> "):
+        has_prompt = journal.terminal.prompt not in (None, "", "> ")
+        sets_status = word in IMMEDIATE_COMMANDS and journal.terminal.is_idle
+        if word in SESSION_COMMANDS and has_prompt and not sets_status:
             journal.transcript += f"{journal.terminal.prompt}{word}\n"
             self._run_session_command(word)
+            self._redraw()
         elif text in CONTROL_KEYS:
             journal.enter(CONTROL_KEYS[text], None)
         else:
@@ -338,7 +336,7 @@ class Practice(Renderable):
             session = TaskSession(self.sitting, in_workbench=False)
             self._tasks[session.item.id] = session
             session.open(resume=self._resume)
-            session.on_change, session.on_request = self._on_action, self._run_session_command
+            session.on_change, session.on_request = self._on_action, self._on_request
             self._on_action()
 
     def _on_action(self) -> None:

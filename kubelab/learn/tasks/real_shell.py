@@ -23,6 +23,7 @@ from kubelab.learn.packs.rendering import escape_controls
 from kubelab.learn.packs.session import COMMANDS, PracticeSession
 from kubelab.learn.packs.stage import REPLACED_FOLDER, Stage
 from kubelab.learn.tasks import rules, shell_client, shells
+from kubelab.learn.tasks.task_commands import TaskCommands
 
 PATH = "/kubelab/practice"
 HELP = (
@@ -50,6 +51,7 @@ class Terminal:
         self.server: Any = None
         self.lock = threading.Lock()
         self._opened: set[str] = set()
+        self._tasks: dict[int, TaskCommands] = {}
         try:
             self.put(sitting.stage)
             self._write_commands()
@@ -129,13 +131,12 @@ class Terminal:
             return escape_controls(f"error: unknown command {name!r}"), 1
         if name not in (*COMMANDS, *rules.list_allowed(self.sitting.item)):
             return f"error: {name} is not allowed in this task", 1
+        task = self._tasks.setdefault(self.sitting.at, TaskCommands(self.sitting))
         try:
-            arguments = shlex.join(rest) if name == "etcdctl" else " ".join(rest)
-            shown = self.sitting.run_command(name, arguments, stdin)
+            return task.run_typed(name, [shlex.join(rest)] if name == "etcdctl" else rest, stdin)
         except Exception as error:
             # A traceback would not help the learner, and the session should continue.
             return escape_controls(f"error: {error}"), 1
-        return shown.plain(), 0 if shown else 1
 
     # The shell.
 

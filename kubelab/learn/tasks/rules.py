@@ -16,6 +16,8 @@ TRAFFIC_VERBS = ("resolve", "send_requests", "load", "set_rate", "stop_load")
 ANSWER_COMMANDS = ("answer", "cause")
 # The commands that act on the session and not on its cluster.
 SESSION_COMMANDS = ("task", "check", "hint", "next", "back", "again", "solution", "score", "story")
+# Those that run within a line. The others can replace the cluster, or wait for the line's effects.
+IMMEDIATE_COMMANDS = ("check", "hint", "solution")
 
 # Runs one of a task's own commands, given its name, its arguments and stdin.
 RunCommand = Callable[[str, list[str], str], tuple[str, int]]

@@ -15,14 +15,14 @@ from dataclasses import replace
 from kubelab.learn.packs import folders
 from kubelab.learn.packs.checks import CheckResult
 from kubelab.learn.packs.items import QUESTION, Item
-from kubelab.learn.packs.labels import load_labels
 from kubelab.learn.packs.rendering import Renderable, is_static
-from kubelab.learn.packs.session import PracticeSession
+from kubelab.learn.packs.session import PracticeSession, TextOutput
 from kubelab.learn.tasks import attempts, passed_checks
 from kubelab.learn.tasks.attempts import Attempt
 from kubelab.learn.tasks.folder import TaskFolder
 from kubelab.learn.tasks.folder_journal import find_changes
 from kubelab.learn.tasks.journal import TaskJournal
+from kubelab.learn.tasks.task_commands import TaskCommands
 from kubelab.learn.tasks.versions import Offer, list_offers
 from kubelab.views.core.controls.journal import RestoreView
 from kubelab.views.core.desk import get_desk
@@ -31,7 +31,7 @@ from kubelab.views.core.desk import get_desk
 OWN_FILES, BROUGHT_FILES = "own files", "brought files"
 
 
-class TaskSession:
+class TaskSession(TaskCommands):
     """The work on the current item of a sitting.
 
     Args:
@@ -43,14 +43,19 @@ class TaskSession:
         attempt: The work as it was last recorded.
         alert: What the learner should know about the last action.
         on_change: Called after each input, once it has been recorded.
+        on_request: Called after that with each session command that the input contains.
+        output: What the last of the task's own commands has shown.
     """
 
     def __init__(
         self, sitting: PracticeSession, *, in_workbench: bool, is_kept: bool = True
     ) -> None:
-        self.sitting, self.stage, self.item = sitting, sitting.stage, sitting.item
-        self.in_workbench, self._is_kept, self._entry = in_workbench, is_kept, sitting.entry
-        self.labels, self.alert = load_labels(self.item.folder), ""
+        super().__init__(sitting)
+        self.stage, self.in_workbench, self._is_kept = sitting.stage, in_workbench, is_kept
+        self.alert = ""
+        self.output: Renderable = TextOutput()
+        # What a typed check has seen, until its line has been recorded.
+        self._checked_state: object = None
         self.on_change: Callable[[], object] = lambda: None
         self.on_request: Callable[[str], object] = lambda _: None
         self.journal = TaskJournal(sitting, in_workbench)
@@ -72,6 +77,7 @@ class TaskSession:
         self.journal.folder = self.folder
         self.journal.on_change = self._on_input
         self.journal.on_request = self._on_request
+        self.journal.run_typed = self.run_typed
 
     def _on_input(self) -> None:
         self.alert = ""
@@ -79,6 +85,10 @@ class TaskSession:
         self.on_change()
 
     def _on_request(self, word: str) -> None:
+        if word == "check":
+            self._finish_typed_check()
+        elif word == "solution":
+            self._warn_of_solution()
         self.on_request(word)
 
     def _add_alert(self, *sentences: str) -> None:
@@ -156,17 +166,43 @@ class TaskSession:
 
     # The learner's commands.
 
+    def run_command(self, word: str, rest: str = "", stdin: str = "") -> Renderable:
+        if word == "check" and self.in_workbench and not self.stage.leads_to(self.stage.cluster):
+            self.results, self.output = [], TextOutput(self.labels["rewound"], good=False)
+        else:
+            self.output = super().run_command(word, rest, stdin)
+        return self.output
+
     def check(self) -> list[CheckResult]:
         """Run the checks, and record the work that they have seen."""
         self.journal.load_files()
         # A command that a check suggests counts on its pause.
         get_desk(self.journal.cluster).position.is_stepping = False
-        results = self.sitting.run_checks()
-        is_solved = all(result.holds for result in results)
+        super().check()
+        if self.journal.is_in_input:
+            self._checked_state = self._describe_state()
+        else:
+            self._record_check()
+        return self.results
+
+    def _describe_state(self) -> object:
+        cluster, files = self.journal.cluster, self.journal.read_files()
+        return cluster.world.now, len(cluster.history.inputs), files, self.stage.runner.answer
+
+    def _finish_typed_check(self) -> None:
+        """Record a check with its whole line, which is what a grader repeats."""
+        checked, self._checked_state = self._checked_state, None
+        if checked is None:
+            return
+        if checked != self._describe_state():
+            self.results = self.stage.run_checks()
+        self._record_check()
+
+    def _record_check(self) -> None:
+        is_solved = all(result.holds for result in self.results)
         self.record(is_solved)
         if is_solved and self._is_kept and self.in_workbench:
             passed_checks.record_pass(self.journal)
-        return results
 
     def recall_results(self) -> list[CheckResult]:
         """Return the results of resumed work. The checks run only if their record is outdated."""
@@ -179,17 +215,16 @@ class TaskSession:
 
     def show_solution(self) -> Renderable:
         """Return the sample solution, and record that it was shown."""
-        solution = self.sitting.solution()
-        if self._entry.shown:
+        solution = super().show_solution()
+        if self._entry.shown and not self.journal.is_in_input:
             self.record(False)
             self._warn_of_solution()
         return solution
 
-    @property
-    def solution_costs_points(self) -> bool:
-        """Whether showing the solution now would cost points that the learner can still earn."""
-        is_decided = self.attempt.solution_shown or self._has_mark()
-        return bool(self.item.solution.steps) and not (self.item.manifests or is_decided)
+    def _is_mark_decided(self) -> bool:
+        if not self._is_kept:
+            return super()._is_mark_decided()
+        return self.attempt.solution_shown or self._has_mark()
 
     def _has_mark(self) -> bool:
         stored = attempts.list_stored(self.item.id, self.sitting.seed).values()
@@ -202,6 +237,7 @@ class TaskSession:
     def start_over(self, restore_view: RestoreView = None) -> None:
         """Reset the cluster, and keep the files."""
         self._reset_cluster(restore_view)
+        self.results = []
         self.alert = self.labels["files_kept"] if self.folder.read() != self.folder.starting else ""
         self.record(False)
         self.on_change()
@@ -320,15 +356,21 @@ class TaskSession:
     # Tasks that continue each other.
 
     def read_previous_files(self, previous: Item) -> dict[str, str]:
-        """Return the latest manifests of the previous task, or none if it has not been begun."""
+        """Return the latest files of the previous task, or none if it has not been begun."""
         session = TaskSession(self._open_sitting(previous.id.rpartition("/")[2]), in_workbench=True)
         # The commands are repeated only for files that the folder lacks.
         stored = attempts.list_stored(previous.id, self.sitting.seed).values()
         has_unsaved_files = any(attempt.unsaved_files for attempt in stored)
         session.open(resume=has_unsaved_files or not session.folder.has_adopted(OWN_FILES))
-        files = session.journal.read_manifests()
+        files = session._read_project()
         is_untouched = files.items() <= session.folder.starting.items()
         return {} if is_untouched and not self.is_solved(previous) else files
+
+    def _read_project(self) -> dict[str, str]:
+        """Return everything in the task's folder of manifests, including notes and subfolders."""
+        files = self.journal.read_manifests() | self.journal.files
+        prefix = f"{self.item.manifests}/"
+        return {name: files[name] for name in sorted(files) if name.startswith(prefix)}
 
     def is_solved(self, item: Item) -> bool:
         """Check whether another challenge has passed Check with this seed."""
@@ -342,15 +384,16 @@ class TaskSession:
     def bring(
         self, files: Mapping[str, str], restore_view: RestoreView, *, keeps_own: bool
     ) -> None:
-        """Save and apply the previous task's files."""
+        """Save the previous task's files, and apply the manifests among them."""
         kept = self.list_conflicts(files) if keeps_own else []
         self.folder.write({name: text for name, text in files.items() if name not in kept})
         # This task's own files still have their gaps, so the folder is not applied as a whole.
-        apply = "kubectl apply " + " ".join(f"-f ~/{shlex.quote(path)}" for path in files)
-        commands = [self._format_mkdir(), apply, "settle"]
+        paths = [path for path in files if folders.is_manifest(path, self.item.manifests)]
+        apply = "kubectl apply " + " ".join(f"-f ~/{shlex.quote(path)}" for path in paths)
+        commands = [self._format_mkdir(), apply, "settle"] if paths else [self._format_mkdir()]
         notices = self.folder.take_notices()
         error = self.journal.run(commands, keeps_failure=True, restore_view=restore_view)
-        self.journal.last_command = apply
+        self.journal.last_command = apply if paths else ""
         self._add_alert(error, *notices)
 
     def _format_mkdir(self) -> str:
@@ -368,5 +411,5 @@ class TaskSession:
         return self.can_bring and not self.folder.has_adopted(BROUGHT_FILES)
 
     def build_archive(self) -> bytes:
-        """Return the learner's manifests as a zip file."""
-        return folders.build_archive(self.journal.read_manifests())
+        """Return the learner's folder of manifests as a zip file."""
+        return folders.build_archive(self._read_project())

@@ -262,7 +262,7 @@ def test_playground_links_are_replayed(tmp_path, monkeypatch):
         "solved.txt": f"Here is my link:\r\n{solved}\r\n",
         "both.url": f"[InternetShortcut]\nURL={solved}\nhttps://example.org/play.html{old}",
         "wrong.txt": make_link(item, create + "red"),
-        "peeked.txt": make_link(item, "solution", create + "blue"),
+        "peeked.txt": make_link(item, "solution", "solution", create + "blue"),
         "other.txt": make_link("", create + "blue"),
         "cut.txt": solved[:-30],
         "none.txt": "I forgot.",

@@ -154,6 +154,7 @@ def test_terminal_session_leaves_only_its_progress_behind(home):
     time.sleep(0.5)
     os.write(me.terminal, b"\x03")
     me.until("ready> ")
+    assert "earns no points" in me.types("solution")
     me.types(me.types("solution"))
     assert me.types("check; echo status $?").endswith("status 0")
     os.write(me.terminal, b"exit\n")

@@ -446,7 +446,7 @@ def test_an_old_link_repeats_edits_and_faults():
 @pytest.mark.parametrize(
     "change",
     [
-        {"version": 6},
+        {"version": 7},
         {"start": {"nodes": 10**9}},
         {"start": {"nodes": "3"}},
         {"start": {"item": "cka"}},
@@ -498,6 +498,7 @@ def test_checks_pass_as_a_task_is_solved():
     assert False in browser.check()
     assert browser.events == events
     assert len(browser.ask("practice", word="hint")["task"]["hints"]) == 1
+    assert browser.ask("practice", word="solution")["task"]["warning"]
     solution = browser.ask("practice", word="solution")["task"]["solution"]
     browser.run(solution)
     assert set(browser.check()) == {True}
@@ -516,6 +517,7 @@ def test_a_solution_can_be_pasted(item):
     """These use the pack's files, here-documents and commands on a node."""
     browser = Browser()
     browser.ask("reset", item=item)
+    assert browser.ask("practice", word="solution")["task"]["warning"]
     browser.run(browser.ask("practice", word="solution")["task"]["solution"])
     assert "Solved." in browser.run("check")
 

@@ -98,6 +98,8 @@ class Entry(NamedTuple):
     is_cut: bool = False
     # The time after which a watch was interrupted, if a busy cluster made that earlier than usual.
     watch_ns: int | None = None
+    # The output and the exit status of each of a task's own commands, such as `check`.
+    replies: tuple[tuple[str, int], ...] = ()
 
 
 class Checkpoint(NamedTuple):
@@ -336,7 +338,7 @@ class Journal:
             self.print_output(session.poll().output)
 
     def run_requests(self) -> None:
-        """Run a task's own commands in the last line, such as `check`, which may move the view."""
+        """Finish a task's own commands in the last line, which may move the view."""
 
     def _copy_named_files(self, session: TerminalLike, line: str | None) -> None:
         if line is not None and (copies := session.read_notebook_files(line)):

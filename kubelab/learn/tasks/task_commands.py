@@ -1,0 +1,66 @@
+"""Run a task's own commands, such as `check`, `hint` and `solution`, for every display.
+
+This is the part of a task's session that needs no simulated terminal, so the real shell uses it
+alone. `TaskSession` adds the files and the record.
+"""
+
+from __future__ import annotations
+
+from kubelab.learn.packs.checks import CheckResult
+from kubelab.learn.packs.labels import load_labels
+from kubelab.learn.packs.rendering import Renderable
+from kubelab.learn.packs.session import PracticeSession, TextOutput
+
+
+class TaskCommands:
+    """The commands of the current item of a sitting.
+
+    Attributes:
+        results: What the last check found.
+    """
+
+    def __init__(self, sitting: PracticeSession) -> None:
+        self.sitting, self.item, self._entry = sitting, sitting.item, sitting.entry
+        self.labels = load_labels(self.item.folder)
+        self.results: list[CheckResult] = []
+        self._has_passed = self._has_warned = False
+
+    def run_command(self, word: str, rest: str = "", stdin: str = "") -> Renderable:
+        """Run a command or a button. The output is truthy if it succeeded."""
+        if word == "check":
+            return self.sitting.check(self.check)
+        if word != "solution":
+            return self.sitting.run_command(word, rest, stdin)
+        if self.solution_costs_points and not self._has_warned:
+            self._has_warned = True
+            return TextOutput(self.labels["solution_costs"], good=False)
+        return self.show_solution()
+
+    def run_typed(self, word: str, arguments: list[str], stdin: str) -> tuple[str, int]:
+        """Run a command for a shell, and return its output and exit status."""
+        output = self.run_command(word, " ".join(arguments), stdin)
+        return output.plain(), 0 if output else 1
+
+    def check(self) -> list[CheckResult]:
+        """Run the checks, and count that as a try."""
+        self.results = self.sitting.run_checks()
+        self._has_passed |= all(result.holds for result in self.results)
+        return self.results
+
+    def show_solution(self) -> Renderable:
+        """Return the sample solution without a warning."""
+        return self.sitting.solution()
+
+    @property
+    def solution_costs_points(self) -> bool:
+        """Whether showing the solution now would cost points that the learner can still earn."""
+        return self.sitting.has_solution and not (self.sitting.exam or self._is_mark_decided())
+
+    def _is_mark_decided(self) -> bool:
+        return self._entry.shown or self._has_passed
+
+    @property
+    def solution_warning(self) -> str:
+        """The warning that the learner has been given, as long as it applies."""
+        is_open = self._has_warned and self.solution_costs_points
+        return self.labels["solution_costs"] if is_open else ""

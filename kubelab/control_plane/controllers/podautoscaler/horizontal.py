@@ -15,7 +15,7 @@ from typing import Any
 
 from kubelab.api import kinds, quantity
 from kubelab.api.client.controller import Controller, subject_of
-from kubelab.api.objects import NOTHING, Obj, freeze, get, key_of, namespace_of, with_
+from kubelab.api.objects import NOTHING, Obj, freeze, get, key_of, namespace_of, uid_of, with_
 from kubelab.api.rest import Response, build_url
 from kubelab.api.selectors import parse_labels
 from kubelab.control_plane.controllers.podautoscaler import metrics as hpametrics
@@ -25,6 +25,7 @@ from kubelab.control_plane.controllers.podautoscaler.metrics import (
     MetricError,
     ReplicaProposal,
 )
+from kubelab.control_plane.controllers.podautoscaler.reading import READING_KEY, Reading
 from kubelab.control_plane.controllers.podautoscaler.replica_calculator import Tolerance
 from kubelab.control_plane.controllers.podautoscaler.stabilization import (
     ReplicaLimits,
@@ -94,7 +95,12 @@ class HorizontalController(Controller):
         path = build_url(kind, namespace_of(scaler), ref["name"], "scale")
         self.request("GET", path, "scale_read", key, path)
 
+    def _note_reading(self, scaler: Obj, reading: Reading) -> None:
+        """Record the result of a check. An empty reading says that the last one no longer holds."""
+        self.process.note(**{READING_KEY: reading._replace(uid=uid_of(scaler))._asdict()})
+
     def _report_failed_get_scale(self, scaler: Obj, text: str) -> None:
+        self._note_reading(scaler, Reading())
         self.decide("lack-scale-target")
         self.recorder.event(scaler, "Warning", "FailedGetScale", text)
         self.hold("no metrics", message=text)
@@ -117,6 +123,7 @@ class HorizontalController(Controller):
         if key not in self.steps:
             self.steps[key] = ScalingHistory(((self.process.now, current),))
         if current == 0 and min_replicas:
+            self._note_reading(scaler, Reading())
             text = "scaling is disabled since the replica count of the target is zero"
             status = {"currentReplicas": 0, "desiredReplicas": 0, "currentMetrics": None}
             self._update_status_if_needed(
@@ -127,12 +134,14 @@ class HorizontalController(Controller):
             )
         elif current > max_replicas:
             reason = "Current number of replicas above Spec.MaxReplicas"
+            self._note_reading(scaler, Reading(desired=max_replicas, limit="TooManyReplicas"))
             self._rescale(scaler, scale, path, max_replicas, reason)
         elif current < min_replicas:
             reason = "Current number of replicas below Spec.MinReplicas"
+            self._note_reading(scaler, Reading(desired=min_replicas, limit="TooFewReplicas"))
             self._rescale(scaler, scale, path, min_replicas, reason)
         elif not self._validate_selector(scaler, scale):
-            pass
+            self._note_reading(scaler, Reading())
         elif any(
             metric.get("type") in RESOURCE_METRIC_TYPES for metric in spec.get("metrics") or NOTHING
         ):
@@ -284,6 +293,7 @@ class HorizontalController(Controller):
     def _report_failed_metrics(
         self, scaler: Obj, status: dict[str, Any], error: MetricError, failed: int
     ) -> None:
+        self._note_reading(scaler, error.reading)
         self.decide("lack-metrics", message=error.text)
         message = (
             f"invalid metrics ({failed} invalid out of {len(status['currentMetrics'])}), first "
@@ -329,6 +339,9 @@ class HorizontalController(Controller):
         able = build_condition("AbleToScale", why)
         bounded = build_condition("ScalingLimited", bound, str(desired != steady))
         self.note(desired=desired, current=current, act="—", proposed=best.size, steadied=steady)
+        limit = _find_limit(best.size, desired, limits, why if desired == steady else bound)
+        reading = best.reading._replace(desired=desired, limit=limit)
+        self._note_reading(scaler, reading)
         if desired == current:
             self._update_status_if_needed(
                 scaler, {**status, "desiredReplicas": desired}, able, active, bounded
@@ -337,7 +350,9 @@ class HorizontalController(Controller):
         reason = BELOW_TARGET if best.size < current else ""
         if best.size > current:
             reason = f"{best.name} above target"
-        self._rescale(scaler, scale, path, desired, reason, status, active, bounded)
+        self._rescale(
+            scaler, scale, path, desired, reason, status, active, bounded, rule=reading.describe()
+        )
 
     def _rescale(
         self,
@@ -348,6 +363,7 @@ class HorizontalController(Controller):
         reason: str,
         status: dict[str, Any] | None = None,
         *new_conditions: Condition,
+        rule: str = "",
     ) -> None:
         before = get(scale, "spec", "replicas", default=0)
         self.note(desired=size, current=before, why=reason)
@@ -356,7 +372,7 @@ class HorizontalController(Controller):
             self.decide("autoscale-stabilized", size=size)
         else:
             name = "autoscale-down" if reason == BELOW_TARGET else "autoscale"
-            self.decide(name, size=size, rule=_compare_metrics(scaler["spec"], status) or reason)
+            self.decide(name, size=size, rule=rule or reason)
         body = with_(scale, ("spec", "replicas"), size)
         # No metrics were read if the replica count was out of bounds.
         read = status or {"currentMetrics": None}
@@ -444,20 +460,14 @@ SUCCEEDED_GET_SCALE = (
 )
 
 
-def _compare_metrics(spec: Obj, status: dict[str, Any] | None) -> str:
-    """Put each metric that was read beside its target, and name the bounds on the replicas."""
-    clauses = []
-    for wanted, read in zip(
-        spec.get("metrics") or (), get(status, "currentMetrics") or (), strict=False
-    ):
-        source = wanted["type"][0].lower() + wanted["type"][1:]
-        target = wanted[source]["target"]
-        field = target["type"].replace("Utilization", "AverageUtilization")
-        field, unit = field[0].lower() + field[1:], "%" * (target["type"] == "Utilization")
-        if (value := get(read, source, "current", field)) is not None:
-            name = wanted[source].get("name") or get(wanted, source, "metric", "name")
-            clauses.append(
-                f"{name} is at {value}{unit}, and the target is {target.get(field)}{unit}"
-            )
-    bounds = f"It may run {spec.get('minReplicas', 1)} to {spec['maxReplicas']} replicas"
-    return f"the metric {'; '.join(clauses)}. {bounds}" if clauses else ""
+def _find_limit(proposed: int, desired: int, limits: ReplicaLimits, reason: str) -> str:
+    """Return what keeps the replicas from the proposed count. `reason` is the last rule applied."""
+    if proposed == desired:
+        return ""
+    if proposed > desired:
+        if desired == limits.most:
+            return "TooManyReplicas"
+        return reason if reason == "ScaleUpLimit" else "ScaleUpStabilized"
+    if desired == limits.least:
+        return "TooFewReplicas"
+    return reason if reason == "ScaleDownLimit" else "ScaleDownStabilized"

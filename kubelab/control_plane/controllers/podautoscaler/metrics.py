@@ -30,6 +30,7 @@ from kubelab.api.rest import Response
 from kubelab.api.selectors import LabelSelector
 from kubelab.api.status_conditions import get_condition, is_ready
 from kubelab.control_plane.controllers.podautoscaler import replica_calculator
+from kubelab.control_plane.controllers.podautoscaler.reading import Reading
 from kubelab.control_plane.controllers.podautoscaler.replica_calculator import (
     MetricTarget,
     PodUsage,
@@ -71,16 +72,29 @@ class PodMetric(NamedTuple):
 class ReplicaProposal(NamedTuple):
     """The replica count that a metric proposes, with the metric's description and status."""
 
-    size: int
+    reading: Reading
     name: str
     status: Obj
+
+    @property
+    def size(self) -> int:
+        return self.reading.proposed
+
+
+class MissingRequestError(ValueError):
+    """Raised when a target is a percentage of a request that a container does not make."""
+
+    def __init__(self, resource: str, pod: str, container: str) -> None:
+        super().__init__(f"missing request for {resource} in container {container} of Pod {pod}")
+        self.reading = Reading(metric=resource, unrequested=(pod, container))
 
 
 class MetricError(Exception):
     """Raised when a metric cannot be read. Carries an Event's reason, message and error prefix."""
 
-    def __init__(self, reason: str, text: str, around: str) -> None:
+    def __init__(self, reason: str, text: str, around: str, reading: Reading | None = None) -> None:
         super().__init__(text)
+        self.reading = reading or Reading()
         self.reason = reason
         self.text = text
         self.around = around
@@ -203,7 +217,6 @@ def _compute_for_pods_metric(
     except ValueError as error:
         raise MetricError(reason, str(error), error_prefix) from None
     target = MetricTarget(quantity.milli_value(source["target"]["averageValue"]), False)
-    size = replica_calculator.calculate_replicas(scene.current, target, uses, scene.tolerance)
     average = replica_calculator.calculate_average_usage(
         replica_calculator.get_pods_with_metrics(uses)
     )
@@ -218,7 +231,28 @@ def _compute_for_pods_metric(
             ),
         }
     )
-    return ReplicaProposal(size, f"pods metric {name}", status)
+    return ReplicaProposal(_read_pods(name, target, uses, scene), f"pods metric {name}", status)
+
+
+def _read_pods(
+    name: str, target: MetricTarget, uses: list[PodUsage], scene: MetricContext
+) -> Reading:
+    """Calculate the replica count for a metric that each pod has."""
+    size, counted = replica_calculator.propose_replicas(
+        scene.current, target, uses, scene.tolerance
+    )
+    measured = replica_calculator.get_pods_with_metrics(uses)
+    return Reading(
+        metric=name,
+        is_percent=target.percent,
+        target=target.amount,
+        pods={pod.name: target.calculate_current_usage([pod]) for pod in measured},
+        usage=target.calculate_current_usage(counted),
+        counted=len(counted),
+        assumed=len(counted) - len(measured),
+        is_tolerated=size is None,
+        proposed=scene.current if size is None else size,
+    )
 
 
 def _compute_for_object_metric(
@@ -238,7 +272,8 @@ def _compute_for_object_metric(
         where = f"{described['kind']} on {namespace_of(scene.scaler)} {described['name']}"
         text = f"unable to get metric {name}: {where}/{error}"
         raise MetricError("FailedGetObjectMetric", text, error_prefix) from None
-    size, current = _compute_replicas_for_total(
+    reading, current = _compute_replicas_for_total(
+        name,
         quantity.milli_value(rows[0]["value"]),
         target_spec,
         scene,
@@ -248,7 +283,7 @@ def _compute_for_object_metric(
     description = f"{described['kind']} metric {name}"
     if per_pod:
         description = f"external metric {name}({_format_go_selector(metric.get('selector'))})"
-    return ReplicaProposal(size, description, Obj({"type": "Object", "object": body}))
+    return ReplicaProposal(reading, description, Obj({"type": "Object", "object": body}))
 
 
 def _compute_for_external_metric(
@@ -271,37 +306,41 @@ def _compute_for_external_metric(
         text = f"unable to get external metric {namespace}/{name}/{description}: {error}"
         raise MetricError("FailedGetExternalMetric", text, error_prefix) from None
     value = sum(quantity.milli_value(row["value"]) for row in rows)
-    size, current = _compute_replicas_for_total(
-        value, target_spec, scene, ("FailedGetExternalMetric", error_prefix)
+    reading, current = _compute_replicas_for_total(
+        name, value, target_spec, scene, ("FailedGetExternalMetric", error_prefix)
     )
     body = Obj({"metric": metric, "current": current})
     return ReplicaProposal(
-        size, f"external metric {name}({description})", Obj({"type": "External", "external": body})
+        reading,
+        f"external metric {name}({description})",
+        Obj({"type": "External", "external": body}),
     )
 
 
 def _compute_replicas_for_total(
-    value: int, target_spec: Obj, scene: MetricContext, failure: tuple[str, str]
-) -> tuple[int, Obj]:
-    """Return the replica count and status for a single value that covers all pods."""
+    name: str, value: int, target_spec: Obj, scene: MetricContext, failure: tuple[str, str]
+) -> tuple[Reading, Obj]:
+    """Return the calculation and the status for a single value that covers all pods."""
     if target_spec.get("averageValue") is not None:
         target, size = quantity.milli_value(target_spec["averageValue"]), scene.observed
-        if not size or not scene.tolerance.is_within(value / (target * size)):
-            size = math.ceil(value / target)
-        return size, Obj(averageValue=_format_milli(math.ceil(value / (scene.observed or 1))))
-    current, ratio = (
-        Obj(value=_format_milli(value)),
-        value / quantity.milli_value(target_spec["value"]),
-    )
+        average = math.ceil(value / (size or 1))
+        reading = Reading(metric=name, target=target, usage=average, counted=size)
+        current = Obj(averageValue=_format_milli(average))
+        if size and scene.tolerance.is_within(value / (target * size)):
+            return reading._replace(proposed=size, is_tolerated=True), current
+        return reading._replace(proposed=math.ceil(value / target)), current
+    target = quantity.milli_value(target_spec["value"])
+    current, ratio = Obj(value=_format_milli(value)), value / target
+    reading = Reading(metric=name, target=target, usage=value, counted=scene.current)
     if not scene.current:
-        return math.ceil(ratio), current
+        return reading._replace(proposed=math.ceil(ratio)), current
     if scene.tolerance.is_within(ratio):
-        return scene.current, current
+        return reading._replace(proposed=scene.current, is_tolerated=True), current
     if not scene.pods:
         text = "no pods returned by selector while calculating replica count"
         raise MetricError(failure[0], f"unable to calculate ready pods: {text}", failure[1])
     ready = [pod for pod in scene.pods if get_pod_phase(pod) == "Running" and is_ready(pod)]
-    return math.ceil(ratio * len(ready)), current
+    return reading._replace(proposed=math.ceil(ratio * len(ready)), counted=len(ready)), current
 
 
 def _format_milli(milli: int) -> str:
@@ -340,13 +379,13 @@ def _compute_for_resource_metric(
         uses = group_pods(scene, metrics, name, container, percent)
     except ValueError as error:
         text = f"failed to get {name} {'utilization' if percent else 'usage'}: {error}"
-        raise MetricError(reason, text, error_prefix) from None
+        reading = error.reading if isinstance(error, MissingRequestError) else None
+        raise MetricError(reason, text, error_prefix, reading) from None
     target = (
         MetricTarget(target_spec["averageUtilization"], True)
         if percent
         else MetricTarget(quantity.milli_value(target_spec["averageValue"]), False)
     )
-    size = replica_calculator.calculate_replicas(scene.current, target, uses, scene.tolerance)
     measured_pods = replica_calculator.get_pods_with_metrics(uses)
     current: dict[str, Any] = {
         "averageValue": quantity.canonicalize(
@@ -363,7 +402,7 @@ def _compute_for_resource_metric(
         description += " utilization (percentage of request)"
     body = {"name": name, "container": container} if of_container else {"name": name}
     status = Obj({"type": kind, field: Obj({**body, "current": Obj(current)})})
-    return ReplicaProposal(size, description, status)
+    return ReplicaProposal(_read_pods(name, target, uses, scene), description, status)
 
 
 def parse_resource_metrics(
@@ -423,7 +462,8 @@ def _get_pod_usage(pod: Obj, metric: PodMetric | None, name: str, now: int) -> P
         return PodUsage(0, None, False)
     if metric is None:
         return PodUsage(0, None, True)
-    return PodUsage(0, metric.used, not (name == "cpu" and _is_cpu_initializing(pod, metric, now)))
+    is_starting = name == "cpu" and _is_cpu_initializing(pod, metric, now)
+    return PodUsage(0, metric.used, not is_starting, name_of(pod))
 
 
 def _calculate_request(pod: Obj, name: str, container: str) -> int:
@@ -443,8 +483,7 @@ def _calculate_request(pod: Obj, name: str, container: str) -> int:
     for item in chosen:
         amount = get(item, "resources", "requests", name)
         if amount is None:
-            where = f"container {item['name']} of Pod {name_of(pod)}"
-            raise ValueError(f"missing request for {name} in {where}")
+            raise MissingRequestError(name, name_of(pod), item["name"])
         total += quantity.milli_value(amount)
     return total
 

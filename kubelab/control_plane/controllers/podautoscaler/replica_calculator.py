@@ -36,6 +36,7 @@ class PodUsage(NamedTuple):
     requested: int
     used: int | None
     ready: bool
+    name: str = ""
 
 
 class MetricTarget(NamedTuple):
@@ -81,14 +82,23 @@ def calculate_replicas(
     current: int, target: MetricTarget, pods: Sequence[PodUsage], tolerance: Tolerance = Tolerance()
 ) -> int:
     """Return the replica count that would bring the average usage to the target."""
+    size, _ = propose_replicas(current, target, pods, tolerance)
+    return current if size is None else size
+
+
+def propose_replicas(
+    current: int, target: MetricTarget, pods: Sequence[PodUsage], tolerance: Tolerance
+) -> tuple[int | None, list[PodUsage]]:
+    """Return the replica count, or None to leave it alone, and the usages that it follows from."""
     measured_pods = get_pods_with_metrics(pods)
     if not measured_pods:
-        return current
+        return None, []
     ratio = target.calculate_usage_ratio(measured_pods)
     missing = [pod for pod in pods if pod.ready and pod.used is None]
     unready = [pod for pod in pods if not pod.ready]
     if not missing and not (unready and ratio > 1):
-        return current if tolerance.is_within(ratio) else math.ceil(ratio * len(measured_pods))
+        size = None if tolerance.is_within(ratio) else math.ceil(ratio * len(measured_pods))
+        return size, measured_pods
     if ratio < 1:
         assumed = [pod._replace(used=target.get_fallback_usage(pod)) for pod in missing]
     else:
@@ -97,8 +107,8 @@ def calculate_replicas(
     all_pods = [*measured_pods, *assumed]
     new_ratio = target.calculate_usage_ratio(all_pods)
     if tolerance.is_within(new_ratio) or (ratio < 1 < new_ratio) or (new_ratio < 1 < ratio):
-        return current
+        return None, all_pods
     count = math.ceil(new_ratio * len(all_pods))
     if (new_ratio < 1 and count > current) or (new_ratio > 1 and count < current):
-        return current
-    return count
+        return None, all_pods
+    return count, all_pods

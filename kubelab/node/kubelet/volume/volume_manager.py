@@ -21,6 +21,7 @@ from kubelab.node.kubelet.node import node_status
 from kubelab.node.kubelet.object_cache import LONG_LIVED_NAMES, ObjectRef, get_resource_version
 from kubelab.node.kubelet.pod import downward_api
 from kubelab.node.kubelet.volume import claims, contents
+from kubelab.node.runtime.filesystem.disk import is_system_directory
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Subject
 
@@ -247,10 +248,14 @@ class VolumeManager:
         if contents.get_volume_type(volume) in contents.DIRECTORY_TYPES:
             if "hostPath" not in volume:
                 disk.set_volume_ownership(path, contents.get_fs_group(worker.pod))
+                disk.note_mount(path)
             elif not disk.is_file(path):
                 disk.ensure_volume(path)
+                if not is_system_directory(path):
+                    disk.note_mount(path)
         else:
             disk.replace(path, files, worker.kubelet.now)
+            worker.copies.record_volume(volume)
         return ""
 
     def _schedule_resync(self, seconds: float) -> None:

@@ -10,6 +10,7 @@ for atomic updates.
 from __future__ import annotations
 
 import hashlib
+from heapq import nsmallest
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.network import resolvconf
@@ -33,6 +34,24 @@ NODE_DIRECTORIES = (
 # The operating system, as reported in the Node's status and in /etc/os-release.
 OS_IMAGE = "Kubelab Linux 1.0"
 KERNEL_VERSION = "6.12.0-kubelab"
+
+# The key under which an event's detail has a `Listing` for each place whose file names it changes.
+FILES_KEY = "volume_files"
+MAX_LISTED_NAMES = 3
+# The node fills these directories without writing files, so a record of them would be wrong.
+SYSTEM_DIRECTORIES = (
+    "/bin/", "/dev/", "/etc/", "/lib/", "/proc/", "/run/", "/sys/", "/usr/", "/var/lib/etcd/",
+    "/var/lib/kubelet/", "/var/log/", "/var/run/",
+)  # fmt: skip
+
+
+class Listing(NamedTuple):
+    """The number of a volume's files and the first names. Folders count only if it has no file."""
+
+    total: int
+    names: tuple[str, ...]
+    is_mount: bool = False
+    is_removal: bool = False
 
 
 class MachineResources(NamedTuple):
@@ -68,6 +87,17 @@ def with_trailing_slash(path: str) -> str:
     return path if path.endswith("/") else f"{path}/"
 
 
+def get_place(node: str, path: str) -> str:
+    """Return what identifies a node's directory in the whole cluster."""
+    return path if path.startswith(NETWORK_PREFIX) else f"{node}:{path}"
+
+
+def is_system_directory(path: str) -> bool:
+    """Check whether a directory contains the node's own files, or lies among them."""
+    path = with_trailing_slash(normalize_path(path))
+    return any(path.startswith(one) or one.startswith(path) for one in SYSTEM_DIRECTORIES)
+
+
 class Disk:
     """A node's disk: a set of volumes by host path, each mapping relative paths to text.
 
@@ -76,7 +106,9 @@ class Disk:
     """
 
     def __init__(self, node: str = "localhost", runtime: Component | None = None) -> None:
-        self.runtime = runtime
+        self.node, self.runtime = node, runtime
+        # The host paths of the volumes whose file names are recorded.
+        self.recorded: dict[str, None] = {}
         own: dict[str, str] = {f"{name}/": "" for name in NODE_DIRECTORIES}
         own["tmp/"] = own["var/tmp/"] = with_permissions("", modes.STICKY | 0o777)
         own["etc/hostname"] = f"{node}\n"
@@ -100,6 +132,32 @@ class Disk:
         if world and world.current and not is_device:
             world.detail.pop(ATTEMPT_KEY, None)
             world.detail[EFFECT_KEY if is_done else ATTEMPT_KEY] = "file"
+
+    def note_mount(self, host_path: str) -> None:
+        """Record the files that a pod finds in a volume, and from now on each change of names."""
+        path = normalize_path(host_path)
+        self.recorded[path] = None
+        self._note_listing(path, is_mount=True)
+
+    def note_names(self, host_path: str) -> None:
+        """Record the files of the volumes in which a path has just been created or removed."""
+        while host_path and self.recorded:
+            if host_path in self.recorded:
+                self._note_listing(host_path)
+            host_path = host_path.rpartition("/")[0]
+
+    def _note_listing(self, path: str, *, is_mount: bool = False, is_removal: bool = False) -> None:
+        if self.runtime is None or not self.runtime.world.current:
+            return
+        storage, entries = self._get_storage(path), list[str]()
+        for inner in self.list_volumes_under(path):
+            prefix = f"{inner}/"[len(path) + 1 :]
+            entries += [prefix + name for name in storage[inner]] if prefix else storage[inner]
+        names = [name for name in entries if not name.endswith("/")] or entries
+        first = tuple(nsmallest(MAX_LISTED_NAMES, names))
+        listing = Listing(len(names), first, is_mount, is_removal)
+        listings = self.runtime.world.detail.setdefault(FILES_KEY, {})
+        listings[get_place(self.node, path)] = listing._asdict()
 
     def _get_storage(self, path: str) -> dict[str, dict[str, str]]:
         if self.runtime is None or not path.startswith(NETWORK_PREFIX):
@@ -195,12 +253,15 @@ class Disk:
             text = with_permissions(text, old.mode, old.owner)
         files[key] = text
         self.note_write(path)
+        if old is None:
+            self.note_names(normalize_path(path))
 
     def make_directory(self, path: str) -> None:
         """Create a directory unless it exists."""
         if not self.is_directory(path):
             files, key = self.locate_path(normalize_path(path))
             files[f"{key}/"] = ""
+            self.note_names(normalize_path(path))
 
     def replace(self, host_path: str, files: dict[str, str], now_ns: int) -> None:
         """Replace all files of a volume atomically. Containers that mount it see the new files."""
@@ -226,6 +287,9 @@ class Disk:
 
     def remove(self, host_path: str) -> None:
         """Delete a volume."""
+        if host_path in self.recorded:
+            self._note_listing(host_path, is_removal=True)
+            del self.recorded[host_path]
         self.volumes.pop(host_path, None)
         self.roots.pop(host_path, None)
         self.stamps.pop(normalize_path(host_path), None)

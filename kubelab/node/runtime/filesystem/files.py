@@ -336,10 +336,16 @@ class FileSystem:
             entry = files[key]
             padded = with_permissions(entry, modes.get_mode(entry), modes.get_owner(entry))
             padded.padding, files[key] = padding, padded
+        if old is None:
+            self._note_names(path)
         if self.followed or self.disk.followed:
             followers, place = self._find_followers(path)
             for name, process in followers.get(place, {}).items():
                 process.changed(name.rpartition("/")[2])
+
+    def _note_names(self, path: str) -> None:
+        if mount := self._find_mount(path):
+            self.disk.note_names(_to_host_path(mount, path))
 
     def make_directory(self, path: str) -> None:
         """Create a directory."""
@@ -355,6 +361,7 @@ class FileSystem:
             self._check_quota(f"{key}/", "")
             self.disk.note_write(path)
             files[f"{key}/"] = self._create_entry("", above, mode)
+            self._note_names(path)
 
     def change(self, path: str, mode: int, owner: tuple[int, int]) -> None:
         """Set the mode and owner of a path. Raises ReadOnly or PermissionError."""
@@ -439,6 +446,7 @@ class FileSystem:
         for volume_path in volumes.values():
             if volume_path not in mounted:
                 self.disk.remove(volume_path)
+        self._note_names(path)
         return True
 
     def is_file(self, path: str) -> bool:

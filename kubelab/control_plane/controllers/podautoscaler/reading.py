@@ -1,0 +1,72 @@
+"""What an autoscaler measured and calculated in one check, as it is recorded for the views."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from kubelab.sim.tree import EMPTY
+
+READING_KEY = "autoscaler_reading"
+MEBIBYTE = 1 << 20
+PHRASES = {
+    "TooManyReplicas": "but the maximum is {}",
+    "TooFewReplicas": "but the minimum is {}",
+    "ScaleUpLimit": "but its rate limit allows only {} for now",
+    "ScaleDownLimit": "but its rate limit keeps {} for now",
+    "ScaleUpStabilized": "but a recent check called for only {}",
+    "ScaleDownStabilized": "but its stabilization window keeps {} for now",
+}
+
+
+class Reading(NamedTuple):
+    """The metric that decided a check. Amounts are percentages of a request, or milli-units.
+
+    Attributes:
+        uid: The autoscaler's UID.
+        metric: The metric's name, or nothing if none was read.
+        pods: The usage of each pod that was measured, by name.
+        usage: The usage that was compared with the target.
+        counted: The number of pods by which their ratio was multiplied.
+        assumed: How many of those had no usable metric, so that their usage was assumed.
+        is_tolerated: Whether the difference was too small or too uncertain to act on.
+        proposed: The number of replicas that the metric calls for.
+        desired: That number after all limits, or None if the check has failed.
+        limit: Upstream's reason for a difference between the two, such as `TooManyReplicas`.
+        unrequested: The pod and the container whose missing request made the check fail.
+    """
+
+    uid: str = ""
+    metric: str = ""
+    is_percent: bool = False
+    target: int = 0
+    pods: Mapping[str, int] = EMPTY
+    usage: int = 0
+    counted: int = 0
+    assumed: int = 0
+    is_tolerated: bool = False
+    proposed: int = 0
+    desired: int | None = None
+    limit: str = ""
+    unrequested: tuple[str, ...] = ()
+
+    @property
+    def label(self) -> str:
+        return "CPU" if self.metric == "cpu" else self.metric
+
+    def format_amount(self, amount: int) -> str:
+        if self.is_percent:
+            return f"{amount}%"
+        if self.metric == "memory":
+            return f"{round(amount / 1000 / MEBIBYTE, 1):g}Mi"
+        return f"{amount}m" if self.metric == "cpu" else f"{amount / 1000:.12g}"
+
+    def describe(self) -> str:
+        """Put the calculation and its limit into one sentence."""
+        usage, target = self.format_amount(self.usage), self.format_amount(self.target)
+        usage += " of the request" if self.is_percent else ""
+        pods = "1 pod" if self.counted == 1 else f"{self.counted} pods"
+        pods += f" ({self.assumed} not measured yet)" if self.assumed else ""
+        text = f"with {pods}, {self.label} was at {usage}, and the target is {target}"
+        text += f", which calls for {self.proposed}"
+        return f"{text}, {PHRASES[self.limit].format(self.desired)}" if self.limit else text

@@ -26,7 +26,7 @@ from kubelab.api.status_conditions import get_condition
 from kubelab.explain import faults, inference, settings, transitions
 from kubelab.explain.faults import COMPONENT, Fault
 from kubelab.explain.hold_reasons import HOLD_REASONS
-from kubelab.explain.holds import fill_hold_text, find_subject, get_reason
+from kubelab.explain.holds import fill_hold_text, find_subject, get_reason, name_subject
 from kubelab.explain.inference import Inference, Stored, get_subject, is_active, is_ready
 from kubelab.explain.milestones import is_well_formed
 from kubelab.explain.outages import Outages
@@ -704,7 +704,11 @@ class Problems:
             values = {"count": len(active), "wanted": wanted}
             unknown = _from_state(subject, Inference("not created", values))
             causes.append(self._find_controller_outage(obj["kind"]) or unknown)
-        return _from_state(subject, state, max(causes, key=lambda one: one.is_lasting))
+        problem = _from_state(subject, state, max(causes, key=lambda one: one.is_lasting))
+        if obj["kind"] == "Job":
+            # A Job's goal is for its pods to finish, and not to be Ready.
+            return problem._replace(text=f"{name_subject(subject)} is not complete")
+        return problem
 
     def _is_forbidden(self, pod: Obj) -> bool:
         return any(one.reason == "forbidden" for one in self.holds.get(get_subject(pod), ()))

@@ -126,7 +126,9 @@ def list_failure_facts(story: Comparison, problem: Problem) -> tuple[Fact, ...]:
         problem = next(troubles, problem)
     fact = Fact("problem", {"problem": problem})
     evidence = next(_iter_evidence(story, problem.root), None)
-    app = story.now.apps.get(problem.subject)
+    # A CronJob has the problem of its latest Job.
+    is_job = problem.subject.kind == "Job"
+    app = story.now.apps.get(story.get_owner(problem.subject) if is_job else problem.subject)
     return fact, *filter(None, [evidence]), *(list_background(story, app) if app else ())
 
 

@@ -70,9 +70,9 @@ def _name_value(path: Path, value: object, values: list[object]) -> list[str]:
         name = blocks[-1].removesuffix("Ref")
     elif blocks[-1:] in (["limits"], ["requests"]):
         name = f"{name} {blocks[-1].removesuffix('s')}"
-    names = [name, "probe"] if name.endswith("Probe") else [name]
+    names = [name, "probe" if name.endswith("Probe") else name.rpartition(" ")[2]]
     if value is None:
-        return [f"no {one}" for one in names]
+        return [f"no {one}" for one in names] + ["not set"]
     if value is ... or ("valueFrom" in path and None in values):
         return names
     if path[-1] == "image":

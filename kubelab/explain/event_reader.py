@@ -13,6 +13,7 @@ from kubelab.explain.holds import find_subject
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import NO_SUBJECT, OWN_CONTROLLERS, SYSTEM, Milestone
 from kubelab.explain.outages import Outages
+from kubelab.explain.permissions import read_access
 from kubelab.explain.writers import find_request_start, get_decision, iter_causes
 from kubelab.sim.kernel import Event
 from kubelab.sim.reasons import DECISION_KEY, Decision, Subject
@@ -226,6 +227,7 @@ def _read_refusal(cluster: ClusterLike, event: Event) -> Milestone | None:
         message=str(detail.get("message") or source.detail.get("message") or detail["code"]),
         creates=created,
         is_eviction=resource == "eviction",
+        **({} if "authorized_by" in source.detail else read_access(source)),
     )
     decision = get_decision(source)
     if decision is None or event.target.startswith((*OWN_CONTROLLERS, "you")):

@@ -123,7 +123,8 @@ class Milestone(NamedTuple):
     def key(self) -> tuple[object, ...]:
         """What milestones must have in common to be told in one clause."""
         # The same verb can take objects of several kinds, but pods have chapters of their own.
-        return self.role, self.case, self.is_pod, "" if self.row.lists_notes else self.note
+        actor = get(self.values, "access", "user") or self.role
+        return actor, self.case, self.is_pod, "" if self.row.lists_notes else self.note
 
     @property
     def step(self) -> tuple[object, ...]:

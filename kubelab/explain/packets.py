@@ -9,6 +9,7 @@ from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.faults import COMPONENT, describe_partition
 from kubelab.explain.past import find_object
+from kubelab.explain.policies import explain_drop
 from kubelab.explain.problems import Problem, Problems, build_problem
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event
@@ -80,13 +81,19 @@ class Failure:
         events: The events in which kernels handled the packet, in order.
         address: The IP address that the client sent it to.
         port: The port that the client sent it to.
+        client: What to call the sender.
     """
 
     def __init__(
-        self, problems: Problems, events: Sequence[Event], address: str, port: int
+        self,
+        problems: Problems,
+        events: Sequence[Event],
+        address: str,
+        port: int,
+        client: str = "the client",
     ) -> None:
         self.events, self.address, self.port = events, address, port
-        self.problems = problems
+        self.problems, self.client = problems, client
         self.moment = self.problems.stored.moment
         self.service, self.is_node_port = find_service(self.moment, address, port)
         self.name = f"Service {shorten(self.service)}"
@@ -117,7 +124,8 @@ class Failure:
         detail = stop.detail if stop else Obj()
         why = str(detail.get("why", ""))
         if policy := detail.get("denied_by"):
-            text, rule = f"a NetworkPolicy drops the {noun}", f"{why[0].upper()}{why[1:]}."
+            text = f"a NetworkPolicy drops the {noun}"
+            rule = explain_drop(detail["gates"][-1], self.client)
             problem = build_problem(Subject("NetworkPolicy", policy), "denied", text, rule)
             return problem._replace(brief=f"NetworkPolicy {shorten(policy)} drops the {noun}")
         if self.service and (cause := self._explain_service(detail.get("verdict", ""), why)):

@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.captions import Caption
+from kubelab.api.objects import get
+from kubelab.explain import routing
+from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.lookups import LookupRecord
 from kubelab.explain.packets import Failure, list_consequences, name_root_cause, shorten
+from kubelab.explain.past import find_object
+from kubelab.explain.policies import explain_passage, list_gates
 from kubelab.explain.problems import Problems
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event
+from kubelab.sim.plurals import join_names
 from kubelab.sim.reasons import Subject
 
 PROXY_ERRORS = (502, 503, 504)
@@ -26,7 +31,9 @@ def describe_request(
         lookup = next(one for one in events if one.verb == "lookup")
         return LookupRecord(cluster, lookup, end.id).describe_answer()
     detail, status, cause = end.detail, end.detail.get("status", 0), None
-    request = f"{noun} to {detail.get('host') or detail.get('name') or detail.get('url')}"
+    routed = routing.find_routing(events)
+    host = (routed or end).detail.get("host")
+    request = f"{noun} to {host or detail.get('name') or detail.get('url')}"
     packets = _list_last_attempt(events, "connects")
     verdicts = [one.detail["verdict"] for one in packets]
     if packets and "answered" not in verdicts and detail.get("error") != "":
@@ -35,23 +42,48 @@ def describe_request(
         attempt = next(one.detail for one in events[::-1] if "connects" in one.detail)
         problems = Problems(cluster, packets[0].id)
         cause = Failure(problems, packets, attempt["connects"], attempt["port"]).explain()
+        cause = (_explain_proxy_error(cluster, events, routed) if routed else None) or cause
     elif error := detail.get("error") or detail.get("server_error"):
         verdict = Caption(f"{request} fails", f"{error.rstrip('.')}.", is_failure=True)
     elif end is start:
         verdict = Caption(f"{request} gets no response", is_failure=True)
     else:
-        server = str(detail.get("backend") or detail.get("answered_by") or "").rpartition("/")[2]
-        why = f"The response comes from pod {server}." if server else ""
         response = f"HTTP {status}" if status else "a reply"
+        why = _describe_server(events, end, routed)
         verdict = Caption(f"{request} gets {response}", why, is_failure=status >= 400)
-        cause = _explain_proxy_error(cluster, events) if status in PROXY_ERRORS else None
+        if routed and "service" not in routed.detail:
+            cause = routing.explain_own_response(routed)
+        elif routed and status in PROXY_ERRORS:
+            cause = _explain_proxy_error(cluster, events, routed)
     for call in calls[::-1] if verdict.is_failure else ():
         inner = describe_request(cluster, call, end.id, "The server's own request")
         if inner.is_failure:
             return verdict._replace(why=inner.text)
     if cause is None:
         return verdict
-    return Caption(f"{verdict.title}, because {cause.title}", cause.why, is_failure=True)
+    return Caption(f"{verdict.title}, because {cause.title}", cause.why, verdict.is_failure)
+
+
+def get_responder(end: Event) -> str:
+    """Return the pod that has made a response, rather than a proxy that has relayed it."""
+    return str(end.detail.get("backend") or end.detail.get("answered_by") or "")
+
+
+def _describe_server(events: list[Event], end: Event, routed: Event | None) -> str:
+    """Say who has answered, and which rule and which policies have let the request get there."""
+    server, has_failed = get_responder(end), end.detail.get("status", 0) >= 400
+    source = f"The response comes from pod {server.rpartition('/')[2]}"
+    passage = explain_passage(list_gates(events))
+    if not passage and any(one.detail.get("unselected") == server for one in events):
+        passage = "No NetworkPolicy for incoming traffic selects that pod, so it accepts all."
+    if routed is None or "service" not in routed.detail:
+        return join_sentences(f"{source}." if server else "", passage)
+    match = routing.describe_match(routed, has_failed=has_failed)
+    if server == routed.detail["proxy_pod"]:
+        return routing.describe_own_response(routed) if "status" in routed.detail else match
+    if has_failed and end.detail["status"] not in PROXY_ERRORS:
+        source += f", not from the {routing.name_proxy(routed)}"
+    return join_sentences(f"{source}.", match, passage)
 
 
 def _list_last_attempt(events: list[Event], key: str) -> list[Event]:
@@ -60,25 +92,41 @@ def _list_last_attempt(events: list[Event], key: str) -> list[Event]:
     return [one for one in events if 0 < since <= one.id and "verdict" in one.detail]
 
 
-def _explain_proxy_error(cluster: ClusterLike, events: list[Event]) -> Caption | None:
-    """Explain an error page of an Ingress or a Gateway, as opposed to one of the application."""
-    routed = next(
-        (one for one in events if "route" in one.detail and "service" in one.detail), None
+def explain_backend(problems: Problems, service: str, port: int | str) -> Caption | None:
+    """Say why a proxy finds no pod behind the port of a Service, if there is a reason."""
+    name, stored = (
+        f"Service {shorten(service)}",
+        find_object(problems.stored.moment, "Service", service),
     )
-    if routed is None:
+    if stored is None:
+        return Caption(f"its route leads to {name}, which does not exist")
+    if get(stored, "spec", "externalName"):
         return None
-    service, problems = routed.detail["service"], Problems(cluster, routed.id)
+    rows = get(stored, "spec", "ports") or ()
+    if all(port not in (row["port"], row.get("name")) for row in rows):
+        ports = join_names(str(row["port"]) for row in rows)
+        return Caption(f"{name} has no port {port}" + (f", only {ports}" if rows else ""))
+    if service in problems.stored.served:
+        return None
+    problem = problems.find(Subject("Service", service))
+    return Caption(f"{name} has no ready endpoints", name_root_cause(problem))
+
+
+def _explain_proxy_error(
+    cluster: ClusterLike, events: list[Event], routed: Event
+) -> Caption | None:
+    """Explain an error of an Ingress or a Gateway, as opposed to one of the application."""
+    detail, cause = routed.detail, None
     attempts = [one.detail["asks"] for one in events if "asks" in one.detail]
-    if not attempts:
-        name, problem = f"Service {shorten(service)}", problems.find(Subject("Service", service))
-        if problem is None:
-            return None
-        if problem.reason == "missing":
-            return Caption(f"its route leads to {name}, which does not exist")
-        return Caption(f"{name} has no ready endpoints", name_root_cause(problem))
-    replies = [one for one in events if one.target == routed.target and one.verb == "answered"]
+    own = [one for one in events if one.target == routed.target]
     packets = _list_last_attempt(events, "asks")
-    if not (packets and replies and replies[-1].detail.get("error")):
-        return None
-    address, _, port = attempts[-1].rpartition(":")
-    return Failure(Problems(cluster, packets[0].id), packets, address, int(port)).explain()
+    if detail.get("status") in PROXY_ERRORS:
+        problems = Problems(cluster, routed.id)
+        cause = explain_backend(problems, detail["service"], detail["service_port"])
+    elif packets and (own[-1].detail.get("error") or "status" not in own[-1].detail):
+        address, _, port = attempts[-1].rpartition(":")
+        problems, proxy = Problems(cluster, packets[0].id), f"the {routing.name_proxy(routed)}"
+        cause = Failure(problems, packets, address, int(port), proxy).explain()
+    if cause and "status" in own[-1].detail:
+        return cause._replace(why=join_sentences(cause.why, routing.describe_own_response(routed)))
+    return cause

@@ -10,7 +10,7 @@ MAX_NOTE_LENGTH = 130
 MAX_TITLE_LENGTH = 85
 SENTENCE_STARTS = (
     "You ", "Your ", "The ", "A ", "No ", "Pod ", "Key ", "It ", "Its ", "Every ", "Controller ",
-    "Scheduler ",
+    "Scheduler ", "As ",
 )  # fmt: skip
 # A clause that starts with any other word may start with a name.
 COMMON_WORDS = (

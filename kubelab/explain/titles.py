@@ -21,6 +21,7 @@ from kubelab.explain.milestone_kinds import (
 )
 from kubelab.explain.milestones import NEW, Milestone
 from kubelab.explain.naming import name_actors, name_subjects
+from kubelab.explain.permissions import explain_access, name_user
 from kubelab.explain.placement import describe_placement
 from kubelab.explain.sentences import (
     MAX_NOTE_LENGTH,
@@ -49,7 +50,10 @@ def write_label(milestone: Milestone) -> str:
 
 def write_title(group: Group, more: str = "") -> str:
     """Write one clause for a group. `more` goes between a number of subjects and their noun."""
-    return to_upper(_fill(group[0].row.text, group, more))
+    title = _fill(group[0].row.text, group, more)
+    if group[0].is_user and (access := group[0].values.get("access")):
+        return f"As {name_user(access['user'])}, {to_lower(title)}"
+    return to_upper(title)
 
 
 def describe_reason(milestone: Milestone, *, is_plural: bool = False) -> str:
@@ -87,7 +91,9 @@ def write_reason(group: Group) -> str:
     """Give the reason for a group, with the facts that go with it."""
     row = group[0].row
     preface, addendum = _fill(row.preface, group), _fill(row.addendum, group)
-    return join_sentences([preface, _write_shared_reason(_merge_pods(group)), addendum])
+    reasons = {explain_access(one.values["access"]) for one in group if "access" in one.values}
+    access = reasons.pop() if len(reasons) == 1 else ""
+    return join_sentences([preface, _write_shared_reason(_merge_pods(group)), access, addendum])
 
 
 def _merge_pods(group: Group) -> Group:

@@ -24,6 +24,7 @@ from kubelab.explain.milestones import (
     read_object,
 )
 from kubelab.explain.outages import list_unstarted_components
+from kubelab.explain.permissions import read_access
 from kubelab.explain.pod_transitions import explain_exit, iter_pod_transitions
 from kubelab.explain.settings import is_static
 from kubelab.explain.user_transitions import find_server_effects, find_user_transition
@@ -166,7 +167,7 @@ def _list_transitions(write: Write) -> list[Transition]:
     kind, old, new = write.obj["kind"], write.old, write.new
     if write.is_users_own:
         own = find_user_transition(old, new, write.request)
-        return [own] if own else []
+        return [own._replace(values=Obj(own.values | read_access(write.request)))] if own else []
     if kind in BOOKKEEPING_KINDS or (kind, write.obj["metadata"]["name"]) in BOOKKEEPING_OBJECTS:
         return []
     # The fields of a custom resource can have any shape, so only their differences are read.

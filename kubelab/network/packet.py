@@ -169,6 +169,8 @@ def _is_permitted(kernel: Kernel, walk: RuleTraversal) -> bool:
             walk.packet = walk.packet._replace(hops=(*walk.packet.hops, hop))
             gates.append(verdict.to_record())
             kernel.note(gates=gates)
+        elif verdict.direction == "ingress":
+            kernel.note(unselected=verdict.pod)
         if not verdict.allowed:
             kernel.note(denied_by=verdict.policies[0])
             return False

@@ -15,11 +15,16 @@ packet of each connection.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from kubelab.api.objects import Obj, get, key_of, labels_of, namespace_of
+from kubelab.api.objects import EMPTY, Obj, get, key_of, labels_of, namespace_of
 from kubelab.api.selectors import EVERYTHING, LabelSelector, compile_selector
 from kubelab.network.addresses import is_in_network
+
+MAX_RECORDED_RULES = 3
+# Why a rule does not allow a connection, beginning with the closest miss. A match has none.
+MISSES = ("", "port", "labels", "namespace", "address", "no pod", "no rules")
 
 
 class PodInfo(NamedTuple):
@@ -48,6 +53,11 @@ class NetworkPolicyPort(NamedTuple):
     last: int = 0
     name: str = ""
 
+    def __str__(self) -> str:
+        numbers = f"{self.first}-{self.last}" if self.last > self.first else self.first
+        text = f"{self.name or numbers or 'any'}/{self.protocol}"
+        return text.removesuffix("/TCP") if self.name or self.first else text
+
 
 class PolicyRule(NamedTuple):
     """A rule that allows any of its peers on any of its ports. None matches everything."""
@@ -66,6 +76,27 @@ class Policy(NamedTuple):
     egress: tuple[PolicyRule, ...] | None
 
 
+class RuleCheck(NamedTuple):
+    """How a connection compares with one peer of one rule. `miss` is one of `MISSES`."""
+
+    policy: str
+    miss: str
+    peer: NetworkPolicyPeer | None = None
+    ports: tuple[NetworkPolicyPort, ...] | None = None
+
+    def to_record(self) -> Obj:
+        peer = self.peer or NetworkPolicyPeer()
+        return Obj(
+            policy=self.policy,
+            miss=self.miss,
+            pods=str(peer.pods) if self.peer else None,
+            namespaces=None if peer.namespaces is None else str(peer.namespaces),
+            cidr=peer.cidr,
+            holes=peer.holes,
+            ports=tuple(map(str, self.ports or ())),
+        )
+
+
 class Verdict(NamedTuple):
     """Whether a packet is allowed, and why. The explanation is empty if no policy applies."""
 
@@ -75,6 +106,8 @@ class Verdict(NamedTuple):
     policies: tuple[str, ...] = ()
     direction: str = ""
     pod: str = ""
+    # The closest rules, and what they were compared with.
+    comparison: Obj = EMPTY
 
     def to_record(self) -> dict[str, object]:
         """Return the decision for an event's detail."""
@@ -83,6 +116,7 @@ class Verdict(NamedTuple):
             "direction": self.direction,
             "pod": self.pod,
             "passed": self.allowed,
+            **self.comparison,
         }
 
 
@@ -165,33 +199,60 @@ class PolicyStore:
         pod = self.pods.get(subject)
         if pod is None or not self.policies:
             return PASSED
-        selecting = []
+        checks: list[RuleCheck] = []
+        has_policies = False
         for policy in self.policies.values():
             rules = policy.ingress if direction == "ingress" else policy.egress
-            if rules is None or policy.namespace != pod.namespace:
-                continue
-            if not policy.pods.matches(pod.labels):
-                continue
-            selecting.append(policy.key)
-            for rule in rules:
-                if self._is_allowed_by_rule(rule, policy.namespace, peer, server, port, protocol):
-                    words = f"{policy.key} allows this {direction} traffic for {pod.key}"
-                    return Verdict(True, words, (policy.key,), direction, pod.key)
-        if not selecting:
-            return PASSED
-        names = " and ".join(selecting[:3])
-        words = f"no rule in {names} allows this {direction} traffic for {pod.key}"
-        return Verdict(False, words, tuple(selecting[:3]), direction, pod.key)
+            if rules is not None and policy.namespace == pod.namespace:
+                has_policies = True
+                if policy.pods.matches(pod.labels):
+                    checks += self._check_rules(policy, rules, peer, server, port, protocol)
+        if not checks:
+            return Verdict(True, direction=direction, pod=pod.key) if has_policies else PASSED
+        comparison = self._record_checks(checks, peer, NetworkPolicyPort(protocol, port))
+        if allowing := next((one.policy for one in checks if not one.miss), ""):
+            words = f"{allowing} allows this {direction} traffic for {pod.key}"
+            return Verdict(True, words, (allowing,), direction, pod.key, comparison)
+        first = comparison["selecting"][:3]
+        words = f"no rule in {' and '.join(first)} allows this {direction} traffic for {pod.key}"
+        return Verdict(False, words, first, direction, pod.key, comparison)
 
-    def _is_allowed_by_rule(
-        self, rule: PolicyRule, namespace: str, peer: str, server: str, port: int, protocol: str
-    ) -> bool:
-        port_matches = rule.ports is None or any(
-            self._matches_port(entry, server, port, protocol) for entry in rule.ports
-        )
-        return port_matches and (
-            rule.peers is None
-            or any(self._matches_peer(entry, namespace, peer) for entry in rule.peers)
+    def _check_rules(
+        self,
+        policy: Policy,
+        rules: tuple[PolicyRule, ...],
+        peer: str,
+        server: str,
+        port: int,
+        protocol: str,
+    ) -> Iterator[RuleCheck]:
+        if not rules:
+            yield RuleCheck(policy.key, "no rules")
+        for rule in rules:
+            has_port = rule.ports is None or any(
+                self._matches_port(entry, server, port, protocol) for entry in rule.ports
+            )
+            for entry in rule.peers or (None,):
+                miss = self._find_miss(entry, policy.namespace, peer) if entry else ""
+                yield RuleCheck(policy.key, miss or ("" if has_port else "port"), entry, rule.ports)
+
+    def _record_checks(self, checks: list[RuleCheck], address: str, port: NetworkPolicyPort) -> Obj:
+        closest = sorted(checks, key=lambda one: MISSES.index(one.miss))[:MAX_RECORDED_RULES]
+        entries = [one.peer for one in closest if one.peer]
+        selecting = tuple(dict.fromkeys(one.policy for one in checks))
+        allowing = {one.policy for one in checks if not one.miss}
+        peer = self.pods.get(address) or PodInfo("", "", EMPTY)
+        namespace = self.namespaces.get(peer.namespace, EMPTY)
+        return Obj(
+            rules=tuple(one.to_record() for one in closest),
+            count=len(checks),
+            selecting=selecting,
+            closed=tuple(key for key in selecting if key not in allowing),
+            peer=peer.key,
+            address=address,
+            port=str(port),
+            labels=_pick_labels(peer.labels, [one.pods for one in entries]) or peer.labels,
+            namespace_labels=_pick_labels(namespace, [one.namespaces for one in entries]),
         )
 
     def _matches_port(
@@ -204,16 +265,23 @@ class PolicyStore:
             return pod is not None and (entry.name, protocol, port) in pod.ports
         return not entry.first or entry.first <= port <= entry.last
 
-    def _matches_peer(self, entry: NetworkPolicyPeer, namespace: str, address: str) -> bool:
+    def _find_miss(self, entry: NetworkPolicyPeer, namespace: str, address: str) -> str:
+        """Return what keeps an address from matching a peer, or an empty string if it matches."""
         if entry.cidr:
             holes = any(is_in_network(hole, address) for hole in entry.holes)
-            return is_in_network(entry.cidr, address) and not holes
+            return "" if is_in_network(entry.cidr, address) and not holes else "address"
         pod = self.pods.get(address)
         if pod is None:
-            return False
+            return "no pod"
         if entry.namespaces is None:
             if pod.namespace != namespace:
-                return False
+                return "namespace"
         elif not entry.namespaces.matches(self.namespaces.get(pod.namespace)):
-            return False
-        return entry.pods.matches(pod.labels)
+            return "namespace"
+        return "" if entry.pods.matches(pod.labels) else "labels"
+
+
+def _pick_labels(labels: Obj, selectors: list[LabelSelector | None]) -> Obj:
+    """Return the labels that some selectors look at."""
+    keys = (one.key for selector in selectors if selector for one in selector.requirements)
+    return Obj({key: labels[key] for key in keys if key in labels})

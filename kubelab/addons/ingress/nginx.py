@@ -53,6 +53,7 @@ LEGACY_CLASS_ANNOTATION = "kubernetes.io/ingress.class"
 class IngressNginx(Proxy, Candidate):
     """One controller process, named `ingress-nginx/<pod name>`."""
 
+    route_kind = "Ingress"
     # Traefik, which is a subclass, has other values for these.
     health_port, http_port, https_port, webhook_port = HEALTH, HTTP, HTTPS, WEBHOOK
     startup_message = "NGINX Ingress controller"
@@ -128,6 +129,14 @@ class IngressNginx(Proxy, Candidate):
     def list_own_ingresses(self) -> list[Obj]:
         """Return the Ingresses that this controller is responsible for."""
         return [ingress for ingress in self.ingresses if self.is_own_ingress(ingress)]
+
+    def build_ignored_routes(self) -> dict[Route, str]:
+        return {
+            route: get_class(ingress)
+            for ingress in self.ingresses
+            if not self.is_own_ingress(ingress)
+            for route in rules.build_routes([ingress], {})
+        }
 
     # Watch events.
 
@@ -333,6 +342,12 @@ class IngressNginx(Proxy, Candidate):
         return (
             f"{prefix} {took:.3f} [{job.target}] [] {upstream} {length} {took:.3f} {reply.status}"
         )
+
+
+def get_class(ingress: Obj) -> str:
+    """Return the class that an Ingress asks for, or an empty string."""
+    legacy = annotations_of(ingress).get(LEGACY_CLASS_ANNOTATION, "")
+    return str(get(ingress, "spec", "ingressClassName") or legacy)
 
 
 def _format_status_entry(text: str) -> dict[str, str]:

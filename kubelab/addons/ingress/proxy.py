@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.addons.ingress import narration, routes
 from kubelab.addons.ingress.backends import Endpoint
+from kubelab.addons.ingress.route_records import compare_routes
 from kubelab.addons.ingress.routes import BackendRef, HeaderModifier, Route
 from kubelab.api.client.client import Client
 from kubelab.network import resolvconf
@@ -56,6 +57,9 @@ class Proxy(Client):
     generates itself.
     """
 
+    # The kind of the objects that define the routes.
+    route_kind = "HTTPRoute"
+
     def __init__(self, name: str, process: Process, servers: tuple[str, ...], user: str) -> None:
         super().__init__(name, servers=servers, agent=name.partition("/")[0], user=user)
         self.node = process.runtime.node
@@ -95,12 +99,15 @@ class Proxy(Client):
         peer = self.kernel.flows[flow_id].packet.source
         route = routes.match_route(known, request)
         self.note(host=routes.get_host(request), path=request.path)
+        routing = compare_routes(known, self.build_ignored_routes(), request, route)
+        self.note(routing=routing, route_kind=self.route_kind, proxy_pod=self.pod)
         if route is None:
             self.send_response(flow_id, request, self.build_error_page(404), peer)
             return
         self.note(route=route.origin)
         answer = self.respond_locally(route, request, port)
         if answer is not None:
+            self.note(location=dict(answer.headers).get("Location", ""))
             self.send_response(flow_id, request, answer, peer)
             return
         target = self._choose_target(route.targets)
@@ -111,6 +118,7 @@ class Proxy(Client):
             return
         self.note(service=f"{target.namespace}/{target.service}")
         sent = self.build_upstream_request(route, request, peer)
+        self.note(service_port=target.port, upstream_path=sent.path)
         places = self._round_robin(target)
         job = ProxiedRequest(flow_id, request, sent, route, target, places, self.now, peer)
         outside = self.get_external_name(target)
@@ -237,6 +245,10 @@ class Proxy(Client):
         self.kernel.reply(flow_id, reply._replace(tls=request.tls), hops)
 
     # Hooks for subclasses.
+
+    def build_ignored_routes(self) -> dict[Route, str]:
+        """Return the routes that are meant for other controllers, each with its class."""
+        return {}
 
     def respond_locally(self, route: Route, request: HttpRequest, port: int) -> HttpResponse | None:
         """Return a response that needs no backend, such as a redirect, or None."""

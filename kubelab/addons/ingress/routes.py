@@ -132,16 +132,21 @@ def _matches_condition(condition: MatchCondition, request: HttpRequest) -> bool:
     return match_or_give_up(BoundedPattern.fullmatch, condition.value, actual) is not None
 
 
+def choose_host(routes: Sequence[Route], request: HttpRequest) -> str | None:
+    """Return the most specific host of some routes that matches a request, or None."""
+    host = get_host(request)
+    hosts = (route.host for route in routes if _matches_host(route.host, host))
+    return max(
+        hosts, key=lambda name: (bool(name), not name.startswith("*"), len(name)), default=None
+    )
+
+
 def match_route(routes: Sequence[Route], request: HttpRequest) -> Route | None:
     """Return the most specific route that matches a request, or None.
 
     If several routes are equally specific, the first one wins.
     """
-    host, path = get_host(request), request.path.partition("?")[0]
-    hosts = dict.fromkeys(route.host for route in routes if _matches_host(route.host, host))
-    if not hosts:
-        return None
-    nearest = max(hosts, key=lambda name: (bool(name), not name.startswith("*"), len(name)))
+    nearest, path = choose_host(routes, request), request.path.partition("?")[0]
     fitting = [
         route
         for route in routes

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from kubelab.api.objects import Obj, get, key_of, uid_of
 from kubelab.explain.actions import get_action_log, is_action
 from kubelab.explain.cycles import OUSTING_KINDS
-from kubelab.explain.endings import apps
+from kubelab.explain.endings import access, apps, network_rules
 from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.components import count_objects
 from kubelab.explain.endings.configuration import list_source_facts
@@ -20,6 +20,7 @@ from kubelab.explain.inference import is_active, is_deleted
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Milestone, is_well_formed
 from kubelab.explain.packets import list_slices
+from kubelab.explain.permissions import explain_access
 from kubelab.explain.problems import Problem
 from kubelab.explain.requests import describe_request
 from kubelab.explain.settings import describe_setting, name_setting
@@ -31,13 +32,21 @@ from kubelab.sim.reasons import Subject
 
 SETTINGS = ("ConfigMap", "Secret")
 RBAC = ("Role", "ClusterRole", "RoleBinding", "ClusterRoleBinding")
+# These take effect without any change to a pod, so saying that none changed would mislead.
+PODLESS = (
+    *RBAC,
+    "ServiceAccount",
+    "Ingress",
+    "IngressClass",
+    "NetworkPolicy",
+    "Service",
+    "HTTPRoute",
+)
 # The rule by which a change to an object of some kind leaves the running pods alone.
 NO_EFFECT = {
     **dict.fromkeys(SETTINGS, "settings"),
     **dict.fromkeys(("ResourceQuota", "LimitRange"), "limits"),
-    **dict.fromkeys(RBAC, "permissions"),
     "Node": "placement",
-    "NetworkPolicy": "filter",
     "PodDisruptionBudget": "evictions",
 }
 # The API server answers an eviction that a budget forbids with Too Many Requests.
@@ -56,9 +65,11 @@ def find_change(story: Comparison, repeated: Milestone | None) -> Change:
         or _find_reversal(story)
         or _find_response(story)
         or _find_unserved_ingress(story)
+        or _find_new_permissions(story)
         or _build_success(story)
     )
-    return change._replace(written=tuple(story.writes))
+    actor = () if change.fate is Fate.REFUSED else access.iter_actor_facts(story)
+    return change._replace(written=tuple(story.writes), access=tuple(actor))
 
 
 def _find_loss(story: Comparison) -> Change | None:
@@ -120,6 +131,8 @@ def _find_refusal(story: Comparison) -> Change | None:
     for one in reversed(story.milestones):
         if one.kind is MilestoneKind.REFUSED and one.actor == "you":
             facts = [Fact("refused", {"reason": one})]
+            if "access" in one.values:
+                facts.append(Fact("cause", {"reason": explain_access(one.values["access"])}))
             holds = [hold for holds in problems.holds.values() for hold in holds]
             budgets = [hold for hold in holds if hold.reason == "budget"]
             if budgets and one.note == BUDGET_CODE:
@@ -209,18 +222,24 @@ def _find_response(story: Comparison) -> Change | None:
     title, why, has_failed = describe_request(story.cluster, start, len(story.cluster.trace))
     facts = Fact("response", {"verdict": title}), Fact("cause", {"reason": why})
     rank = Rank.OUTAGE if is_cleanup else Rank.RESPONSE
-    return Change(Fate.IN_EFFECT, None, rank, facts, is_failed_request=has_failed)
+    return Change(Fate.IN_EFFECT, None, rank, facts, is_failed_request=has_failed, request=start.id)
 
 
 def _find_unserved_ingress(story: Comparison) -> Change | None:
     for subject in story.writes:
         ingress = story.now.find(subject) if subject.kind == "Ingress" else None
-        if ingress and not get(ingress, "status", "loadBalancer", "ingress"):
-            from kubelab.addons.ingress.nginx import find_controller
-
-            if not find_controller(story.cluster.world, subject.key):
-                return Change(Fate.WAITING, subject, Rank.OUTAGE, (Fact("no controller"),))
+        if ingress and (facts := network_rules.list_unserved_facts(story, subject, ingress)):
+            return Change(Fate.WAITING, subject, Rank.OUTAGE, facts)
+        routes = network_rules.list_route_facts(story, subject, ingress) if ingress else []
+        if routes and routes[0].name == "dead route":
+            return Change(Fate.WAITING, subject, Rank.OUTAGE, tuple(routes))
     return None
+
+
+def _find_new_permissions(story: Comparison) -> Change | None:
+    facts = access.list_permission_facts(story)
+    written = [one for one in story.writes if one.kind in RBAC]
+    return Change(Fate.IN_EFFECT, written[-1], Rank.CHANGE, facts) if facts else None
 
 
 def _build_success(story: Comparison) -> Change:
@@ -235,9 +254,11 @@ def _build_success(story: Comparison) -> Change:
     first = next(iter(story.writes), None)
     if first is None:
         return Change(Fate.IN_EFFECT, None, Rank.CHANGE, _list_action_facts(story))
-    has_pod = _has_removed_pod(story) or any(one.kind == "Pod" for one in story.writes)
+    omits_pods = _has_removed_pod(story) or any(
+        one.kind in ("Pod", *PODLESS) for one in story.writes
+    )
     names = [f"{one.kind} {one.key.removeprefix('default/')}" for one in story.writes]
-    fact = Fact("stored" if has_pod else "only stored", {"names": names})
+    fact = Fact("stored" if omits_pods else "only stored", {"names": names})
     return Change(Fate.IN_EFFECT, first, Rank.CHANGE, (fact,))
 
 
@@ -250,10 +271,16 @@ def _iter_write_facts(story: Comparison, write: Milestone) -> Iterator[Fact]:
     subject, kind = write.subject, write.subject.kind
     obj = story.now.find(subject)
     if write.kind is MilestoneKind.USER_DELETED:
-        has_pod = kind == "Pod" or _has_removed_pod(story)
-        yield Fact("gone" if has_pod else "deleted", {"kind": kind, "name": write.name})
+        omits_pods = kind in ("Pod", *PODLESS) or _has_removed_pod(story)
+        yield Fact("gone" if omits_pods else "deleted", {"kind": kind, "name": write.name})
     elif kind == "Deployment" and subject in story.before.apps and not story.list_fields(subject):
         yield Fact("unchanged")
+    elif kind == "Ingress" and obj:
+        yield from network_rules.list_route_facts(story, subject, obj)
+    elif kind == "NetworkPolicy" and obj:
+        yield from network_rules.iter_policy_facts(story, obj)
+    elif kind == "Service" and get(obj, "spec", "type") == "ExternalName":
+        yield Fact("alias", {"name": get(obj, "spec", "externalName")})
     elif kind == "Service" and obj and _has_new_endpoints(story, subject):
         yield Fact("endpoints", {"count": _count_endpoints(story, obj)})
     elif not _has_removed_pod(story) and (rule := _find_sparing_rule(story, write)):

@@ -20,6 +20,7 @@ from kubelab.explain.endings.comparison import Comparison, State, is_system
 from kubelab.explain.endings.record import Clients, Connection, Fact, Rank, Reach
 from kubelab.explain.holds import name_subject
 from kubelab.explain.inference import get_subject
+from kubelab.explain.policies import list_gates
 from kubelab.explain.probes import (
     DNS_SERVICE,
     Client,
@@ -215,6 +216,7 @@ class Prober:
         story, before, after = self.story, _measure_reach(old), _measure_reach(new)
         connection = Connection(route.client, route.service, route.port, before, after)
         connection = connection._replace(has_called=self._callers.has_called(*route[:2]))
+        connection = connection._replace(gates=_find_gates(new))
         earlier = _explain(story.before, route, old)
         problem = _explain(story.now, route, new)
         if problem is None:
@@ -261,6 +263,14 @@ def _explain(state: State, route: Route, results: list[Result]) -> Problem | Non
     if not state.find(route.service):
         return state.problems.find(route.service)
     return find_problem(state.problems, failed, route.service)
+
+
+def _find_gates(results: list[Result]) -> tuple[Obj, ...]:
+    """Return the decisions of NetworkPolicies, unless a probe has failed for another reason."""
+    failed = next((one for one in results if one.has_failed), None)
+    if failed:
+        return tuple(list_gates(failed.events)) if failed.is_denied else ()
+    return tuple(next(filter(None, (list_gates(one.events) for one in results)), ()))
 
 
 def _measure_reach(results: list[Result]) -> Reach:

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from enum import Enum, IntEnum, auto
 from typing import TYPE_CHECKING, NamedTuple
 
+from kubelab.api.objects import Obj
 from kubelab.explain.preemptions import Preemption
 from kubelab.explain.problems import Problem, RootCause
 from kubelab.sim.reasons import Subject
@@ -15,6 +16,8 @@ if TYPE_CHECKING:
 
 # Unlike a policy, these reasons for a failed connection cannot be intended.
 MISROUTED = ("closed port", "no named port", "no server", "stale rules", "stale endpoint")
+# A change to one of these can make a NetworkPolicy allow a connection.
+POLICY_INPUTS = ("NetworkPolicy", "Pod", "Namespace")
 # An app that falls short for these reasons is not stuck.
 HARMLESS = ("paused", "retry due")
 
@@ -62,6 +65,8 @@ class Change(NamedTuple):
         written: Every object that the user wrote.
         is_contested: Whether it keeps being undone and redone.
         is_failed_request: Whether it was a lookup or a request to an app, and has failed.
+        request: The event in which that lookup or request began.
+        access: Who made it and with which permission, unless that was the administrator.
     """
 
     fate: Fate
@@ -72,6 +77,8 @@ class Change(NamedTuple):
     written: tuple[Subject, ...] = ()
     is_contested: bool = False
     is_failed_request: bool = False
+    request: int = 0
+    access: tuple[Fact, ...] = ()
 
 
 class EffectKind(Enum):
@@ -120,6 +127,7 @@ class Connection(NamedTuple):
         facts: What to say instead of who cannot reach what.
         has_called: Whether the client has used the Service itself. Otherwise it is never named.
         is_selective: Whether it fails while that of another client to the same Service succeeds.
+        gates: The decisions of the NetworkPolicies on its way.
     """
 
     client: Subject
@@ -134,6 +142,7 @@ class Connection(NamedTuple):
     facts: tuple[Fact, ...] = ()
     has_called: bool = False
     is_selective: bool = False
+    gates: tuple[Obj, ...] = ()
 
 
 class Traffic(NamedTuple):
@@ -209,6 +218,19 @@ class Ending(NamedTuple):
     @property
     def subject(self) -> Subject | None:
         return self.headline.subject
+
+    @property
+    def gated_connection(self) -> Connection | None:
+        """The test connection that shows best what NetworkPolicies have to do with the story."""
+        headline, written = self.headline, self.change.written
+        if isinstance(headline, Connection):
+            is_about_policy = any(one.kind in POLICY_INPUTS for one in written)
+            return headline if headline.gates and (headline.problem or is_about_policy) else None
+        for one in self.clients.connections if headline.rank is Rank.CHANGE else ():
+            keys = (key for gate in one.gates for key in gate["selecting"])
+            if any(Subject("NetworkPolicy", key) in written for key in keys):
+                return one
+        return None
 
     @property
     def root_cause(self) -> RootCause | None:

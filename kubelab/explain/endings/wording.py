@@ -27,6 +27,7 @@ from kubelab.explain.endings.traffic import measure_traffic
 from kubelab.explain.faults import COMPONENT
 from kubelab.explain.holds import format_duration, name_subject
 from kubelab.explain.milestones import Milestone
+from kubelab.explain.policies import explain_passage
 from kubelab.explain.probes import DNS_SERVICE
 from kubelab.explain.problems import Problem
 from kubelab.explain.sentences import (
@@ -133,6 +134,8 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     if ending.preemption and ending.headline.rank in (Rank.BROKEN, Rank.APP):
         title, cause = ending.preemption.describe(), headline
     parts = [(Need.CAUSE, cause), *details, *_iter_results(ending)]
+    parts += [(Need.OUTAGE, describe_fact(one)) for one in ending.change.access]
+    parts += _iter_policy_results(ending)
     if ending.headline.rank not in (Rank.RESPONSE, Rank.INTERRUPTION):
         parts += _iter_clients(ending)
     parts += [(Need.PROBLEM, one.text) for one in _list_other_problems(ending)]
@@ -311,7 +314,19 @@ def _write_connection_headline(ending: Ending, first: Connection) -> tuple[str, 
     title = f"{_describe_connections(first, clients.lost)}, because {problem.root.brief}"
     link = problem.text if problem.cause and problem.reason not in OBVIOUS else ""
     detail = "" if problem.setting else problem.detail.replace("default/", "")
-    return title, [*_iter_root_cause(problem), (Need.DETAIL, link), (Need.DETAIL, detail)]
+    need = Need.TRAFFIC if first.gates else Need.DETAIL
+    return title, [*_iter_root_cause(problem), (Need.DETAIL, link), (need, detail)]
+
+
+def _iter_policy_results(ending: Ending) -> Iterator[Sentence]:
+    """Yield how the test connection has fared with the story's NetworkPolicy, and why."""
+    connection = ending.gated_connection
+    if connection is None:
+        return
+    if connection is not ending.headline:
+        yield Need.LINK, _describe_connections(connection, [connection])
+        yield Need.LINK, connection.problem.detail if connection.problem else ""
+    yield Need.LINK, explain_passage(connection.gates)
 
 
 def _describe_connections(first: Connection, others: list[Connection]) -> str:

@@ -6,8 +6,11 @@ import re
 from collections.abc import Callable
 
 from kubelab.api.objects import Obj, get
+from kubelab.explain.endings.network_rules import list_backends
 from kubelab.explain.field_changes import REMOVED, FieldChange
+from kubelab.explain.policies import describe_peers
 from kubelab.explain.transitions import list_images
+from kubelab.network.policy import PolicyRule, RuleCheck, parse_policy
 from kubelab.views.architecture_view.store import summarize_object
 
 # No card has room for more characters than this.
@@ -116,14 +119,20 @@ def _summarize_service(obj: Obj) -> str:
 
 
 def _summarize_policy(obj: Obj) -> str:
-    selector = get(obj, "spec", "podSelector")
-    parts = [_read(selector, "matchLabels") or ("some pods" if selector else "all pods")]
-    for direction, word in (("Ingress", "in"), ("Egress", "out")):
-        if direction in _list(obj, "spec", "policyTypes"):
-            rules = _list(obj, "spec", direction.lower())
-            amount = "nothing" if not rules else "only some" if all(rules) else "everything"
-            parts.append(f"{amount} {word}")
+    policy = parse_policy(obj)
+    parts = [str(policy.pods) or "all pods"]
+    for rules, word, side in ((policy.ingress, "in", "from"), (policy.egress, "out", "to")):
+        if rules and all(any(rule) for rule in rules):
+            parts.append(f"{side} {' or '.join(map(_summarize_policy_rule, rules))}")
+        elif rules is not None:
+            parts.append(f"{'everything' if rules else 'nothing'} {word}")
     return ", ".join(parts)
+
+
+def _summarize_policy_rule(rule: PolicyRule) -> str:
+    records = (RuleCheck("", "", peer).to_record() for peer in rule.peers or (None,))
+    peers = " or ".join(map(describe_peers, records))
+    return f"{peers} on {', '.join(map(str, rule.ports))}" if rule.ports else peers
 
 
 def _summarize_quota(obj: Obj) -> str:
@@ -144,11 +153,9 @@ def _summarize_autoscaler(obj: Obj) -> str:
 
 
 def _summarize_ingress(obj: Obj) -> str:
-    rule = get(obj, "spec", "rules", 0)
-    path = get(rule, "http", "paths", 0)
-    backend = get(path, "backend") or get(obj, "spec", "defaultBackend")
-    address = _read(rule, "host") + _read(path, "path") or "everything"
-    text = f"{address} to {_read(backend, 'service', 'name')}"
+    text = (
+        ", ".join(f"{address} to {name}" for address, name, _ in list_backends(obj)) or "no Service"
+    )
     return text if get(obj, "status", "loadBalancer", "ingress") else f"{text}, no address"
 
 

@@ -7,7 +7,7 @@ from functools import lru_cache
 
 from kubelab.sim.links import get_role
 from kubelab.sim.plurals import get_natural_sort_key
-from kubelab.views.architecture_view import control_plane, network
+from kubelab.views.architecture_view import control_plane, network, path_drawing
 from kubelab.views.architecture_view.fleet import draw_fleet
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import LANE, MAX_DETAILED_NODES, Box, Layout
@@ -42,6 +42,7 @@ def build_layout(data: Frame, width: float) -> Layout:
         tuple(sorted([*names, *data.get("machines", ())], key=get_natural_sort_key)),
         has_fleet=len(data["nodes"]) > MAX_DETAILED_NODES,
         has_network=network.has_network(data),
+        path_height=path_drawing.measure_height(data, width),
     )
 
 
@@ -54,7 +55,9 @@ def draw(data: Frame, width: float) -> Picture:
     ports = draw_nodes(picture, layout, data)
     if layout.fleet:
         draw_fleet(picture, layout.fleet, data)
-    if network.has_network(data):
+    if "path" in data:
+        path_drawing.draw_request(picture, layout, data, ports)
+    elif network.has_network(data):
         network.draw_network(picture, layout, data, ports)
     control_plane.draw_etcd(picture, layout.column, data)
     _draw_waits(picture, layout, data)

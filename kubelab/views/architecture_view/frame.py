@@ -24,6 +24,7 @@ from kubelab.views.architecture_view.control_loop import describe_control_loop
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
 from kubelab.views.architecture_view.pod_marks import list_gone_pods, mark_pods, rank_pods
 from kubelab.views.architecture_view.pod_rows import CONTROL_PLANE, describe_pods
+from kubelab.views.architecture_view.request_path import find_path
 from kubelab.views.architecture_view.requests import add_requests, describe_allocation
 from kubelab.views.architecture_view.story_state import (
     StoryState,
@@ -112,6 +113,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "apps": topic.apps,
         **_read_state(state, topic, index, events, options),
     }
+    if not data["shows_requests"] and (path := find_path(state, data["clients"])):
+        data["path"] = path
     if leaderless := _list_leaderless(data, index, cursor.event):
         data["leaderless"] = leaderless
     if stand_ins := get_stand_in_names(cluster, cursor.event):

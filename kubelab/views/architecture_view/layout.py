@@ -20,6 +20,7 @@ MAX_DETAILED_NODES = 8
 CARD_HEIGHT, BAR_HEIGHT, NETWORK_HEIGHT = 46, 24, 40
 # The space between neighbors, and between rows, where the messages travel.
 GAP, LANE = 10, 24
+PATH_LANE = 12
 # The relative widths of the cards in the top row.
 CARD_WIDTHS = {"you": 72, "controller-manager": 244, "scheduler": 214, "add-ons": 160}
 COLUMN_WIDTH, COLUMN_SHARE, SHORT_COLUMN_HEIGHT = 224, 0.25, 100
@@ -91,6 +92,7 @@ class Layout:
         nodes: The nodes that are drawn in detail.
         has_fleet: Whether all nodes are also drawn as tiles.
         has_network: Whether there are Services or clients to draw.
+        path_height: The height of a request's path, which takes their place across the whole width.
     """
 
     def __init__(
@@ -101,6 +103,7 @@ class Layout:
         *,
         has_fleet: bool,
         has_network: bool,
+        path_height: float = 0,
     ) -> None:
         self.width, self.stacked = width, width < STACK_BELOW
         self.bus = width - STACKED_BUS
@@ -111,6 +114,8 @@ class Layout:
         self.cards = dict(zip(cards, top_row, strict=True))
         top = self.bar.bottom + LANE
         below = NETWORK_HEIGHT + 2 * GAP if has_network else 0
+        if path_height:
+            below = ceil(path_height) + PATH_LANE
         weights = [1.0, 2.0] if has_fleet else [1.0] * len(nodes)
         if self.stacked:
             room = width - GAP
@@ -132,12 +137,18 @@ class Layout:
             self.column = Box(
                 width - column, 0, column, SHORT_COLUMN_HEIGHT if is_crowded else HEIGHT
             )
+            if path_height and not is_crowded:
+                self.column = Box(width - column, 0, column, HEIGHT - below)
         self.cards["etcd"] = self.column
         self.height = max(bottom, self.column.bottom)
         self.has_one_row = all(box.y == top for box in boxes)
         self.nodes = dict(zip(nodes, boxes, strict=False))
         self.fleet = boxes[-1] if has_fleet else None
         self.network = Box(0, bottom - NETWORK_HEIGHT, room, NETWORK_HEIGHT)
+        if path_height:
+            self.network = Box(
+                0, bottom - path_height, room if self.stacked else width, path_height
+            )
 
     def get_lane_end(self, y: float) -> float:
         """Return how far to the right a label can reach at some height."""

@@ -39,7 +39,7 @@ def _get_title(service: Service) -> str:
     return "CoreDNS" if service["name"] == DNS_SERVICE else service["name"].removeprefix("default/")
 
 
-def _measure_pill(service: Service) -> float:
+def measure_pill(service: Service) -> float:
     return min(measure_text(_get_title(service), 13, True), MAX_TITLE_WIDTH) + 28
 
 
@@ -71,7 +71,7 @@ def draw_network(picture: Picture, layout: Layout, data: Frame, ports: Ports) ->
     area = Box(left, y, right - left, PILL_HEIGHT)
     placed = _place_services(area, data, services, main, calls)
     for service, box in placed:
-        _draw_service(picture, box, data, service, is_main=service is main)
+        draw_service(picture, box, data, service, is_main=service is main)
         if service is main and layout.has_one_row:
             _draw_endpoints(picture, layout, box, data, service, ports)
     if len(placed) < len(services) and right - placed[-1][1].right > MORE_WIDTH - 1:
@@ -99,7 +99,7 @@ def _place_services(
         callers = service_row.follow_failures(calls, entry, first)
     partners = [name for pair in calls if first in pair for name in pair]
     own = [name for name in data["own_services"] if name in services]
-    widths = {name: _measure_pill(one) for name, one in services.items()}
+    widths = {name: measure_pill(one) for name, one in services.items()}
     gap = CALL_WIDTH if calls or callers else GAP
     shown = [first]
 
@@ -145,9 +145,7 @@ def _draw_calls(
             has_failed = any(flow["failed"] for flow in flows)
             points = _route_call(boxes[source], boxes[target], has_failed=has_failed)
             facts = flows[0]["client"], flows[0]["server"]
-            _add_flow(
-                picture, f"call/{source}/{target}", points, has_failed=has_failed, facts=facts
-            )
+            add_flow(picture, f"call/{source}/{target}", points, has_failed=has_failed, facts=facts)
     # Requests that fail at a Service reach none of its pods, so they need not have a flow.
     for target in backends[:1]:
         callers = [source for source, end in calls if end == target]
@@ -155,7 +153,7 @@ def _draw_calls(
         start = next((boxes[name] for name in reversed(callers) if name in boxes), placed[0][1])
         has_failed = bool(clients and clients["failed"])
         points = _route_call(start, boxes[target], has_failed=has_failed)
-        _add_flow(picture, "backend", points, has_failed=has_failed)
+        add_flow(picture, "backend", points, has_failed=has_failed)
 
 
 def _route_call(source: Box, target: Box, *, has_failed: bool) -> list[Point]:
@@ -165,7 +163,7 @@ def _route_call(source: Box, target: Box, *, has_failed: bool) -> list[Point]:
     return [(x, source.y), (x, y), (target.cx, y), (target.cx, y if has_failed else target.y)]
 
 
-def _draw_service(
+def draw_service(
     picture: Picture, box: Box, data: Frame, service: Service, *, is_main: bool
 ) -> None:
     name, count, is_broken = service["name"], service["count"], service_row.is_broken(data, service)
@@ -268,7 +266,7 @@ def _draw_clients(
     )
     if clients["fails_lookup"]:
         points = [(CLIENTS_WIDTH, row.cy + 5), (end - 10, row.cy + 5)]
-        _add_flow(picture, "clients", points, has_failed=True)
+        add_flow(picture, "clients", points, has_failed=True)
         words = draw_label(
             0, 0, "look up", end - CLIENTS_WIDTH, size=12, fill="deep-alarm", anchor="middle"
         )
@@ -278,7 +276,7 @@ def _draw_clients(
         # If no pod was tried, the request failed at the Service's rules.
         is_refused = has_failed and not any(key.startswith("flow/") for key in picture.keys)
         points = [(CLIENTS_WIDTH, row.cy), (end - 10 * is_refused, row.cy)]
-        _add_flow(picture, "clients", points, has_failed=is_refused)
+        add_flow(picture, "clients", points, has_failed=is_refused)
 
 
 def _draw_endpoints(
@@ -307,10 +305,10 @@ def _draw_endpoints(
         if has_failed:
             points[3:] = [(x, y if branch or y >= bottom else y + 12)]
         facts = (used[0]["client"], used[0]["server"])
-        _add_flow(picture, pods[0]["name"], points, has_failed=has_failed, facts=facts)
+        add_flow(picture, pods[0]["name"], points, has_failed=has_failed, facts=facts)
 
 
-def _add_flow(
+def add_flow(
     picture: Picture,
     name: str,
     points: Sequence[Point],

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import TypedDict
 
-from kubelab.api.objects import Obj
+from kubelab.api.objects import Obj, get
 from kubelab.api.status_conditions import get_condition
 from kubelab.explain.endings.record import Fate
 from kubelab.explain.inference import get_subject
@@ -72,6 +72,9 @@ def find_refusal(story: StoryState) -> Refusal | None:
         request = get_request(trace, verdict)
         if request is None or _is_abandoned(story, one, request):
             continue
+        # The user has moved on from a forbidden read, which left nothing undone.
+        if one.actor == "you" and successes and request.detail.get("method") == "GET":
+            continue
         if not any(_is_retry(write, one, request, trace) for write in successes):
             return _build_refusal(one, request, verdict, response)
     return None
@@ -101,14 +104,18 @@ def _build_refusal(last: Milestone, request: Event, verdict: Event, response: Ev
     for field, kind in RULE_KINDS.items():
         if name := verdict.detail.get(field):
             refuser, rule = f"{kind} {name}", [kind, f"{asked.get('namespace')}/{name}"]
+    # The card of a quota or a budget says as much as the message does.
+    message = "" if rule else MESSAGE_FRAME.sub("", last.values["message"])
+    if grant := get(last.values, "access", "grants", 0):
+        lacks_rule = grant["has_role"] and not grant["allows"] and grant["role"][0] == "Role"
+        rule = list(grant["role" if lacks_rule else "binding"])
     verb = "evict" if last.values["is_eviction"] else asked.get("verb")
     return {
         "client": response.target,
         "request": " ".join(filter(None, (verb, asked.get("kind"), asked.get("name")))),
         "refuser": refuser,
         "rule": rule,
-        # The card of a rule says as much as the message does.
-        "message": "" if rule else MESSAGE_FRAME.sub("", last.values["message"]),
+        "message": message,
     }
 
 

@@ -14,6 +14,7 @@ from kubelab.views.architecture_view.frame import Frame, build_frame, get_in_tra
 from kubelab.views.architecture_view.nodes_only import draw_nodes_only
 from kubelab.views.architecture_view.steps import build_step_filter
 from kubelab.views.core.drawing.picture import Picture
+from kubelab.views.core.drawing.rule_table import describe_table
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection.etcd_journal import get_key_of, get_prefix_of_kind
 from kubelab.views.core.kind import Side
@@ -69,6 +70,10 @@ def describe_frame(data: Frame) -> Words:
         alt += f" Without a node: {plural(len(data['tray']), 'pod')}."
     if clients := data["clients"]:
         alt += f" {clients['title']}: {clients['note']}."
+    if path := data.get("path"):
+        alt += "".join(
+            f" {describe_table(one)}." for one in (path["routes"], path["policies"]) if one
+        )
     if refusal := data["refusal"]:
         alt += f" Refused by {refusal['refuser'] or 'the API server'}: {refusal['request']}."
     if data["stopped"]:

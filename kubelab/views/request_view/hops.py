@@ -5,6 +5,7 @@ from __future__ import annotations
 import glob
 from typing import TypedDict
 
+from kubelab.api.objects import Obj
 from kubelab.sim.kernel import Event
 from kubelab.views.core.drawing.evidence import Fact, cite
 from kubelab.views.request_view import rules
@@ -57,6 +58,7 @@ class PolicyVerdict(TypedDict):
     fact: Fact
     # The IP address that sent the packet.
     source: str
+    record: Obj
 
 
 class Arrow(TypedDict):
@@ -111,6 +113,7 @@ def read_gates(event: Event, last_part: int | None = None) -> list[PolicyVerdict
             passed=gate["passed"],
             fact=cite(event, "rules", part, 1),
             source=parse_packet_hosts(matched[part][2])[0],
+            record=gate,
         )
         for part, gate in zip(parts, event.detail.get("gates", ()), strict=False)
         if last_part is None or part <= last_part

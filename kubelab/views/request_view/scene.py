@@ -17,7 +17,9 @@ from kubelab.explain.packets import find_service
 from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_object, compute
+from kubelab.views.core.drawing.rule_table import RuleTable
 from kubelab.views.core.drawing.workload_colors import get_workload_tone
+from kubelab.views.core.inspection.rule_tables import build_policy_table, build_route_table
 from kubelab.views.request_view.hops import (
     OUTSIDE,
     Arrow,
@@ -78,6 +80,8 @@ class Scene(TypedDict):
     picked_by: str
     hops: list[Hop]
     gates: list[PolicyVerdict]
+    # The rules of the Ingress or the NetworkPolicies that have decided the request so far.
+    table: RuleTable | None
     # The messages of all hops so far, and that of the step shown.
     trail: list[Arrow]
     arrow: Arrow | None
@@ -216,6 +220,7 @@ def build_scene(
         picked_by=f"{choice['event']}/{choice['part']}" if choice else "",
         hops=hops,
         gates=gates,
+        table=_choose_table(events, gates),
         trail=[],
         arrow=None,
         focus=focus,
@@ -257,6 +262,13 @@ def build_scene(
     if hops and hops[-1]["event"] == focus:
         scene["arrow"] = arrows[-1]
     return scene
+
+
+def _choose_table(events: Sequence[Event], gates: list[PolicyVerdict]) -> RuleTable | None:
+    routes = build_route_table(events)
+    if not gates or (routes and gates[-1]["passed"]):
+        return routes
+    return build_policy_table(gates[-1]["record"], "proxy" if routes else "client")
 
 
 def _count_even_choices(scene: Scene, moment: Moment) -> int:

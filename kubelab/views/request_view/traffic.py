@@ -22,7 +22,7 @@ from kubelab.explain.captions import Caption
 from kubelab.explain.index import index_of
 from kubelab.explain.outages import list_stopped_components
 from kubelab.explain.past import find_object
-from kubelab.explain.requests import describe_request
+from kubelab.explain.requests import describe_request, get_responder
 from kubelab.explain.writers import iter_causes
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event
@@ -40,6 +40,7 @@ from kubelab.views.core.drawing.evidence import Fact, cite, compute
 from kubelab.views.core.drawing.palette import get_label
 from kubelab.views.core.frames.words import Narration, Table, Words, plural
 from kubelab.views.core.inspection.causes import format_elapsed
+from kubelab.views.core.inspection.rule_tables import build_policy_table
 from kubelab.views.core.stepping.stop_filter import CopyableFilter
 from kubelab.views.core.view import Kind, View
 from kubelab.views.entries import describe_hop, get_last_rule_change
@@ -287,7 +288,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             data["sentence"], _, data["who"] = describe_event(cluster, event, options["pod"])
         if event == result or (event.verb == "resolved" and "error" in event.detail):
             verdict = describe_request(cluster, root, event.id)
-            why = verdict.why if verdict.is_failure else verdict.why + _describe_path(data, scene)
+            is_explained = verdict.is_failure or scene["table"]
+            why = verdict.why if is_explained else verdict.why + _describe_path(data, scene)
             data["stage"] = list(verdict._replace(why=why.strip()))
         elif event.verb == "transmit" and (stage := _describe_choice(scene)):
             data["stage"], data["sentence"] = list(stage), cluster.tell(event)
@@ -362,7 +364,8 @@ def _read_result(
     """Add the outcome of a request that has ended to the frame and the scene."""
     if result is not None:
         error, status = result.detail.get("error"), result.detail.get("status")
-        data["answered_by"] = server = result.detail.get("answered_by") or ""
+        data["answered_by"] = result.detail.get("answered_by") or ""
+        server = get_responder(result)
         data["end"] = str(error or (f"answer {status}" if status else "an answer"))
         data["failed"] = bool(error)
         scene["failed"] = bool(error) or (status or 0) >= 400
@@ -378,6 +381,7 @@ def _read_result(
         scene["result_facts"] = [cite(last, "result")]
         drops = [gate for event in lookup for gate in read_gates(event) if not gate["passed"]]
         scene["gates"] = drops[-1:]
+        scene["table"] = build_policy_table(drops[-1]["record"]) if drops else None
 
 
 def _describe_choice(scene: Scene) -> Caption | None:

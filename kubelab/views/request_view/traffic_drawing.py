@@ -15,12 +15,14 @@ from kubelab.views.core.drawing.diagram import (
 from kubelab.views.core.drawing.evidence import compute, constant
 from kubelab.views.core.drawing.fonts import measure_text, shorten_host_name, shorten_name
 from kubelab.views.core.drawing.picture import GROUND, STACK_BELOW, Picture, draw_rect
+from kubelab.views.core.drawing.rule_table import add_rule_table, measure_height
 from kubelab.views.core.drawing.scrolling import add_scrolling_list
 from kubelab.views.core.frames.words import plural
 from kubelab.views.request_view.hops import (
     OUTSIDE,
     get_gate_key,
     get_packet_patterns,
+    parse_host,
     shorten_policy_names,
 )
 from kubelab.views.request_view.scene import STALE_REMARKS, Backend, Scene, describe_unready
@@ -36,7 +38,7 @@ from kubelab.views.request_view.shapes import (
 
 CLIENT_WIDTH, CLIENT_HEIGHT = 124, 104
 RULES_HEIGHT, RULE_PITCH = 180, 23
-POD_HEIGHT, POD_PITCH = 52, 56
+POD_HEIGHT, POD_PITCH, BACKENDS_HEIGHT = 52, 56, 218
 # How far the request and the response are from the middle of their common route.
 SPREAD = 8
 
@@ -69,7 +71,13 @@ def draw_scene(scene: Scene, width: float) -> Picture:
     _add_client(picture, scene, *client)
     _add_rules(picture, scene, *rules)
     _add_proxy(picture, scene, node[0] + 12, node[1] + node[3] - 25, node[2] - 24)
+    table = scene["table"]
     _add_backends(picture, scene, *pods)
+    if table and width < STACK_BELOW:
+        add_rule_table(picture, table, 0, picture.height + 10, width)
+    elif table:
+        left = node[0] + node[2] + 8
+        add_rule_table(picture, table, left, top + 236 - measure_height(table), width - left - 1)
     for key, gate in {get_gate_key(one, scene["client"]): one for one in scene["gates"]}.items():
         pod = next((one for one in picture.pieces[::-1] if one.name == gate["pod"]), None)
         y = pod.y + 6 if pod and pod.key.startswith("pod/") else top + 90
@@ -201,8 +209,20 @@ def _add_proxy(picture: Picture, scene: Scene, x: float, y: float, w: float) -> 
     )
 
 
+def _choose_backends(scene: Scene) -> list[Backend]:
+    """Return the hosts to draw. A table of rules takes the place of those that had no part."""
+    rows = scene["backends"]
+    if scene["table"] is None:
+        return rows
+    asked = [parse_host(hop["asks"]) for hop in scene["hops"] if hop["asks"]]
+    used = scene["picked"], scene["address"], *asked[-1:]
+    room = int((BACKENDS_HEIGHT - measure_height(scene["table"])) // POD_PITCH)
+    kept = sorted(rows, key=lambda row: row["address"] not in used)[:room]
+    return [row for row in rows if row in kept]
+
+
 def _add_backends(picture: Picture, scene: Scene, x: float, y: float, w: float) -> None:
-    rows, endpoints = scene["backends"], scene["endpoints"]
+    rows, endpoints = _choose_backends(scene), scene["endpoints"]
     title = "Endpoints" if scene["service"] else "Destination"
     facts = scene["endpoint_count"], constant(len(rows))
     if any(hop["asks"] for hop in scene["hops"]):

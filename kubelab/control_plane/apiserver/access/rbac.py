@@ -22,10 +22,11 @@ from typing import TYPE_CHECKING, Any
 from kubelab.api import errors
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import NOTHING, Obj, name_of, namespace_of
-from kubelab.api.rest import Request
+from kubelab.api.rest import ADMIN, Request
 from kubelab.api.users import MASTERS
 from kubelab.control_plane.apiserver import routes
 from kubelab.control_plane.apiserver.access import node_authorizer
+from kubelab.control_plane.apiserver.access.grant_records import compare_grants
 from kubelab.control_plane.apiserver.access.rule_resolver import get_role_key, get_subjects
 from kubelab.control_plane.apiserver.access.rules import AccessAttributes, rule_allows
 from kubelab.control_plane.apiserver.routes import Route
@@ -71,6 +72,13 @@ def authorize(server: APIServer, client: str, request: Request, route: Route | N
         # The server's loopback client and superusers are always allowed.
         server.note(user=request.user, authorized_by=MASTERS)
         return
+    # Stories name the bindings of the user and of apps, whose requests come through a `door/`.
+    is_told = client.startswith(("you", "door/")) and request.user != ADMIN
+    if is_told and route is not None and "RBAC" in server.authorizers:
+        groups, asked = tuple(request.groups), get_authorizer_attributes(route, request)
+        server.note(
+            grants=compare_grants(server.grants, request.user, groups, asked), user_groups=groups
+        )
     if route is not None and server.authorizers == AUTHORIZERS:
         cached = server.grants.get_cached_decision(
             request.user,

@@ -1,0 +1,57 @@
+"""Say who made a request, and which binding allowed it, from the API server's record."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kubelab.api.objects import EMPTY, Obj
+from kubelab.api.users import SERVICE_ACCOUNT
+from kubelab.explain.past import split_name
+from kubelab.sim.kernel import Event
+from kubelab.sim.plurals import join_names
+
+
+def name_user(user: str) -> str:
+    if not user.startswith(SERVICE_ACCOUNT):
+        return f"user {user}"
+    account = user.removeprefix(SERVICE_ACCOUNT).replace(":", "/")
+    return f"ServiceAccount {account.removeprefix('default/')}"
+
+
+def name_object(identity: Sequence[str]) -> str:
+    return f"{identity[0]} {split_name(identity[1])[1]}"
+
+
+def read_access(request: Event) -> Obj:
+    """Return a milestone's values for a request that was not made as the administrator."""
+    detail = request.detail
+    if "grants" not in detail:
+        return EMPTY
+    is_allowed = "authorized_by" in detail
+    return Obj(
+        access=Obj(
+            user=detail["user"],
+            groups=detail["user_groups"],
+            grants=detail["grants"],
+            is_allowed=is_allowed,
+        )
+    )
+
+
+def explain_access(access: Obj) -> str:
+    """Say in a clause why RBAC has allowed or refused a request."""
+    grants, user = access["grants"], name_user(access["user"])
+    if not grants:
+        return "" if access["is_allowed"] else f"no binding gives {user} a role for that"
+    first = grants[0]
+    binding, role = name_object(first["binding"]), name_object(first["role"])
+    if access["is_allowed"]:
+        return f"{binding} allows it, with {role}" if first["allows"] and first["applies"] else ""
+    if not first["has_role"]:
+        return f"{binding} refers to {role}, which does not exist"
+    if first["allows"]:
+        return f"{binding} grants {role} only in namespace {split_name(first['binding'][1])[0]}"
+    roles = dict.fromkeys(name_object(one["role"]) for one in grants if one["has_role"])
+    if len(roles) > 1:
+        return f"no rule in {join_names(roles)} allows that"
+    return f"{binding} grants {role}, which has no rule for that"

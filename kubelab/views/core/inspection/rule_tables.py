@@ -1,0 +1,118 @@
+"""Turn the records of a proxy and of NetworkPolicies into the tables that pictures show."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kubelab.api.objects import Obj
+from kubelab.explain import policies, routing
+from kubelab.explain.past import split_name
+from kubelab.sim.kernel import Event
+from kubelab.views.core.drawing.rule_table import RuleRow, RuleTable
+
+PATH_TYPES = {"exact": " (Exact)", "prefix": " (Prefix)", "pattern": " (regex)"}
+ROUTE_MISSES = {
+    "host": "another host",
+    "path": "another path",
+    "precedence": "less specific",
+    "host precedence": "less specific host",
+    "condition": "condition not met",
+}
+POLICY_VERDICTS = {
+    "": "allows it",
+    "port": "another port",
+    "labels": "other labels",
+    "namespace": "another namespace",
+    "address": "another address",
+    "no pod": "not a pod",
+    "no rules": "allows nothing",
+}
+# Controllers add these labels, which would crowd out the user's own.
+GENERATED_LABELS = ("-hash", "/pod-name", "/pod-index", "controller-uid", "-generation")
+
+
+def _describe_share(record: Obj) -> str:
+    shown = len(record["rules"])
+    return f" · {shown} of {record['count']} rules" if shown < record["count"] else ""
+
+
+def build_route_table(events: Sequence[Event]) -> RuleTable | None:
+    """Return the rules of the proxy that a request has reached in some events, if any."""
+    routed = routing.find_routing(events)
+    if routed is None:
+        return None
+    record, kind = routed.detail["routing"], routed.detail["route_kind"]
+    rules = sorted(record["rules"], key=lambda rule: rule["position"])
+    origins = list(dict.fromkeys(rule["origin"] for rule in record["rules"]))
+    title = f"{kind} {split_name(origins[0])[1]}" if len(origins) == 1 else f"{kind} rules"
+    last = next(one for one in reversed(events) if one.target == routed.target)
+    is_relayed = last.verb == "answered" and "error" not in last.detail
+    status = 0 if is_relayed else last.detail.get("status", 0)
+    proxy = "controller" if kind == "Ingress" else "proxy"
+    note = (
+        f"the {proxy} answers {status}" if status else f"asks for {routed.detail['upstream_path']}"
+    )
+    return {
+        "kind": kind,
+        "name": origins[0] if origins else "",
+        "title": title + _describe_share(record) if rules else f"No {kind} rules",
+        "note": note,
+        "rows": [_build_route_row(rule, has_owner=len(origins) > 1) for rule in rules],
+        "has_failed": status >= 400,
+    }
+
+
+def _build_route_row(rule: Obj, *, has_owner: bool) -> RuleRow:
+    text = routing.name_rule(rule) + PATH_TYPES.get(rule["kind"], "")
+    if not rule["path"]:
+        text = f"{rule['host']} default backend".strip()
+    if rule["miss"] == "class":
+        verdict = f"class {rule['ingress_class']}" if rule["ingress_class"] else "no class"
+    elif rule["miss"]:
+        verdict = ROUTE_MISSES[rule["miss"]]
+    else:
+        verdict = f"to {' or '.join(rule['backends'])}" if rule["backends"] else "matches"
+    owner = split_name(rule["origin"])[1] if has_owner else ""
+    return {"owner": owner, "text": text, "verdict": verdict, "is_match": not rule["miss"]}
+
+
+def build_policy_table(gate: Obj, client: str = "client") -> RuleTable:
+    """Return what the policies of a pod allow, below what the other end really has."""
+    is_ingress = gate["direction"] == "ingress"
+    peer = client if is_ingress else "destination"
+    rows = [RuleRow(owner=f"the {peer}", text=_describe_peer(gate), verdict="", is_match=False)]
+    for rule in gate["rules"]:
+        miss, owner = rule["miss"], split_name(rule["policy"])[1]
+        text = "no rules" if miss == "no rules" else policies.describe_rule(gate, rule)
+        rows.append(
+            RuleRow(owner=owner, text=text, verdict=POLICY_VERDICTS[miss], is_match=not miss)
+        )
+    return {
+        "kind": "NetworkPolicy",
+        "name": gate["rules"][0]["policy"],
+        "title": f"NetworkPolicy{_describe_share(gate)}",
+        "note": f"{'into' if is_ingress else 'out of'} {split_name(gate['pod'])[1]}",
+        "rows": rows,
+        "has_failed": not gate["passed"],
+    }
+
+
+def _format_labels(labels: Obj, hidden: str | tuple[str, ...]) -> str:
+    return ",".join(f"{key}={value}" for key, value in labels.items() if not key.endswith(hidden))
+
+
+def _describe_peer(gate: Obj) -> str:
+    """Describe the other end of a connection in the terms that the rules use."""
+    rules, namespace = gate["rules"], split_name(gate["peer"])[0]
+    parts = []
+    if not gate["peer"] or any(rule["cidr"] for rule in rules):
+        parts.append(gate["address"])
+    if gate["peer"] and not all(rule["cidr"] for rule in rules):
+        text = _format_labels(gate["labels"], GENERATED_LABELS) or "no labels"
+        if namespace != split_name(gate["pod"])[0] or any(rule["namespaces"] for rule in rules):
+            labels = _format_labels(gate["namespace_labels"], policies.NAME_LABEL)
+            text += f" in {namespace} ({labels})" if labels else f" in {namespace}"
+        parts.append(text)
+    if gate["direction"] == "egress" or any(rule["ports"] for rule in rules):
+        parts.append(f"port {gate['port']}")
+    return f"has {', '.join(parts)}"

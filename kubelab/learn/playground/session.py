@@ -7,7 +7,8 @@ A link has these fields:
     version   6
     start     {"nodes", "seed"}, or {"item"} for a practice task, with the `files` that the visitor
               had changed earlier. If the visitor continued from a link of version 1, it also has
-              that link's `acts` and `end`.
+              that link's `acts` and `end`. An exam, which only the browser's record of the last
+              visit can hold, has {"exam", "tasks", "seed"}.
     actions   [[nanoseconds, kind, *arguments], ...], with the kinds of `Playground._perform` and
               `RecordingJournal.repeat`
     end       The time at which the link was made.
@@ -89,10 +90,14 @@ class Playground(worker.Page):
 
     # Sessions.
 
-    def _start(self, start: dict[str, Any], session: PracticeSession | None = None) -> None:
+    def _start(self, start: dict[str, Any]) -> None:
         """Begin a new terminal session, with an empty cluster or with that of a practice task."""
         nodes, seed = start.get("nodes", 3), int(start.get("seed", 0))
-        if start.get("item"):
+        session = None
+        if "exam" in start and not start.get("item"):
+            pack, _ = resolve_location(start["exam"])
+            session = PracticeSession([(pack, name) for name in start["tasks"]], seed, exam=True)
+        elif start.get("item"):
             session = PracticeSession(practice.choose_task(str(start["item"])))
         if session is not None:
             cluster = session.stage.cluster
@@ -300,7 +305,7 @@ class Playground(worker.Page):
     def on_exam(self, pack: str, minutes: int, seed: int, solved: list[str]) -> dict[str, Any]:
         """Start an exam. The page keeps the time, and finishes the exam when it is up."""
         chosen = practice.choose_exam(pack, minutes, seed, solved)
-        self._start({}, PracticeSession(chosen, seed, exam=True))
+        self._start({"exam": pack, "tasks": [name for _, name in chosen], "seed": seed})
         return self._poll()
 
     def on_practice(self, word: str, rest: str = "") -> dict[str, Any]:
@@ -349,9 +354,9 @@ class Playground(worker.Page):
 
     # Links.
 
-    def on_state(self) -> dict[str, Any]:
+    def on_state(self, is_shared: bool = True) -> dict[str, Any]:
         """Return the state that a link needs in order to reproduce this page."""
-        if self.session is not None and self.session.exam:
+        if is_shared and "exam" in self.start:
             raise ValueError("an exam cannot be shared")
         if len(self.actions) > MAX_ACTIONS or len(self.cluster.trace) > MAX_EVENTS:
             raise ValueError(f"a link has at most {MAX_ACTIONS} actions and {MAX_EVENTS} events")
@@ -362,7 +367,7 @@ class Playground(worker.Page):
             "end": self.terminal.elapsed_ns,
             "last": self._identify_last_event(),
         }
-        if self.session is not None and practice.PACKS in Path(self.start["item"]).parents:
+        if self.session is not None and practice.PACKS in Path(_locate_item(self.start)).parents:
             state["pack"] = self.session.entry.pack.title
         if self.live is not None:
             view = self.live.root.inner or self.live.root
@@ -391,7 +396,9 @@ class Playground(worker.Page):
         before = dict(vars(self))
         try:
             link = _migrate(link)
-            item = link["start"].get("item")
+            if "exam" in link["start"] and not trusted:
+                raise LinkRefusedError("an exam cannot be shared")
+            item = _locate_item(link["start"])
             if link.get("pack") and not any(Path(f"{item}.{e}").exists() for e in ("yaml", "yml")):
                 return {"needs": str(link["pack"])}
             self.allows_python, self.blocked_python = trusted, False
@@ -430,7 +437,8 @@ class Playground(worker.Page):
             self._perform(kind, *arguments)
         self.actions = list(actions)
         self._advance_to(end)
-        self.cluster.history.end = float("inf")
+        for cluster in (self.cluster, *(task.stage.cluster for task in self.tasks.values())):
+            cluster.history.end = float("inf")
 
     def _advance_to(self, time: int) -> None:
         self.cluster.history.end = MAX_EVENTS
@@ -463,6 +471,13 @@ class Playground(worker.Page):
             self.blocked_python = True
             raise PermissionError("kubelab does not run Python from a link until you allow it")
         return _compile_source(source, path)
+
+
+def _locate_item(start: dict[str, Any]) -> str:
+    """Return the path of a session's task, or of the first task of its exam."""
+    if "exam" in start:
+        return f"{start['exam']}/{start['tasks'][0]}"
+    return str(start.get("item", ""))
 
 
 def _migrate(link: dict[str, Any]) -> dict[str, Any]:

@@ -541,6 +541,25 @@ def test_an_exam_shows_results_only_at_the_end():
     assert {result["share"] for result in results[1:]} == {0}
 
 
+def test_an_exam_is_restored_from_the_last_visit_but_not_from_a_link():
+    browser = Browser()
+    browser.ask("pack", files=encode_files(quiz__first=TASK, quiz__second=TASK))
+    browser.ask("exam", pack="packs/quiz", minutes=15, seed=4, solved=[])
+    browser.run("echo one > note; kubectl scale deployment web --replicas=3")
+    browser.ask("tick", seconds=5)
+    browser.ask("practice", word="next")
+    browser.run("echo two > note")
+    record = browser.ask("state", is_shared=False)
+    browser = Browser()
+    assert browser.ask("restore", link=record) == {"error": "an exam cannot be shared"}
+    assert not browser.ask("restore", link=record, trusted=True)["differs"]
+    assert browser.ask("files", path="note")["text"] == "two\n"
+    browser.ask("practice", word="back", rest="1")
+    assert browser.ask("files", path="note")["text"] == "one\n"
+    results = browser.ask("practice", word="finish")["task"]["exam"]["results"]
+    assert [result["share"] for result in results] == [1, 0]
+
+
 @pytest.mark.slow
 def test_an_exam_prefers_unsolved_tasks_that_a_browser_can_run():
     items = next(pack["items"] for pack in practice.build_catalog() if pack["name"] == "cka")

@@ -1,0 +1,24 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: cafe
+spec:
+  replicas: 1
+  selector:
+    matchLabels: {app: cafe}
+  template:
+    metadata:
+      labels: {app: cafe}
+    spec:
+      containers:
+      - name: nginx
+        image: nginx:1.27
+        env:
+        - name: DB_PASSWORD
+          valueFrom:
+            secretKeyRef: {name: db, key: password}
+        volumeMounts:
+        - {name: config, mountPath: /etc/nginx/conf.d}
+      volumes:
+      - name: config
+        configMap: {name: menu}

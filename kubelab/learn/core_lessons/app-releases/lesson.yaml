@@ -1,0 +1,5 @@
+kind: Lesson
+format: 1
+id: app-releases
+title: Releases
+minutes: 30

@@ -1,0 +1,47 @@
+kind: Task
+title: Keep the shopping carts
+minutes: 10
+manifests: carts
+text: |
+  `carts/carts.yaml` describes two Redis databases, which save to `/data`. Before you apply it, give each pod its own 2Gi disk that outlives it,
+  and a DNS name such as `carts-0.redis`. To correct either one later, first type `kubectl delete statefulset,pvc --all`.
+files: [carts/carts.yaml, carts/service.yaml]
+start: {nodes: 2}
+checks:
+- that: the StatefulSet carts has two Ready pods
+  wait: statefulset/carts jsonpath={.status.readyReplicas}=2
+  report:
+  - statefulset carts
+  - statefulset carts {READY}
+- that: a file in /data outlives its pod
+  after: |
+    kubectl exec carts-0 -- touch /data/kept
+    kubectl delete pod carts-0
+    skip 30s
+  kubectl: exec carts-0 -- ls /data/kept
+  report: statefulset carts {.spec.template.spec.containers[*].volumeMounts} {.spec.template.spec.volumes} {.spec.volumeClaimTemplates[*].metadata.name}
+- that: each pod has a claim of its own
+  kubectl: get pod carts-1 -o jsonpath='{.spec.volumes[*].persistentVolumeClaim.claimName}'
+  matches: -carts-1\b
+  report: pods -l app=carts {.spec.volumes[*].persistentVolumeClaim.claimName}
+- that: both disks have a size of 2Gi
+  kubectl: >-
+    get pvc $(kubectl get pods carts-0 carts-1 -o jsonpath='{.items[*].spec.volumes[*].persistentVolumeClaim.claimName}')
+    -o jsonpath='{.items[*].status.capacity.storage}'
+  says: 2Gi 2Gi
+  report: pvc {CAPACITY}
+- that: carts-1 reaches carts-0 by the name carts-0.redis
+  kubectl: exec carts-1 -- redis-cli -h carts-0.redis ping
+  says: PONG
+  report:
+  - statefulset carts {.spec.serviceName}
+  - service redis
+- that: the files in carts/ build all this on a new cluster
+  rebuild: carts
+hints:
+- "`volumeClaimTemplates` lines up with `template`, and takes the place of `volumes`. The mount finds it by its name."
+- The second half of a pod's DNS name is a headless Service, which the StatefulSet has to name. Look at `carts/service.yaml`.
+- A claim outlives its StatefulSet, so a disk of the wrong size stays until you delete its claim.
+solution_files:
+  carts.yaml: solutions/carts.yaml
+  service.yaml: carts/service.yaml

@@ -88,6 +88,8 @@ TOUCHES_SOME = {
     "kubelab/learn/decks/recorder.py": {"IPython"},
     "kubelab/cli/jupyter_config/startup.py": {"IPython"},
     "kubelab/learn/saved_work/binder.py": {"IPython"},
+    # Names the states of saved work, which no simulation reads.
+    "kubelab/learn/packs/ancestry.py": {"secrets"},
     # Waits for file locks.
     "kubelab/sim/storage.py": {"time"},
     "kubelab/cluster/cluster.py": {"threading"},

@@ -243,7 +243,6 @@ class ProgressReport(work.WithButtons):
         self.remark = get_progress_store().remark
         state: dict[str, object] = {
             "html": self._format_html([]),
-            "canRestore": self.lesson not in course.MAIN_LESSONS,
             "missed": list(self.list_missed().items()),
         }
         if self.lesson == course.PROJECT:

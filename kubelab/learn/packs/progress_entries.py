@@ -7,9 +7,12 @@ older file that the learner has uploaded.
 from __future__ import annotations
 
 import json
+import re
 import zlib
 from collections.abc import Sequence
 from typing import Any
+
+from kubelab.learn.packs import ancestry
 
 Entry = dict[str, Any]
 Entries = dict[str, Entry]
@@ -22,7 +25,14 @@ FIELD_TYPES: dict[str, type | tuple[type, ...]] = {
     **dict.fromkeys(("passed", "tries", "hints"), int),
     "score": (int, float),
     **dict.fromkeys(("attempts", "first"), dict),
+    "discarded": list,
 }
+# The key of the attempt that a task opens. Every other attempt's key has a suffix.
+LATEST_KEY = re.compile(r"(?:workbench, )?seed (-?[0-9]{1,100})")
+# Only the latest attempt needs these fields.
+LATEST_FIELDS = ("ancestry", "folder")
+# The limits of a task's discarded attempts. The last one is kept whatever its length.
+MAX_DISCARDED, MAX_DISCARDED_LENGTH = 30, 200_000
 
 
 def clean_entry(entry: Entry) -> Entry:
@@ -56,10 +66,91 @@ def combine(current: Entry, other: Entry) -> Entry:
     if current.get("key") == other.get("key"):
         combined = _get_prediction(other) | combined
     for key, attempt in other.get("attempts", {}).items():
-        lesser, greater = _sort_by_work(attempt, combined["attempts"][key])
-        combined["attempts"][key] = greater
-        set_aside(combined["attempts"], key, lesser)
+        _combine_attempt(combined["attempts"], key, attempt)
+    for attempt in other.get("discarded", []):
+        keep_discarded(combined, attempt)
     return combined
+
+
+def _combine_attempt(attempts: dict[str, object], key: str, other: object) -> None:
+    """Keep the attempt that continues the other. If neither does, set the lesser one aside."""
+    own = attempts[key]
+    lesser, greater = _sort_by_work(other, own)
+    attempts[key] = greater
+    if not (LATEST_KEY.fullmatch(key) and isinstance(own, dict) and isinstance(other, dict)):
+        set_aside(attempts, key, lesser)
+        return
+    has_ancestry = "ancestry" in own or "ancestry" in other
+    newest = [one for one in (own, other) if _continues(one, own) and _continues(one, other)]
+    if has_ancestry and newest:
+        # If both are in the same state, they differ only in looks and checks.
+        kept = dict(max(newest, key=lambda one: (_count(one, "passes"), _count(one, "revision"))))
+    else:
+        kept = dict(own if greater is own else other)
+        set_aside(attempts, key, lesser)
+        if has_ancestry:
+            with_work = ancestry.join(get_ancestry(kept), get_ancestry(lesser))
+            kept["ancestry"] = ancestry.join(with_work, _get_folder_ancestry(lesser))
+    if own.get("solution_shown") or other.get("solution_shown"):
+        kept["solution_shown"] = True
+    attempts[key] = kept
+
+
+def _continues(attempt: Entry, other: Entry) -> bool:
+    known = f"{get_ancestry(attempt)} {_get_folder_ancestry(attempt)}"
+    required = get_ancestry(other), _get_folder_ancestry(other)
+    return all(ancestry.continues(known, one) for one in required)
+
+
+def get_ancestry(attempt: object) -> str:
+    """Return a stored attempt's ancestry. One from an earlier release has a single state."""
+    match attempt:
+        case {"ancestry": str(recorded)}:
+            return recorded
+    commands = _get_commands(attempt)
+    return ancestry.derive("", json.dumps(commands)) if commands else ""
+
+
+def _get_folder_ancestry(attempt: object) -> str:
+    match attempt:
+        case {"folder": {"ancestry": str(recorded)}}:
+            return recorded
+    return ""
+
+
+def _count(attempt: object, name: str) -> int:
+    count = attempt.get(name) if isinstance(attempt, dict) else None
+    return count if isinstance(count, int) else 0
+
+
+def list_seeds(entry: Entry) -> list[int]:
+    """Return the seeds with which an item has been attempted."""
+    matches = map(LATEST_KEY.fullmatch, entry.get("attempts", {}))
+    return sorted({int(match[1]) for match in matches if match})
+
+
+def list_latest(entry: Entry, seed: int) -> dict[str, Entry]:
+    """Return the attempts that `challenge` and `practice` open with a seed, by their keys."""
+    attempts, keys = entry.get("attempts", {}), (f"workbench, seed {seed}", f"seed {seed}")
+    return {key: attempts[key] for key in keys if isinstance(attempts.get(key), dict)}
+
+
+def strip_latest_fields(attempt: object) -> object:
+    """Return an attempt as it is stored under any key but that of the latest one."""
+    if not isinstance(attempt, dict):
+        return attempt
+    return {name: value for name, value in attempt.items() if name not in LATEST_FIELDS}
+
+
+def keep_discarded(entry: Entry, attempt: object) -> None:
+    """Keep an attempt that the learner can bring back, but that is not graded."""
+    kept, attempt = list(entry.get("discarded", [])), strip_latest_fields(attempt)
+    if attempt in kept:
+        return
+    kept = sorted([*kept, attempt], key=lambda one: _count(one, "revision"))[-MAX_DISCARDED:]
+    while len(json.dumps(kept[:-1])) > MAX_DISCARDED_LENGTH:
+        del kept[0]
+    entry["discarded"] = kept
 
 
 def _sort_by_work(*attempts: object) -> list[object]:
@@ -89,7 +180,7 @@ def set_aside(attempts: dict[str, object], key: str, replaced: object) -> None:
     """Keep a replaced attempt under another key, unless its replacement continues it."""
     commands = _get_commands(replaced)
     if commands != _get_commands(attempts[key])[: len(commands)]:
-        attempts[format_aside_key(key, commands)] = replaced
+        attempts[format_aside_key(key, commands)] = strip_latest_fields(replaced)
 
 
 def _merge_fields(base: Entry, mine: Entry, theirs: Entry) -> Entry:

@@ -16,6 +16,8 @@ from kubelab.learn.packs.rendering import Renderable, escape_controls, is_static
 from kubelab.learn.predictions import page
 from kubelab.learn.saved_work import work_file
 from kubelab.learn.saved_work.work_file import Work
+from kubelab.learn.tasks import practice_widget
+from kubelab.learn.tasks.transfer import Outcome
 from kubelab.learn.workspace import student
 from kubelab.sim import storage
 from kubelab.views.core.widgets.editing import identify_launch
@@ -46,7 +48,7 @@ class WithButtons(Renderable):
 
     def get_state(self) -> dict[str, object]:
         """Return what the widget shows above the buttons. Every reply carries it again."""
-        return {"text": self.plain(), "canRestore": True}
+        return {"text": self.plain()}
 
     def on_request(self, request: Mapping[str, object]) -> str | View:
         """Handle a request that is not about files. Return a message, or a view to show below."""
@@ -122,11 +124,12 @@ def save_work(path: str | os.PathLike[str] = DEFAULT_NAME) -> WorkReport:
 def restore_work(path: str | os.PathLike[str] = DEFAULT_NAME) -> WorkReport:
     """Restore a file from `save_work` into the course folder.
 
-    Its progress is merged with yours. If you have changed a file in the meantime, your version
-    stays, and the saved one is written next to it as `NAME.restored.EXT`.
+    In each task, work that continues yours replaces it, and My files keeps the replaced texts.
+    Progress is merged. If you have changed any other file in the meantime, your version stays, and
+    the saved one is written next to it as `NAME.restored.EXT`.
 
     Args:
-        path: The file to read.
+        path: The file to read. It can also be a saved notebook, whose tasks are then restored.
 
     Returns:
         A report, for display, with buttons that download and restore your work. If anything could
@@ -154,7 +157,16 @@ def _parse_path(path: object) -> Path:
 
 def _restore(data: bytes, name: str) -> WorkReport:
     work = work_file.read_work(data, name)
+    report = restore(work, name)
+    if not work.left_out:
+        _KNOWN_FILES.add(_digest(data))
+    return report
+
+
+def restore(work: Work, name: str) -> WorkReport:
+    """Restore files, progress and the seed into the course folder, and update the open tasks."""
     before = _stat_files(work.files)
+    tasks = work_file.restore_tasks(work, course.find_work_folder())
     copies = work_file.restore_files(work, course.find_work_folder())
     replaced = [file for file, status in _stat_files(before).items() if status != before[file]]
     has_seed = student.restore_seed(work.seed)
@@ -163,6 +175,7 @@ def _restore(data: bytes, name: str) -> WorkReport:
     store.save()
     if store.error:
         work.left_out["your progress"] = store.error
+    practice_widget.update_sessions(work.entries)
     lines = [f"Restored {summarize(work)} from {name}."]
     lines += _shorten(
         [
@@ -171,22 +184,38 @@ def _restore(data: bytes, name: str) -> WorkReport:
             for file, to in copies.items()
         ]
     )
+    lines += _describe_tasks(tasks)
     if work.seed:
         unused = f"The file's seed, {work.seed}, was not restored, because you have set another."
         lines.append(f"Your seed is {work.seed}." if has_seed else unused)
     if work.entries:
-        lines.append("Run a task's cell again to see your earlier work.")
+        lines.append("If a task does not show this work yet, run its cell again.")
     if any(file.endswith(".ipynb") and file not in copies for file in work.files):
         lines.append(
             "If an open notebook lacks your work, choose File > Reload Notebook from Disk. If "
             "Jupyter says that it has changed, choose Revert or Reload from Disk, because "
             "Overwrite discards your work."
         )
-    if not work.left_out:
-        _KNOWN_FILES.add(_digest(data))
     report = _report(work, *lines)
-    report._replaced = replaced
+    report._replaced = sorted({*replaced, *_stat_files(tasks.replaced)})
     return report
+
+
+def _describe_tasks(tasks: Outcome) -> list[str]:
+    lines = [
+        f"{file} has been edited here, so your saved version is {to}. To use it, open My files in "
+        "the task."
+        for file, to in tasks.conflicts.items()
+    ]
+    lines += [
+        f"Your work on {file} is newer here, so the saved text is kept as {to}."
+        for file, to in tasks.outdated.items()
+    ]
+    lines = _shorten(lines)
+    if tasks.replaced:
+        count = pluralize(len(tasks.replaced), "file")
+        lines.append(f"Your newer work has replaced {count}. My files has the earlier texts.")
+    return lines
 
 
 def _restore_answers(text: str) -> WorkReport:

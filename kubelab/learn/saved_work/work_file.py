@@ -1,8 +1,8 @@
 """The work file: a zip archive of everything that a student has made in the course folder.
 
 It holds the new and edited files under their own paths, the progress file, and a manifest with the
-format version and the seed. Restoring it runs no code, stays inside the folder, and never replaces
-a file that the student has changed.
+format version and the seed. Restoring it runs no code, stays inside the folder, and replaces a
+file that the student has changed only in a task, and only with work that continues it.
 """
 
 from __future__ import annotations
@@ -18,16 +18,18 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from kubelab.api.links import DownloadError
+from kubelab.api.manifests import decode_text
 from kubelab.learn.packs import archives, course, paths, progress
 from kubelab.learn.packs.progress_entries import Entries, combine
-from kubelab.learn.tasks import marker, transfer
+from kubelab.learn.tasks import marker, saved_notebooks, transfer
 from kubelab.learn.tasks.disk import INVALID_NAME
 from kubelab.learn.tasks.folder import find_base
 from kubelab.learn.workspace import course_copy, course_files, student
 from kubelab.sim import storage
 
 MANIFEST = "kubelab-work.json"
-VERSION = 1
+# Since version 2, the tasks' markers and attempts have an ancestry.
+VERSION = 2
 MAX_BYTES = archives.UNPACKED_BYTES
 # The manifest and the progress file count toward the limit of an archive.
 MAX_FILES = archives.MAX_FILES - 2
@@ -89,6 +91,8 @@ def collect_work(folder: Path) -> Work:
                 room -= size
             if statuses[name].st_mode & stat.S_IXUSR:
                 work.executables.add(name)
+    for task in tasks:
+        task.note_left_out(work.left_out)
     count = MAX_FILES - len(work.files) - len(tasks)
     work.task_records = transfer.export_records(tasks, room, count)
     return work
@@ -214,15 +218,16 @@ def parse_manifest(data: bytes, name: str) -> int:
 
 
 def read_work(data: bytes, name: str) -> Work:
-    """Read a work file. Raises ValueError if it is damaged, too large or from a newer version."""
+    """Read a work file or a notebook. Raises ValueError if it is damaged, too large or newer."""
     if len(data) > MAX_BYTES:
         raise ValueError(f"{name} is too large: {SIZE_LIMIT}")
+    is_json = decode_text(data[:1_000]).lstrip().startswith("{")
+    if is_json or (name.endswith(".ipynb") and not _is_work_file(data)):
+        return _read_notebook(data, name)
     try:
         members = archives.read_files(name, data, "work file")
     except DownloadError as error:
-        is_notebook = name.endswith(".ipynb")
-        remedy = "; upload a single notebook in Jupyter's file browser" if is_notebook else ""
-        raise ValueError(f"{error}{remedy}") from None
+        raise ValueError(str(error)) from None
     members = {path: one for path, one in members.items() if not archives.CLUTTER.search(path)}
     top = _find_top_folder(members, name)
     work = Work({}, {}, parse_manifest(members.pop(top + MANIFEST), name))
@@ -247,6 +252,19 @@ def read_work(data: bytes, name: str) -> Work:
     return work
 
 
+def _read_notebook(data: bytes, name: str) -> Work:
+    remedy = "to copy the file itself, upload it in Jupyter's file browser"
+    try:
+        entries, seed = saved_notebooks.read_work(data)
+    except storage.NewerVersionError:
+        raise
+    except ValueError as error:
+        raise ValueError(f"{name} cannot be read, because {error}; {remedy}") from None
+    if not entries:
+        raise ValueError(f"{name} has no saved work on a task; {remedy}")
+    return Work({}, entries, seed)
+
+
 def _find_task_members(work: Work) -> dict[str, str]:
     """Return the prefix of the task folder for each path that belongs to one."""
     names = filter(marker.is_visible_name, [*work.files, *work.task_records])
@@ -264,7 +282,7 @@ def _find_top_folder(members: archives.Files, name: str) -> str:
 
 
 def restore_files(work: Work, folder: Path) -> dict[str, str]:
-    """Write the files into a folder, and add those that cannot be written to `work.left_out`.
+    """Write the files outside tasks, and add those that cannot be written to `work.left_out`.
 
     Returns the name of the second copy for each file that the student has changed in the meantime.
     A notebook that was only run is not worth a second copy, so it is removed from `work.files`.
@@ -272,7 +290,7 @@ def restore_files(work: Work, folder: Path) -> dict[str, str]:
     unedited = _find_unedited(folder)
     only_run = course_files.find_only_run(folder, work.files)
     in_tasks = _find_task_members(work)
-    copies = _restore_tasks(work, folder, in_tasks)
+    copies = {}
     # Second copies from an earlier restore have longer names, and must get those names back first.
     for name in sorted(work.files, key=len, reverse=True):
         if name in in_tasks:
@@ -304,17 +322,19 @@ def restore_files(work: Work, folder: Path) -> dict[str, str]:
     return copies
 
 
-def _restore_tasks(work: Work, folder: Path, prefixes: dict[str, str]) -> dict[str, str]:
+def restore_tasks(work: Work, folder: Path) -> transfer.Outcome:
+    """Write the files of tasks, and add those that cannot be written to `work.left_out`."""
     contents = work.files | work.task_records
-    tasks: dict[str, dict[str, bytes]] = {}
-    for path, prefix in prefixes.items():
-        tasks.setdefault(prefix.rstrip("/"), {})[path.removeprefix(prefix)] = contents[path]
-    copies: dict[str, str] = {}
-    for name, members in tasks.items():
+    tasks = transfer.list_saved_tasks(work.entries, progress.get_progress_store().entries)
+    for path, prefix in _find_task_members(work).items():
+        name = prefix.rstrip("/")
+        task = tasks.setdefault(name, transfer.SavedTask(name))
+        task.members[path.removeprefix(prefix)] = contents[path]
+    outcome, task_base = transfer.Outcome(work.left_out), _find_task_base(folder)
+    for name, task in tasks.items():
         is_in_use = name.startswith(f"{storage.TASKS_FOLDER}/")
-        base = _find_task_base(folder) if is_in_use else folder
-        copies |= transfer.restore_task(base, name, members, work.left_out)
-    return copies
+        transfer.restore_task(task_base if is_in_use else folder, task, outcome)
+    return outcome
 
 
 def _make_executable(path: Path) -> None:

@@ -22,7 +22,7 @@ from kubelab.learn.packs.rendering import BOX, Note, Renderable, is_static
 from kubelab.learn.packs.session import PracticeSession, TextOutput
 from kubelab.learn.packs.source import PackError
 from kubelab.learn.packs.stage import SetupError
-from kubelab.learn.tasks import attempts, file_tabs, practice_widget
+from kubelab.learn.tasks import attempts, file_tabs, practice_widget, saved_notebooks
 from kubelab.learn.tasks.rules import IMMEDIATE_COMMANDS
 from kubelab.learn.tasks.session import TaskSession
 from kubelab.learn.workspace import latest, student
@@ -67,10 +67,15 @@ def challenge(id: str | os.PathLike[str], *, tab: str = "", resume: bool = True)
         return Note(f"there is no tab {tab!r}", f"choose one of {', '.join(TABS)}")
     try:
         pack, name = packs.resolve_location(id)
-        if not name or packs.load_item(pack, name).kind != TASK:
+        item = packs.load_item(pack, name) if name else None
+        if item is None or item.kind != TASK:
             return Note(f"{id} is not a single task", f'open it with practice("{id}")')
+        # This can also bring the student's seed.
+        problem = saved_notebooks.adopt_saved_work([item.id])
         sitting = PracticeSession([(pack, name)], student.get_seed(), in_workbench=True)
-        return Challenge(sitting, tab, resume)
+        task = Challenge(sitting, tab, resume)
+        task.alert = f"{problem} {task.alert}".strip()
+        return task
     except packs.NotFoundError as error:
         return Note(str(error), todo)
     except (PackError, SetupError) as error:
@@ -104,11 +109,26 @@ class Challenge(Renderable):
         self._last_check: list[CheckResult] = []
         self.journal.task_tab = tab
         self.session.open(resume=resume and not is_static())
+        self._show_opened()
+        self.session.on_change, self.session.on_request = self._on_action, self._on_request
+        practice_widget.register_session(self)
+
+    def _show_opened(self) -> None:
+        self.results, self._last_check, self._is_solved = [], [], False
         self._checked = self._get_last_action(), self.journal.mark(), self.journal.files
         if self.session.attempt.claims_solved:
             self._show_results(self.session.recall_results())
-        self.session.on_change, self.session.on_request = self._on_action, self._on_request
-        practice_widget.register_session(self)
+
+    def show_restored_work(self) -> None:
+        """Continue with the work that Restore has brought."""
+        with self.cluster.lock:
+            if self.session.reopen():
+                self._choices = {}
+                self._show_opened()
+                if "view" in vars(self):
+                    self._leave_fork().now()
+                    self.view.select("", "")
+        self._redraw()
 
     @property
     def alert(self) -> str:

@@ -14,7 +14,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 
-from kubelab.learn.packs import paths
+from kubelab.learn.packs import ancestry, paths
 from kubelab.learn.tasks.marker import (
     FILES,
     MAX_NUMBER,
@@ -94,6 +94,7 @@ class DiskFolder:
         unread: The reason for each file that is on disk, but not in `files`.
         problem: Why nothing can be written, if that is so.
         is_new: Whether the folder had no usable marker, for example because it was deleted.
+        has_new_state: Whether the files have changed since the marker that was read.
     """
 
     def __init__(self, base: Path, name: str) -> None:
@@ -103,6 +104,7 @@ class DiskFolder:
         self.unread: dict[str, str] = {}
         self.problem = ""
         self.is_new = True
+        self.has_new_state = False
         self._stored_marker = b""
 
     def locate(self, name: str) -> Path:
@@ -189,6 +191,35 @@ class DiskFolder:
         data = self.files.get(name)
         return data is not None and compute_digest(data) == self.marker.starting.get(name)
 
+    def list_edited(self) -> list[str]:
+        """Return the files that the student has created or changed."""
+        return sorted(name for name in self.files if not self.is_untouched(name))
+
+    def list_deleted(self) -> list[str]:
+        """Return the starting files that the student has deleted."""
+        return sorted(set(self.marker.starting).difference(self.files, self.unread))
+
+    def set_state(self, states: str) -> None:
+        """Declare that the files, as they are now, have this ancestry."""
+        self.marker.ancestry, self.marker.edits = states, self._digest_edits()
+
+    def _digest_edits(self) -> str:
+        # Restore can write a file that is too large to be read again.
+        edited = [name for name in self.list_edited() if len(self.files[name]) <= MAX_FILE_BYTES]
+        edits = [*self.list_deleted(), *((one, compute_digest(self.files[one])) for one in edited)]
+        return compute_digest(ascii(edits).encode()) if edits else ""
+
+    def _record_state(self) -> None:
+        marker, edits = self.marker, self._digest_edits()
+        marker.absent = sorted(set(marker.absent).difference(self.list_edited(), self.unread))
+        if edits == marker.edits:
+            return
+        self.has_new_state = True
+        if self.problem:
+            self.set_state(ancestry.derive(marker.ancestry, edits))
+        else:
+            self.set_state(ancestry.advance(marker.ancestry))
+
     def check_room(self, name: str, size: int) -> None:
         """Raise RefusedError if a file of this size would exceed a limit."""
         others = [len(data) for other, data in self.files.items() if other != name]
@@ -274,6 +305,7 @@ class DiskFolder:
 
     def commit(self) -> None:
         """Write the marker, and delete the versions beyond the limits. A failure sets `problem`."""
+        self._record_state()
         if self.problem:
             return
         earlier = self.marker.list_earlier()

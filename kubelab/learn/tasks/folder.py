@@ -8,16 +8,17 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from kubelab.learn.packs import course
-from kubelab.learn.packs.progress import ProgressStore
+from kubelab.learn.packs import ancestry, course
+from kubelab.learn.packs.progress import ProgressStore, get_progress_store
 from kubelab.learn.packs.rendering import is_static
+from kubelab.learn.tasks import snapshots
 from kubelab.learn.tasks.disk import DiskFolder, RefusedError, open_folder
 from kubelab.learn.tasks.marker import FILES, Version, choose_versions, compute_digest
-from kubelab.sim.storage import TASKS_FOLDER
+from kubelab.sim.storage import TASKS_FOLDER, forget_if_deleted
 from kubelab.tools.terminal.files import decode_file
 
 MAX_LISTED = 3
@@ -49,6 +50,7 @@ class TaskFolder:
         self, task: str, seed: int, starting: Mapping[str, str], *, on_disk: bool = True
     ) -> None:
         self.starting = dict(starting)
+        self._task, self._seed = task, seed
         self._base = find_base() if on_disk and not is_static() else None
         self._name = f"{TASKS_FOLDER}/{choose_folder_name(task, seed)}"
         # The folder as it was last opened.
@@ -88,6 +90,27 @@ class TaskFolder:
         if changes:
             with self._open() as disk:
                 self._write(disk, changes)
+
+    def take_snapshot(self, names: Container[str]) -> dict[str, object]:
+        """Return some files as they were last read, for an attempt. It is empty without edits."""
+        snapshot = snapshots.take_snapshot(self._disk, names)
+        return snapshot.to_json() if snapshot.marker.ancestry else {}
+
+    def has_received(self, snapshot: Mapping[str, object]) -> bool:
+        """Take in an attempt's files if they continue these, and check that it has had them."""
+        saved = snapshots.Snapshot.from_json(snapshot)
+        if not saved.marker.ancestry:
+            return False
+        with self._open(saved) as disk:
+            return ancestry.continues(disk.marker.ancestry, saved.marker.ancestry)
+
+    def forget_unsaved(self) -> None:
+        """Drop the changes that are only in memory, and keep their texts as versions."""
+        unsaved, self._unsaved = self._unsaved, {}
+        with self._open() as disk:
+            for name, text in unsaved.items():
+                if text is not None:
+                    self._keep(disk, name, text)
 
     def has_adopted(self, key: str) -> bool:
         """Check whether `adopt` has been called with this key, in any kernel."""
@@ -173,14 +196,32 @@ class TaskFolder:
         return {name: text for name, text in sorted(files.items()) if text is not None}
 
     @contextmanager
-    def _open(self) -> Iterator[DiskFolder]:
+    def _open(self, *offered: snapshots.Snapshot) -> Iterator[DiskFolder]:
         if self._base is None:
             self._stored = dict(self.starting)
             yield self._disk
-        else:
-            with open_folder(self._base, self._name) as disk:
-                self._catch_up(disk)
-                yield disk
+            return
+        self._base = self._follow_rename(self._base)
+        with open_folder(self._base, self._name) as disk:
+            snapshots.catch_up(disk, self._list_lost_states() if disk.is_new else offered)
+            self._catch_up(disk)
+            yield disk
+
+    def _follow_rename(self, base: Path) -> Path:
+        """Return where the progress file is now, if the task's folder has left its old place."""
+        with suppress(OSError):
+            if (present := find_base()) != base:
+                forget_if_deleted(base / self._name)
+                return base if (base / self._name).is_dir() else present
+        return base
+
+    def _list_lost_states(self) -> list[snapshots.Snapshot]:
+        """Return what is known of a folder that has been deleted, renamed or left behind."""
+        known = [snapshots.take_snapshot(self._disk, self._disk.files)]
+        with suppress(OSError):
+            entry = get_progress_store().entries.get(self._task, {})
+            known += snapshots.list_recorded(entry, self._seed)
+        return known
 
     def _catch_up(self, disk: DiskFolder) -> None:
         """Hand out the starting files, take in changes on disk, and retry the unsaved files."""

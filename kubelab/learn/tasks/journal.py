@@ -363,6 +363,12 @@ class TaskJournal(FolderJournal):
         ]
         return work + [word for word in (self.runner.answer, self.runner.cause) if word]
 
+    def has_texts(self) -> bool:
+        """Check whether the inputs have done more than look, or hold a text that no file keeps."""
+        typed = [one for one in actions.list_entries(self) if one.kind != TASK_FILES]
+        has_document = any(mark in (one.text or "") for one in typed for mark in ("\n", "<<"))
+        return bool(has_document or self.list_work())
+
     @property
     def is_partial(self) -> bool:
         """Whether Python has made changes that the actions do not repeat."""

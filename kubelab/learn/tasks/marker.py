@@ -18,7 +18,8 @@ from kubelab.learn.packs import paths
 from kubelab.sim import storage
 from kubelab.sim.storage import TASK_MARKER
 
-VERSION = 1
+# Version 2 added `ancestry`, `edits` and `absent`.
+VERSION = 2
 FILES, VERSIONS = "files", "versions"
 # The limits of the earlier versions: of one file, and of all the files of a task.
 MAX_FILE_VERSIONS = 30
@@ -54,6 +55,9 @@ class Marker:
         versions: The copies, beginning with the one that has been out of use the longest.
         last_number: The number of the latest copy. No number is used twice.
         adopted: The digests of the earlier releases' attempts whose files have been written out.
+        ancestry: The states that the files have been through.
+        edits: A digest of the student's changes in the last of those states.
+        absent: The files that belong to that state, but have stayed on another computer.
     """
 
     starting: dict[str, str] = field(default_factory=dict)
@@ -61,6 +65,9 @@ class Marker:
     versions: list[Version] = field(default_factory=list)
     last_number: int = 0
     adopted: list[str] = field(default_factory=list)
+    ancestry: str = ""
+    edits: str = ""
+    absent: list[str] = field(default_factory=list)
 
     def find_version(self, name: str, digest: str) -> Version | None:
         matches = (one for one in self.versions if one.digest == digest and one.name == name)
@@ -106,17 +113,20 @@ def parse_marker(data: bytes) -> Marker:
         storage.check_version(TASK_MARKER, fields["version"], VERSION)
         versions = [Version(**one) for one in fields["versions"]]
         starting, current, adopted = fields["starting"], fields["current"], list(fields["adopted"])
-        names = [*starting, *current, *(one.name for one in versions)]
+        ancestry, edits = fields.get("ancestry", ""), fields.get("edits", "")
+        absent = list(fields.get("absent", []))
+        names = [*starting, *current, *absent, *(one.name for one in versions)]
         digests = [*starting.values(), *current.values(), *(one.digest for one in versions)]
         numbers = [number for one in versions for number in (one.number, one.time, one.size)]
         numbers.append(fields["last_number"])
         if (
             all(map(is_visible_name, names))
-            and all(isinstance(digest, str) for digest in digests + adopted)
+            and all(isinstance(text, str) for text in (*digests, *adopted, ancestry, edits))
             and all(type(number) is int and 0 <= number < MAX_NUMBER for number in numbers)
             and len(versions) <= paths.MAX_FILES
         ):
-            return Marker(starting, current, versions, fields["last_number"], adopted)
+            number = fields["last_number"]
+            return Marker(starting, current, versions, number, adopted, ancestry, edits, absent)
     raise ValueError(f"{TASK_MARKER} is damaged")
 
 

@@ -12,7 +12,7 @@ Typed commands and work in views are saved, and are replayed when the learner op
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Protocol
 
 from kubelab.learn.packs import packs
@@ -24,7 +24,7 @@ from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.packs.source import PackError
 from kubelab.learn.packs.stage import SetupError
 from kubelab.learn.predictions import page
-from kubelab.learn.tasks import attempts
+from kubelab.learn.tasks import attempts, saved_notebooks
 from kubelab.learn.tasks.journal import format_task_key
 from kubelab.learn.tasks.rules import IMMEDIATE_COMMANDS, SESSION_COMMANDS
 from kubelab.learn.tasks.session import TaskSession
@@ -32,6 +32,7 @@ from kubelab.learn.workspace import latest
 from kubelab.tools.terminal.session import END_OF_INPUT, INTERRUPT, make_printable
 from kubelab.views.core.controls.pauses import TYPING_SECONDS as TYPING_SECONDS
 from kubelab.views.core.widgets.editing import close_editor
+from kubelab.views.core.widgets.saved_output import TASK_ADVICE
 from kubelab.views.terminal_view.view import KEYBOARD_INPUTS
 
 CONTROL_KEYS = {INTERRUPT: "interrupt", END_OF_INPUT: "end_input"}
@@ -46,6 +47,15 @@ class OpenSession(Protocol):
 
     def record(self, is_solved: bool) -> None:
         """Save the work on the current item, and whether it has passed a check."""
+
+    def show_restored_work(self) -> None:
+        """Continue with the work that Restore has brought."""
+
+
+def update_sessions(items: Iterable[str]) -> None:
+    """Let this kernel's open tasks follow the work that has been restored for some items."""
+    for session in dict.fromkeys(_SESSIONS[item] for item in items if item in _SESSIONS):
+        session.show_restored_work()
 
 
 def register_session(session: OpenSession) -> None:
@@ -95,7 +105,11 @@ def practice(
             return Note(
                 f"the pack {pack.name} has no items", "add a file with `kind: Task` and a `title`"
             )
-        return Practice(PracticeSession(chosen, seed), resume)
+        sitting = PracticeSession(chosen, seed)
+        problem = saved_notebooks.adopt_saved_work(entry.item.id for entry in sitting.entries)
+        task = Practice(sitting, resume)
+        task.alert = f"{problem} {task.alert}".strip()
+        return task
     except (PackError, SetupError, packs.NotFoundError) as error:
         return Note(str(error), "run practice() to list the packs")
 
@@ -203,6 +217,7 @@ class Practice(Renderable):
             self,
             record=lambda: attempts.build_output(items),
             script="tasks/task.js",
+            advice=TASK_ADVICE,
             subscribe=self._set_redraw,
         )
 
@@ -338,6 +353,12 @@ class Practice(Renderable):
             session.open(resume=self._resume)
             session.on_change, session.on_request = self._on_action, self._on_request
             self._on_action()
+
+    def show_restored_work(self) -> None:
+        """Continue with the work that Restore has brought."""
+        if self.session.reopen():
+            self.said = ""
+        self._redraw()
 
     def _on_action(self) -> None:
         journal = self.session.journal

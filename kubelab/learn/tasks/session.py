@@ -15,6 +15,8 @@ from dataclasses import replace
 from kubelab.learn.packs import folders
 from kubelab.learn.packs.checks import CheckResult
 from kubelab.learn.packs.items import QUESTION, Item
+from kubelab.learn.packs.progress import get_progress_store
+from kubelab.learn.packs.progress_entries import list_seeds
 from kubelab.learn.packs.rendering import Renderable, is_static
 from kubelab.learn.packs.session import PracticeSession, TextOutput
 from kubelab.learn.tasks import attempts, passed_checks
@@ -67,7 +69,7 @@ class TaskSession(TaskCommands):
         self.folder = TaskFolder(self.item.id, sitting.seed, starting, on_disk=on_disk)
         self._connect_journal()
         self.attempt = Attempt(
-            self.item.id, sitting.seed, in_workbench=in_workbench, version=attempts.FOLDER_VERSION
+            self.item.id, sitting.seed, in_workbench=in_workbench, version=attempts.VERSION
         )
         # The stored attempt that this session continues, and the one that it has last seen there.
         self._base = self._seen = self.attempt
@@ -107,9 +109,42 @@ class TaskSession(TaskCommands):
             self.alert = f"Your earlier work was not restored: {error}."
         if not is_static():
             self._adopt_old_attempts()
+            self._mention_other_seed()
         self.journal.load_files()
         self._work = self._describe_work()
+        self._save_snapshot()
         self._add_alert(*self.folder.take_notices())
+
+    def reopen(self) -> bool:
+        """Open the latest attempt if Restore has replaced it, and return whether it has."""
+        try:
+            stored = self._load()
+        except ValueError:
+            return False
+        if replace(stored, solution_shown=self._seen.solution_shown) == self._seen:
+            return False
+        if stored.ancestry is None and not stored.commands:
+            return False
+        self._reset_cluster(None)
+        self.journal.forget_actions()
+        self.folder.forget_unsaved()
+        self.alert, self.results = "", []
+        self.open(resume=True)
+        return True
+
+    def _mention_other_seed(self) -> None:
+        """Say where the work has gone if the learner has set a seed after beginning the task."""
+        seed = self.sitting.seed
+        if not self.in_workbench or self._seen.has_work or self._seen.ancestry:
+            return
+        for other in list_seeds(get_progress_store().get_entry(self.item.id)):
+            stored = attempts.list_stored(self.item.id, other).values()
+            if other == seed or not any(one.has_work or one.folder for one in stored):
+                continue
+            self._add_alert(self.labels.fill("other_seed", other=other, seed=seed))
+            if self.folder.starting or any(one.folder for one in stored):
+                location = TaskFolder(self.item.id, other, {}).location
+                self._add_alert(self.labels.fill("other_seed_files", folder=location))
 
     def _load(self) -> Attempt:
         return attempts.load(self.item.id, self.sitting.seed, in_workbench=self.in_workbench)
@@ -125,7 +160,10 @@ class TaskSession(TaskCommands):
             raise
         self._adopt_files(saved, self.journal)
         self.attempt, self._base = saved.upgrade(), saved
-        if saved.commands:
+        if saved.is_partial and saved.is_full:
+            self.alert = self.labels.fill("restored_beginning", count=f"{attempts.MAX_COMMANDS:,}")
+            self._add_alert(self.labels["too_long"])
+        elif saved.commands:
             self.alert = self.labels["restored_partly" if saved.is_partial else "restored"]
         if attempts.list_set_aside(saved):
             self._add_alert(self.labels["other_attempt"])
@@ -142,6 +180,8 @@ class TaskSession(TaskCommands):
 
     def _adopt_files(self, attempt: Attempt, journal: TaskJournal) -> None:
         """Write out the files of an attempt that is older than the folder, or came without it."""
+        if self.folder.has_received(attempt.folder):
+            return
         changes = find_changes(journal.starting_files, journal.read_files())
         if attempt.is_old and attempt.commands:
             self.folder.adopt(changes, json.dumps(attempt.commands))
@@ -236,6 +276,8 @@ class TaskSession(TaskCommands):
 
     def start_over(self, restore_view: RestoreView = None) -> None:
         """Reset the cluster, and keep the files."""
+        if self._is_kept and self.item.kind != QUESTION and self.journal.has_texts():
+            attempts.discard(self.attempt)
         self._reset_cluster(restore_view)
         self.results = []
         self.alert = self.labels["files_kept"] if self.folder.read() != self.folder.starting else ""
@@ -294,19 +336,33 @@ class TaskSession(TaskCommands):
 
     def _store(self, stored: Attempt, *, is_look: bool) -> None:
         """Make this the latest attempt, unless a mere look would displace other work."""
-        is_other_work = stored.has_work and stored.commands != self._base.commands
+        # Undo and Start over are work too, although they may leave no command.
+        has_moved_on = bool(stored.ancestry) and stored.ancestry != self._seen.ancestry
+        is_other_work = (stored.has_work or has_moved_on) and stored.commands != self._base.commands
         is_news = is_other_work and stored.commands != self._seen.commands
         if is_other_work and is_look:
             attempts.save_outcome(self.attempt, stored)
+            self._save_snapshot()
             if is_news:
                 self._add_alert(self.labels["newer_work"])
             return
         is_blank = not (self.attempt.commands or stored.commands or self.attempt.solution_shown)
-        if self.attempt != stored and (self.attempt.claims_solved or not is_blank):
+        snapshot = self._take_snapshot()
+        is_changed = self.attempt != stored and (self.attempt.claims_solved or not is_blank)
+        if is_changed or snapshot != stored.folder:
+            self.attempt = replace(self.attempt.succeed(stored, is_look=is_look), folder=snapshot)
             attempts.save(self.attempt, self._base)
         self._base = self._seen = self.attempt
-        if is_news:
+        if is_news and stored.has_work:
             self._add_alert(self.labels["other_attempt"])
+
+    def _take_snapshot(self) -> dict[str, object]:
+        return self.folder.take_snapshot(self.journal.read_files())
+
+    def _save_snapshot(self) -> None:
+        if self._is_kept:
+            with suppress(ValueError):
+                attempts.save_snapshot(self._load(), self._take_snapshot())
 
     # Earlier versions.
 
@@ -330,7 +386,8 @@ class TaskSession(TaskCommands):
         """Whether there is a file or another attempt to tell the learner about."""
         if self.journal.files or self.folder.starting:
             return True
-        return bool(self.folder.list_versions() or attempts.list_set_aside(self.attempt))
+        others = attempts.list_set_aside(self.attempt) or attempts.list_discarded(self.attempt)
+        return bool(others or self.folder.list_versions())
 
     def restore_version(self, key: str, restore_view: RestoreView = None) -> None:
         """Bring back one of those. Whatever it replaces is offered in turn."""
@@ -352,6 +409,7 @@ class TaskSession(TaskCommands):
         self._recover_unsaved_files(self._base)
         self.journal.load_files()
         self._work = self._describe_work()
+        self._save_snapshot()
 
     # Tasks that continue each other.
 

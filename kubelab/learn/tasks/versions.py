@@ -45,7 +45,8 @@ def list_offers(folder: TaskFolder, attempt: Attempt, labels: Labels) -> list[Of
         if files.get(name) != text:
             label = labels.fill("starting_file", name=name)
             offers.append(Offer(f"start {number}", label, text, name))
-    for key, other in attempts.list_set_aside(attempt).items():
+    others = attempts.list_set_aside(attempt) | attempts.list_discarded(attempt)
+    for key, other in others.items():
         lines = list(_iter_commands(other))
         label = labels.fill("attempt", count=len(lines))
         offers.append(Offer(key, label, "\n".join(lines), attempt=other))

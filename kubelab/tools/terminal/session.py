@@ -676,6 +676,10 @@ class TerminalSession:
         """Return the files in the home directory that the learner has written, or are `known`."""
         return task_files.read_task_files(self._computer, known)
 
+    def read_outside_files(self) -> dict[str, str]:
+        """Return the files that a task's folder does not hold, such as those in `/tmp`."""
+        return task_files.read_outside_files(self._computer)
+
     def store_task_files(self, changes: Copies) -> None:
         """Write or remove files in the home directory, without touching the cluster."""
         task_files.store_task_files(self._computer, changes)

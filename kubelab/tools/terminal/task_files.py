@@ -28,6 +28,15 @@ def read_task_files(computer: Computer, known: Container[str]) -> dict[str, str]
     return files
 
 
+def read_outside_files(computer: Computer) -> dict[str, str]:
+    """Return the files that have been written outside the home directory, by their paths."""
+    return {
+        path: text
+        for path, text in computer.process.files.own.items()
+        if not (path.startswith(f"{HOME}/") or path.endswith("/") or path in computer.copied_files)
+    }
+
+
 def store_task_files(computer: Computer, changes: object) -> None:
     """Write files, and remove those whose text is None. Raises ValueError if they are damaged."""
     if not isinstance(changes, dict) or not all(

@@ -76,8 +76,9 @@ class TerminalView:
                 start = journal.mark()
 
             def apply() -> None:
+                was_busy = not self.session.is_idle
                 reply.update(self._apply(message))
-                _record(journal, message, start)
+                _record(journal, message, start, has_ended=was_busy and self.session.is_idle)
 
             if message.get("type") in ("save", "quit"):
                 reply.update(close_editor(self.session, message, apply))
@@ -158,7 +159,9 @@ class TerminalView:
             self._still = None
 
 
-def _record(journal: Journal, message: Mapping[str, object], start: Mark) -> None:
+def _record(
+    journal: Journal, message: Mapping[str, object], start: Mark, *, has_ended: bool
+) -> None:
     """Record what a message did, so that the work can be graded."""
     kind = str(message.get("type"))
     if kind in KEYBOARD_INPUTS:
@@ -167,7 +170,8 @@ def _record(journal: Journal, message: Mapping[str, object], start: Mark) -> Non
     elif journal.has_sent(start):
         # A command that was typed earlier has continued.
         journal.observe(CONTINUED, None, start)
-    else:
+    elif not has_ended:
+        # Only the end of a command shows whether its last request has changed anything.
         return
     journal.on_change()
 

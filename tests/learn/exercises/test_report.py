@@ -99,7 +99,7 @@ def test_the_buttons_hand_in_and_show_a_task_that_was_solved_later():
     report, replies = learn.report("scheduler"), []
     report._repr_mimebundle_()
     (widget,) = page._SHOWN[f"work {report.plain()}"]
-    assert "not solved" in widget.whole["html"] and not widget.whole["canRestore"]
+    assert "not solved" in widget.whole["html"]
     solve()
     widget.send = lambda *reply: replies.append(reply)
     widget._handle_custom_msg({"do": "save", "name": "Ada.zip"}, [])

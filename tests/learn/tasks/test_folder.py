@@ -70,8 +70,7 @@ def test_an_open_task_outlives_the_deletion_of_its_folder():
     folder = open_task()
     folder.write({POD: "mine"})
     shutil.rmtree("my-tasks")
-    assert folder.read() == STARTING
-    assert list_texts(open_task()) == ["mine"]
+    assert folder.read() == open_task().read() == {POD: "mine"}
 
 
 @pytest.mark.parametrize("on_disk", [True, False])
@@ -216,7 +215,7 @@ def test_a_damaged_marker_costs_no_file(value):
 
 def test_a_folder_from_a_newer_release_is_left_alone():
     open_task().write({POD: "mine"})
-    MARKER.write_text('{"version": 2}')
+    MARKER.write_text('{"version": 3}')
     folder, before = open_task(), read_tree(TOP)
     assert folder.read() == {POD: "mine"}
     folder.write({POD: "later"})

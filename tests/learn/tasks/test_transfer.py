@@ -118,7 +118,7 @@ def test_a_task_may_have_files_with_the_names_of_kubelabs_own(launch):
     assert learn.restore_work(ZIP) and open_task().read() == STARTING | files
 
 
-@pytest.mark.parametrize("text", ["", "[]", '{"version": 2}'])
+@pytest.mark.parametrize("text", ["", "[]", '{"version": 3}'])
 def test_a_damaged_marker_is_ignored_and_a_newer_one_refused(text, launch):
     save_texts("mine")
     learn.save_work(ZIP)
@@ -127,7 +127,7 @@ def test_a_damaged_marker_is_ignored_and_a_newer_one_refused(text, launch):
         for name, data in members.items():
             archive.writestr(name, data)
     launch()
-    if "2" in text:
+    if "3" in text:
         assert "upgrade kubelab" in learn.restore_work(ZIP).plain() and not read_tree(Path())
     else:
         assert learn.restore_work(ZIP) and open_task().read() == {POD: "mine"}

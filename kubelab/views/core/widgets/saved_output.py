@@ -38,6 +38,12 @@ HIDE_DEAD_WIDGET = (
 AFTER_RESTART = "If the kernel has restarted, run the cells above it first."
 # This suits a widget whose work is in the progress file, and comes back when its cell runs.
 RESUME_ADVICE = f"To continue, run this cell. {AFTER_RESTART}"
+# A task's output holds its work, and cannot know where the notebook will be opened next.
+TASK_ADVICE = (
+    "If you have moved this notebook to another computer or folder, restore it first: press "
+    "Restore my work in a report() cell, and choose this notebook or your work file. Otherwise, "
+    f"running this cell can replace the work that is saved here. {RESUME_ADVICE}"
+)
 
 
 def define_widget(module: str, css: str) -> Any:

@@ -31,7 +31,7 @@ from kubelab.views.core.exports import still
 from kubelab.views.core.inspection import causes
 from kubelab.views.core.widgets import commands, page
 from kubelab.views.core.widgets.saved_output import (
-    RESUME_ADVICE,
+    TASK_ADVICE,
     Still,
     advise_on_cluster,
     define_widget,
@@ -75,7 +75,7 @@ def show(view: View) -> dict[str, str]:
     live.hold_picture(redraws=not is_new)
     if live.still is None:
         is_task = get_journal(view.cluster).is_task
-        advice = RESUME_ADVICE if is_task else advise_on_cluster(view.cluster)
+        advice = TASK_ADVICE if is_task else advise_on_cluster(view.cluster)
         live.still = Still(live.widget, live.render_still, advice)
     return live.still.show()
 

@@ -1,0 +1,52 @@
+"""The states that a piece of work has been through, which tell whether it continues another.
+
+An ancestry is the names of those states, oldest first and separated by spaces. It is empty for work
+that has not been begun. Every change adds a state with a random name, even if it undoes another
+change, so neither clocks nor contents are ever compared.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import secrets
+
+# Work that is further ahead than this counts as diverged, which loses nothing.
+MAX_STATES = 5_000
+NAME_BYTES = 5
+
+
+def get_latest(ancestry: str) -> str:
+    """Return the name of the present state."""
+    return ancestry.rpartition(" ")[2]
+
+
+def continues(ancestry: str, other: str) -> bool:
+    """Check whether some work is in the other's present state, or has been in it."""
+    return not other or get_latest(other) in ancestry.split(" ")
+
+
+def advance(ancestry: str) -> str:
+    """Add a state that no other work has."""
+    return _format([*ancestry.split(), secrets.token_hex(NAME_BYTES)])
+
+
+def derive(ancestry: str, contents: str) -> str:
+    """Add a state that may not get stored, and so must have the same name every time."""
+    digest = hashlib.sha256(ascii((ancestry, contents)).encode()).digest()
+    return _format([*ancestry.split(), digest[:NAME_BYTES].hex()])
+
+
+def join(ancestry: str, other: str) -> str:
+    """Return the ancestry of work into which other work has been merged."""
+    if continues(ancestry, other):
+        return ancestry
+    # Each side keeps its recent states, however many the other has.
+    share = MAX_STATES // 2
+    own, theirs = ancestry.split(), other.split()
+    states = [*own[:-share], *theirs[:-share], *own[-share:], *theirs[-share:]]
+    return derive(_format(states), get_latest(ancestry))
+
+
+def _format(states: list[str]) -> str:
+    newest_first = list(dict.fromkeys(reversed(states)))
+    return " ".join(reversed(newest_first[:MAX_STATES]))

@@ -38,6 +38,7 @@ class PodValue(NamedTuple):
             too long, and None if the pod lacks the variable or the file.
         is_current: Whether a container that started now would get the same.
         is_changed: Whether the stored value has changed.
+        has_rival: Whether another pod fills the same place from another source.
     """
 
     pod: Obj
@@ -47,6 +48,7 @@ class PodValue(NamedTuple):
     text: str | None
     is_current: bool
     is_changed: bool
+    has_rival: bool = False
 
 
 class _Versions(NamedTuple):
@@ -78,11 +80,14 @@ class ConfigReader:
                 if self._log.find_copies(pod, place.slot, self.includes) is not None:
                     variants.setdefault(place, set()).update(_list_variants(versions, place))
                     known.append((pod, versions, place))
-        return [
+        values = [
             _build_value(pod, versions, place, variants[place])
             for pod, versions, place in known
             if len(variants[place]) > 1
         ]
+        sources = {one.place: one.source for one in values}
+        contested = {one.place for one in values if one.source != sources[one.place]}
+        return [one._replace(has_rival=one.place in contested) for one in values]
 
     def _resolve(self, pod: Obj, is_rollback: bool) -> _Versions:
         def read_copy(slot: str, source: Subject) -> Obj:

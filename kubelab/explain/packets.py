@@ -203,7 +203,8 @@ class Failure:
                 title = f"CoreDNS is stopped in {name}"
                 return build_problem(Subject(COMPONENT, server), "stopped", title)
             cause = self.problems.find_for(pod) if pod else None
-            return build_problem(subject, "no server", f"{name} listens on no port", cause=cause)
+            problem = build_problem(subject, "no server", f"{name} listens on no port", cause=cause)
+            return problem._replace(values={"pod": pod})
         ports = join_names(map(str, open_ports))
         title, why = f"{name} does not listen on port {port}", f"It listens on {ports}."
         if self.service:

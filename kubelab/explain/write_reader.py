@@ -184,9 +184,10 @@ def _iter_known_transitions(write: Write) -> Iterator[Transition]:
     if kind == "EndpointSlice":
         yield from transitions.iter_endpoint_transitions(old, new, get_reason(write.event.detail))
     elif transition := transitions.find_lifecycle_transition(kind, old, new):
-        reason = get_reason(write.event.detail)
-        is_news = reason in REASONS and REASONS[reason].is_news
-        yield transition._replace(note=reason) if is_news else transition
+        decision = get_decision(write.event)
+        if decision and decision.reason in REASONS and (name := REASONS[decision.reason].news):
+            transition = transition._replace(note=str(decision.values[name]))
+        yield transition
     elif old and new and not is_terminating(new):
         for one in UPDATE_READERS.get(kind, transitions.iter_other_transitions)(old, new):
             # After a kill has been told, the exit is no further news.

@@ -109,6 +109,7 @@ class RouteTarget(NamedTuple):
         app: What the client asks for, if the target is a Python app.
         is_stand_in: Whether it answers in place of an app that the user has built.
         is_lookup_unanswered: Whether the `dns` error is a lack of replies, for which clients wait.
+        is_port_closed: Whether the `refused` error means that nothing listens there.
     """
 
     path: NetworkPath
@@ -126,6 +127,7 @@ class RouteTarget(NamedTuple):
     app: Destination | None = None
     is_stand_in: bool = False
     is_lookup_unanswered: bool = False
+    is_port_closed: bool = False
 
     @property
     def pod(self) -> str:
@@ -480,7 +482,8 @@ class Router:
             return target._replace(error="timeout", reason=reason)
         listener = kernel.find_listener(path.address, "TCP", path.port)
         if listener is None:
-            return target._replace(error="refused", reason=self._explain_why_closed(path, pod))
+            reason = self._explain_why_closed(path, pod)
+            return target._replace(error="refused", reason=reason, is_port_closed=True)
         owner = world.components[listener.owner]
         delay = round_trip_seconds(world, path.nodes)
         target = RouteTarget(path, (client, listener.pod or node), delay=delay)

@@ -64,11 +64,13 @@ class FailureOrigin(NamedTuple):
         reason: What went wrong there, without the servers that passed the failure on.
         address: The IP address that was connected to, such as a ClusterIP, if there was one.
         is_indirect: Whether a server made the connection, and not the load's client.
+        refused_by: The pod that was not listening on the port, if that is the reason.
     """
 
     reason: str
     address: str
     is_indirect: bool
+    refused_by: str = ""
 
 
 class TracedRequest(NamedTuple):
@@ -263,7 +265,8 @@ def _pack_histogram(latencies: list[float]) -> bytes:
 
 def _get_origin(result: RequestResult) -> FailureOrigin:
     address = result.targets[-1].path.original_address if result.targets else ""
-    return FailureOrigin(result.root_reason or result.reason, address, len(result.targets) > 1)
+    pod = next((one.pod for one in result.targets[-1:] if one.is_port_closed), "")
+    return FailureOrigin(result.root_reason or result.reason, address, len(result.targets) > 1, pod)
 
 
 def _get_first_failure(time: float, latency: float, result: RequestResult) -> FailureKind:

@@ -24,7 +24,7 @@ class Reason(NamedTuple):
         link: What joins the action and the clause in one sentence.
         detail: A fuller clause that replaces `because` in a chapter, which has a line for it.
         plural: The clause for a chapter about several subjects, if it differs.
-        is_news: Whether its write gets a chapter even after a like one with another reason.
+        news: The value that keeps a creation or a deletion from being told as a mere repeat.
         label: The label of a chapter of its own, for a decision that leads to no write.
         noun: What the `{count}` in `act` counts, for a caption.
     """
@@ -35,7 +35,7 @@ class Reason(NamedTuple):
     link: str = " because "
     detail: str = ""
     plural: str = ""
-    is_news: bool = False
+    news: str = ""
     label: str | None = None
     noun: str = ""
 
@@ -172,7 +172,7 @@ REASONS = {
         detail="{count:earlier Job} {count:has|have} not finished, but concurrencyPolicy Allow "
         "lets runs overlap",
         plural="concurrencyPolicy Allow starts each run even if an earlier one has not finished",
-        is_news=True,
+        news="count",
     ),
     "skip-job": Reason(
         "skip: the previous Job is still running",

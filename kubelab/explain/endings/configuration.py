@@ -43,7 +43,11 @@ def list_source_facts(story: Comparison, source: Subject) -> tuple[list[Fact], l
         delay_ns = max(times.values()) - story.writes[source].ns
         refreshed.append(_build_fact("refreshed", files, ns=delay_ns))
     reminder = [Fact("same program")] if files else []
-    return refreshed, _list_outdated(story, values) or reminder
+    outdated = _list_outdated(story, values)
+    if refreshed and outdated and refreshed[0].values["uids"] == outdated[0].values["uids"]:
+        name, known = outdated[0]
+        outdated[0] = Fact(name, {**known, "who": Fact("same pods", known)})
+    return refreshed, outdated or reminder
 
 
 def list_app_facts(story: Comparison, app: App) -> list[Fact]:
@@ -78,11 +82,13 @@ def _build_fact(name: str, values: list[PodValue], **more: object) -> Fact:
     who = Fact("pods of", {"count": len(pods), "names": apps})
     if not all(apps):
         who = Fact("named pods", {"names": list(map(name_of, pods))})
-    return Fact(name, {"who": who, "count": len(pods), "what": what, **more})
+    return Fact(name, {"who": who, "count": len(pods), "what": what, "uids": list(first), **more})
 
 
 def _describe_value(value: PodValue) -> Fact:
     noun = "variable" if value.place.way is Way.VARIABLE else "file"
     form = "missing" if value.text is None else "plain" if value.text else "hidden"
     age = "current" if value.is_current else "old"
+    if form == "hidden" and value.has_rival and value.is_current:
+        return Fact("from source", {"name": value.place.name, "source": value.source})
     return Fact(f"{form} {noun}", {"name": value.place.name, "text": value.text, "age": age})

@@ -19,7 +19,7 @@ from kubelab.explain.endings.callers import Callers
 from kubelab.explain.endings.comparison import Comparison, State, is_system
 from kubelab.explain.endings.record import Clients, Connection, Fact, Rank, Reach
 from kubelab.explain.holds import name_subject
-from kubelab.explain.inference import get_subject
+from kubelab.explain.inference import get_subject, is_ready
 from kubelab.explain.policies import list_gates
 from kubelab.explain.probes import (
     DNS_SERVICE,
@@ -240,6 +240,8 @@ class Prober:
         node = new[0].probe.client.node if is_local else ""
         if problem.reason == "closed port":
             connection = connection._replace(facts=_list_port_facts(story, route.service, problem))
+        elif problem.reason == "no server" and route.service not in story.writes:
+            connection = connection._replace(facts=_list_unprobed_facts(problem))
         return connection._replace(problem=problem, is_news=is_news, rank=rank, node=node)
 
 
@@ -254,6 +256,16 @@ def _list_port_facts(story: Comparison, service: Subject, problem: Problem) -> t
         return Fact("several apps", {"names": list(map(name_subject, servers))}), deaf
     is_probed = any("readinessProbe" in one for one in pod["spec"]["containers"])
     return deaf, Fact("still selected" if is_probed else "no probe")
+
+
+def _list_unprobed_facts(problem: Problem) -> tuple[Fact, ...]:
+    """Tell of a pod that serves nothing, and is Ready only because no probe checks that."""
+    pod = problem.values["pod"]
+    if problem.cause or not isinstance(pod, Obj) or not is_ready(pod):
+        return ()
+    if any("readinessProbe" in one for one in pod["spec"]["containers"]):
+        return ()
+    return Fact("no port", {"pod": name_of(pod)}), Fact("no probe")
 
 
 def _explain(state: State, route: Route, results: list[Result]) -> Problem | None:

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kubelab.api.objects import Obj, get
-from kubelab.api.status_conditions import get_condition
+from kubelab.api.status_conditions import get_condition, is_condition_true
 from kubelab.control_plane.controllers.job.completion import is_finished
 from kubelab.explain.endings.comparison import App, Comparison
 from kubelab.explain.endings.record import Fact
@@ -39,11 +39,15 @@ class Runs:
         self.story, self.app = story, app
         jobs = story.now.problems.stored.list_owned(app.obj)
         self.active = sum(not is_finished(one) and not is_deleted(one) for one in jobs)
+        self.written = [one for one in jobs if get_subject(one) in story.writes]
         decided = [one for one in story.milestones if one.source == app.subject]
         self.decisions = [one.decision for one in decided if one.decision]
         self.jobs = {one.subject for one in decided} | set(map(get_subject, jobs))
 
     def find_result(self) -> Fact:
+        for job in self.written:
+            if is_condition_true(job, "Complete"):
+                return Fact("own run", {"job": get_subject(job)})
         state = Fact("active Jobs" if self.active else "no active Job", {"count": self.active})
         if get(self.app.obj, "spec", "suspend"):
             state = Fact("suspended with Jobs" if self.active else "suspended", state.values)
@@ -55,7 +59,8 @@ class Runs:
         yield from self._iter_conflicts()
         completed = self._count(MilestoneKind.MARKED_COMPLETE)
         failed = self._count(MilestoneKind.MARKED_FAILED)
-        if completed or failed:
+        # Otherwise, the story may have left out some runs as routine.
+        if (completed or failed) and self.app.subject in self.story.writes:
             name = "mixed runs" if completed and failed else "bad runs" if failed else "good runs"
             since = Fact("since change" if self.app.subject in self.story.before.apps else "so far")
             counts = {"completed": completed, "failed": failed}

@@ -20,7 +20,6 @@ CAUSES = {
     "deadline passed": "Its progress deadline of {seconds} s has passed, but Kubernetes never "
     "rolls back by itself",
     "rollback kept": "A rollback restores only the pod template, so {kept}",
-    "unprobed": "The new pods have no readiness probe, so they got requests as soon as they ran",
     "attempts": "{count} of its pods failed, and its backoffLimit is {limit}",
     "Allow": "A run was due before the previous one had finished, and concurrencyPolicy Allow "
     "lets them overlap",
@@ -77,6 +76,8 @@ TEXTS = {
     "old subPath": STILL_HAS + "a subPath mount is set only when a container starts",
     "old file": STILL_HAS + "the kubelet has not updated the volume yet",
     "orphaned copy": STILL_HAS + "a running container keeps its copy",
+    "same pods": "the same {count:pod|pods}",
+    "from source": "{name} from {source}",
     "pods of": "{count:pod} of {names}",
     "named pods": "{names:pod|pods} {names}",
     "plain variable": "{name}={text}",
@@ -95,6 +96,7 @@ TEXTS = {
     "kept objects": "it leaves {names} alone",
     "kept data": "the claims keep their present data",
     # Jobs and CronJobs.
+    "own run": "{job}, a run of {app}, is complete",
     "active Jobs": "{app} has {count:active Job}",
     "no active Job": "{app} has no active Job until its next run",
     "overlapping Jobs": "{app} has {count} Jobs active at the same time",
@@ -193,6 +195,7 @@ TEXTS = {
     "gap": "{service} had no ready endpoints for {duration}",
     "only endpoint": "{service} lost its only endpoint, and had none for {duration}",
     "error": "The most common error was “{reason}”",
+    "unprobed": "Without a readiness probe, pod {pod} got requests before it was listening",
     "dead endpoint": "For {duration}, {service} still routed to the dead node",
     "untested HTTP": "The test connections did not check HTTP responses or access from outside",
     "untested rest": "Some clients or Services were not tested",

@@ -11,6 +11,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get, labels_of, namespace_of
 from kubelab.explain.endings.comparison import Comparison
 from kubelab.explain.endings.record import Fact, Traffic
+from kubelab.explain.inference import count_restarts, is_active
 from kubelab.explain.milestones import read_object
 from kubelab.explain.packets import find_service
 from kubelab.explain.probes import DNS_SERVICE
@@ -90,11 +91,22 @@ class EndpointHistory:
             key, _ = find_service(story.now.problems.stored.moment, origin.address, 0)
             service = Subject("Service", key)
             fact = _find_low_point(story, service, self._totals.get(service, []))
+            fact = fact or _find_unprobed_start(story, Subject("Pod", origin.refused_by))
             return fact or Fact("error", {"reason": origin.reason})
         for service, totals in self._totals.items():
             if service != DNS_SERVICE and (fact := _find_low_point(story, service, totals)):
                 return fact
         return None
+
+
+def _find_unprobed_start(story: Comparison, subject: Subject) -> Fact | None:
+    """Recognize a new pod that refused requests because it was Ready too early."""
+    pod = story.now.find(subject) if subject.key else None
+    if pod is None or story.before.find(subject) or count_restarts(pod) or not is_active(pod):
+        return None
+    if any("readinessProbe" in one for one in pod["spec"]["containers"]):
+        return None
+    return Fact("unprobed", {"pod": pod["metadata"]["name"]})
 
 
 def _find_low_point(

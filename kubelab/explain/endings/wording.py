@@ -199,6 +199,8 @@ def _describe_problem(problem: Problem, *, is_lasting: bool = False) -> str:
         return f"{app} fails, because {problem.root.brief}"
     if problem.cause and problem.reason == "probe fails":
         return explain(problem, f"{app} is not Ready")
+    if problem.reason == "degraded" and problem.subject.kind == "Job":
+        return explain(problem, f"{app} cannot complete" if is_lasting else "")
     state, has = ("stuck", "is stuck with") if is_lasting else ("incomplete", "has")
     values = {**problem.values, "app": app, "state": state, "has": has}
     return explain(problem, fill_template(SYMPTOMS.get(problem.reason, ""), values))
@@ -229,7 +231,8 @@ def _write_headline(ending: Ending) -> tuple[str, list[Sentence]]:
         for fact in finding.facts[1:]
     ]
     if finding.problem:
-        details[:0] = [(Need.LINK, text) for text in _list_links(finding.problem)]
+        if all(fact.name != "attempts" for fact in finding.facts):
+            details[:0] = [(Need.LINK, text) for text in _list_links(finding.problem)]
         details[:0] = _iter_root_cause(
             finding.problem, is_told="fault" not in finding.facts[0].values
         )

@@ -83,6 +83,9 @@ def _describe_value(value: PodValue, is_mixed: bool) -> tuple[str, ...]:
     else:
         plain = f"{way}: {text}", text
         vague = f"{age} {way} {name}", f"{age} {way}", age
+    if value.has_rival:
+        source = value.source.key.partition("/")[2]
+        vague = f"{name} from {source}", f"from {source}", source
     if not text:
         return vague
     if len(text) <= MAX_SHORT_LENGTH:

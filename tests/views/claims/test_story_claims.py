@@ -243,7 +243,7 @@ def test_a_large_cluster_reports_refused_pods_without_stored_events():
     c.kubectl("create quota cap --hard=pods=1")
     c.run(3)
     c.kubectl("create job sum --image=busybox -- true")
-    assert_tells(finish(c), "Failing: Job sum has 0 of 1|refuses: exceeded quota")
+    assert_tells(finish(c), "Failing: Job sum is not complete|refuses: exceeded quota")
 
 
 @pytest.mark.slow

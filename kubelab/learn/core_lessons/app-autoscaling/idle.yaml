@@ -1,0 +1,5 @@
+apiVersion: v1
+kind: Pod
+metadata: {name: idle}
+spec:
+  containers: [{name: app, image: "nginx:1.27", resources: {requests: {cpu: 2600m}}}]

@@ -29,7 +29,7 @@ def list_gates(events: Sequence[Event]) -> list[Obj]:
     proxied = max((one.id for one in events if "asks" in one.detail), default=0)
     attempt = [one for one in events if one.id >= max(connected, proxied)]
     gates = [gate for one in attempt for gate in one.detail.get("gates", ())]
-    return gates if connected else [gate for gate in gates if not gate["passed"]]
+    return gates if connected or proxied else [gate for gate in gates if not gate["passed"]]
 
 
 def name_policies(keys: Iterable[str]) -> str:
@@ -45,12 +45,12 @@ def describe_peers(rule: Obj, home: str = "") -> str:
         return "anywhere"
     pods, namespaces = rule["pods"] or "any pod", rule["namespaces"]
     if namespaces is None:
-        return f"{pods} in {home}" if home else rule["pods"] or "its own namespace"
+        return f"{pods} in namespace {home}" if home else rule["pods"] or "its own namespace"
     if not namespaces:
         return f"{pods} in any namespace"
     label, _, value = namespaces.partition("=")
     if label == NAME_LABEL and "," not in value:
-        return f"{pods} in {value}"
+        return f"{pods} in namespace {value}"
     return f"{pods} in namespaces with {namespaces}"
 
 

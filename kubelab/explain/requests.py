@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import get
+from kubelab.api.objects import Obj, get
 from kubelab.explain import routing
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.lookups import LookupRecord
@@ -92,6 +92,11 @@ def _list_last_attempt(events: list[Event], key: str) -> list[Event]:
     return [one for one in events if 0 < since <= one.id and "verdict" in one.detail]
 
 
+def lacks_port(service: Obj, port: int | str) -> bool:
+    rows = get(service, "spec", "ports") or ()
+    return all(port not in (row["port"], row.get("name")) for row in rows)
+
+
 def explain_backend(problems: Problems, service: str, port: int | str) -> Caption | None:
     """Say why a proxy finds no pod behind the port of a Service, if there is a reason."""
     name, stored = (
@@ -103,7 +108,7 @@ def explain_backend(problems: Problems, service: str, port: int | str) -> Captio
     if get(stored, "spec", "externalName"):
         return None
     rows = get(stored, "spec", "ports") or ()
-    if all(port not in (row["port"], row.get("name")) for row in rows):
+    if lacks_port(stored, port):
         ports = join_names(str(row["port"]) for row in rows)
         return Caption(f"{name} has no port {port}" + (f", only {ports}" if rows else ""))
     if service in problems.stored.served:

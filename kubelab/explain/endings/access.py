@@ -134,9 +134,8 @@ def _explain_no_news(resolver: RuleResolver, holder: Holder, grant: Grant) -> tu
         return same, Fact("missing role", values)
     rules = resolver.get_role_rules(grant.role)
     asks = [ask for rule in rules for ask in iter_uncovered_actions([], rule)]
-    if grant in grants and (
-        flaws := list(filter(None, (_find_flaw(ask, holder[1]) for ask in asks)))
-    ):
+    flaws = list(filter(None, (_find_flaw(ask, holder[1]) for ask in asks)))
+    if grant in grants and flaws and len(flaws) == len(asks):
         return same, flaws[0]
     others = [name_object(identify(one.binding)) for one in grants if one != grant]
     return (same, Fact("other bindings", {"names": others})) if others else (same,)
@@ -170,13 +169,15 @@ def _find_flaw(ask: AccessAttributes, namespace: str) -> Fact | None:
         return None
     if ask.group not in ("*", kind.group) or ask.resource != kind.plural:
         return Fact("wrong resource", {"resource": kind.plural, "group": kind.group})
-    if namespace and not kind.namespaced:
+    # A request for one Namespace counts as a request in that namespace.
+    is_own = kind.kind == "Namespace" and ask.verb not in ("list", "watch", "create")
+    if namespace and not (kind.namespaced or is_own):
         return Fact("cluster resource", {"resource": kind.plural})
     return None
 
 
 def _name_target(ask: AccessAttributes) -> str:
-    target = ask.path or ask.full_resource
+    target = "any URL" if ask.path == "*" else ask.path or ask.full_resource
     if ask.resource == "*" and not ask.subresource:
         target = "any resource" if ask.group == "*" else f"any {ask.group or 'core'} resource"
     elif ask.group.endswith("metrics.k8s.io"):
@@ -204,4 +205,6 @@ def _name_verbs(verbs: list[str]) -> str:
         return "use every verb on"
     if {*FAMILIAR_VERBS} <= {*verbs}:
         return "read, create, change and delete"
+    if {*verbs} - {"deletecollection"} == {"create", "update", "patch", "delete"}:
+        return "create, change and delete"
     return join_names(_sort_familiar_first(verbs, FAMILIAR_VERBS), len(verbs))

@@ -12,6 +12,9 @@ from kubelab.explain.requests import explain_backend
 from kubelab.network.policy import parse_policy
 from kubelab.sim.reasons import Subject
 
+# With these annotations, a rule's requests do not simply go to its Service.
+DIVERSIONS = ("canary", "permanent-redirect", "temporal-redirect")
+
 
 def list_backends(ingress: Obj | None) -> list[tuple[str, str, int | str]]:
     """Return the address, the Service and the port of each rule, and of the default backend."""
@@ -49,6 +52,12 @@ def list_unserved_facts(story: Comparison, subject: Subject, ingress: Obj) -> tu
 
 def list_route_facts(story: Comparison, subject: Subject, ingress: Obj) -> list[Fact]:
     """Return where each rule leads. Those that lead nowhere come first, and then the new ones."""
+    from kubelab.addons.ingress.nginx import find_controller
+    from kubelab.addons.ingress.rules import get_annotation
+
+    is_diverted = any(get_annotation(ingress, name) for name in DIVERSIONS)
+    if is_diverted or not find_controller(story.cluster.world, subject.key):
+        return []
     earlier = list_backends(story.before.find(subject))
     broken, working = [], []
     for address, name, port in sorted(list_backends(ingress), key=lambda one: one in earlier):

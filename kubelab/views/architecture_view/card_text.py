@@ -19,6 +19,8 @@ MAX_LENGTH = 120
 NAMED_KEY = re.compile(r"(?:^|\.)(data|binaryData|labels|annotations|hard)\.(.+)")
 # These fields mean little without the name of the block that they are in.
 QUALIFIERS = ("requests", "limits", "selector", "nodeSelector", "matchLabels", "env", "strategy")
+# A difference within these lists says less than the rules that result from it.
+RULE_LISTS = {"Ingress": ("spec.rules",), "NetworkPolicy": ("spec.ingress", "spec.egress")}
 # The fields of a spec that keep a controller from acting on the rest of it.
 SWITCH_WORDS = {"paused": "paused", "suspend": "suspended"}
 
@@ -73,6 +75,8 @@ def describe_change(change: FieldChange) -> str:
 def describe_changes(obj: Obj, changes: list[FieldChange]) -> str:
     """Write one line for each change, and one for a switch that was already on."""
     paths = [one.path for one in changes]
+    if obj["kind"] in RULE_LISTS and any(one.startswith(RULE_LISTS[obj["kind"]]) for one in paths):
+        return f"now {summarize(obj)}"
     switches = [
         f"still {word}"
         for field, word in SWITCH_WORDS.items()
@@ -154,7 +158,8 @@ def _summarize_autoscaler(obj: Obj) -> str:
 
 def _summarize_ingress(obj: Obj) -> str:
     text = (
-        ", ".join(f"{address} to {name}" for address, name, _ in list_backends(obj)) or "no Service"
+        ", ".join(f"{address} to {name}:{port}" for address, name, port in list_backends(obj))
+        or "no Service"
     )
     return text if get(obj, "status", "loadBalancer", "ingress") else f"{text}, no address"
 

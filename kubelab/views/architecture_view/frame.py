@@ -60,6 +60,8 @@ def _get_event_topic(event: Event) -> str:
     detail = event.detail
     if "change" in detail and steps.is_write(event):
         return "write"
+    if "routing" in detail:
+        return "routing"
     is_election = "leads" in detail or (get_reason(detail) in ("lead", "stop-leading"))
     if is_election or ("role" in detail and event.target.startswith("etcd")):
         return f"role/{event.target}"
@@ -113,7 +115,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "apps": topic.apps,
         **_read_state(state, topic, index, events, options),
     }
-    if not data["shows_requests"] and (path := find_path(state, data["clients"])):
+    if not data["shows_requests"] and (path := find_path(state, index, data["clients"])):
         data["path"] = path
     if leaderless := _list_leaderless(data, index, cursor.event):
         data["leaderless"] = leaderless

@@ -21,7 +21,7 @@ CLIENT, ROUTES, SERVICE, POLICIES = "client", "routes", "service", "policies"
 CLIENT_HEIGHT, MIN_CLIENT_WIDTH, MAX_CLIENT_WIDTH = 48, 112, 200
 # The distance between two stops in a row and, on a phone, in a column.
 STEP, STACKED_STEP = 22, 10
-FULL_SERVICE_WIDTH = 244
+SERVICE_NOTE_WIDTH = 210
 
 
 def _find_service(data: Frame) -> Service | None:
@@ -65,8 +65,8 @@ def _place_stops(layout: Layout, data: Frame) -> dict[str, Box]:
         return boxes
     widths = {stop: w for stop, (w, _) in sizes.items()}
     spare = row.w - 1 - STEP * (len(sizes) - 1) - sum(widths.values())
-    if SERVICE in widths and widths[SERVICE] + spare >= FULL_SERVICE_WIDTH:
-        widths[SERVICE] += min(spare, FULL_SERVICE_WIDTH - 50)
+    if SERVICE in widths and spare > 0:
+        widths[SERVICE] += min(spare, SERVICE_NOTE_WIDTH)
     slack = {stop: max(w - MIN_CLIENT_WIDTH, 0) for stop, w in widths.items()}
     for stop, (_, h) in sizes.items():
         w = widths[stop] + min(spare, 0) * slack[stop] / (sum(slack.values()) or 1)
@@ -82,9 +82,9 @@ def draw_request(picture: Picture, layout: Layout, data: Frame, ports: Ports) ->
     for stop, table in tables.items():
         rule_table.add_rule_table(picture, table, boxes[stop].x, boxes[stop].y, boxes[stop].w)
     if SERVICE in boxes and (service := _find_service(data)):
-        # The table already says what is in the way.
-        service = service.copy()
-        service["obstacle"] = []
+        # A table that has failed already says what is in the way.
+        if any(table["has_failed"] for table in tables.values()):
+            service = {**service, "obstacle": path["obstacle"]}
         network.draw_service(picture, boxes[SERVICE], data, service, is_main=True)
     for (_, start), (stop, end) in pairwise(boxes.items()):
         is_cut = stop == SERVICE and not path["server"]

@@ -6,16 +6,18 @@ from typing import TypedDict
 
 from kubelab.api.objects import Obj, get, key_of
 from kubelab.explain import routing
+from kubelab.explain.endings.record import Connection
+from kubelab.explain.index import Index
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.packets import find_service, list_consequences
-from kubelab.explain.past import split_name
+from kubelab.explain.past import find_object, split_name
 from kubelab.explain.policies import list_gates
-from kubelab.explain.requests import get_responder
+from kubelab.explain.requests import get_responder, lacks_port
 from kubelab.explain.writers import find_request_start
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event
 from kubelab.views.architecture_view.story_state import StoryState
-from kubelab.views.architecture_view.traffic import Clients
+from kubelab.views.architecture_view.traffic import WINDOW_NS, Clients
 from kubelab.views.core.drawing.rule_table import RuleTable
 from kubelab.views.core.inspection.rule_tables import build_policy_table, build_route_table
 
@@ -28,6 +30,7 @@ class RequestPath(TypedDict):
     Attributes:
         address: What the client asked for.
         proxy: The pod that has applied the `routes`.
+        obstacle: Why the proxy cannot use the Service, in wordings from longest to shortest.
         guarded: The pod that the `policies` select, which is the sender if `is_egress`.
         server: The pod that the request has reached, or at which a policy has dropped it.
         answer: What that pod has made of it.
@@ -40,6 +43,7 @@ class RequestPath(TypedDict):
     routes: RuleTable | None
     proxy: str
     service: str
+    obstacle: list[str]
     policies: RuleTable | None
     guarded: str
     is_egress: bool
@@ -47,14 +51,55 @@ class RequestPath(TypedDict):
     answer: str
 
 
-def find_path(story: StoryState, clients: Clients | None) -> RequestPath | None:
-    """Return the user's latest request in a story, or else the ending's test connection."""
-    trace, start = story.cluster.trace, None
+def find_path(story: StoryState, index: Index, clients: Clients | None) -> RequestPath | None:
+    """Return the user's latest request in a story, or else a connection that the story tells."""
+    if forwarded := _read_forwarded(story, index):
+        return forwarded
     if story.ending and story.ending.change.request:
-        start = trace[story.ending.change.request - 1]
-    elif told := [one for one in story.milestones if one.kind in REQUEST_KINDS]:
-        start = find_request_start(trace, trace[told[-1].event - 1])
-    return _read_request(story, start) if start else _read_probe(story, clients)
+        return _read_request(story, story.cluster.trace[story.ending.change.request - 1])
+    if start := _find_start(story, *REQUEST_KINDS):
+        return _read_request(story, start)
+    if story.ending and story.ending.gated_connection:
+        return _read_probe(story.ending.gated_connection, clients)
+    start = None if clients and clients["load"] else _find_start(story, MilestoneKind.DROPPED)
+    return _read_request(story, start) if start else None
+
+
+def _find_start(story: StoryState, *kinds: MilestoneKind) -> Event | None:
+    trace, told = story.cluster.trace, [one for one in story.milestones if one.kind in kinds]
+    return find_request_start(trace, trace[told[-1].event - 1]) if told else None
+
+
+def _read_forwarded(story: StoryState, index: Index) -> RequestPath | None:
+    """Return a request that has just come through `kubectl port-forward`, which is no story."""
+    trace, number = story.cluster.trace, index.find_last("routing", story.cut.end)
+    if not number or (story.has_begun and number <= story.origin):
+        return None
+    routed = trace[number - 1]
+    if trace[story.cut.end - 1].ns - routed.ns > WINDOW_NS or find_request_start(trace, routed):
+        return None
+    events = list_consequences(story.cluster, routed, story.cut.end)
+    last = next(one for one in reversed(events) if one.target == routed.target)
+    path, status = _read_routing(story, routed, events), last.detail.get("status", 0)
+    path["client"], path["result"] = "You", f"gets HTTP {status}" if status else "no reply yet"
+    path["has_failed"] |= status >= 400
+    if status and last.verb == "answered" and "error" not in last.detail:
+        path["answer"] = f"answers {status}"
+    return path
+
+
+def _read_routing(story: StoryState, routed: Event, events: list[Event]) -> RequestPath:
+    detail = routed.detail
+    gates = list_gates(events) if "asks" in detail else []
+    path = _build_path(gates[-1] if gates else None, "proxy")
+    path["routes"], path["proxy"] = build_route_table(events), detail["proxy_pod"]
+    path["address"], path["service"] = detail["host"] + detail["path"], detail.get("service", "")
+    if not gates:
+        path["server"] = _find_backend(story, events)
+    service = find_object(story.snapshot, "Service", path["service"]) if path["service"] else None
+    if service and lacks_port(service, port := detail["service_port"]):
+        path["obstacle"] = [f"has no port {port}", f"no port {port}"]
+    return path
 
 
 def _build_path(gate: Obj | None, sender: str = "client") -> RequestPath:
@@ -67,6 +112,7 @@ def _build_path(gate: Obj | None, sender: str = "client") -> RequestPath:
         routes=None,
         proxy="",
         service="",
+        obstacle=[],
         policies=None,
         guarded="",
         is_egress=is_egress,
@@ -92,25 +138,18 @@ def _read_request(story: StoryState, start: Event) -> RequestPath | None:
         if inner and inner["has_failed"]:
             return inner
     routed, gates = routing.find_routing(events), list_gates(events)
-    if routed and "asks" not in routed.detail:
-        gates = []
-    if not (routed or gates):
+    if routed:
+        path = _read_routing(story, routed, events)
+    elif gates:
+        path = _build_path(gates[-1])
+        path["address"] = str(start.detail.get("host") or start.detail.get("name"))
+        for attempt in [one.detail for one in events if "connects" in one.detail][-1:]:
+            path["service"], _ = find_service(story.snapshot, attempt["connects"], attempt["port"])
+    else:
         return None
-    path = _build_path(gates[-1] if gates else None, "proxy" if routed else "client")
     path["client"] = split_name(start.detail["pod"])[1] or "You"
-    path["address"] = str(start.detail.get("host") or start.detail.get("name"))
     path["result"] = _describe_result(end)
     path["has_failed"] |= bool(error) or status >= 400
-    attempts = [one.detail for one in events if "connects" in one.detail]
-    if routed:
-        path["routes"], path["proxy"] = build_route_table(events), routed.detail["proxy_pod"]
-        path["address"] = routed.detail["host"] + routed.detail["path"]
-        path["service"] = routed.detail.get("service", "")
-        path["server"] = path["server"] if gates else _find_backend(story, events)
-    elif attempts:
-        path["service"], _ = find_service(
-            story.snapshot, attempts[-1]["connects"], attempts[-1]["port"]
-        )
     if status and get_responder(end) == path["server"]:
         path["answer"] = f"answers {status}"
     return path
@@ -135,10 +174,7 @@ def _describe_result(end: Event) -> str:
     return f"gets HTTP {end.detail['status']}" if end.detail["status"] else "connects"
 
 
-def _read_probe(story: StoryState, clients: Clients | None) -> RequestPath | None:
-    connection = story.ending.gated_connection if story.ending else None
-    if connection is None:
-        return None
+def _read_probe(connection: Connection, clients: Clients | None) -> RequestPath | None:
     path = _build_path(connection.gates[-1])
     path["client"] = (
         split_name(connection.client.key)[1] if connection.has_called else "Test client"
@@ -146,6 +182,8 @@ def _read_probe(story: StoryState, clients: Clients | None) -> RequestPath | Non
     path["service"] = connection.subject.key
     path["address"] = f"{split_name(connection.subject.key)[1]}:{connection.port}"
     path["result"] = "cannot connect" if connection.problem else "connects"
+    if clients and clients["load"]:
+        path["client"], path["result"] = clients["title"], clients["note"]
     # A running load keeps its own card and its flows, unless it fares as the test does.
     is_other = clients and clients["load"] and not (clients["failed"] and path["has_failed"])
     return None if is_other else path

@@ -90,6 +90,8 @@ class Scene(TypedDict):
     counts: dict[str, Fact]
     lookup: str
     result: str
+    # The pod that has made the response, rather than a proxy that has relayed it.
+    responder: str
     result_facts: list[Fact]
     failed: bool
     rules_written: int
@@ -227,6 +229,7 @@ def build_scene(
         counts={},
         lookup="",
         result="",
+        responder="",
         result_facts=[],
         failed=False,
         rules_written=0,

@@ -365,7 +365,7 @@ def _read_result(
     if result is not None:
         error, status = result.detail.get("error"), result.detail.get("status")
         data["answered_by"] = result.detail.get("answered_by") or ""
-        server = get_responder(result)
+        scene["responder"] = server = get_responder(result)
         data["end"] = str(error or (f"answer {status}" if status else "an answer"))
         data["failed"] = bool(error)
         scene["failed"] = bool(error) or (status or 0) >= 400

@@ -15,7 +15,7 @@ from kubelab.views.core.drawing.diagram import (
 from kubelab.views.core.drawing.evidence import compute, constant
 from kubelab.views.core.drawing.fonts import measure_text, shorten_host_name, shorten_name
 from kubelab.views.core.drawing.picture import GROUND, STACK_BELOW, Picture, draw_rect
-from kubelab.views.core.drawing.rule_table import add_rule_table, measure_height
+from kubelab.views.core.drawing.rule_table import add_rule_table, measure_height, wrap_table
 from kubelab.views.core.drawing.scrolling import add_scrolling_list
 from kubelab.views.core.frames.words import plural
 from kubelab.views.request_view.hops import (
@@ -39,6 +39,7 @@ from kubelab.views.request_view.shapes import (
 CLIENT_WIDTH, CLIENT_HEIGHT = 124, 104
 RULES_HEIGHT, RULE_PITCH = 180, 23
 POD_HEIGHT, POD_PITCH, BACKENDS_HEIGHT = 52, 56, 218
+MAX_TABLE_ROWS = 5
 # How far the request and the response are from the middle of their common route.
 SPREAD = 8
 
@@ -71,13 +72,12 @@ def draw_scene(scene: Scene, width: float) -> Picture:
     _add_client(picture, scene, *client)
     _add_rules(picture, scene, *rules)
     _add_proxy(picture, scene, node[0] + 12, node[1] + node[3] - 25, node[2] - 24)
-    table = scene["table"]
-    _add_backends(picture, scene, *pods)
-    if table and width < STACK_BELOW:
-        add_rule_table(picture, table, 0, picture.height + 10, width)
-    elif table:
-        left = node[0] + node[2] + 8
-        add_rule_table(picture, table, left, top + 236 - measure_height(table), width - left - 1)
+    left = 0 if width < STACK_BELOW else node[0] + node[2] + 8
+    table = wrap_table(scene["table"], width - left - 1, MAX_TABLE_ROWS) if scene["table"] else None
+    _add_backends(picture, {**scene, "table": table}, *pods)
+    if table:
+        y = picture.height + 10 if width < STACK_BELOW else top + 236 - measure_height(table)
+        add_rule_table(picture, table, left, y, width - left - 1)
     for key, gate in {get_gate_key(one, scene["client"]): one for one in scene["gates"]}.items():
         pod = next((one for one in picture.pieces[::-1] if one.name == gate["pod"]), None)
         y = pod.y + 6 if pod and pod.key.startswith("pod/") else top + 90
@@ -250,7 +250,8 @@ def _add_backend(
     remark = scene["remarks"].get(address, describe_unready(row) if name else "")
     reached = [one["target"] for one in scene["trail"] if one["target"].startswith("pod/")]
     is_picked, count = address == scene["picked"], scene["counts"].get(row["name"])
-    has_failed = remark in STALE_REMARKS or (scene["failed"] and [key] == reached[-1:])
+    is_last = row["name"] == scene["responder"] if scene["responder"] else [key] == reached[-1:]
+    has_failed = remark in STALE_REMARKS or (scene["failed"] and is_last)
     is_active = is_picked or key in reached
     tone = scene["tones"][row["name"]]
     body = draw_card(

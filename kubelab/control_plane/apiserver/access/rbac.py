@@ -23,7 +23,7 @@ from kubelab.api import errors
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import NOTHING, Obj, name_of, namespace_of
 from kubelab.api.rest import ADMIN, Request
-from kubelab.api.users import MASTERS
+from kubelab.api.users import MASTERS, NODES
 from kubelab.control_plane.apiserver import routes
 from kubelab.control_plane.apiserver.access import node_authorizer
 from kubelab.control_plane.apiserver.access.grant_records import compare_grants
@@ -74,6 +74,7 @@ def authorize(server: APIServer, client: str, request: Request, route: Route | N
         return
     # Stories name the bindings of the user and of apps, whose requests come through a `door/`.
     is_told = client.startswith(("you", "door/")) and request.user != ADMIN
+    is_told = is_told and NODES not in request.groups
     if is_told and route is not None and "RBAC" in server.authorizers:
         groups, asked = tuple(request.groups), get_authorizer_attributes(route, request)
         server.note(

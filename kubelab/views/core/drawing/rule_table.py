@@ -56,6 +56,25 @@ def measure_height(table: RuleTable) -> float:
     return LINE * max(1 + len(table["rows"]), MIN_LINES) + 3
 
 
+def wrap_table(table: RuleTable, w: float, max_rows: int) -> RuleTable:
+    """Continue the rows that are too long for a width on a second line, while there is room."""
+    room = w - 2 * INSET
+    room -= min(_measure_columns(table)[0], room / 3) + MARK_WIDTH + COLUMN_GAP
+    wrapped, spare = table.copy(), max_rows - len(table["rows"])
+    wrapped["rows"] = []
+    for row in table["rows"]:
+        words, rest = row["text"].split(), list[str]()
+        while spare > 0 and words[1:] and measure_text(" ".join(words), 12) > room:
+            rest.insert(0, words.pop())
+        wrapped["rows"].append({**row, "text": " ".join(words)})
+        if rest:
+            wrapped["rows"].append(
+                RuleRow(owner="", text=" ".join(rest), verdict="", is_match=False)
+            )
+            spare -= 1
+    return wrapped
+
+
 def describe_table(table: RuleTable) -> str:
     """Return the whole table as text, with nothing shortened."""
     heading = ", ".join(filter(None, [table["title"], table["note"]]))

@@ -49,9 +49,9 @@ def build_route_table(events: Sequence[Event]) -> RuleTable | None:
     is_relayed = last.verb == "answered" and "error" not in last.detail
     status = 0 if is_relayed else last.detail.get("status", 0)
     proxy = "controller" if kind == "Ingress" else "proxy"
-    note = (
-        f"the {proxy} answers {status}" if status else f"asks for {routed.detail['upstream_path']}"
-    )
+    note, path = f"{proxy} answers {status}", routed.detail.get("upstream_path")
+    if not status:
+        note = f"forwards {path}" if path == routed.detail["path"] else f"rewrites to {path}"
     return {
         "kind": kind,
         "name": origins[0] if origins else "",
@@ -67,7 +67,7 @@ def _build_route_row(rule: Obj, *, has_owner: bool) -> RuleRow:
     if not rule["path"]:
         text = f"{rule['host']} default backend".strip()
     if rule["miss"] == "class":
-        verdict = f"class {rule['ingress_class']}" if rule["ingress_class"] else "no class"
+        verdict = f"ignored: class {rule['ingress_class'] or 'not set'}"
     elif rule["miss"]:
         verdict = ROUTE_MISSES[rule["miss"]]
     else:
@@ -114,5 +114,5 @@ def _describe_peer(gate: Obj) -> str:
             text += f" in {namespace} ({labels})" if labels else f" in {namespace}"
         parts.append(text)
     if gate["direction"] == "egress" or any(rule["ports"] for rule in rules):
-        parts.append(f"port {gate['port']}")
+        parts.append(f"{'calls ' * (gate['direction'] == 'ingress')}port {gate['port']}")
     return f"has {', '.join(parts)}"

@@ -123,7 +123,7 @@ def test_a_forgotten_apply_a_mistake_in_another_tab_and_a_fork_are_pointed_out(t
     tab.press("config.yaml").press("Apply").page.locator("[data-wrong]", has_text="pod").wait_for()
     assert tab.press("pod.yaml") and not reminder.count()
     tab.field.fill(right)
-    tab.press("Apply").type(f"rm {POD}").press("Check again").press("Open that fork")
+    tab.press("Apply").type(f"rm {POD}").press("Check again").press("Open that copy")
     note = tab.page.get_by_text("These commands run on a fork")
     assert note.is_visible()
     assert tab.press("Leave the fork") and not note.is_visible()

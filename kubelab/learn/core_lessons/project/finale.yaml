@@ -4,7 +4,7 @@ minutes: 30
 manifests: shop
 continues: backend
 text: |
-  Customers request `http://$app:$service_port/stock` 20 times a second. On forks, Check drains each node, releases a version of
+  Customers request `http://$app:$service_port/stock` 20 times a second. On copies of your cluster, Check drains each node, releases a version of
   `$backend` that never answers, and cuts the power of each node. Change your files until no request fails,
   except in the first 90 seconds after a power cut.
 start:

@@ -34,7 +34,7 @@ checks:
     -o go-template='{{with (index .spec.template.spec.containers 0).resources}}{{with or .requests .limits}}{{.cpu}} {{.memory}}{{end}}{{end}}'
   says: $cpu $memory
   report: deployment $app {.spec.template.spec.containers[0].resources}
-- that: new pods spread evenly, even if they must wait for cordoned nodes
+- that: new pods spread evenly, even if they must wait for a node
   after: |
     settle
     kubectl cordon node-2 node-3

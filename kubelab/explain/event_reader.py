@@ -48,7 +48,7 @@ def read_action(cluster: ClusterLike, event: Event) -> Milestone:
         is_request=verb in WRITING_VERBS,
         is_command=verb in (*NODE_COMMAND_VERBS, "write", "login_reply"),
         may_repair=verb in ("begin", "heal", "write_file", *NODE_COMMAND_VERBS),
-        pod=_find_target_pod(event),
+        pod=find_target_pod(event),
         replicated=replicated if event.target == "faults" else (),
     )
     is_tool = event.target.startswith("tools/")
@@ -57,7 +57,7 @@ def read_action(cluster: ClusterLike, event: Event) -> Milestone:
     return milestone._replace(narration=cluster.tell(event))
 
 
-def _find_target_pod(action: Event) -> str:
+def find_target_pod(action: Event) -> str:
     """Return the pod that a fault or a command is applied to, if any."""
     if match := re.search(
         "/namespaces/(.*?)/pods/(.*?)/(exec|attach)", str(action.detail.get("path"))

@@ -536,7 +536,7 @@ HOLD_REASONS = {
     ),
     "stabilization": HoldReason(
         "Autoscaler",
-        "{subject} keeps {current:replica}, although its metrics call for {proposed}",
+        "{subject} keeps {current:replica}, although {proposed} would be enough",
         "before it scales",
         "It checks every 15 s, and scales down only after a stable period.",
     ),

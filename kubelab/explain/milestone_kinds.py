@@ -133,7 +133,14 @@ class MilestoneKind(Enum):
         "You set the image of {who} to {note}",
         {"changes": "Also changed: {changes}", "": ""},
     )
-    USER_SCALED = _user("Scale", "You scale {who} to {note}")
+    USER_SCALED = _user(
+        {"is_applied": "Apply", "": "Scale"},
+        {
+            "is_applied": "You apply a manifest that scales {who} to {note}",
+            "": "You scale {who} to {note}",
+        },
+        {"is_applied": "The manifest overrides the cluster's replica count of {earlier}", "": ""},
+    )
     USER_EDITED = _user(
         "Edit", {"changes": "You change {who}: {changes}", "": "You change {who}: the status"}
     )
@@ -177,6 +184,12 @@ class MilestoneKind(Enum):
     )
     NO_METRICS = Row("No metrics", "{who} cannot scale ({note})", "{message}", is_failure=True)
     METRICS = Row("Metrics", "{who} can scale now", "The metrics have arrived", uses_decision=False)
+    AT_MAXIMUM = Row(
+        "At maximum",
+        "{who} cannot add pods",
+        "The metrics call for more, but maxReplicas is {note}",
+        uses_decision=False,
+    )
     ESTABLISHED = Row("Established", "{actor} begin{v} to serve {who}", "{message}")
     ADDRESS = Row("Address", "{actor} give{v} {who} the address {note}")
     CLAIM_BOUND = Row(

@@ -170,6 +170,12 @@ def _iter_conditions(old: Obj, new: Obj) -> Iterator[Transition]:
     # An autoscaler that scales at once has shown that it can.
     if active == ["False", "True"] and not has_changed(old, new, "status", "lastScaleTime"):
         yield Transition(MilestoneKind.METRICS)
+    limits = [get_condition(one, "ScalingLimited").get("reason") for one in (old, new)]
+    # The chapter in which an autoscaler scales to its maximum says so itself.
+    if limits[0] != limits[1] == "TooManyReplicas":
+        is_called_for = get_condition(new, "AbleToScale").get("reason") == "ReadyForNewScale"
+        if is_called_for:
+            yield Transition(MilestoneKind.AT_MAXIMUM, str(get(new, "spec", "maxReplicas")))
 
 
 def summarize_update(old: Obj, new: Obj) -> str:

@@ -12,6 +12,7 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.tree import EMPTY
 
 LIMIT_RANGER = "kubernetes.io/limit-ranger"
+MANIFEST_MANAGERS = ("kubectl-client-side-apply", "kubectl-replace")
 RESTARTED_AT = ("spec", "template", "metadata", "annotations", "kubectl.kubernetes.io/restartedAt")
 
 
@@ -67,8 +68,18 @@ def _is_setting(path: str) -> bool:
 def _read_edit(old: Obj, new: Obj) -> Transition:
     changes = list_changed_fields(old, new)
     if [one.path for one in changes] == ["spec.replicas"] and changes[0].value:
-        return Transition(MilestoneKind.USER_SCALED, changes[0].value)
+        values = Obj(is_applied=_has_applied_replicas(new), earlier=changes[0].before)
+        return Transition(MilestoneKind.USER_SCALED, changes[0].value, values)
     return Transition(MilestoneKind.USER_EDITED, repr(changes), Obj(changes=changes))
+
+
+def _has_applied_replicas(obj: Obj) -> bool:
+    """Check whether the field manager that has just set the replicas took them from a manifest."""
+    return any(
+        get(one, "operation") == "Apply" or get(one, "manager") in MANIFEST_MANAGERS
+        for one in get(obj, "metadata", "managedFields") or ()
+        if get(one, "fieldsV1", "f:spec", "f:replicas") is not None
+    )
 
 
 def find_server_effects(old: Obj | None, new: Obj) -> Obj:

@@ -8,6 +8,7 @@ from kubelab.api.objects import Obj, get, name_of, uid_of
 from kubelab.explain.endings import releases, runs
 from kubelab.explain.endings.comparison import App, Comparison
 from kubelab.explain.endings.record import Fact
+from kubelab.explain.endings.scaling import iter_missing_request
 from kubelab.explain.inference import count_restarts, count_wanted_pods, get_subject, is_ready
 from kubelab.explain.logs import read_errors
 from kubelab.explain.milestone_kinds import MilestoneKind
@@ -85,9 +86,6 @@ def find_turnover(story: Comparison, old: App, new: App) -> Fact | None:
     if _has_new_template(old, new) or new.obj["kind"] in ("Job", "CronJob"):
         return find_update_rule(old, new)
     lost, gained = _subtract(old.active, new.active), _subtract(new.active, old.active)
-    if lost and not gained and get(new.obj, "spec", "volumeClaimTemplates"):
-        policy = get(new.obj, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled")
-        return None if policy == "Delete" else Fact("claims kept")
     if lost and gained and new.obj["kind"] != "Pod":
         existing = filter(None, (story.before.find(get_subject(pod)) for pod in gained))
         if adopted := set(map(uid_of, existing)) & set(map(uid_of, gained)):
@@ -145,6 +143,7 @@ def _iter_evidence(story: Comparison, root: Problem) -> Iterator[Fact]:
     obj = story.now.find(root.subject)
     if obj and obj["kind"] == "Pod":
         yield from _iter_pod_evidence(story, root, obj)
+    yield from iter_missing_request(story, root.subject)
     if root.is_inferred:
         yield Fact("suspected" if root.setting else "inferred")
 

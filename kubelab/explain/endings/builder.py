@@ -12,10 +12,23 @@ from kubelab.explain.endings.comparison import Comparison, State, find_action
 from kubelab.explain.endings.connections import Prober
 from kubelab.explain.endings.effects import list_effects
 from kubelab.explain.endings.record import Clients, Effect, EffectKind, Ending, Rank
+from kubelab.explain.endings.scaling import iter_scaling_effects
+from kubelab.explain.endings.storage import list_data_effects
 from kubelab.explain.endings.traffic import EndpointHistory, measure_traffic
+from kubelab.explain.endings.wording import MAX_LISTED
 from kubelab.explain.milestones import Milestone
 from kubelab.explain.preemptions import find_preemption
 from kubelab.explain.problems import Problem, RootCause
+
+
+def _list_deciders(story: Comparison, effects: list[Effect]) -> list[Effect]:
+    """Return the effects of disks and autoscalers. No single one sums up a story of many apps."""
+    deciders = [*list_data_effects(story), *iter_scaling_effects(story)]
+    if sum(one.rank is Rank.APP for one in effects) > MAX_LISTED or find_preemption(
+        story.milestones
+    ):
+        return [one._replace(rank=Rank.ASIDE) for one in deciders]
+    return deciders
 
 
 class EndingBuilder:
@@ -50,6 +63,7 @@ class EndingBuilder:
             else:
                 effects.append(Effect(EffectKind.BROKEN, trouble.subject, problem=trouble))
         effects += components.iter_effects(story, new_faults)
+        effects += _list_deciders(story, effects)
         traffic = measure_traffic(cluster, action.id if action else 0, len(cluster.trace))
         cause = self.endpoints.find_interruption(story, traffic)
         clients = self._probe(story, new_faults)._replace(traffic=traffic, interruption=cause)

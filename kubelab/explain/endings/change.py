@@ -187,6 +187,8 @@ def _find_undoing(story: Comparison, write: Milestone) -> Fact | None:
     later = {one.path for one in list_changed_fields(written, new)}
     lasting = list_changed_fields(old, new)
     if edits and all(one.path in later and one not in lasting for one in edits):
+        if write.values.get("is_applied"):
+            return Fact("manifest reverted", {"count": write.note})
         return Fact("reverted", {"fields": [one.path for one in edits]})
     return None
 

@@ -30,6 +30,7 @@ class Rank(IntEnum):
     BROKEN = auto()
     REJECTED = auto()
     OUTAGE = auto()
+    DECIDER = auto()
     APP = auto()
     RESPONSE = auto()
     COMPONENT = auto()
@@ -87,6 +88,8 @@ class EffectKind(Enum):
     CHANGED = auto()
     BROKEN = auto()
     REPAIRED = auto()
+    # What a disk or an autoscaler means for the subject, besides what became of its pods.
+    DECIDER = auto()
 
 
 class Effect(NamedTuple):

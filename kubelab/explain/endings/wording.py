@@ -295,6 +295,9 @@ def _iter_results(ending: Ending) -> Iterator[Sentence]:
             need = Need.OUTAGE if one.kind is EffectKind.GONE or is_asked_for else Need.DETAIL
             yield need, describe_fact(one.facts[0], one.subject)
     for one in ending.effects:
+        if one.kind is EffectKind.DECIDER and one is not headline:
+            need = Need.DETAIL if headline.problem and one.rank is Rank.ASIDE else Need.PROBLEM
+            yield need, describe_fact(one.facts[0], one.subject)
         if one is headline or one.rank <= Rank.APP:
             continue
         if one.facts and one.kind is EffectKind.CHANGED and one.subject in change.written:

@@ -148,12 +148,16 @@ def _summarize_quota(obj: Obj) -> str:
 
 def _summarize_autoscaler(obj: Obj) -> str:
     size = f"{_read(obj, 'spec', 'minReplicas')}–{_read(obj, 'spec', 'maxReplicas')} pods"
-    resource = get(obj, "spec", "metrics", 0, "resource")
-    current = get(obj, "status", "currentMetrics", 0, "resource", "current")
-    if target := _read(resource, "target", "averageUtilization"):
-        usage = _read(current, "averageUtilization") or "?"
-        return f"{_read(resource, 'name')} {usage}% of {target}%, {size}"
-    return size
+    targets = ", ".join(map(_describe_target, _list(obj, "spec", "metrics")))
+    return f"{size}, target {targets}" if targets else size
+
+
+def _describe_target(metric: object) -> str:
+    kind = _read(metric, "type")
+    source = get(metric, kind[:1].lower() + kind[1:])
+    amount = _read(source, "target", "averageValue") or _read(source, "target", "value")
+    amount = amount or f"{_read(source, 'target', 'averageUtilization')}%"
+    return f"{amount} {_read(source, 'name') or _read(source, 'metric', 'name')}"
 
 
 def _summarize_ingress(obj: Obj) -> str:

@@ -184,6 +184,12 @@ def _draw_controller_manager(picture: Picture, box: Box, data: Frame) -> None:
     is_acting = is_lit(data, _list_replicas(data, role))
     title = controller[:1].upper() + controller[1:] if is_acting else ""
     note = data["reconciled"] if is_acting else _describe_replicas(data, role)
+    if (
+        data["is_autoscaling"]
+        and data["workload"]
+        and data["workload"]["name"] in data["arithmetic"]
+    ):
+        note = ""
     if data["workload"] and not note and not _find_trouble(data, role):
         _add_card(picture, box, data, role, title=title)
         _add_workload(
@@ -206,6 +212,10 @@ def _add_workload(picture: Picture, row: Box, data: Frame, *, is_acting: bool) -
         workload["name"].partition("/")[2], max(row.w - measure_text(text, 13) - 16, 30), 13
     )
     words = choose_wording([f"{name}: {text}", text, text.rpartition(", ")[2]], row.w - 8, 13)
+    if not is_acting or data["is_autoscaling"]:
+        wordings = [*data["arithmetic"].get(workload["name"], ()), words]
+        facts = [*facts, *map(constant, wordings[:-1])]
+        words = choose_wording(wordings, row.w - 4, 13)
     w, dots = measure_text(words, 13) + 8, workload["dots"]
     body = f'<rect width="{w:.0f}" height="18" fill="transparent"/>'
     body += draw_text(4, 13, words, fill="ink" if is_acting else "muted")

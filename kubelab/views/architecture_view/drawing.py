@@ -8,6 +8,7 @@ from functools import lru_cache
 from kubelab.sim.links import get_role
 from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.views.architecture_view import control_plane, network, path_drawing
+from kubelab.views.architecture_view.disks import draw_disks, list_disks_on
 from kubelab.views.architecture_view.fleet import draw_fleet
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import LANE, MAX_DETAILED_NODES, Box, Layout
@@ -40,6 +41,7 @@ def build_layout(data: Frame, width: float) -> Layout:
         width,
         tuple(control_plane.list_cards(data)),
         tuple(sorted([*names, *data.get("machines", ())], key=get_natural_sort_key)),
+        has_shelf=bool(list_disks_on(data, "")),
         has_fleet=len(data["nodes"]) > MAX_DETAILED_NODES,
         has_network=network.has_network(data),
         path_height=path_drawing.measure_height(data, width),
@@ -59,6 +61,8 @@ def draw(data: Frame, width: float) -> Picture:
         path_drawing.draw_request(picture, layout, data, ports)
     elif network.has_network(data):
         network.draw_network(picture, layout, data, ports)
+    if untied := list_disks_on(data, ""):
+        draw_disks(picture, layout.shelf, untied, ports if layout.has_one_row else {})
     control_plane.draw_etcd(picture, layout.column, data)
     _draw_waits(picture, layout, data)
     _draw_messages(picture, layout, data)

@@ -8,6 +8,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, name_of
 from kubelab.api.status_conditions import get_condition
+from kubelab.control_plane.controllers.podautoscaler.horizontal import HorizontalController
 from kubelab.explain.cut import Cut
 from kubelab.explain.index import Index, index_of
 from kubelab.explain.outages import Outages
@@ -21,6 +22,8 @@ from kubelab.sim.reasons import Subject, get_reason
 from kubelab.views.architecture_view import obstacles, steps, store, traffic
 from kubelab.views.architecture_view.cards import Cards
 from kubelab.views.architecture_view.control_loop import describe_control_loop
+from kubelab.views.architecture_view.disk_rows import list_disks
+from kubelab.views.architecture_view.gauges import add_readings
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
 from kubelab.views.architecture_view.pod_marks import list_gone_pods, mark_pods, rank_pods
 from kubelab.views.architecture_view.pod_rows import CONTROL_PLANE, describe_pods
@@ -107,6 +110,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "acts": steps.get_event_handler(event) if event else None,
         "involved": list(dict.fromkeys(involved)),
         "controller": steps.get_controller_name(event) if event else "",
+        "is_autoscaling": bool(event and steps.get_controller(event) == HorizontalController.name),
         "hops": hops,
         "stages": {server: stages},
         "stored": store.describe_writes(cluster, events),
@@ -221,6 +225,8 @@ def _read_state(
     versions = mark_pods([*drawn, *gone], story, tree, topic)
     step_pods = [pod for one in events if (pod := store.get_pod_name(cluster.trace, one))]
     rank_pods([*drawn, *gone], topic, step_pods)
+    disks = list_disks([*drawn, *gone], story, topic)
+    arithmetic = add_readings(drawn, story, topic)
     for row, node in zip(node_rows, nodes, strict=True):
         if row["detailed"]:
             row["gone"] = [one for one in gone if one["node"] == row["name"]]
@@ -251,6 +257,8 @@ def _read_state(
         "unscheduled": compute("count", *(cite_object(pod, "spec", "nodeName") for pod in own)),
         "tray": pods_by_node[""],
         "nodes": node_rows,
+        "disks": disks,
+        "arithmetic": arithmetic,
         "services": services,
         "own_services": topic.services if services else [],
         # A single Service needs no ranking.

@@ -92,6 +92,7 @@ class Layout:
         nodes: The nodes that are drawn in detail.
         has_fleet: Whether all nodes are also drawn as tiles.
         has_network: Whether there are Services or clients to draw.
+        has_shelf: Whether there are disks that belong to no node.
         path_height: The height of a request's path, which takes their place across the whole width.
     """
 
@@ -103,6 +104,7 @@ class Layout:
         *,
         has_fleet: bool,
         has_network: bool,
+        has_shelf: bool = False,
         path_height: float = 0,
     ) -> None:
         self.width, self.stacked = width, width < STACK_BELOW
@@ -113,7 +115,7 @@ class Layout:
         top_row = split_row(Box(0, 0, left, CARD_HEIGHT), [CARD_WIDTHS[one] for one in cards])
         self.cards = dict(zip(cards, top_row, strict=True))
         top = self.bar.bottom + LANE
-        below = NETWORK_HEIGHT + 2 * GAP if has_network else 0
+        below = NETWORK_HEIGHT + 2 * GAP if has_network or has_shelf else 0
         if path_height:
             below = ceil(path_height) + PATH_LANE
         weights = [1.0, 2.0] if has_fleet else [1.0] * len(nodes)
@@ -149,6 +151,9 @@ class Layout:
             self.network = Box(
                 0, bottom - path_height, room if self.stacked else width, path_height
             )
+        self.shelf = self.network
+        if has_network and has_shelf:
+            self.network, self.shelf = split_row(self.network, [2, 1])
 
     def get_lane_end(self, y: float) -> float:
         """Return how far to the right a label can reach at some height."""

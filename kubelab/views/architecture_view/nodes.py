@@ -6,6 +6,7 @@ from functools import lru_cache
 
 from kubelab.sim.links import get_role
 from kubelab.views.architecture_view import pods
+from kubelab.views.architecture_view.disks import draw_disks, list_disks_on, measure_disks
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box, Layout
 from kubelab.views.architecture_view.pieces import (
@@ -139,9 +140,37 @@ def _draw_node(
         _draw_switch(picture, box, name, is_on=f"kernel/{name}" not in data["stopped"])
     _draw_parts(picture, data, name, parts)
     area = Box(box.x + 6, box.y + top, box.w - 12, box.h - top - FOOTER_HEIGHT + squeeze)
-    ports = pods.draw_pods(picture, area, data, list_own_pods(node), crowd)
+    footer = Box(box.x + 12 + used, area.bottom - 3, box.w - 20 - used, FOOTER_HEIGHT)
+    return _draw_contents(picture, area, footer, data, node, crowd, has_note=bool(notes))
+
+
+def _draw_contents(
+    picture: Picture,
+    area: Box,
+    footer: Box,
+    data: Frame,
+    node: Frame,
+    crowd: pods.Crowd,
+    *,
+    has_note: bool,
+) -> pods.Ports:
+    """Draw a node's pods above its disks, which also use the footer if they need it."""
+    system = [pod for pod in node["pods"] if pods.is_system_pod(pod)]
+    disks = list_disks_on(data, node["name"])
+    if disks:
+        w, bottom = area.w - 2, area.bottom - 2
+        is_tight = area.h - measure_disks(disks, w, area.h) < pods.LARGE_HEIGHT
+        if is_tight and not has_note:
+            taken = min(17 * len(system), w / 3)
+            w, bottom = w - taken, footer.bottom + 1
+            footer = Box(footer.right - taken + 3, footer.y, taken, footer.h)
+        h = measure_disks(disks, w, bottom - area.y - pods.LARGE_HEIGHT)
+        shelf = Box(area.x + 2, bottom - h, w, h)
+        area = Box(area.x, area.y, area.w, shelf.y - area.y)
+    ports = pods.draw_pods(picture, area, data, list_own_pods(node), crowd, may_shrink=bool(disks))
+    if disks:
+        draw_disks(picture, shelf, disks, ports, "tint-alarm" if node["failed"] else "paper")
     if system:
-        footer = Box(box.x + 12 + used, area.bottom - 3, box.w - 20 - used, FOOTER_HEIGHT)
         pods.draw_system_pods(picture, footer, data, node, system)
     return ports
 

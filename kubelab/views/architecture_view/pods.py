@@ -14,6 +14,7 @@ from kubelab.views.architecture_view.folding import (
     list_shared_notes,
 )
 from kubelab.views.architecture_view.frame import Frame
+from kubelab.views.architecture_view.gauges import GAUGE_HEIGHT, describe_range, draw_gauge
 from kubelab.views.architecture_view.layout import Box, fit_grid
 from kubelab.views.architecture_view.pieces import choose_wording, get_acts, is_lit
 from kubelab.views.architecture_view.pod_rows import TAIL_LENGTH, Relevance
@@ -38,6 +39,9 @@ MIN_CELL, MAX_CELL, ROW = 55, 120, 15
 NAMED_CELL = 80
 # The height of a large pod's badge and captions.
 CAPTIONS_HEIGHT = 36
+# The height of a large pod, and what it can shrink to above a disk.
+LARGE_HEIGHT, SHRUNK_HEIGHT = 2 * LARGE_RADIUS + CAPTIONS_HEIGHT, 62
+LISTED_GAUGE_WIDTH, MIN_NAME_WIDTH = 28, 30
 # The narrowest of several columns of a list, and the least room for a pod in a folded line.
 MIN_LIST_WIDTH, MIN_FOLDED_PITCH = 110, 7
 MIN_WAITING_PITCH = 12
@@ -202,10 +206,16 @@ def _add_pod(
 
 
 def draw_pods(
-    picture: Picture, area: Box, data: Frame, pods: Sequence[Frame], crowd: Crowd
+    picture: Picture,
+    area: Box,
+    data: Frame,
+    pods: Sequence[Frame],
+    crowd: Crowd,
+    *,
+    may_shrink: bool = False,
 ) -> Ports:
     """Draw a node's pods in the style that suits the fullest node."""
-    if area.h < 2 * LARGE_RADIUS + CAPTIONS_HEIGHT:
+    if area.h < (SHRUNK_HEIGHT if may_shrink else LARGE_HEIGHT):
         return draw_pod_list(picture, area, data, pods)
     largest = max(MAX_CELL, crowd.cell)
     # There is always room for a second pod, so that a replacement moves nothing.
@@ -253,6 +263,9 @@ def _describe_folded_pods(line: Line, room: float) -> str:
     first, count = line[0], f" ×{len(line)}"
     if not are_alike(line):
         return f"{len(line)} more"
+    usage = describe_range(line)
+    if usage and measure_text(f"{count} {usage}", 12) + MIN_NAME_WIDTH <= room:
+        count += f" {usage}"
     name = first["app"].removeprefix("default/")
     if "/" not in first["caption"] or measure_text(name + count, 12) > room:
         name = clip_end(name.rpartition("/")[2], room - measure_text(count, 12), 12)
@@ -298,14 +311,14 @@ def _draw_large_pods(
     x = area.x
     for pod, w in zip(pods, _share_width(pods, cell), strict=True):
         box, x = Box(x, area.y, w, area.h), x + w
-        _draw_large_pod(picture, data, pod, box)
-        piece = picture.pieces[-1]
-        ports[piece.key] = [(box.cx, piece.y + piece.h)]
+        ports[get_pod_key(pod)] = [(box.cx, _draw_large_pod(picture, data, pod, box))]
     return ports
 
 
-def _draw_large_pod(picture: Picture, data: Frame, pod: Frame, cell: Box) -> None:
-    r, room, mark = LARGE_RADIUS, cell.w - 1, pod["mark"]
+def _draw_large_pod(picture: Picture, data: Frame, pod: Frame, cell: Box) -> float:
+    """Draw a pod with its captions, and return where they end."""
+    r = min(LARGE_RADIUS, (cell.h - CAPTIONS_HEIGHT) // 2)
+    room, mark = cell.w - 1, pod["mark"]
     symbol = get_pod_symbol(pod["state"], pod["word"])
     is_inside = fits_heptagon(pod["caption"], r) and symbol in ("ready", "made", "unreported", GONE)
     name = (
@@ -323,17 +336,23 @@ def _draw_large_pod(picture: Picture, data: Frame, pod: Frame, cell: Box) -> Non
         # What a pod has says more than its suffix.
         del lines[0]
     del lines[most:]
-    text = "".join(
-        draw_text(0, r + 12 + 13 * row, words, size=12, fill=ink, anchor="middle")
+    text, gap = "", 0
+    if "gauge" in pod and pod["note"]:
+        # The gauge takes the place of the suffix, or else its room from the pod.
+        lines, gap = [status] if is_inside else lines, GAUGE_HEIGHT
+        r -= 0 if is_inside or cell.h >= LARGE_HEIGHT + gap else gap // 2
+        text = draw_gauge(0, r + gap / 2, pod["gauge"])
+    text += "".join(
+        draw_text(0, r + gap + 12 + 13 * row, words, size=12, fill=ink, anchor="middle")
         for row, (words, ink) in enumerate(lines)
     )
     if measure_badge(mark) <= cell.w:
         text += draw_badge(min(cell.w / 2, measure_badge(mark) + 3), 1 - r, mark)
     else:
         text += draw_small_mark(r, mark)
-    _add_pod(
-        picture, data, pod, cell.cx, cell.y + 6 + r, r, text, 13 * len(lines) + 4 if lines else -2
-    )
+    below = gap + 13 * len(lines) + 4 if lines else -2
+    _add_pod(picture, data, pod, cell.cx, cell.y + 6 + r, r, text, below)
+    return cell.y + 6 + 2 * r + below
 
 
 def _get_name_color(pod: Frame) -> str:
@@ -350,12 +369,13 @@ def _draw_listed_pod(picture: Picture, data: Frame, pod: Frame, row: Box) -> Non
     r, room, mark = 6.8, row.w - 19, pod["mark"]
     name_width = measure_text(pod["workload"], 12)
     spare = room - min(name_width + 5, room * 0.45)
-    if pod["state"] == "ready" and not pod["has_news"]:
+    if pod["state"] == "ready" and not (pod["has_news"] or "gauge" in pod):
         spare = room - name_width - 5
     status = _describe_status(pod, min(spare, room * 0.4 + 20)) if spare > 40 else ""
     room -= measure_text(status, 12) + 5 if status else 0
     text = draw_small_mark(r, mark)
-    if mark and measure_text(identify_pod(pod, room), 12) + measure_badge(mark) + 3 <= room:
+    has_room = measure_text(identify_pod(pod, room), 12) + measure_badge(mark) + 3 <= room
+    if mark and has_room and "gauge" not in pod:
         spare = room - measure_text(identify_pod(pod, room), 12) - measure_badge(mark)
         text = draw_badge(row.w - 9 - max(spare - 6, 0), 0, mark)
         room -= measure_badge(mark) + 3
@@ -364,6 +384,9 @@ def _draw_listed_pod(picture: Picture, data: Frame, pod: Frame, row: Box) -> Non
     if status:
         x = 15 + measure_text(name, 12)
         text += draw_text(x, 4, status, size=12, fill=_get_status_color(pod))
+        if "gauge" in pod and room - measure_text(name, 12) > LISTED_GAUGE_WIDTH + 4:
+            x += measure_text(status, 12) + LISTED_GAUGE_WIDTH / 2 + 4
+            text += draw_gauge(x, 0, pod["gauge"], LISTED_GAUGE_WIDTH)
     _add_pod(picture, data, pod, row.x + 9, row.cy, r, text)
 
 

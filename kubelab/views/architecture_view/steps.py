@@ -278,10 +278,14 @@ def get_initiator(event: Event) -> str:
     return str(get_event_handler(event)["value"])
 
 
-def get_controller_name(event: Event) -> str:
-    """Name the controller that acts in an event or asked for its write, if one did."""
+def get_controller(event: Event) -> str:
+    """Return the controller that acts in an event or asked for its write, if one did."""
     decision = get_decision(event)
-    return ACTORS.get(decision.actor if decision else str(event.detail.get("controller")), "")
+    return decision.actor if decision else str(event.detail.get("controller", ""))
+
+
+def get_controller_name(event: Event) -> str:
+    return ACTORS.get(get_controller(event), "")
 
 
 def describe_hop(trace: Trace, event: Event, *, is_brief: bool = False) -> Hop:

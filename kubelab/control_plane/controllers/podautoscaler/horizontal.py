@@ -329,9 +329,12 @@ class HorizontalController(Controller):
         if why == "ScaleDownStabilized" and desired == current > limits.least:
             window = stabilization.get_scaling_rules(behavior, "scaleDown")
             last_ns = max((ns for ns, size in steps.recommended if size >= current), default=now)
-            # A recommendation is recorded a moment after its check began.
-            end_ns = last_ns + (window["stabilizationWindowSeconds"] - 1) * SECOND
             due_ns = self.queue.delayed.get(key, (now,))[0]
+            # A recommendation is recorded a moment after its check began.
+            delay_ns = (now - due_ns) % round(PERIOD_SECONDS * SECOND)
+            end_ns = last_ns + window["stabilizationWindowSeconds"] * SECOND - delay_ns
+            # Without `behavior`, a recommendation still counts at the very end of the window.
+            end_ns += 0 if behavior else 1
             until_ns = round_up_to_tick(due_ns, PERIOD_SECONDS, end_ns)
             sizes = {"current": current, "proposed": max(best.size, limits.least)}
             if best.size < current:

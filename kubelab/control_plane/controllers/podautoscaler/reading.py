@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from kubelab.sim.plurals import format_count
 from kubelab.sim.tree import EMPTY
 
 READING_KEY = "autoscaler_reading"
@@ -14,8 +15,8 @@ PHRASES = {
     "TooFewReplicas": "but the minimum is {}",
     "ScaleUpLimit": "but its rate limit allows only {} for now",
     "ScaleDownLimit": "but its rate limit keeps {} for now",
-    "ScaleUpStabilized": "but a recent check called for only {}",
-    "ScaleDownStabilized": "but its stabilization window keeps {} for now",
+    "ScaleUpStabilized": "but a recent check called for at most {}",
+    "ScaleDownStabilized": "but a recent check called for at least {}",
 }
 
 
@@ -65,8 +66,18 @@ class Reading(NamedTuple):
         """Put the calculation and its limit into one sentence."""
         usage, target = self.format_amount(self.usage), self.format_amount(self.target)
         usage += " of the request" if self.is_percent else ""
-        pods = "1 pod" if self.counted == 1 else f"{self.counted} pods"
-        pods += f" ({self.assumed} not measured yet)" if self.assumed else ""
-        text = f"with {pods}, {self.label} was at {usage}, and the target is {target}"
-        text += f", which calls for {self.proposed}"
+        pods = format_count(self.counted, "pod")
+        if self.metric in ("cpu", "memory"):
+            text = f"the {self.label} usage of {pods} averaged {usage}"
+        else:
+            text = f"the metric {self.metric} was at {usage} with {pods}"
+        if self.assumed:
+            is_idle = self.usage * len(self.pods) < sum(self.pods.values())
+            text += f" ({self.assumed} unmeasured, counted as {'idle' if is_idle else 'busy'})"
+        if not self.is_tolerated:
+            text += f", so the target of {target} calls for {self.proposed}"
+        elif self.assumed:
+            text += f", which is too uncertain to compare with the target of {target}"
+        else:
+            text += f", which is close enough to the target of {target}"
         return f"{text}, {PHRASES[self.limit].format(self.desired)}" if self.limit else text

@@ -9,6 +9,7 @@ from functools import cached_property
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
+from kubelab.explain.autoscalers import AUTOSCALER, get_target
 from kubelab.explain.bystanders import WORKLOAD_KINDS
 from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.inference import Stored, is_active
@@ -95,6 +96,8 @@ class Topic:
         """Return the app that an object is part of, or the apps that a Service selects."""
         if subject.kind == "Service":
             return list(dict.fromkeys(map(get_app, self._list_pods(subject))))
+        if subject.kind == AUTOSCALER and (scaler := self._find(subject)):
+            return [get_target(scaler).key]
         if subject.kind not in WORKLOAD_KINDS:
             return []
         if workload := self._workloads.get(subject):

@@ -1,0 +1,242 @@
+"""The disks behind pods' volumes, and the files that the nodes have recorded on them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Collection, Iterable, Iterator
+from enum import Enum
+from functools import cached_property
+from typing import NamedTuple
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
+from kubelab.api.volumes import PROVISIONED_BY
+from kubelab.explain.event_reader import find_target_pod
+from kubelab.explain.index import index_of
+from kubelab.explain.milestones import get_workload
+from kubelab.explain.sentences import shorten_note
+from kubelab.node.kubelet.volume import contents
+from kubelab.node.kubelet.volume.claims import CLAIM, VOLUME, claim_refs, get_volume_path
+from kubelab.node.runtime.filesystem.disk import (
+    FILES_KEY,
+    NETWORK_PREFIX,
+    Listing,
+    get_place,
+    normalize_path,
+)
+from kubelab.sim.kernel import Event
+from kubelab.sim.plurals import format_count, join_names
+from kubelab.sim.reasons import Subject
+from kubelab.sim.tables import format_printable
+
+MAX_NAMES_LENGTH = 44
+# Returns the stored objects of a kind at one moment.
+Lister = Callable[[str], Iterable[Obj]]
+
+
+class Source(Enum):
+    EMPTY_DIR = "emptyDir"
+    HOST_PATH = "hostPath"
+    CLAIM = "claim"
+    # A PersistentVolume without a claim.
+    VOLUME = "volume"
+
+
+class Disk(NamedTuple):
+    """One directory with data. A hostPath is a different disk on each node.
+
+    Attributes:
+        node: Where it is, or nothing if all nodes can reach it.
+        pods: The pods that have it among their volumes.
+    """
+
+    source: Source
+    name: str
+    node: str
+    path: str
+    pods: tuple[Obj, ...] = ()
+    claim: Obj | None = None
+    volume: Obj | None = None
+
+    @property
+    def place(self) -> str:
+        return get_place(self.node, self.path)
+
+    @property
+    def title(self) -> str:
+        return f"{self.source.value} {shorten_note(self.name, MAX_NAMES_LENGTH)}"
+
+    @property
+    def policy(self) -> str:
+        return str(get(self.volume, "spec", "persistentVolumeReclaimPolicy", default=""))
+
+    @property
+    def is_disposable(self) -> bool:
+        """Whether its files go when its pod or its PersistentVolume does."""
+        is_provisioned = bool(get(self.volume, "metadata", "annotations", PROVISIONED_BY))
+        return self.source is Source.EMPTY_DIR or (is_provisioned and self.policy == "Delete")
+
+
+def _join_places(event: Event) -> str:
+    return "\0".join(event.detail[FILES_KEY]) if FILES_KEY in event.detail else ""
+
+
+class FileRecords:
+    """The listings that were recorded up to the event `end`."""
+
+    def __init__(self, cluster: ClusterLike, end: int) -> None:
+        self.cluster, self.end = cluster, end
+
+    @cached_property
+    def _events(self) -> dict[str, list[int]]:
+        index = index_of(self.cluster, FILES_KEY, _join_places)
+        events: dict[str, list[int]] = {}
+        for places in index.ids:
+            for place in places.split("\0"):
+                events.setdefault(place, []).extend(index.list_until(places, self.end))
+        return events
+
+    def _read(self, disk: Disk, number: int) -> Listing:
+        return Listing(**self.cluster.trace[number - 1].detail[FILES_KEY][disk.place])
+
+    def find_last_event(self, disk: Disk) -> int:
+        return max(self._events.get(disk.place, ()), default=0)
+
+    def find_last(self, disk: Disk) -> Listing | None:
+        number = self.find_last_event(disk)
+        return self._read(disk, number) if number else None
+
+    def iter_since(self, disk: Disk, start: int) -> Iterator[Listing]:
+        numbers = sorted(self._events.get(disk.place, ()))
+        return (self._read(disk, number) for number in numbers if number >= start)
+
+
+def name_files(listing: Listing) -> list[str]:
+    """Return wordings for what a disk holds, from the longest to the shortest."""
+    names = [" ".join(format_printable(name).split()) for name in listing.names]
+    wordings = [join_names(names)] if listing.total == len(names) else []
+    if listing.total > 1:
+        wordings.append(f"{names[0]} and {listing.total - 1} more")
+    noun = "folder" if names and names[0].endswith("/") else "file"
+    fitting = [one for one in wordings if 0 < len(one) <= MAX_NAMES_LENGTH]
+    return [*fitting, format_count(listing.total, noun)]
+
+
+def get_pod_app(pod: Obj) -> str:
+    return f"{namespace_of(pod)}/{get_workload(pod) or name_of(pod)}"
+
+
+def find_command_pod(cluster: ClusterLike, start: int) -> Subject | None:
+    """Return the pod in which a story's action runs a command, which may write to its disks."""
+    action = cluster.trace[start - 1] if 0 < start <= len(cluster.trace) else None
+    key = find_target_pod(action) if action else ""
+    return Subject("Pod", key) if key else None
+
+
+def list_claims(pod: Obj) -> list[str]:
+    return [f"{ref.namespace}/{ref.name}" for ref in claim_refs(pod)]
+
+
+def compare_disks(
+    before: Lister,
+    now: Lister,
+    apps: Collection[str],
+    subjects: Iterable[Subject],
+    records: FileRecords,
+) -> tuple[dict[str, Disk], dict[str, Disk]]:
+    """Return the disks of some apps, claims and volumes at two moments, by their places."""
+    own = set(subjects)
+    for list_kind in (before, now):
+        own.update(_iter_own_storage(list_kind, apps, own))
+    old, new = (_collect_disks(one, apps, own, records) for one in (before, now))
+    nodes = set(map(name_of, now("Node"))) if old else set()
+    for place, disk in old.items():
+        if disk.source is Source.HOST_PATH and disk.node in nodes:
+            new.setdefault(place, disk._replace(pods=()))
+    return old, new
+
+
+def _iter_own_storage(
+    list_kind: Lister, apps: Collection[str], subjects: Collection[Subject]
+) -> Iterator[Subject]:
+    claims = list(list_kind(CLAIM))
+    pods = [pod for pod in list_kind("Pod") if get_pod_app(pod) in apps] if claims else []
+    used = {key for pod in pods for key in list_claims(pod)}
+    # A StatefulSet finds the claims of its earlier pods by their names.
+    stems = {
+        f"{namespace_of(owner)}/{get(template, 'metadata', 'name')}-{name_of(owner)}"
+        for owner in (list_kind("StatefulSet") if claims else ())
+        for template in get(owner, "spec", "volumeClaimTemplates") or ()
+        if key_of(owner) in apps
+    }
+    for claim in claims:
+        key = key_of(claim)
+        if key in used or Subject(CLAIM, key) in subjects or re.sub(r"-\d+$", "", key) in stems:
+            yield Subject(CLAIM, key)
+            yield Subject(VOLUME, get(claim, "spec", "volumeName", default=""))
+
+
+def _collect_disks(
+    list_kind: Lister, apps: Collection[str], own: set[Subject], records: FileRecords
+) -> dict[str, Disk]:
+    pods = [pod for pod in list_kind("Pod") if get(pod, "spec", "nodeName")]
+    found = [one for pod in pods if get_pod_app(pod) in apps for one in _iter_inline(pod, records)]
+    if any(one.kind == VOLUME for one in own):
+        found += _iter_persistent(list_kind, pods, own, records)
+    disks: dict[str, Disk] = {}
+    for disk in found:
+        others = disks[disk.place].pods if disk.place in disks else ()
+        disks[disk.place] = disk._replace(pods=(*others, *disk.pods))
+    return disks
+
+
+def _iter_inline(pod: Obj, records: FileRecords) -> Iterator[Disk]:
+    for volume in contents.get_volumes(pod):
+        if "emptyDir" not in volume and "hostPath" not in volume:
+            continue
+        node, path = pod["spec"]["nodeName"], normalize_path(contents.get_host_path(pod, volume))
+        if "emptyDir" in volume:
+            disk = Disk(Source.EMPTY_DIR, volume["name"], node, path, (pod,))
+        else:
+            disk = Disk(Source.HOST_PATH, path, node, path, (pod,))
+        is_set_up = "emptyDir" in volume and get(pod, "status", "phase") == "Running"
+        if is_set_up or records.find_last_event(disk):
+            yield disk
+
+
+def _iter_persistent(
+    list_kind: Lister, pods: list[Obj], own: set[Subject], records: FileRecords
+) -> Iterator[Disk]:
+    bound = (one for one in list_kind(CLAIM) if get(one, "status", "phase") == "Bound")
+    claims = {get(one, "spec", "volumeName"): one for one in bound}
+    nodes = list(map(name_of, list_kind("Node")))
+    users: dict[str, list[Obj]] = {}
+    for pod in pods:
+        for key in list_claims(pod):
+            users.setdefault(key, []).append(pod)
+    for volume in list_kind(VOLUME):
+        if Subject(VOLUME, name_of(volume)) not in own:
+            continue
+        claim, path = claims.get(name_of(volume)), normalize_path(get_volume_path(volume))
+        source = Source.CLAIM if claim else Source.VOLUME
+        using = tuple(users.get(key_of(claim), ())) if claim else ()
+        disk = Disk(source, name_of(claim or volume), "", path, using, claim, volume)
+        if path.startswith(NETWORK_PREFIX):
+            yield disk
+            continue
+        home = _find_home(volume)
+        for node in nodes:
+            local = tuple(pod for pod in using if pod["spec"]["nodeName"] == node)
+            copy = disk._replace(node=node, pods=local)
+            if local or node == home or records.find_last_event(copy):
+                yield copy
+
+
+def _find_home(volume: Obj) -> str:
+    """Return the node that a volume's affinity names, if it names one."""
+    term = get(volume, "spec", "nodeAffinity", "required", "nodeSelectorTerms", 0)
+    for rule in get(term, "matchExpressions") or ():
+        is_by_name = (rule.get("key"), rule.get("operator")) == ("kubernetes.io/hostname", "In")
+        if is_by_name and len(rule.get("values") or ()) == 1:
+            return str(rule["values"][0])
+    return ""

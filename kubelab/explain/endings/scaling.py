@@ -1,0 +1,58 @@
+"""What the autoscaler of a story's app has calculated, and the limit that it has reached."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from kubelab.explain.autoscalers import AUTOSCALER, Check, find_last_check, list_own_checks
+from kubelab.explain.endings.comparison import Comparison
+from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
+from kubelab.explain.inference import count_wanted_pods
+from kubelab.sim.reasons import Subject
+
+BOUNDS = {"TooManyReplicas": "maximum", "TooFewReplicas": "minimum"}
+
+
+def iter_scaling_effects(story: Comparison) -> Iterator[Effect]:
+    if story.action is None:
+        return
+    cluster, start = story.cluster, story.action.id
+    told = {one.subject for one in story.milestones}
+    # Only a change of size makes an app's story that of its autoscaler.
+    resized = [one.key for one in told if _is_resized(story, one)]
+    scalers = story.now.list_kind(AUTOSCALER)
+    for check in list_own_checks(
+        cluster, scalers, told, resized, start=start, end=len(cluster.trace)
+    ):
+        app = story.now.apps.get(check.target)
+        if app and check.event.id > start and check.reading.desired == count_wanted_pods(app.obj):
+            is_short = app.problem or len(app.active) != check.reading.desired
+            if not is_short:
+                yield _build_effect(story, check)
+
+
+def _is_resized(story: Comparison, subject: Subject) -> bool:
+    old, new = story.before.apps.get(subject), story.now.apps.get(subject)
+    return bool(old and new and count_wanted_pods(old.obj) != count_wanted_pods(new.obj))
+
+
+def _build_effect(story: Comparison, check: Check) -> Effect:
+    reading = check.reading
+    facts = [Fact("last check", {"reading": reading.describe()})] if reading.metric else []
+    values = {"count": reading.desired, "bound": BOUNDS.get(reading.limit)}
+    rank = Rank.DECIDER
+    if values["bound"]:
+        facts.insert(0, Fact("at bound", values))
+    elif any(app.subject == check.target for app in story.changed):
+        rank = Rank.ASIDE
+    else:
+        facts.insert(0, Fact("size kept", values))
+    return Effect(EffectKind.DECIDER, check.target, rank, tuple(facts))
+
+
+def iter_missing_request(story: Comparison, subject: Subject) -> Iterator[Fact]:
+    """Yield why an autoscaler cannot work without a request, if that is what it lacks."""
+    scaler = story.now.find(subject) if subject.kind == AUTOSCALER else None
+    check = find_last_check(story.cluster, scaler, len(story.cluster.trace)) if scaler else None
+    if check and check.reading.unrequested:
+        yield Fact("no request", {"resource": check.reading.label})

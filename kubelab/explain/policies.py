@@ -33,7 +33,7 @@ def list_gates(events: Sequence[Event]) -> list[Obj]:
 
 
 def name_policies(keys: Iterable[str]) -> str:
-    names = dict.fromkeys(split_name(key)[1] for key in keys)
+    names = dict.fromkeys(key.removeprefix("default/") for key in keys)
     return f"{'NetworkPolicies' if len(names) > 1 else 'NetworkPolicy'} {join_names(names)}"
 
 

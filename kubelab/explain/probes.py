@@ -137,7 +137,8 @@ def find_problem(problems: Problems, result: Result, service: Subject) -> Proble
     for attempt in [one for one in result.events if "connects" in one.detail][-1:]:
         packets = [one for one in result.events if one.id >= attempt.id and "verdict" in one.detail]
         if packets:
-            failure = Failure(problems, packets, attempt.detail["connects"], attempt.detail["port"])
+            address, port = attempt.detail["connects"], attempt.detail["port"]
+            failure = Failure(problems, packets, address, port, "the test client")
             problem = failure.find_problem("connection")
     return problem or build_problem(service, "no response", "the connection gets no response")
 
@@ -175,6 +176,7 @@ def explain_failures(twin: ClusterLike, results: Sequence[Result]) -> dict[str, 
             detail = stops[-1].detail if stops else EMPTY
             # A policy's reason ends with the pod that it protects.
             place = str(detail.get("why") or detail.get("to")).partition(" traffic for ")[0]
+            place += "".join(gate["rules"][0]["miss"] for gate in detail.get("gates", ()))
             node = stops[0].target if stops and not result.is_denied else ""
             groups.setdefault((result.probe.program, place, node), []).append(result)
     explained: dict[str, list[Result]] = {}

@@ -48,17 +48,40 @@ def describe_request(
     elif end is start:
         verdict = Caption(f"{request} gets no response", is_failure=True)
     else:
-        response = f"HTTP {status}" if status else "a reply"
-        why = _describe_server(events, end, routed)
-        verdict = Caption(f"{request} gets {response}", why, is_failure=status >= 400)
-        if routed and "service" not in routed.detail:
-            cause = routing.explain_own_response(routed)
-        elif routed and status in PROXY_ERRORS:
-            cause = _explain_proxy_error(cluster, events, routed)
+        verdict, cause = _describe_response(cluster, events, request, status, get_responder(end))
     for call in calls[::-1] if verdict.is_failure else ():
         inner = describe_request(cluster, call, end.id, "The server's own request")
         if inner.is_failure:
             return verdict._replace(why=inner.text)
+    return _add_cause(verdict, cause)
+
+
+def describe_routed_request(cluster: ClusterLike, routed: Event, until: int) -> Caption:
+    """Say how a proxy has responded to a request whose client is not simulated."""
+    events = list_consequences(cluster, routed, until)
+    status, backend = routing.read_response(routed, events)
+    request, server = (
+        f"The request to {routed.detail['host']}",
+        backend or routed.detail["proxy_pod"],
+    )
+    return _add_cause(*_describe_response(cluster, events, request, status, server))
+
+
+def _describe_response(
+    cluster: ClusterLike, events: list[Event], request: str, status: int, server: str
+) -> tuple[Caption, Caption | None]:
+    """Return the verdict on a response, and its cause if a proxy has made it by itself."""
+    routed, response = routing.find_routing(events), f"HTTP {status}" if status else "a reply"
+    why = _describe_server(events, routed, status, server)
+    verdict = Caption(f"{request} gets {response}", why, is_failure=status >= 400)
+    if routed and "service" not in routed.detail:
+        return verdict, routing.explain_own_response(routed)
+    if routed and status in PROXY_ERRORS:
+        return verdict, _explain_proxy_error(cluster, events, routed)
+    return verdict, None
+
+
+def _add_cause(verdict: Caption, cause: Caption | None) -> Caption:
     if cause is None:
         return verdict
     return Caption(f"{verdict.title}, because {cause.title}", cause.why, verdict.is_failure)
@@ -69,19 +92,22 @@ def get_responder(end: Event) -> str:
     return str(end.detail.get("backend") or end.detail.get("answered_by") or "")
 
 
-def _describe_server(events: list[Event], end: Event, routed: Event | None) -> str:
+def _describe_server(events: list[Event], routed: Event | None, status: int, server: str) -> str:
     """Say who has answered, and which rule and which policies have let the request get there."""
-    server, has_failed = get_responder(end), end.detail.get("status", 0) >= 400
     source = f"The response comes from pod {server.rpartition('/')[2]}"
     passage = explain_passage(list_gates(events))
     if not passage and any(one.detail.get("unselected") == server for one in events):
         passage = "No NetworkPolicy for incoming traffic selects that pod, so it accepts all."
     if routed is None or "service" not in routed.detail:
         return join_sentences(f"{source}." if server else "", passage)
-    match = routing.describe_match(routed, has_failed=has_failed)
-    if server == routed.detail["proxy_pod"]:
-        return routing.describe_own_response(routed) if "status" in routed.detail else match
-    if has_failed and end.detail["status"] not in PROXY_ERRORS:
+    if "status" in routed.detail:
+        return routing.describe_own_response(routed)
+    match = routing.describe_match(routed, has_failed=status >= 400)
+    if not routing.read_response(routed, events)[1]:
+        return f"The {routing.name_proxy(routed)} answers, because it gets no response. {match}"
+    if server == routed.detail["proxy_pod"] or "/" not in server:
+        return match
+    if status >= 400 and status not in PROXY_ERRORS:
         source += f", not from the {routing.name_proxy(routed)}"
     return join_sentences(f"{source}.", match, passage)
 

@@ -24,6 +24,13 @@ def find_routing(events: Sequence[Event]) -> Event | None:
     return next((one for one in events if "routing" in one.detail), None)
 
 
+def read_response(routed: Event, events: Sequence[Event]) -> tuple[int, str]:
+    """Return the status that a proxy has sent so far, or 0, and the backend that it came from."""
+    last = next(one for one in reversed(events) if one.target == routed.target)
+    is_relayed = last.verb == "answered" and "error" not in last.detail
+    return last.detail.get("status", 0), last.detail["pod"] if is_relayed else ""
+
+
 def name_proxy(routed: Event) -> str:
     return PROXIES[routed.detail["route_kind"]]
 

@@ -88,6 +88,7 @@ class Prober:
             one._replace(is_selective=bool(one.problem) and (one.subject, one.port) in reached)
             for one in connections
         ]
+        connections = _put_admissions_first(connections)
         connections.sort(key=lambda one: not one.has_called)
         untested = "untested HTTP" if ports else ""
         if len(clients) > MAX_CLIENTS or len(after) < len(routes):
@@ -275,6 +276,17 @@ def _explain(state: State, route: Route, results: list[Result]) -> Problem | Non
     if not state.find(route.service):
         return state.problems.find(route.service)
     return find_problem(state.problems, failed, route.service)
+
+
+def _put_admissions_first(connections: list[Connection]) -> list[Connection]:
+    """When a policy lets a new client in, it is no news that the others are still shut out."""
+    opened = {one.subject for one in connections if one.is_news and not one.problem}
+    result = []
+    for one in connections:
+        is_still_denied = one.gates and one.before is Reach.NONE and one.after is Reach.NONE
+        is_aside = is_still_denied and one.subject in opened
+        result.append(one._replace(is_news=False, rank=Rank.ASIDE) if is_aside else one)
+    return result
 
 
 def _find_gates(results: list[Result]) -> tuple[Obj, ...]:

@@ -43,6 +43,8 @@ def _measure_stops(data: Frame) -> dict[str, tuple[float, float]]:
     # Two tables leave no room for the Service, which the matching rule names anyway.
     if (service := _find_service(data)) and not (path["routes"] and path["policies"]):
         sizes[SERVICE] = network.measure_pill(service), network.PILL_HEIGHT
+    elif path["obstacle"]:
+        sizes[SERVICE] = measure_text(path["obstacle"][0], 13) + 8, network.PILL_HEIGHT
     last = (POLICIES, SERVICE) if path["is_egress"] else (SERVICE, POLICIES)
     return {stop: sizes[stop] for stop in (CLIENT, ROUTES, *last) if stop in sizes}
 
@@ -86,6 +88,10 @@ def draw_request(picture: Picture, layout: Layout, data: Frame, ports: Ports) ->
         if any(table["has_failed"] for table in tables.values()):
             service = {**service, "obstacle": path["obstacle"]}
         network.draw_service(picture, boxes[SERVICE], data, service, is_main=True)
+    elif box := boxes.get(SERVICE):
+        words = path["obstacle"][0]
+        body = draw_label(4, 4.5, words, box.w - 4, fill="deep-alarm")
+        picture.add("missing-service", box.x, box.cy, body, facts=(constant(words),))
     for (_, start), (stop, end) in pairwise(boxes.items()):
         is_cut = stop == SERVICE and not path["server"]
         points = [(start.right, start.cy), (end.x - 9 * is_cut, end.cy)]

@@ -79,11 +79,11 @@ def _read_forwarded(story: StoryState, index: Index) -> RequestPath | None:
     if trace[story.cut.end - 1].ns - routed.ns > WINDOW_NS or find_request_start(trace, routed):
         return None
     events = list_consequences(story.cluster, routed, story.cut.end)
-    last = next(one for one in reversed(events) if one.target == routed.target)
-    path, status = _read_routing(story, routed, events), last.detail.get("status", 0)
+    path = _read_routing(story, routed, events)
+    status, backend = routing.read_response(routed, events)
     path["client"], path["result"] = "You", f"gets HTTP {status}" if status else "no reply yet"
     path["has_failed"] |= status >= 400
-    if status and last.verb == "answered" and "error" not in last.detail:
+    if backend:
         path["answer"] = f"answers {status}"
     return path
 
@@ -99,6 +99,8 @@ def _read_routing(story: StoryState, routed: Event, events: list[Event]) -> Requ
     service = find_object(story.snapshot, "Service", path["service"]) if path["service"] else None
     if service and lacks_port(service, port := detail["service_port"]):
         path["obstacle"] = [f"has no port {port}", f"no port {port}"]
+    elif path["service"] and not service:
+        path["obstacle"] = [f"no Service {split_name(path['service'])[1]}"]
     return path
 
 
@@ -175,7 +177,7 @@ def _describe_result(end: Event) -> str:
 
 
 def _read_probe(connection: Connection, clients: Clients | None) -> RequestPath | None:
-    path = _build_path(connection.gates[-1])
+    path = _build_path(connection.gates[-1], "test client")
     path["client"] = (
         split_name(connection.client.key)[1] if connection.has_called else "Test client"
     )

@@ -130,7 +130,13 @@ DEFAULT = {
     ),
     "ingress policy": (
         [policy({"app": "web"}, policyTypes=["Ingress"]), 5],
-        ("svc/web", "Degraded", "from pod default/client", "a NetworkPolicy drops", "default/deny"),
+        (
+            "svc/web",
+            "Degraded",
+            "from pod default/client",
+            "a NetworkPolicy drops",
+            "NetworkPolicy deny",
+        ),
     ),
     "egress policy forgets DNS": (
         [policy({"run": "client"}, policyTypes=["Egress"], egress=[{"ports": [{"port": 80}]}]), 5],

@@ -84,7 +84,7 @@ def read(picture, prefix=""):
         (PAUSE, "kubectl set image deployment/web nginx=nginx:1.28", "1.28 still paused"),
         (PAUSE, "kubectl cordon node-1", "Deployment web paused, 3 ×"),
         ("", "kubectl set serviceaccount deployment web bot", '| serviceaccount "bot" not found'),
-        ("", DENY, "Service web blocked by deny"),
+        ("", DENY, "deny no rules allows nothing"),
         ("", "kubectl delete deployment web --as=ann", "refused by RBAC: delete Deployment web"),
         ("kubectl create quota q --hard=pods=3", SCALE, "refused by ResourceQuota q: create Pod"),
         (

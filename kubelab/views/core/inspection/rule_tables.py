@@ -45,9 +45,8 @@ def build_route_table(events: Sequence[Event]) -> RuleTable | None:
     rules = sorted(record["rules"], key=lambda rule: rule["position"])
     origins = list(dict.fromkeys(rule["origin"] for rule in record["rules"]))
     title = f"{kind} {split_name(origins[0])[1]}" if len(origins) == 1 else f"{kind} rules"
-    last = next(one for one in reversed(events) if one.target == routed.target)
-    is_relayed = last.verb == "answered" and "error" not in last.detail
-    status = 0 if is_relayed else last.detail.get("status", 0)
+    status, backend = routing.read_response(routed, events)
+    status = 0 if backend else status
     proxy = "controller" if kind == "Ingress" else "proxy"
     note, path = f"{proxy} answers {status}", routed.detail.get("upstream_path")
     if not status:

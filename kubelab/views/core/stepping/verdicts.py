@@ -11,8 +11,10 @@ from kubelab.explain.captions import Caption
 from kubelab.explain.chapter import Chapter
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.past import find_object
-from kubelab.explain.requests import describe_request
+from kubelab.explain.requests import describe_request, describe_routed_request
+from kubelab.explain.routing import find_routing
 from kubelab.explain.story import get_story
+from kubelab.explain.writers import iter_causes
 from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.stepping.position import build_chapter_cursor
@@ -80,5 +82,8 @@ def _describe_forwarded_request(cluster: ClusterLike, start: int) -> Caption | N
     detail = replies[-1].detail
     request = f"The request to port {detail['port']} of pod {detail['pod'].partition('/')[2]}"
     status = detail["http_status"]
+    routed = find_routing(list(iter_causes(cluster.trace, replies[-1]))) if status else None
+    if routed and routed.detail["proxy_pod"] == detail["pod"]:
+        return describe_routed_request(cluster, routed, replies[-1].id)
     outcome = f"gets HTTP {status}" if status else "fails"
     return Caption(f"{request} {outcome}", FORWARDED, is_failure=not 0 < status < 400)

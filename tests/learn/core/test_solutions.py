@@ -3,6 +3,7 @@
 Each file in `solutions` maps a task to its `right` and `wrong` solutions, which are model-labelled.
 A solution has a name, and the lines that are typed into the task's command line, as a list or a
 block of text. Without KUBELAB_EVERY, each file gives one of each kind for a task.
+A task's `feedback` maps the name of a wrong solution to words that its failure must contain.
 """
 
 import os
@@ -42,12 +43,15 @@ def iter_solutions():
     for file, tasks in FILES.items():
         for task, groups in tasks.items():
             for label, solutions in groups.items():
+                if label == "feedback":
+                    continue
                 names = list(solutions)
                 if not os.environ.get("KUBELAB_EVERY") and file != "regressions":
                     names = [random.Random(task).choice(names)]
                 for name in names:
                     case = f"{file}: {task} {label}: {name}"
-                    yield pytest.param(task, label, solutions[name], id=case)
+                    feedback = groups.get("feedback", {}).get(name, "")
+                    yield pytest.param(task, label, solutions[name], feedback, id=case)
 
 
 @pytest.fixture(autouse=True)
@@ -56,15 +60,16 @@ def nothing_kept(monkeypatch):
 
 
 @pytest.mark.parametrize(
-    ("id", "label", "lines"), mark_others(list(iter_solutions()), "sweep", keep=6)
+    ("id", "label", "lines", "feedback"), mark_others(list(iter_solutions()), "sweep", keep=6)
 )
-def test_a_solution_is_marked_correctly(id, label, lines):
+def test_a_solution_is_marked_correctly(id, label, lines, feedback):
     task = learn.challenge(id)
     for line in lines.splitlines() if isinstance(lines, str) else lines:
         task.journal.type("feed", line)
     result = task.check()
     assert ("right" if result else "wrong") == label, f"{task.journal.screen}\n{result}"
     if not result:
+        assert feedback in next(line for line in task.results if line.startswith("✗"))
         assert_one_visible_failure(task.sitting.stage.runner, task.sitting.stage.run_checks())
 
 

@@ -161,8 +161,12 @@ def test_an_ending_counts_only_the_pods_with_the_new_template(kind, strategy, ph
 @pytest.mark.parametrize(
     ("mount", "phrases", "color"),
     [
-        ({"mountPath": "/conf"}, "Environment variables|mounted files follow a change", "blue"),
-        ({"mountPath": "/conf/color", "subPath": "color"}, "subPath keep their values", "red"),
+        ({"mountPath": "/conf"}, "updates the files|has “blue” in the file /conf/color", "blue"),
+        (
+            {"mountPath": "/conf/color", "subPath": "color"},
+            "still has “red”|a subPath mount",
+            "red",
+        ),
     ],
 )
 def test_an_ending_says_whether_mounted_settings_are_refreshed(mount, phrases, color):

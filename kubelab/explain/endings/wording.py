@@ -200,7 +200,7 @@ def _describe_problem(problem: Problem, *, is_lasting: bool = False) -> str:
     if problem.cause and problem.reason == "probe fails":
         return explain(problem, f"{app} is not Ready")
     if problem.reason == "degraded" and problem.subject.kind == "Job":
-        return explain(problem, f"{app} cannot complete" if is_lasting else "")
+        return explain(problem, f"{app} is stuck" if is_lasting else "")
     state, has = ("stuck", "is stuck with") if is_lasting else ("incomplete", "has")
     values = {**problem.values, "app": app, "state": state, "has": has}
     return explain(problem, fill_template(SYMPTOMS.get(problem.reason, ""), values))

@@ -17,14 +17,12 @@ from kubelab.learn.grading.assignment import GradingError
 from kubelab.learn.grading.roster import fold_name
 from kubelab.learn.packs import archives
 from kubelab.learn.saved_work import work_file
+from kubelab.learn.saved_work.grader_limits import ARCHIVE_LIMITS, Quota
 from kubelab.learn.tasks.marker import find_task_files
 from kubelab.learn.workspace import course_files
 from kubelab.sim.storage import NewerVersionError
 
 MAX_EXPORT_BYTES, MAX_EXPORT_FILES = 500_000_000, 50_000
-MAX_STUDENT_BYTES, MAX_STUDENT_FILES = 200_000_000, 5_000
-MAX_FILE_BYTES = 20_000_000
-MAX_ARCHIVE_DEPTH = 2
 CLUTTER = ("__MACOSX", "__pycache__", "Thumbs.db", "desktop.ini")
 # Canvas names the feedback after a student's file, and text under a name like a.pdf does not open.
 FEEDBACK_SUFFIXES = ("", ".html", ".ipynb", ".json", ".md", ".py", ".txt", ".yaml", ".yml", ".zip")
@@ -48,8 +46,7 @@ class Submission:
     shipped: dict[str, str] = field(default_factory=dict)
     # Why some of the files could not be read.
     problems: list[str] = field(default_factory=list)
-    size: int = 0
-    count: int = 0
+    quota: Quota = field(default_factory=Quota)
     # Task folders are left out, because only the record tells own work from a shown solution.
     has_task_folders: bool = False
 
@@ -149,22 +146,10 @@ def _add_file(submission: Submission, name: str, path: Path, scratch: Path, dept
     if path.is_symlink() or not path.is_file() or not os.access(path, os.R_OK):
         submission.problems.append(f"{name} is not a regular file that can be read.")
         return
-    size = path.stat().st_size
-    if size > MAX_FILE_BYTES and not archives.is_archive(name):
-        submission.problems.append(f"{name} exceeds the limit of {MAX_FILE_BYTES:,} bytes.")
-        return
-    submission.size += size
-    submission.count += 1
     try:
-        if submission.size > MAX_STUDENT_BYTES or submission.count > MAX_STUDENT_FILES:
-            raise ValueError(
-                f"Only {MAX_STUDENT_FILES:,} files and {MAX_STUDENT_BYTES // 10**6} MB were read"
-            )
+        submission.quota.admit(name, path.stat().st_size, depth)
         if archives.is_archive(name):
-            if depth == MAX_ARCHIVE_DEPTH:
-                raise ValueError(f"{name} is nested in too many archives")
-            limits = archives.UNPACKED_BYTES, MAX_STUDENT_FILES
-            members = _unpack(name, path, scratch, limits)
+            members = _unpack(name, path, scratch, ARCHIVE_LIMITS)
             for inner in find_task_files(members):
                 submission.has_task_folders = True
                 members.pop(inner).unlink()

@@ -14,7 +14,7 @@ from kubelab.learn.packs import course
 from kubelab.learn.packs.progress import get_progress_store, parse_entries
 from kubelab.learn.packs.rendering import Renderable, escape_controls, is_static, pluralize
 from kubelab.learn.predictions import page
-from kubelab.learn.saved_work import work_file
+from kubelab.learn.saved_work import grader_limits, work_file
 from kubelab.learn.saved_work.work_file import Work
 from kubelab.learn.tasks import practice_widget
 from kubelab.learn.tasks.transfer import Outcome
@@ -41,6 +41,7 @@ class WithButtons(Renderable):
 
     is_notice = False
     opens_views = False
+    is_in_jupyter = True
     # Whether displaying this closes an earlier widget with the same text, as after a rerun.
     replaces_same_text = True
     # What a saved notebook says in place of the buttons.
@@ -110,7 +111,7 @@ def save_work(path: str | os.PathLike[str] = DEFAULT_NAME) -> WorkReport:
         storage.refuse_read_only(target)
         work = work_file.collect_work(course.find_work_folder())
         data = work_file.format_work(work)
-        lines = [f"Saved {summarize(work)} to {target}."]
+        lines = [*list_grader_warnings(work, data), f"Saved {summarize(work)} to {target}."]
         # The existing file may be an upload that the student has not restored yet.
         _KNOWN_FILES.add(_digest(data))
         if target.is_file() and _digest(target.read_bytes()) not in _KNOWN_FILES:
@@ -155,15 +156,15 @@ def _parse_path(path: object) -> Path:
     return Path(os.path.expanduser(path))
 
 
-def _restore(data: bytes, name: str) -> WorkReport:
+def _restore(data: bytes, name: str, is_in_jupyter: bool = True) -> WorkReport:
     work = work_file.read_work(data, name)
-    report = restore(work, name)
+    report = restore(work, name, is_in_jupyter)
     if not work.left_out:
         _KNOWN_FILES.add(_digest(data))
     return report
 
 
-def restore(work: Work, name: str) -> WorkReport:
+def restore(work: Work, name: str, is_in_jupyter: bool = True) -> WorkReport:
     """Restore files, progress and the seed into the course folder, and update the open tasks."""
     before = _stat_files(work.files)
     tasks = work_file.restore_tasks(work, course.find_work_folder())
@@ -177,20 +178,14 @@ def restore(work: Work, name: str) -> WorkReport:
         work.left_out["your progress"] = store.error
     practice_widget.update_sessions(work.entries)
     lines = [f"Restored {summarize(work)} from {name}."]
-    lines += _shorten(
-        [
-            f"{file} has been {'run or ' if file.endswith('.ipynb') else ''}edited here, so your "
-            f"saved version is {to}. Open that file if it has your latest work."
-            for file, to in copies.items()
-        ]
-    )
+    lines += _shorten([_describe_copy(file, to, is_in_jupyter) for file, to in copies.items()])
     lines += _describe_tasks(tasks)
     if work.seed:
         unused = f"The file's seed, {work.seed}, was not restored, because you have set another."
         lines.append(f"Your seed is {work.seed}." if has_seed else unused)
-    if work.entries:
+    if is_in_jupyter and work.entries:
         lines.append("If a task does not show this work yet, run its cell again.")
-    if any(file.endswith(".ipynb") and file not in copies for file in work.files):
+    if is_in_jupyter and any(file.endswith(".ipynb") and file not in copies for file in work.files):
         lines.append(
             "If an open notebook lacks your work, choose File > Reload Notebook from Disk. If "
             "Jupyter says that it has changed, choose Revert or Reload from Disk, because "
@@ -199,6 +194,15 @@ def restore(work: Work, name: str) -> WorkReport:
     report = _report(work, *lines)
     report._replaced = sorted({*replaced, *_stat_files(tasks.replaced)})
     return report
+
+
+def _describe_copy(file: str, to: str, is_in_jupyter: bool) -> str:
+    if not is_in_jupyter:
+        return f"This browser already has another {file}, so the restored one is kept as {to}."
+    return (
+        f"{file} has been {'run or ' if file.endswith('.ipynb') else ''}edited here, so your "
+        f"saved version is {to}. Open that file if it has your latest work."
+    )
 
 
 def _describe_tasks(tasks: Outcome) -> list[str]:
@@ -263,9 +267,16 @@ def _shorten(lines: list[str]) -> list[str]:
     return sorted(lines)[:MAX_LISTED_FILES] + ([f"… and {rest} more."] if rest > 0 else [])
 
 
+def list_left_out(work: Work) -> list[str]:
+    return _shorten([f"Left out {name}: {reason}." for name, reason in work.left_out.items()])
+
+
+def list_grader_warnings(work: Work, data: bytes) -> list[str]:
+    return _shorten(grader_limits.list_warnings(work, len(data)))
+
+
 def _report(work: Work, *lines: str) -> WorkReport:
-    missing = [f"Left out {name}: {reason}." for name, reason in work.left_out.items()]
-    return WorkReport(*_shorten(missing), *lines, succeeded=not missing)
+    return WorkReport(*list_left_out(work), *lines, succeeded=not work.left_out)
 
 
 def _report_error(verb: str, error: Exception) -> WorkReport:
@@ -321,14 +332,15 @@ class WorkConnection:
                 reply["summary"] = "" if work_file.is_empty(work, folder) else summarize(work)
                 files = [] if reply["digest"] == request.get("digest") else [data]
                 name = request.get("name", DEFAULT_NAME)
-                report = _report(work, f"Downloaded {summarize(work)} as {name}.")
+                warnings = list_grader_warnings(work, data)
+                report = _report(work, *warnings, f"Downloaded {summarize(work)} as {name}.")
             elif action == "upload":
                 if not request.get("offset"):
                     self.upload.clear()
                 self.upload += buffers[0]
             elif action == "restore":
                 data, self.upload = bytes(self.upload), bytearray()
-                report = _restore(data, str(request.get("name")))
+                report = _restore(data, str(request.get("name")), self.shown.is_in_jupyter)
                 reply["replaced"] = report._replaced
             elif action == "answers":
                 report = _restore_answers(str(request.get("progress")))

@@ -13,8 +13,10 @@ import os
 import stat
 import sys
 import zipfile
+from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import lru_cache
 from pathlib import Path
 
 from kubelab.api.links import DownloadError
@@ -43,6 +45,9 @@ HARMLESS_HIDDEN_FILES = (".dockerignore", ".gitignore", ".helmignore")
 # The modification time of the originals on the website. Every file access is a slow request there,
 # so they are recognized by this time instead of their contents.
 WEBSITE_FILE_TIME = 1_767_225_600
+
+# A file's name, its contents, and whether it is executable.
+Member = tuple[str, bytes, bool]
 
 
 @dataclass
@@ -197,13 +202,26 @@ def format_work(work: Work) -> bytes:
     manifest = json.dumps({"version": VERSION, "seed": work.seed}).encode()
     files = {**work.files, MANIFEST: manifest, progress.FILE: progress.format_entries(work.entries)}
     files |= work.task_records
-    buffer = io.BytesIO()
-    with zipfile.ZipFile(buffer, "w") as archive:
-        for name in sorted(files):
+    members = [(name, files[name], name in work.executables) for name in sorted(files)]
+    others = work.files.keys() - _find_task_members(work).keys()
+    start = _pack_other_files(tuple(member for member in members if member[0] in others))
+    return _extend_archive(start, [member for member in members if member[0] not in others])
+
+
+@lru_cache(maxsize=1)
+def _pack_other_files(members: tuple[Member, ...]) -> bytes:
+    """Compress notebooks and the like only once, although a page saves after every command."""
+    return _extend_archive(b"", members)
+
+
+def _extend_archive(start: bytes, members: Iterable[Member]) -> bytes:
+    buffer = io.BytesIO(start)
+    with zipfile.ZipFile(buffer, "a") as archive:
+        for name, data, is_executable in members:
             row = zipfile.ZipInfo(name)
-            if name in work.executables:
+            if is_executable:
                 row.external_attr = (stat.S_IFREG | 0o755) << 16
-            archive.writestr(row, files[name], zipfile.ZIP_DEFLATED)
+            archive.writestr(row, data, zipfile.ZIP_DEFLATED)
     return buffer.getvalue()
 
 

@@ -19,9 +19,12 @@ from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core.controls.journal import TASK_FILES, Entry, Journal, RestoreView
 
 # A record stores a binary file at five times its size, so a few screenshots would make the progress
-# file too large to grade. A longer one enters the terminal only when a command names it.
-MAX_UNNAMED_BINARY_LENGTH = 10_000
+# file too large to grade. One of medium size enters the terminal only when a command names it.
+MAX_UNNAMED_BINARY_LENGTH, MAX_BINARY_LENGTH = 10_000, 100_000
 NOT_LOADED = "The terminal sees a binary file only once a command names it: {names}."
+NEVER_LOADED = (
+    "The terminal does not see large binary files, but your saved work has them: {names}."
+)
 
 
 def find_changes(old: Mapping[str, str], new: Mapping[str, str]) -> dict[str, str | None]:
@@ -63,12 +66,20 @@ class FolderJournal(Journal):
         self._names.update(self.files, self.folder.starting)
         own = {name: text for name, text in self.read_files().items() if name in self._names}
         changes = find_changes(own, self.files)
-        for name, text in self.files.items():
-            is_needed = name in own or name in self.folder.unsaved or basename(name) in command
-            if not is_needed and len(text) > MAX_UNNAMED_BINARY_LENGTH and "\0" in text:
+        for name, text in list(changes.items()):
+            if text is None or "\0" not in text or name in self.folder.unsaved:
+                continue
+            is_needed = name in own or basename(name) in command
+            if len(text) <= (MAX_BINARY_LENGTH if is_needed else MAX_UNNAMED_BINARY_LENGTH):
+                continue
+            if name in own:
+                # The terminal's text is out of date.
+                changes[name] = None
+            else:
                 del changes[name]
-                if name in new_names:
-                    self.folder.notify(NOT_LOADED, name)
+            if is_needed or name in new_names:
+                notice = NEVER_LOADED if len(text) > MAX_BINARY_LENGTH else NOT_LOADED
+                self.folder.notify(notice, name)
         if changes:
             self.perform(TASK_FILES, json.dumps(changes))
 

@@ -14,8 +14,6 @@ After a change to a script or a style, rebuilding `play` is enough, which takes 
 from __future__ import annotations
 
 import argparse
-import gzip
-import hashlib
 import json
 import os
 import shutil
@@ -45,6 +43,7 @@ from website import (
     reference,
 )
 from website import front as front_page
+from website.service_workers import write_service_worker
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent
@@ -59,8 +58,18 @@ PLAYGROUND_PACKAGES = (
     "kubelab/learn/core_lessons/",
     "kubelab/_compat/course_fingerprints.json",
 )
-# These scripts are only parts of gallery.mjs.
-BUNDLED = ("answers.mjs", "figure.mjs", "lesson.mjs", "offer.mjs")
+# These scripts are only parts of gallery.mjs, live.mjs or a service worker.
+BUNDLED = (
+    "answers.mjs",
+    "figure.mjs",
+    "lesson.mjs",
+    "offer.mjs",
+    "stored_work.mjs",
+    "zip.mjs",
+    "keep.js",
+    "sw.js",
+    "course-sw.js",
+)
 FONT = "@fontsource/m-plus-1-code/files/m-plus-1-code-latin-400-normal.woff2"
 
 
@@ -68,7 +77,7 @@ def write_assets(site: Path) -> None:
     """Write the scripts and the stylesheet that all pages share."""
     for source in (HERE / "web").glob("*.*"):
         if (
-            source.name not in ("sw.js", *BUNDLED)
+            source.name not in BUNDLED
             and source.suffix != ".html"
             and not source.name.startswith("manual-")
         ):
@@ -103,7 +112,6 @@ def cluster(site: Path, work: Path) -> None:
     # The playground reads data files, such as practice tasks, without importing anything new.
     data = [path for path in files if is_playground_data(path.relative_to(libraries).as_posix())]
     write_archive(site / "data.zip", libraries, data)
-    write_service_worker(site)
 
 
 def is_playground_data(name: str) -> bool:
@@ -113,52 +121,11 @@ def is_playground_data(name: str) -> bool:
 
 
 def write_archive(path: Path, folder: Path, files: list[Path]) -> None:
-    """Write some of a folder's files into a zip file."""
-    with zipfile.ZipFile(path, "w", zipfile.ZIP_DEFLATED) as archive:
+    """Write some of a folder's files into a zip file, without their times and permissions."""
+    with zipfile.ZipFile(path, "w") as archive:
         for file in files:
-            archive.write(file, file.relative_to(folder))
-
-
-# These files are cached on the first visit. Others are cached when they are first requested.
-PRECACHED = (
-    "*.mjs",
-    "*.css",
-    "*.woff2",
-    "play/index.html",
-    "logo.svg",
-    "pyodide/pyodide*",
-    *front_page.RECORDING_FILES,
-)
-
-
-def write_service_worker(site: Path) -> None:
-    """Write the service worker, with the files to cache and a hash of them as its version."""
-    kept = sorted({path for pattern in PRECACHED for path in site.glob(pattern)})
-    total = hashlib.sha256(
-        b"".join(
-            path.read_bytes()
-            for path in [*kept, *site.glob("index.html"), *sorted(site.glob("*.z*"))]
-        )
-    )
-    names = ["./", *(path.relative_to(site).as_posix() for path in kept)]
-    # Browsers request an index page by the name of its folder.
-    names = [name.removesuffix("index.html") for name in names]
-    shared = {*frame.build_shared_files(), *front_page.RECORDING_FILES}
-    query = frame.compute_version_query()
-    names = [name + query if name in shared else name for name in names]
-    text = (HERE / "web/sw.js").read_text("utf-8")
-    text = text.replace("{{version}}", total.hexdigest()[:16])
-    frame.write(site / "sw.js", text.replace('"{{files}}"', json.dumps(names)))
-    write_download_size(site, [*kept, *site.glob("playground.zst"), *site.glob("data.zip")])
-
-
-def write_download_size(site: Path, files: list[Path]) -> None:
-    """Write how much a page downloads in order to go live, from a server that compresses."""
-    size = sum(
-        path.stat().st_size if path.suffix == ".zst" else len(gzip.compress(path.read_bytes(), 6))
-        for path in files
-    )
-    frame.write(site / "download.json", json.dumps({"bytes": size}))
+            row = zipfile.ZipInfo(file.relative_to(folder).as_posix())
+            archive.writestr(row, file.read_bytes(), zipfile.ZIP_DEFLATED)
 
 
 def front(site: Path, work: Path) -> None:
@@ -169,7 +136,6 @@ def front(site: Path, work: Path) -> None:
     gallery.build(site, recorded)
     lessons.build(site, recorded)
     front_page.build(site, recorded)
-    write_service_worker(site)
 
 
 def play(site: Path, work: Path) -> None:
@@ -191,7 +157,6 @@ def play(site: Path, work: Path) -> None:
     body = frame.fill_template("play.html", {"catalog": catalog})
     html = frame.page("Playground", body, root="../", layout="app", here="play/")
     frame.write(site / "play/index.html", html)
-    write_service_worker(site)
 
 
 def pages(site: Path, work: Path) -> None:
@@ -237,6 +202,7 @@ def main() -> None:
     for name in given.part or PARTS:
         PARTS[name](site, work)
         sys.stdout.write(f"{name}: built\n")
+    write_service_worker(site, front_page.RECORDING_FILES)
 
 
 if __name__ == "__main__":

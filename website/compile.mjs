@@ -10,7 +10,7 @@ process.on("uncaughtException", (error) => {
 });
 const [site, libraries] = process.argv.slice(2).map((each) => path.resolve(each));
 const { plain } = await import(pathToFileURL(path.join(site, "start.mjs")));
-const python = await plain({ env: { PYTHONNODEBUGRANGES: "1" } });
+const python = await plain({ env: { PYTHONNODEBUGRANGES: "1", PYTHONHASHSEED: "0" } });
 const place = "/lib/python3.14/site-packages";
 python.mountNodeFS(place, libraries);
 python.runPython(`

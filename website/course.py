@@ -22,7 +22,7 @@ from typing import Any
 from kubelab.learn.saved_work.work_file import WEBSITE_FILE_TIME
 from kubelab.learn.workspace.course_copy import list_old_addresses
 from kubelab.learn.workspace.course_files import list_local
-from website import downloads, memory
+from website import downloads, memory, service_workers
 from website.downloads import canonical
 
 # The kernel's packages, in addition to kubelab and its dependencies.
@@ -72,6 +72,16 @@ IMPORTS_MATPLOTLIB = re.compile(r"^(import|from) matplotlib\b", re.MULTILINE)
 PLOT_NOTE = (
     "*This code needs matplotlib, which the website does not have, so it is shown with its result. "
     "It runs in `kubelab lab` on your own computer, on Binder and in Colab.*"
+)
+CACHED_FILES = (
+    "course/**/*",
+    "kernel/*",
+    "pyodide/*",
+    "kernel.mjs",
+    "start.mjs",
+    "unpack.mjs",
+    "zstddec.mjs",
+    "logo.svg",
 )
 THEMES = "@jupyterlab/apputils-extension:themes"
 SETTINGS = "@jupyterlite/pyodide-kernel-extension:kernel"
@@ -210,10 +220,7 @@ def build(site: Path, work: Path, root: Path) -> None:
     for page in course.glob("*/index.html"):
         text = page.read_text("utf-8")
         page.write_text(text.replace("</head>", more + "</head>", 1), "utf-8")
-    worker, total = course / "service-worker.js", hashlib.sha256(more.encode())
-    files = sorted(path for path in contents.rglob("*") if path.is_file())
-    for path in [file, *files, *sorted((site / "kernel").iterdir())]:
-        total.update(path.read_bytes())
-    ours = (memory.HERE / "web/course-sw.js").read_text("utf-8")
-    ours = ours.replace("{{version}}", total.hexdigest()[:16])
+    worker = course / "service-worker.js"
+    files = [path for pattern in CACHED_FILES for path in site.glob(pattern)]
+    ours = service_workers.format_worker("course-sw.js", course, files)
     worker.write_text(ours + worker.read_text("utf-8"), "utf-8")

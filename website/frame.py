@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
 import re
 from functools import cache
@@ -78,6 +79,11 @@ def build_shared_files() -> dict[str, str]:
         "gallery.mjs": bundle_module(HERE / "web/gallery.mjs"),
         "live.mjs": bundle_module(HERE / "web/live.mjs"),
     }
+
+
+def compute_digest(data: bytes) -> str:
+    """Return the digest that `web/keep.js` computes for the same bytes."""
+    return hashlib.sha256(data).hexdigest()[:16]
 
 
 def compute_version_query() -> str:

@@ -7,7 +7,6 @@ earlier addresses.
 
 from __future__ import annotations
 
-import hashlib
 import json
 import posixpath
 import re
@@ -24,7 +23,7 @@ ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
 from kubelab._compat.manual import MOVED_PAGES  # noqa: E402
-from website import frame, reference  # noqa: E402
+from website import frame, reference, service_workers  # noqa: E402
 
 # Pages outside docs/, and their names in the manual.
 OUTSIDE_PAGES = {
@@ -133,9 +132,5 @@ def on_post_build(config: MkDocsConfig) -> None:
         for path in sorted(folder.rglob("*"))
         if path.is_file() and path.suffix != ".map" and "lunr" not in path.relative_to(folder).parts
     ]
-    version = hashlib.sha256(b"".join(path.read_bytes() for path in paths)).hexdigest()[:16]
-    names = ["./", *(path.relative_to(folder).as_posix() for path in paths)]
-    web = ROOT / "website/web"
-    worker = (web / "keep.js").read_text("utf-8") + (web / "manual-sw.js").read_text("utf-8")
-    worker = worker.replace("{{version}}", version).replace('"{{files}}"', json.dumps(names))
+    worker = service_workers.format_worker("manual-sw.js", folder, paths)
     (folder / "sw.js").write_text(worker, "utf-8")

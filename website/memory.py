@@ -21,14 +21,14 @@ LEVEL, BEST, WINDOW = 9, 20, 26
 
 
 def interpreter(site: Path) -> None:
-    """Copy Pyodide, and the scripts that start and cache it, into the site."""
+    """Copy Pyodide, and the scripts that start it, into the site."""
     (site / "pyodide").mkdir(parents=True, exist_ok=True)
     for name in PYODIDE:
         shutil.copy(downloads.pyodide("npm") / name, site / "pyodide")
     lock(site / "pyodide/pyodide-lock.json", {})
     decoder = downloads.package("npm", "zstddec@0.3.4") / "node_modules/zstddec/dist/zstddec.mjs"
     shutil.copy(decoder, site)
-    for name in ("start.mjs", "unpack.mjs", "keep.js", "logo.svg"):
+    for name in ("start.mjs", "unpack.mjs", "logo.svg"):
         shutil.copy(HERE / "web" / name, site)
 
 

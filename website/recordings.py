@@ -131,12 +131,13 @@ def render_file(name: str, text: str) -> str:
 def render_player(recording: Recording) -> str:
     """Return a question's commands, the place for its recording and the link to a live cluster."""
     name, alt = recording.id, escape(recording.beginning.alt)
+    digest = frame.compute_digest(recording.steps.encode())
     suggestion = render_code_spans(recording.suggestion)
     commands = "".join(f"<code>{escape(one)}</code>" for one in COMMAND.findall(recording.commands))
     return f"""\
 <figure class="player{"" if recording.asks else " story"}" id="{name}"
 data-answer="{recording.answer}"
-data-steps="{{{{root}}}}{get_steps_path(name, asks=recording.asks)}{{{{version}}}}">
+data-steps="{{{{root}}}}{get_steps_path(name, asks=recording.asks)}?{digest}">
 <pre tabindex="0" aria-label="The commands">{commands}</pre>
 <div class="view"><p>{render_code_spans(recording.question) if recording.asks else ""}</p>
 <noscript><p>Stepping needs JavaScript.</p>

@@ -53,6 +53,13 @@ export function markTasks(tasks) {
     if (entries[name]?.passed !== tasks[name]) updateEntry(name, { passed: tasks[name] });
 }
 
+// Take the answers of restored work. As in a notebook, one that the reader has given here stays.
+export function addAnswers(answers) {
+  const entries = readEntries();
+  for (const [name, answer] of Object.entries(answers))
+    if (!entries[name]?.key) updateEntry(name, answer);
+}
+
 // As in a notebook, the first prediction stays when the reader answers again.
 export function recordAnswer(name, key, right) {
   updateEntry(name, { key, right, first: readEntries()[name]?.first ?? { key, right } });

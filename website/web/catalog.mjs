@@ -2,7 +2,9 @@
 import { pageButton, byId, element, load, save } from "./dom.mjs";
 import { chosen, dropped } from "./packs.mjs";
 
-const PROGRESS_KEY = "kubelab practice";
+// Until 0.5.0, all sites of an origin shared one record, from which each of them now starts.
+const SHARED_KEY = "kubelab practice";
+const PROGRESS_KEY = `${SHARED_KEY} ${new URL("./", import.meta.url).pathname}`;
 
 // Packs that were stored by an earlier release list each item as a pair of its ID and its title.
 const upgradeItem = (item) => (Array.isArray(item) ? { id: item[0], title: item[1] } : item);
@@ -65,7 +67,7 @@ export class Catalog {
 
   // Read the storage each time, because another tab may have solved a task.
   get solved() {
-    const stored = load(PROGRESS_KEY, {}).solved;
+    const stored = load(PROGRESS_KEY, load(SHARED_KEY, {})).solved;
     return new Set([...(Array.isArray(stored) ? stored : []), ...(this.recent ?? [])]);
   }
 

@@ -1,30 +1,9 @@
 // The page's connection to its cluster: requests to the worker, and widget models for the views.
+import { keepOffline, registerServiceWorker, waitAtMost } from "./offline.mjs";
 
 // Register the service worker first, so that it caches the cluster's files as they load. Do not
 // wait long for it, because it may be slow or unavailable.
 const SERVICE_WORKER_TIMEOUT_MS = 1000;
-const own = (() => {
-  try {
-    return navigator.serviceWorker;
-  } catch {
-    return null;
-  }
-})();
-async function registerServiceWorker() {
-  if (!own) return;
-  const taken = new Promise((done) =>
-    own.addEventListener("controllerchange", done, { once: true }),
-  );
-  const registered = own.register(new URL("./sw.js", import.meta.url)).then(
-    () => taken,
-    () => {},
-  );
-  if (!own.controller)
-    await Promise.race([
-      registered,
-      new Promise((done) => setTimeout(done, SERVICE_WORKER_TIMEOUT_MS)),
-    ]);
-}
 
 // The editor's drafts belong to a tab, also after a reload. Another tab is only offered them.
 function identifyLaunch() {
@@ -36,7 +15,13 @@ function identifyLaunch() {
   }
 }
 
-export const decodeBase64 = (text) => Uint8Array.from(atob(text), (one) => one.charCodeAt(0));
+export function decodeBase64(text) {
+  const characters = atob(text);
+  return new Uint8Array(characters.length).map((_, at) => characters.charCodeAt(at));
+}
+
+const encodeBase64 = (buffer) =>
+  btoa(Array.from(new Uint8Array(buffer), (byte) => String.fromCharCode(byte)).join(""));
 
 export class Cluster {
   // `onProgress` receives `loaded` and `total` while Python downloads, and neither once it starts.
@@ -47,7 +32,7 @@ export class Cluster {
     this.asked = new Map();
     this.models = {};
     this.ready = new Promise((resolve, reject) => {
-      this.worker = registerServiceWorker().then(() => {
+      this.worker = waitAtMost(SERVICE_WORKER_TIMEOUT_MS, registerServiceWorker()).then(() => {
         const search = new URLSearchParams(location.search).has("plain") ? "?plain" : "";
         const worker = new Worker(new URL(`./worker.mjs${search}`, import.meta.url), {
           type: "module",
@@ -65,7 +50,7 @@ export class Cluster {
   hear(data, resolve, reject) {
     if (data.ready) {
       resolve();
-      own?.controller?.postMessage(data.ready);
+      keepOffline([], true);
     } else if (data.failed) reject(new Error(data.failed));
     else if (data.progress) this.onProgress(data.progress);
     else if ("answer" in data) {
@@ -97,7 +82,8 @@ export class Cluster {
       off() {
         this.heard = null;
       },
-      send: (content) => this.post({ to: id, content }),
+      send: (content, _, buffers = []) =>
+        this.post({ to: id, content, files: buffers.map(encodeBase64) }),
     });
   }
 

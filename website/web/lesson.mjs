@@ -1,9 +1,18 @@
 // A lesson's task and report, and the marks on the list of lessons.
 import { hasUnsavedWork, readEntries } from "./answers.mjs";
 import { keepPlace, mountView, places } from "./figure.mjs";
-import { hasPython, LiveOffer, startCachedPython } from "./offer.mjs";
+import {
+  hasPython,
+  importLive,
+  LIVE_SCRIPT,
+  LiveOffer,
+  pageAnswers,
+  startCachedPython,
+} from "./offer.mjs";
+import { finishUpdate, keepOffline } from "./offline.mjs";
 
 const SCROLL_PAUSE_MS = 100;
+const RESTORED_EVENT = "kubelab-restored";
 const lessonBlocks = [...document.querySelectorAll(".lesson main > *")];
 
 // Figures and the task are shorter after a reload, so the browser would scroll too far.
@@ -24,37 +33,58 @@ function resumeReading() {
   keepReading();
 }
 
-function offerReport(box) {
-  let opening = null;
-  const show = async ({ cluster, renderReport }) => {
-    const model = await cluster.open("report", { lesson: box.dataset.lesson });
-    const el = box.querySelector(".view"),
-      hadFocus = offer.hasFocus;
-    el.replaceChildren();
-    renderReport({ model, el });
-    if (hadFocus) el.querySelector("button").focus();
-  };
-  const open = (python) =>
-    (opening ??= show(python).catch((error) => {
-      opening = null;
+// Return a function that repeats its action only after a failure.
+function untilSuccess(action) {
+  let result = null;
+  return (...values) =>
+    (result ??= action(...values).catch((error) => {
+      result = null;
       throw error;
     }));
-  const why = "Python makes the file with your work.";
-  const offer = new LiveOffer(box, { why, stage: "Collecting your work…", open });
-  box.querySelector("button").onclick = ({ target }) => offer.begin(target);
-  return open;
+}
+
+// Saving needs no Python, so it is offered only once the reader has chosen a file to restore.
+function offerReport(box) {
+  const el = box.querySelector(".view");
+  let restoreFile;
+  const prepareRestore = (restore) => {
+    restoreFile = restore;
+    offer.begin(el.querySelector(".klq-restore"));
+  };
+  const showButtons = untilSuccess(async () => {
+    const { showWork } = await importLive();
+    el.replaceChildren();
+    return showWork(pageAnswers, { el, prepareRestore });
+  });
+  const openReport = untilSuccess(async ({ cluster }) => {
+    const connect = await showButtons();
+    connect(await cluster.open("report", { lesson: box.dataset.lesson }));
+  });
+  const open = async (python) => {
+    await openReport(python);
+    await restoreFile();
+    dispatchEvent(new Event(RESTORED_EVENT));
+  };
+  const why = "Restoring needs Python.";
+  const offer = new LiveOffer(box, { why, stage: "Restoring your work…", open });
+  const retry = el.querySelector("button");
+  retry.onclick = () =>
+    showButtons().catch(() => (retry.textContent = "Save could not be loaded. Try again"));
+  retry.onclick();
+  return openReport;
 }
 
 async function offerTask(box, openReport) {
-  const start = box.querySelector("button"),
-    passed = readEntries()[box.id]?.passed;
+  const start = box.querySelector("button");
+  let closeView;
   const open = async (python) => {
     const values = { name: box.id, tab: box.dataset.tab, width: box.clientWidth };
     await openReport(python);
     const model = await python.cluster.open("task", values),
       hadFocus = offer.hasFocus;
     box.classList.add("live");
-    mountView(model, box.querySelector(".view"));
+    closeView?.();
+    closeView = mountView(model, box.querySelector(".view"));
     keepPlace(box.id, { isOpen: true });
     if (hadFocus) box.querySelector(".kl").focus({ preventScroll: true });
     if (!hadFocus && lessonBlocks[places.reading] !== box) return;
@@ -67,8 +97,13 @@ async function offerTask(box, openReport) {
     navigator.storage?.persist?.().catch(() => {});
     offer.begin(start);
   };
-  if (passed !== undefined)
-    start.textContent = passed ? "✓ Solved. Open it again" : "Continue the task";
+  const labelStart = () => {
+    const passed = readEntries()[box.id]?.passed;
+    if (passed !== undefined)
+      start.textContent = passed ? "✓ Solved. Open it again" : "Continue the task";
+  };
+  labelStart();
+  addEventListener(RESTORED_EVENT, () => (closeView ? offer.begin() : labelStart()));
   if (places[box.id]?.isOpen && (await hasPython())) offer.begin();
 }
 
@@ -79,6 +114,20 @@ function unfoldTarget({ target }) {
     document.getElementById(link.hash.slice(1))?.closest("details")?.setAttribute("open", "");
 }
 
+// Cache what the page has loaded, and its other recordings once the reader begins to work.
+function keepLesson() {
+  const updated = finishUpdate();
+  const keep = (files) => updated.then(() => keepOffline(files));
+  keep([location.href, "lessons/", LIVE_SCRIPT]);
+  const loads = new PerformanceObserver((list) => keep(list.getEntries().map(({ name }) => name)));
+  loads.observe({ type: "resource", buffered: true });
+  const recordings = [...document.querySelectorAll("[data-steps]")].map(
+    ({ dataset }) => new URL(dataset.steps, location).href,
+  );
+  for (const part of document.querySelectorAll(".player, aside.task"))
+    part.addEventListener("click", () => keep(recordings), { once: true, capture: true });
+}
+
 export function startLesson() {
   addEventListener("pageshow", resumeReading, { once: true });
   addEventListener("click", unfoldTarget);
@@ -87,6 +136,7 @@ export function startLesson() {
   addEventListener("hashchange", () => history.replaceState(places, ""));
   const openReport = offerReport(document.getElementById("your-work"));
   for (const box of document.querySelectorAll("aside.task")) offerTask(box, openReport);
+  keepLesson();
   startCachedPython();
 }
 

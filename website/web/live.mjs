@@ -1,10 +1,14 @@
 // The one Python of a page with recordings, and the browser's copy of the lessons' work.
 // kubelab/learn/playground/lesson_page.py is the other side. The build inlines the imports.
 import { ACTION_EVENT, render } from "../../kubelab/learn/saved_work/work.js";
-import { useCopies } from "../../kubelab/learn/saved_work/work_copies.js";
+import { deleteCopy, listCopies, useCopies } from "../../kubelab/learn/saved_work/work_copies.js";
 import { Cluster, decodeBase64 } from "./cluster.mjs";
+import { finishUpdate } from "./offline.mjs";
+import { WorkModel } from "./stored_work.mjs";
 
 export const renderReport = render;
+
+const MAX_DAMAGED_COPIES = 2;
 
 const encodeFile = (file) =>
   new Promise((resolve, reject) => {
@@ -62,23 +66,26 @@ class LessonCluster extends Cluster {
       throw error;
     });
     this.seen = copy.digest;
-    const { error, is_damaged } = await this.ask("load", { file, stored: this.stored });
+    const { error, is_damaged } = await this.ask("load", { file });
     if (error) this.warn(error);
     if (is_damaged) await this.setAside({ ...copy, file: file && copy.file });
   }
 
   // A damaged file must not prevent new work from being kept.
   async setAside(copy) {
+    const prefix = `${this.launch} damaged `;
     await useCopies((store) => {
       const request = store.get(this.launch);
       request.onsuccess = () => {
         if (request.result?.digest !== copy.digest) return;
         store.delete(this.launch);
-        const launch = `${this.launch} damaged ${copy.time}`;
+        const launch = prefix + copy.time;
         if (copy.file) store.put({ ...copy, launch, isPage: false });
       };
       return request;
     });
+    const damaged = (await listCopies()).filter(({ launch }) => launch.startsWith(prefix));
+    await Promise.all(damaged.slice(MAX_DAMAGED_COPIES).map(deleteCopy));
     this.answers.reportDamage();
     await this.load();
   }
@@ -91,9 +98,9 @@ class LessonCluster extends Cluster {
     await this.ask("copy");
   }
 
-  async store({ file, digest, loaded, summary, tasks, error }) {
+  async store({ file, digest, loaded, summary, warnings, tasks, answers, error }) {
     if (error) return this.warn(error);
-    const copy = { launch: this.launch, digest, summary, time: Date.now(), isPage: true };
+    const copy = { launch: this.launch, digest, summary, warnings, time: Date.now(), isPage: true };
     copy.file = new Blob([decodeBase64(file)]);
     const canReplace = (earlier) => !earlier || [this.stored, loaded].includes(earlier.digest);
     try {
@@ -106,6 +113,8 @@ class LessonCluster extends Cluster {
         this.stored = this.seen = digest;
         this.warn("");
         this.answers.markTasks(tasks);
+        // A page that has been open since 0.5.0 lacks this function.
+        this.answers.addAnswers?.(answers);
       } else {
         // Another tab has just written too. Python merges the two, and sends the result.
         this.catchUp();
@@ -117,25 +126,23 @@ class LessonCluster extends Cluster {
   }
 }
 
-// After an update of the site, the cache has an older Python until its service worker is replaced.
-async function finishUpdate() {
-  let next;
-  try {
-    const registration = await navigator.serviceWorker.getRegistration();
-    if (!registration?.active) return;
-    await registration.update();
-    next = registration.installing ?? registration.waiting;
-  } catch {
-    /* The reader is offline, or the browser allows no service worker. */
-  }
-  while (next && !["activated", "redundant"].includes(next.state))
-    await new Promise((done) => next.addEventListener("statechange", done, { once: true }));
-  if (next?.state === "redundant") throw new Error("the site's update could not be downloaded");
+// Show the buttons under "Your work". Returns the function that hands them over to Python's report.
+export function showWork(answers, options) {
+  const model = new WorkModel(answers);
+  render({ model, ...options });
+  useCopies((store) => store.get(answers.LAUNCH)).then(
+    (copy) => copy || answers.markTasks({}),
+    () => {},
+  );
+  return (report) => {
+    model.connect(report);
+    dispatchEvent(new Event(ACTION_EVENT));
+  };
 }
 
 // Start Python. A page that keeps its work passes the functions of answers.mjs.
 export async function startPython(onProgress, answers) {
-  await finishUpdate();
+  if (!(await finishUpdate())) throw new Error("the site's update could not be downloaded");
   const cluster = answers
     ? new LessonCluster(onProgress, answers)
     : new Cluster(onProgress, "lesson");

@@ -1,15 +1,19 @@
-// Cache the whole manual, including its search index, on the first visit. The build prepends
-// keep.js and fills in the file list and the version.
-const { store, respond, alone } = keeper("manual", "{{version}}");
+// Cache the whole manual, including its search index, on the first visit. The build fills in the
+// files and the version.
 const FILES = "{{files}}";
-const known = new Set(FILES.map((name) => new URL(name, location).href));
+const manual = keeper("manual", "{{version}}", FILES);
 
-self.addEventListener("install", (event) => {
-  event.waitUntil(Promise.all(FILES.map(store)).then(() => skipWaiting()));
-});
-self.addEventListener("activate", (event) => event.waitUntil(alone().then(() => clients.claim())));
+async function install() {
+  await manual.inherit();
+  // Some hosts redirect an index page to the name of its folder.
+  await Promise.all(Object.keys(FILES).map(manual.locate).map(manual.store));
+  await skipWaiting();
+}
+
+self.addEventListener("install", (event) => event.waitUntil(install()));
+self.addEventListener("activate", (event) =>
+  event.waitUntil(manual.deleteEarlier().then(() => clients.claim())),
+);
 self.addEventListener("fetch", (event) => {
-  if (event.request.method === "GET" && known.has(event.request.url.split(/[?#]/)[0])) {
-    respond(event);
-  }
+  if (event.request.method === "GET" && manual.getDigest(event.request.url)) manual.respond(event);
 });

@@ -1,5 +1,6 @@
 // Offer to download Python for a part of the page, and show the progress there until it is live.
 import {
+  addAnswers,
   describeStorageError,
   LAUNCH,
   markTasks,
@@ -8,40 +9,50 @@ import {
   reportStorage,
 } from "./answers.mjs";
 import { element } from "./dom.mjs";
+import { measureDownload } from "./offline.mjs";
 
 const OFFER_MARGIN_PX = 8;
 const NO_PYTHON = "Python could not be downloaded, or this browser cannot run it.";
-const PYTHON_FILES = ["playground.zst", "data.zip", "pyodide/pyodide.asm.wasm"];
-const locateFile = (name) => new URL(name, import.meta.url);
+// A download that rounds to 0 MB needs no consent.
+const MAX_UNASKED_BYTES = 500_000;
+export const LIVE_SCRIPT = `./live.mjs${new URL(import.meta.url).search}`;
+export const pageAnswers = {
+  LAUNCH,
+  addAnswers,
+  readEntries,
+  markTasks,
+  reportDamage,
+  reportStorage,
+  describeStorageError,
+};
 const progressListeners = new Set();
 let pythonStart = null,
-  pythonStarts = 0;
+  failedImports = 0;
 
-// Check whether going live needs no download that the reader has not agreed to.
-export async function hasPython() {
-  try {
-    return Boolean(pythonStart || (await caches.match(locateFile("playground.zst"))));
-  } catch {
-    return false;
-  }
+// Describe the download that the reader has to agree to before going live, if there is one.
+async function describeDownload() {
+  const bytes = pythonStart ? 0 : await measureDownload();
+  if (bytes < MAX_UNASKED_BYTES) return "";
+  if (!Number.isFinite(bytes)) return "a large download";
+  return `a download of about ${Math.round(bytes / 1e6)} MB`;
 }
 
+export const hasPython = async () => !(await describeDownload());
+
+// A browser remembers that an import has failed, so the next attempt needs an address of its own.
+export const importLive = () =>
+  import(`${LIVE_SCRIPT}#${failedImports}`).catch((error) => {
+    failedImports++;
+    throw error;
+  });
+
 async function loadPython() {
-  // A browser remembers that an import has failed, so each attempt needs an address of its own.
-  const live = await import(`./live.mjs${new URL(import.meta.url).search}#${++pythonStarts}`);
-  const answers = {
-    LAUNCH,
-    readEntries,
-    markTasks,
-    reportDamage,
-    reportStorage,
-    describeStorageError,
-  };
+  const live = await importLive();
   const onProgress = (progress) => {
     for (const listener of progressListeners) listener(progress);
   };
-  const cluster = await live.startPython(onProgress, document.body.matches(".lesson") && answers);
-  return { cluster, renderReport: live.renderReport };
+  const answers = document.body.matches(".lesson") && pageAnswers;
+  return { cluster: await live.startPython(onProgress, answers) };
 }
 
 function connectPython() {
@@ -56,8 +67,7 @@ function connectPython() {
 // Start Python before the reader needs it, but only if the service worker has all of it.
 export async function startCachedPython() {
   try {
-    const cached = await Promise.all(PYTHON_FILES.map((name) => caches.match(locateFile(name))));
-    if (navigator.serviceWorker.controller && cached.every(Boolean)) await connectPython();
+    if (await hasPython()) await connectPython();
   } catch {
     /* Going live tries again, and reports what is wrong. */
   }
@@ -66,12 +76,6 @@ export async function startCachedPython() {
 // If Python is running, a new answer joins the stored work at once.
 export const passAnswers = () =>
   pythonStart?.then(({ cluster }) => cluster.catchUp(), console.warn);
-
-const describeDownload = () =>
-  fetch(locateFile("download.json"))
-    .then((response) => response.json())
-    .then(({ bytes }) => `a download of about ${Math.round(bytes / 1e6)} MB`)
-    .catch(() => "a large download");
 
 export class LiveOffer {
   // `open` gets Python, and makes `host` live. `why` and `stage` are what the reader is told.
@@ -90,7 +94,7 @@ export class LiveOffer {
   async begin(anchor) {
     if (this.isBusy) return;
     this.anchor = anchor;
-    const download = (await hasPython()) ? "" : await describeDownload();
+    const download = await describeDownload();
     if (this.isBusy) return;
     this.host.append(this.box);
     if (anchor) this.box.focus({ preventScroll: true });

@@ -1,6 +1,8 @@
 // Load the visitor's own practice packs from files, a folder or a link, and keep them in
 // localStorage.
-const KEY = "kubelab pack ",
+const KEY = `kubelab site pack ${new URL("./", import.meta.url).pathname} `,
+  // Until 0.5.0, all sites of an origin shared their packs.
+  SHARED_KEY = "kubelab pack ",
   MAX_FILES = 5000,
   MAX_BYTES = 20e6;
 
@@ -48,10 +50,9 @@ export class Packs {
     this.cluster = cluster;
     this.known = new Map();
     try {
-      for (const key of Object.keys(localStorage)) {
-        if (key.startsWith(KEY))
-          this.known.set(key.slice(KEY.length), JSON.parse(localStorage[key]));
-      }
+      for (const prefix of [SHARED_KEY, KEY])
+        for (const key of Object.keys(localStorage).filter((one) => one.startsWith(prefix)))
+          this.known.set(key.slice(prefix.length), JSON.parse(localStorage[key]));
     } catch {
       /* Storage is unavailable. */
     }
@@ -91,7 +92,10 @@ export class Packs {
     if (pack.error) throw new Error(pack.error);
     this.known.set(pack.name, { ...pack, here: true });
     try {
-      localStorage[KEY + pack.name] = JSON.stringify(pack);
+      const text = JSON.stringify(pack);
+      // A second copy of a shared pack might not fit.
+      if (text === localStorage[SHARED_KEY + pack.name]) localStorage.removeItem(KEY + pack.name);
+      else localStorage[KEY + pack.name] = text;
     } catch {
       pack.passing = true;
     }
@@ -111,7 +115,7 @@ export class Packs {
   forget(name) {
     this.known.delete(name);
     try {
-      localStorage.removeItem(KEY + name);
+      for (const prefix of [SHARED_KEY, KEY]) localStorage.removeItem(prefix + name);
     } catch {
       /* Storage is unavailable. */
     }

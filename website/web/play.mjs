@@ -7,6 +7,7 @@ import { showGuides } from "./guides.mjs";
 import { LastVisit } from "./last_visit.mjs";
 import { decodeLink, encodeLink } from "./links.mjs";
 import { MyFiles } from "./my_files.mjs";
+import { finishUpdate, serviceWorkers } from "./offline.mjs";
 import { Packs } from "./packs.mjs";
 import { TaskPanel } from "./practice.mjs";
 import { render } from "./view.mjs";
@@ -24,6 +25,10 @@ function showProgress(stage, { loaded, total } = {}) {
 }
 
 showProgress("Downloading Python…");
+// This page may have come from the cache of an earlier version, and must not get a newer Python.
+const controller = serviceWorkers?.controller;
+await finishUpdate();
+if (controller?.state === "redundant") await new Promise(() => location.reload());
 // Start the cluster before the terminal's and the editor's libraries have been downloaded.
 const cluster = new Cluster((progress) =>
   showProgress(progress.loaded ? "Downloading Python…" : "Starting Python…", progress),
@@ -111,7 +116,11 @@ const catalog = new Catalog({
 });
 const panel = new TaskPanel({
   cluster,
-  show,
+  show(update) {
+    // Moving between the tasks of an exam, or finishing it, must survive a reload too.
+    if (update.task?.exam) lastVisit.keep();
+    return show(update);
+  },
   isRunning: () => clock.running && !document.hidden,
   actions: {
     next: () => (catalog.findNext(practiced) ? start(catalog.findNext(practiced)) : catalog.open()),
@@ -133,9 +142,16 @@ const myFiles = new MyFiles({
   say,
 });
 const lastVisit = new LastVisit({
-  describe: async () => (panel.isInExam ? null : { link: await describeSession(), isTrusted }),
+  async describe() {
+    return {
+      link: await describeSession({ is_shared: false }),
+      isTrusted,
+      deadline: panel.deadline,
+    };
+  },
   async restore(record) {
     if (panel.isInExam) throw new Error("finish the exam first");
+    panel.deadline = Number(record.deadline) || 0;
     if (!(await restore(record.link, record.isTrusted === true, "your last visit"))) return;
     history.replaceState(null, "", location.pathname + location.search);
     // Until 0.4.0, the last visit had the only copy of a task's files.
@@ -363,9 +379,9 @@ function runGuideStep(command) {
 
 // Links.
 
-async function describeSession() {
+async function describeSession(options) {
   return {
-    ...(await cluster.ask("state")),
+    ...(await cluster.ask("state", options)),
     tab: pane,
     file: editor.path,
     url: byId("address").value,
@@ -397,8 +413,8 @@ async function share() {
 async function restore(link, trusted = false, source = "the link") {
   pendingLink = null;
   say(`Replaying ${source}…`);
-  const item = String(link.start?.item ?? link.item ?? "");
-  if (link.pack) await packs.ready(item);
+  const item = String(link.start?.item ?? link.start?.exam ?? link.item ?? "");
+  if (link.pack) await packs.ready(`${item}/`);
   const wasRunning = clock.running;
   // Time stands still, so that the page stays at the step at which the link was made.
   clock.set(false);

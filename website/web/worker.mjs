@@ -73,7 +73,7 @@ try {
   if (self.name === "lesson")
     python.pyimport("kubelab.learn.playground.lesson_page").start("/home/course");
   take = python.pyimport("kubelab.learn.playground.worker").take;
-  postMessage({ ready: [SNAPSHOT, "data.zip"] });
+  postMessage({ ready: true });
   waiting.splice(0).forEach(answer);
 } catch (error) {
   postMessage({ failed: String(error.message ?? error) });

@@ -2,13 +2,13 @@
 
 The figures, the task and the report are those of a notebook, and they save to a course folder in
 the worker's memory. Whenever that folder changes, the page gets a work file to keep in the browser.
+The folder also holds the parts of restored work that no page shows, such as notebooks.
 """
 
 from __future__ import annotations
 
 import hashlib
 import os
-import shutil
 from base64 import b64decode, b64encode
 from pathlib import Path
 
@@ -23,6 +23,7 @@ from kubelab.views.core.widgets.widget import LiveView
 from kubelab.views.dashboard_view.questions import open_question
 
 Message = dict[str, object]
+COPY_NAME = "this browser's copy"
 # These replace a task's sentences about cells and JupyterLab.
 PAGE_LABELS = {
     "files_location": "Your files are kept in this browser.",
@@ -34,6 +35,7 @@ class PageReport(ProgressReport):
     """A lesson's report without its missed questions, which the page's recordings ask again."""
 
     opens_views = False
+    is_in_jupyter = False
 
     def list_missed(self) -> dict[str, str]:
         return {}
@@ -47,9 +49,9 @@ class LessonPage(worker.Page):
         self.folder = folder
         self.views: dict[str, LiveView] = {}
         self._answers: Entries = {}
-        # The digests of the work file that was last loaded, and of the last one made since.
-        self._loaded = self._made = ""
-        self._records = self._read_records()
+        # The digest of the work file that was last loaded.
+        self._loaded = ""
+        self._records: list[bytes] | None = self._read_records()
 
     def handle(self, message: Message) -> list[Message]:
         """Handle a message. The work comes first, so that the page keeps it before showing it."""
@@ -59,6 +61,12 @@ class LessonPage(worker.Page):
         except (OSError, ValueError) as error:
             copy = {"error": str(error)}
         return [{"copy": copy}, *replies] if copy else replies
+
+    def command_view(self, widget: worker.Widget, content: Message) -> None:
+        super().command_view(widget, content)
+        if content.get("do") == "restore":
+            # Restoring can change files without changing any record.
+            self.on_copy()
 
     def on_figure(self, name: str, step: int = 0, choice: str = "", width: float = 0) -> Message:
         """Open a question at the step that the reader of its recording has reached."""
@@ -84,7 +92,7 @@ class LessonPage(worker.Page):
         return {"id": live.widget.model_id, "whole": live.widget.whole}
 
     def on_report(self, lesson: str) -> Message:
-        """Open the buttons that save and hand in the work of all lessons."""
+        """Open the buttons that save, hand in and restore the work of all lessons."""
         report = PageReport(progress.get_progress_store().entries, lesson=lesson)
         widget = work.WorkConnection(worker.Widget, report).widget
         return {"id": widget.model_id, "whole": widget.whole | {"isPage": True}}
@@ -95,6 +103,10 @@ class LessonPage(worker.Page):
         for name, entry in entries.items():
             match entry:
                 case {"key": str(key), "right": bool(is_right)}:
+                    known = progress.get_progress_store().entries.get(name, {})
+                    if (known.get("key"), known.get("right")) == (key, is_right):
+                        # An answer from Jupyter has more fields than the page keeps.
+                        continue
                     first = predictions.get_first(clean_entry(entry))
                     for answer in (first or (key, is_right), (key, is_right)):
                         predictions.record_choice(name, answer[0])
@@ -102,38 +114,23 @@ class LessonPage(worker.Page):
         progress.get_progress_store().save()
         return {}
 
-    def on_load(self, file: str, stored: str = "") -> Message:
-        """Take in the browser's work file, which an earlier visit or another tab has written.
-
-        `stored` is the digest of the last file that this page has put there. If nothing has changed
-        here since, the other tab has continued this work, so its files replace these. Otherwise
-        the two are merged, as by Restore my work.
-        """
+    def on_load(self, file: str) -> Message:
+        """Restore the browser's work file, which an earlier visit or another tab has written."""
         data = b64decode(file)
         try:
-            other = work_file.read_work(data, "this browser's copy")
+            other = work_file.read_work(data, COPY_NAME)
         except storage.NewerVersionError:
             raise
         except ValueError:
             return {"is_damaged": True}
-        is_continued = self._made in ("", stored)
-        if is_continued:
-            shutil.rmtree(self.folder / storage.TASKS_FOLDER, ignore_errors=True)
-            storage.write_file(self.folder / progress.FILE, progress.format_entries(other.entries))
-        else:
-            progress.get_progress_store().add(other.entries)
-        progress.get_progress_store().save()
-        work_file.restore_files(other, self.folder)
-        for live in self.views.values():
-            if live.root.task_pane is not None:
-                live.refresh_task()
-        self._loaded, self._made = hashlib.sha256(data).hexdigest(), ""
-        self._records = self._read_records() if is_continued else []
-        return {}
+        work.restore(other, COPY_NAME)
+        self._loaded = hashlib.sha256(data).hexdigest()
+        # This tab may have work that the file lacks.
+        return self.on_copy()
 
     def on_copy(self) -> Message:
-        """Send the work again, because the browser no longer has it."""
-        self._records = []
+        """Send the work again, even if its records have not changed."""
+        self._records = None
         return {}
 
     def _read_records(self) -> list[bytes]:
@@ -147,15 +144,23 @@ class LessonPage(worker.Page):
         if before == self._records:
             return {}
         collected = work_file.collect_work(self.folder)
-        if not (collected.entries or collected.task_records):
+        if not (collected.entries or collected.task_records or collected.files):
             return {}
         data = work_file.format_work(collected)
-        self._made = hashlib.sha256(data).hexdigest()
         return {
             "file": b64encode(data).decode(),
-            "digest": self._made,
+            "digest": hashlib.sha256(data).hexdigest(),
             "loaded": self._loaded,
             "summary": f"{work.summarize(collected)} from the lessons' web pages",
+            "warnings": [
+                *work.list_left_out(collected),
+                *work.list_grader_warnings(collected, data),
+            ],
+            "answers": {
+                name: {field: entry[field] for field in ("key", "right", "first") if field in entry}
+                for name, entry in collected.entries.items()
+                if "key" in entry
+            },
             "tasks": {
                 name: bool(entry.get("passed"))
                 for name, entry in collected.entries.items()

@@ -1,14 +1,14 @@
 """The Python side of a page with a live cluster. It runs in a web worker.
 
 The worker passes in one JSON message at a time and gets back a list of messages for the page. A
-message is either a command for a view (`to` and `content`, as in a notebook) or a request (`ask`,
+message is either a command for a view (`to`, `content` and optional `files`) or a request (`ask`,
 `what` and `with`). A request calls the page's `on_WHAT` method, and gets exactly one `answer`.
 """
 
 from __future__ import annotations
 
 import json
-from base64 import b64encode
+from base64 import b64decode, b64encode
 from collections.abc import Sequence
 from typing import Any
 
@@ -160,7 +160,11 @@ class Page:
         """Handle one message from the page and return the resulting messages."""
         self.outbox = []
         if "to" in message:
-            self.command_view(self.widgets[message["to"]], message["content"])
+            widget, content = self.widgets[message["to"]], message["content"]
+            if files := message.get("files"):
+                widget.callback(widget, content, [b64decode(file) for file in files])
+            else:
+                self.command_view(widget, content)
             return self.outbox
         try:
             value = getattr(self, f"on_{message['what']}")(**message.get("with", {}))

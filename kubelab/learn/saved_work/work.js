@@ -10,6 +10,7 @@ import {
   deleteCopy,
   describeCopy,
   download,
+  isOfThisSite,
   listCopiesAndAnswers,
   PROBLEM_EVENT,
   readPageAnswers,
@@ -26,9 +27,11 @@ const MAX_UNFOLDED_QUESTIONS = 7;
 export const ACTION_EVENT = "kubelab-work-action";
 const OUT_OF_DATE = "This report may be out of date";
 
-export function render({ model, el, jupyterModel }) {
-  const { isNotice, isPage, canRestore, fileName, launch, maxBytes } = model.get("whole");
+// A lesson's page passes `prepareRestore`, which starts Python and then calls its argument.
+export function render({ model, el, jupyterModel, prepareRestore = (restore) => restore() }) {
+  const { isNotice, isPage, fileName, launch } = model.get("whole");
   const isReport = "html" in model.get("whole");
+  const host = isPage ? "Python" : "the kernel";
   const context = model.widget_manager?.context;
   const lifetime = new AbortController();
   const { signal } = lifetime;
@@ -64,7 +67,7 @@ export function render({ model, el, jupyterModel }) {
     if (String(missed) !== String(drawn.missed)) drawReview(missed);
     drawn = { seed, missed };
     // The kernel has escaped everything that it puts into a progress report.
-    if (html) heading.innerHTML = html;
+    if (html !== undefined) heading.innerHTML = html;
     else {
       const [first, ...rest] = text.split("\n");
       const lines = [element("b", {}, first), ["", ...rest].join("\n")];
@@ -72,7 +75,7 @@ export function render({ model, el, jupyterModel }) {
     }
   };
   const onSlowRefresh = () => {
-    warning.textContent = `${OUT_OF_DATE}, because the kernel has not answered yet.`;
+    warning.textContent = `${OUT_OF_DATE}, because ${host} has not answered yet.`;
   };
   const refresh = async () => {
     const timer = setTimeout(onSlowRefresh, SLOW_REPLY_MS);
@@ -109,7 +112,7 @@ export function render({ model, el, jupyterModel }) {
   const perform = async (action) => {
     controls.disabled = true;
     status.textContent = "Working…";
-    const timer = setTimeout(offerOwnCopy, SLOW_REPLY_MS, "Waiting for the kernel…");
+    const timer = setTimeout(offerOwnCopy, SLOW_REPLY_MS, `Waiting for ${host}…`);
     try {
       status.textContent = await action();
       window.dispatchEvent(new Event(ACTION_EVENT));
@@ -165,6 +168,7 @@ export function render({ model, el, jupyterModel }) {
     student.focus();
   };
   const restore = async (file, name) => {
+    const { maxBytes } = model.get("whole");
     if (file.size > maxBytes)
       return { text: `${name} is too large: a work file is limited to ${maxBytes / 1e6} MB.` };
     // The kernel keeps a file that has been edited, but it sees only the edits that are saved.
@@ -206,14 +210,15 @@ export function render({ model, el, jupyterModel }) {
   const drawOffers = async () => {
     const copies = isPage ? [] : await listCopiesAndAnswers().catch(() => []);
     // On the website, the lessons' pages keep a copy too, which they continue to use.
-    const isOffered = (copy) => (isNotice ? copy.launch !== launch : isReport && copy.isPage);
+    const isOffered = (copy) =>
+      isNotice ? copy.launch !== launch : isReport && isOfThisSite(copy);
     offers.replaceChildren(...copies.filter(isOffered).map(renderOffer));
   };
 
-  const picker = element("input", { type: "file", accept: ".zip", hidden: true });
-  picker.addEventListener("change", async () => {
+  const picker = element("input", { type: "file", accept: ".zip,.ipynb", hidden: true });
+  picker.addEventListener("change", () => {
     const [file] = picker.files;
-    if (file) await perform(async () => (await restore(file, file.name)).text);
+    if (file) prepareRestore(() => perform(async () => (await restore(file, file.name)).text));
     picker.value = "";
   });
   const chooseFile = requireKernel(() => picker.click());
@@ -222,9 +227,7 @@ export function render({ model, el, jupyterModel }) {
     "seed" in model.get("whole") ? seedForm : "",
     button("Save my work", save, "klq-main klq-save"),
     element("button", { class: "klq-save", onclick: requireKernel(askForName) }, "Hand in…"),
-    canRestore
-      ? element("button", { class: "klq-restore", onclick: chooseFile }, "Restore my work…")
-      : "",
+    element("button", { class: "klq-restore", onclick: chooseFile }, "Restore my work…"),
     picker,
     handIn,
     offers,

@@ -5,6 +5,8 @@ import { KERNEL_LOST, watchKernel } from "../../views/core/web/kernel.js";
 import { element } from "../predictions/element.js";
 
 const MAX_COPIES = 5;
+// The launch of a site's lessons is this, followed by the site's path.
+const PAGE_PREFIX = "kubelab lessons ";
 // saved_output.js sends this when a widget has heard from its kernel and has stopped changing.
 const PAUSE_EVENT = "kubelab-widget-paused";
 // Says why a notebook could not update the copy. The message is empty if it could.
@@ -126,11 +128,14 @@ export async function listCopiesAndAnswers() {
   const copies = await listCopies();
   const summary = "your answers from the lessons' web pages";
   const answers = listStorageKeys()
-    .filter((launch) => launch.startsWith("kubelab lessons ") && readPageAnswers(launch).length)
+    .filter((launch) => launch.startsWith(PAGE_PREFIX) && readPageAnswers(launch).length)
     .filter((launch) => !copies.some((copy) => copy.launch === launch))
     .map((launch) => ({ launch, summary, isPage: true }));
   return [...copies, ...answers];
 }
+
+export const isOfThisSite = ({ isPage, launch }) =>
+  isPage && `${PAGE_PREFIX}${location.pathname}`.startsWith(launch);
 
 export const deleteCopy = (copy) => useCopies((store) => store.delete(copy.launch));
 
@@ -146,6 +151,25 @@ export function download(file, name) {
   setTimeout(() => URL.revokeObjectURL(href), 60_000);
 }
 
+// A browser can lose the file of a record that it still has.
+async function isReadable({ file }) {
+  try {
+    return (await file.slice(-1).arrayBuffer()).byteLength > 0;
+  } catch {
+    return false;
+  }
+}
+
+// Neither damaged copies nor a few short visits may push out the copy with the most work in it.
+// The lessons' pages look after their own copies.
+async function deleteOldCopies() {
+  const copies = [];
+  for (const copy of await listCopies())
+    if (!copy.launch.startsWith(PAGE_PREFIX) && (await isReadable(copy))) copies.push(copy);
+  const [largest] = [...copies].sort((a, b) => b.file.size - a.file.size);
+  for (const copy of copies.slice(MAX_COPIES)) if (copy !== largest) await deleteCopy(copy);
+}
+
 // Bring this launch's copy up to date. Throws an error if the copy is not complete.
 export async function updateCopy(model, request) {
   const { launch } = model.get("whole");
@@ -154,10 +178,7 @@ export async function updateCopy(model, request) {
   const { file, digest, summary } = reply;
   if (file && summary) {
     await useCopies((store) => store.put({ launch, file, digest, summary, time: Date.now() }));
-    // A few short visits must not push out the copy with the most work in it.
-    const copies = await listCopies();
-    const largest = copies.reduce((a, b) => (b.file.size > a.file.size ? b : a));
-    for (const copy of copies.slice(MAX_COPIES)) if (copy !== largest) await deleteCopy(copy);
+    await deleteOldCopies();
   }
   if (!reply.succeeded) throw new Error(reply.text.split("\n")[0]);
 }

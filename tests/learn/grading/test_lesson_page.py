@@ -13,7 +13,9 @@ from kubelab.learn.packs.lesson_file import read_lesson_file
 from kubelab.learn.packs.progress import FILE, format_entries, get_progress_store
 from kubelab.learn.playground import lesson_page, worker
 from kubelab.learn.saved_work import work_file
-from tests.learn.grading.hand_ins import grade, make_zip
+from kubelab.learn.tasks import attempts
+from kubelab.learn.workspace import student
+from tests.learn.grading.hand_ins import grade, make_notebook, make_zip, write_files
 from tests.project.site.lesson_reader import Reader
 from tests.support.tiers import mark_others
 
@@ -77,6 +79,42 @@ def test_a_hand_in_is_graded_and_restored_as_from_a_notebook(open_tab, enter, tm
     assert state["solved"] and state["texts"]["notes.txt"] == "mine\n"
 
 
+def test_a_page_keeps_the_parts_that_it_cannot_show(open_tab):
+    student.keep_seed(7)
+    write_files(Path(), {"project.ipynb": make_notebook("mine"), "my-kubernetes/übung.sh": "ls"})
+    Path("my-kubernetes/übung.sh").chmod(0o755)
+    answer = {"key": "a", "right": False, "sure": 3, "misconception": "order"}
+    get_progress_store().add({"etcd/race": answer})
+    learn.challenge("project/pod").journal.type("feed", "echo mine > shop/pod.yaml")
+    assert learn.save_work("work.zip")
+    data = Path("work.zip").read_bytes()
+    tab = open_tab("page")
+    reply = tab.restore(data)
+    assert reply["succeeded"] and "cell" not in reply["text"] and "Reload" not in reply["text"]
+    assert tab.copy["answers"] == {"etcd/race": {"key": "a", "right": False}}
+    tab = open_tab("reloaded", tab.copy)
+    tab.ask("answers", entries=tab.copy["answers"])
+    assert work_file.read_work(tab.hand_in(), "") == work_file.read_work(data, "")
+
+
+def test_restored_files_are_kept_although_no_progress_changes(open_tab):
+    tab = open_tab("page")
+    for name in ("a.txt", "b.txt"):
+        tab.restore(make_zip({work_file.MANIFEST: '{"version": 1}', name: "mine"}))
+    work = work_file.read_work(open_tab("reloaded", tab.copy).hand_in(), "")
+    assert work.files == {"a.txt": b"mine", "b.txt": b"mine"}
+
+
+def test_a_page_restores_a_saved_notebook(open_tab):
+    learn.challenge(TASK).journal.type("feed", "echo mine > notes.txt")
+    notebook = make_notebook("", data=attempts.build_output([TASK]))
+    tab = open_tab("page")
+    assert tab.restore(notebook.encode(), "5-scheduler.ipynb")["succeeded"]
+    tab = open_tab("reloaded", tab.copy)
+    tab.open("task", TASK)
+    assert tab.read_task()["texts"] == {"notes.txt": "mine\n"}
+
+
 def test_a_hand_in_needs_no_notebook(open_tab, tmp_path):
     tab = open_tab("page")
     tab.ask("answers", entries={"scheduler/too-big": {"key": "a", "right": False}})
@@ -121,7 +159,7 @@ def test_tabs_that_take_turns_share_their_files(open_tab):
     second = open_tab("second", first.copy)
     second.open("task", TASK)
     second.type("echo two > a.txt; rm b.txt")
-    first.ask("load", file=second.copy["file"], stored=first.copy["digest"])
+    first.ask("load", file=second.copy["file"])
     assert first.read_task()["texts"] == {"a.txt": "two\n"}
 
 
@@ -154,10 +192,9 @@ def test_an_idle_tab_follows_every_change_in_another(open_tab, has_written):
     idle.open("task", TASK)
     if has_written:
         idle.type("echo zero > a.txt")
-    stored = idle.copy["digest"] if idle.copy else ""
     busy = open_tab("busy", idle.copy)
     busy.open("task", TASK)
     for line in ("echo one > a.txt", "echo two > a.txt", "mv a.txt b.txt"):
         busy.type(line)
-        idle.ask("load", file=busy.copy["file"], stored=stored)
+        idle.ask("load", file=busy.copy["file"])
         assert idle.read_task()["texts"] == busy.read_task()["texts"] != {}

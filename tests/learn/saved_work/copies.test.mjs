@@ -42,6 +42,27 @@ test("short visits push out the oldest copies, but not the one with the most wor
   assert.deepEqual(await listLaunches(), [..."hgfeda"]);
 });
 
+test("damaged copies push out no good one, and no launch pushes out the lessons' copy", async () => {
+  resetBrowser();
+  const put = (launch, file) => browser.copies.set(launch, { launch, file, time: Date.now() });
+  const lost = { size: 1e6, slice: () => ({ arrayBuffer: () => Promise.reject(new Error()) }) };
+  put("kubelab lessons /", new Blob(["x"]));
+  await save("a", "the whole project");
+  for (const launch of "bcdefg") {
+    put(`kubelab lessons / damaged ${launch}`, new Blob([launch.repeat(99)]));
+    put(`lost ${launch}`, lost);
+    await save(launch, launch);
+  }
+  const good = (await listLaunches()).filter((launch) => !/damaged|lost/.test(launch));
+  assert.deepEqual(good, [..."gfedca", "kubelab lessons /"]);
+});
+
+test("a site's notebooks are offered only the copy of its own lessons", () => {
+  globalThis.location = { pathname: "/fall/course/lab/index.html" };
+  const isOwn = (path) => copies.isOfThisSite({ isPage: true, launch: `kubelab lessons ${path}` });
+  assert.deepEqual(["/fall/", "/spring/"].map(isOwn), [true, false]);
+});
+
 test("an incomplete copy is kept, and reported", async () => {
   resetBrowser();
   const failure = { succeeded: false, text: "big.bin is too large\nmore" };

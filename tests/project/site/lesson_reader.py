@@ -1,7 +1,7 @@
 """A reader of a lesson's page, who sends the messages of the site's scripts. It runs in Pyodide."""
 
 import json
-from base64 import b64decode
+from base64 import b64decode, b64encode
 
 from kubelab.learn.packs import packs
 from kubelab.learn.playground import worker
@@ -83,6 +83,11 @@ class Reader:
         assert reply["content"]["succeeded"], reply["content"]
         return b64decode(reply["files"][0])
 
+    def restore(self, data, name="my-work.zip"):
+        report = self.ask("report", lesson="tour")["id"]
+        self.post(to=report, content={"do": "upload"}, files=[b64encode(data).decode()])
+        return self.post(to=report, content={"do": "restore", "name": name})["content"]
+
     def finish(self, experiments, tasks):
         """Take each experiment to its verdict, solve each task, hand in, and load the work."""
         for name in experiments:
@@ -92,8 +97,9 @@ class Reader:
             self.solve(name, tab)
             self.send("task", do="save", name="notes.yaml", text="kind: Pod")
             self.send("check", text="kind: Pod")
-        self.hand_in()
-        self.ask("load", file=self.copy["file"], stored=self.copy["digest"])
+        assert self.restore(self.hand_in())["succeeded"]
+        assert not self.restore(b'\xef\xbb\xbf{"cells": []}', "empty.ipynb")["succeeded"]
+        self.ask("load", file=self.copy["file"])
 
     def explore(self, name):
         """Type ordinary commands in a task, and open each of its tabs."""

@@ -20,12 +20,13 @@ from tests.project.site.conftest import (
 from tests.project.site.test_gallery import load
 from tests.views.browser.bench import Bench
 from tests.views.browser.still_frame import fail_check, print_outputs, reach_verdict
+from website.frame import compute_digest
 
 pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
 
 WAIT_FOR_CACHE = """async () => {
   const { scriptURL } = (await navigator.serviceWorker.ready).active;
-  const names = JSON.parse((await (await fetch(scriptURL)).text()).match(/FILES = (.*);/)[1]);
+  const names = JSON.parse((await (await fetch(scriptURL)).text()).match(/LIVE_FILES = (.*);/)[1]);
   for (const name of names) await (await fetch(new URL(name, scriptURL))).arrayBuffer();
 }"""
 # A notebook's report on the same site, whose kernel only collects what is uploaded.
@@ -267,18 +268,19 @@ def test_a_task_is_no_longer_marked_as_solved_once_its_work_is_gone(visit):
     page.evaluate("([key, value]) => (localStorage[key] = JSON.stringify(value))", [key, progress])
     page.reload()
     page.get_by_role("link", name="✓ Task solved").click()
-    page.get_by_role("button", name="Save or hand in…").click()
-    page.get_by_role("button", name="Go live").click()
-    page.get_by_role("button", name="Save my").wait_for()
+    page.get_by_role("button", name="Save my").click()
+    page.get_by_text("no work to save").wait_for()
     entries = page.evaluate("key => JSON.parse(localStorage[key]).entries", key)
     assert entries == {"tour/spread": {}}
 
 
 def test_a_returning_visitor_never_gets_the_python_of_an_earlier_release(site, browser):
     script = (site / BELOW / "sw.js").read_bytes()
+    workers = (site / BELOW / "worker.mjs").read_bytes(), b"postMessage({ ready: [] });"
+    script = script.replace(*(compute_digest(one).encode() for one in workers))
     earlier = {
         "sw.js": script.replace(b'keeper("kubelab", "', b'keeper("kubelab", "earlier'),
-        "worker.mjs": b"postMessage({ ready: [] });",
+        "worker.mjs": workers[1],
     }
     interrupted = []
 
@@ -304,17 +306,17 @@ def test_a_returning_visitor_never_gets_the_python_of_an_earlier_release(site, b
             interrupted.append("worker.mjs")
             earlier.clear()
             page.goto(f"{address}{BELOW}/lessons/tour/")
-            page.get_by_role("button", name="Save or hand in…").click()
+            page.get_by_role("button", name="Start the task").click()
             page.get_by_role("button", name="Go live").click()
             page.get_by_text("Python could not be downloaded").wait_for()
             interrupted.clear()
-            retry, save = (page.get_by_role("button", name=one) for one in ("Try again", "Save my"))
+            retry, live = page.get_by_role("button", name="Try again"), page.locator(".task.live")
             retry.click()
-            retry.or_(save).wait_for()
+            retry.or_(live).wait_for()
             # The first try may have joined an update that the browser began during the outage.
             if retry.count():
                 retry.click()
-            save.wait_for()
+            live.wait_for()
     assert not visitor.wrong
 
 
@@ -337,12 +339,13 @@ def test_a_failed_download_is_tried_again_and_full_storage_loses_no_answer(site,
             page.locator(".player:target .kl-option").first.click()
             assert "storage is full" in page.inner_text(".storage-warning")
             page.get_by_role("link", name="Save it as a file").click()
-            page.get_by_role("button", name="Save or hand in…").click()
+            page.get_by_role("button", name="Start the task").click()
             page.get_by_role("button", name="Go live").click()
             while failing:
                 page.get_by_text("Python could not be downloaded").wait_for()
                 failing.pop(0)
                 page.keyboard.press("Enter")
+            page.wait_for_selector(".task.live")
             assert hand_in(page).entries["tour/deploy"]["key"] == "a"
             assert page.evaluate("document.documentElement.scrollWidth") == PHONE["width"]
     assert not visitor.wrong

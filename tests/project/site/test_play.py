@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import io
 import os
-import shutil
 import textwrap
 import time
 import zipfile
@@ -13,7 +12,7 @@ import pytest
 
 from tests.project.site.conftest import BELOW, LAPTOP, Files, find_outside_window, serve
 from tests.project.site.test_lab import OLD_LINKS
-from tests.support.tidy import ROOT
+from website.service_workers import format_worker
 
 pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
 
@@ -305,7 +304,7 @@ def test_a_tasks_files_outlast_another_task_and_a_reload(visit, site):
 
 
 @pytest.mark.sweep
-def test_an_exam_ends_when_its_time_is_up(visit):
+def test_an_exam_survives_a_reload_and_ends_when_its_time_is_up(visit):
     visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
     with zipfile.ZipFile(archive := io.BytesIO(), "w") as files:
         files.writestr("quiz/first.yaml", TASK)
@@ -322,7 +321,13 @@ def test_an_exam_ends_when_its_time_is_up(visit):
     enter(page, "k scale deployment web --replicas=3; k create configmap note", "note created")
     page.click("#next")
     page.wait_for_selector("[aria-label='Task 2'][aria-current=true]")
-    enter(page, "k get configmap note", "NotFound")
+    enter(page, "echo mine > note; k get configmap note", "NotFound")
+    page.on("dialog", lambda dialog: dialog.accept())
+    page.wait_for_function("JSON.stringify(localStorage).includes('echo mine')")
+    visitor.live("play/")
+    page.click("#resume")
+    page.wait_for_selector("[aria-label='Task 2'][aria-current=true]")
+    enter(page, "echo [$(cat note)]", "[mine]")
     page.evaluate("() => { const now = Date.now; Date.now = () => now() + 15 * 60_000; }")
     page.wait_for_selector("text=Your score: 50%")
     assert page.inner_text("#total").startswith("1/")
@@ -394,20 +399,21 @@ def test_a_new_version_does_not_take_old_files_from_the_http_cache(visit, tmp_pa
             super().end_headers()
 
     (tmp_path / "course").mkdir()
-    shutil.copy(ROOT / "website/web/keep.js", tmp_path)
     (tmp_path / "course/index.html").write_text("", "utf-8")
-    worker = (ROOT / "website/web/course-sw.js").read_text("utf-8")
+    lesson, worker = tmp_path / "course/lesson", tmp_path / "course/sw.js"
     # JupyterLite's part of the worker does this.
-    worker += "oninstall = () => skipWaiting(); onactivate = () => clients.claim();"
+    rest = "oninstall = () => skipWaiting(); onactivate = () => clients.claim();"
     visitor = visit()
     with serve(tmp_path, Cached) as address:
         visitor.allowed.append(address)
         visitor.page.goto(f"{address}course/")
         for version in (1, 2):
-            texts = {"sw.js": worker.replace("{{version}}", str(version)), "lesson": str(version)}
-            for name, text in texts.items():
-                (tmp_path / "course" / name).write_text(text, "utf-8")
-                os.utime(tmp_path / "course" / name, (version * 1e8,) * 2)
+            lesson.write_text(str(version), "utf-8")
+            worker.write_text(
+                format_worker("course-sw.js", lesson.parent, [lesson]) + rest, "utf-8"
+            )
+            for path in (lesson, worker):
+                os.utime(path, (version * 1e8,) * 2)
             assert visitor.page.evaluate(UPDATE_AND_READ) == version
 
 

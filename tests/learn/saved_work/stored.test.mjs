@@ -1,0 +1,43 @@
+// Saving without Python. test_browser_storage.py opens the files that these tests write.
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { test } from "node:test";
+import { browser, released, resetBrowser } from "./fake_browser.mjs";
+import { collectStoredWork } from "./stored_work.mjs";
+
+const ANSWERS = { "etcd/race": { key: "b", right: true, first: { key: "a", right: false } } };
+const RELEASED_FILE = Buffer.from(released.copy.file, "base64");
+
+async function collect(stored, entries, fields = {}) {
+  resetBrowser();
+  if (stored) browser.copies.set("site", { file: new Blob([stored]), ...fields });
+  const { file, warnings } = await collectStoredWork("site", entries);
+  return { data: file && Buffer.from(await file.arrayBuffer()), warnings };
+}
+
+test("the stored file is handed out as it is, with the grader's warnings", async () => {
+  const warnings = ["Too large."];
+  assert.deepEqual(await collect(RELEASED_FILE, {}, { warnings }), {
+    data: RELEASED_FILE,
+    warnings,
+  });
+  writeFileSync("stored.zip", RELEASED_FILE);
+});
+
+test("answers join the stored file, or make one of their own", async () => {
+  const joined = await collect(RELEASED_FILE, ANSWERS);
+  const alone = await collect(null, ANSWERS);
+  assert.deepEqual([joined.warnings, alone.warnings], [[], []]);
+  writeFileSync("joined.zip", joined.data);
+  writeFileSync("alone.zip", alone.data);
+});
+
+test("a damaged file is reported, and the answers are still saved", async () => {
+  const { data, warnings } = await collect(RELEASED_FILE.subarray(0, 99), ANSWERS);
+  assert.match(warnings[0], /cannot be read/);
+  assert.deepEqual(data, (await collect(null, ANSWERS)).data);
+});
+
+test("there is no file without work", async () => {
+  assert.deepEqual(await collect(null, { "tour/spread": {} }), { data: undefined, warnings: [] });
+});

@@ -320,8 +320,7 @@ def _write_connection_headline(ending: Ending, first: Connection) -> tuple[str, 
     title = f"{_describe_connections(first, clients.lost)}, because {problem.root.brief}"
     link = problem.text if problem.cause and problem.reason not in OBVIOUS else ""
     detail = "" if problem.setting else problem.detail.replace("default/", "")
-    need = Need.TRAFFIC if first.gates else Need.DETAIL
-    return title, [*_iter_root_cause(problem), (Need.DETAIL, link), (need, detail)]
+    return title, [*_iter_root_cause(problem), (Need.DETAIL, link), (Need.DETAIL, detail)]
 
 
 def _iter_policy_results(ending: Ending) -> Iterator[Sentence]:

@@ -79,6 +79,8 @@ TOUCHES_SOME = {
     "kubelab/sim/guard.py": {"random"},
     "kubelab/cli/builtin_kubectl.py": {"threading"},
     "kubelab/cli/ssh.py": {"threading"},
+    # A download has a deadline, and happens before the input that records its text.
+    "kubelab/api/links.py": {"concurrent", "threading", "time"},
     "kubelab/tools/standins/sockets.py": {"threading"},
     # A fast generator that is seeded from the world.
     "kubelab/addons/load/player.py": {"random"},

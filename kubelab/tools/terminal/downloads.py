@@ -7,6 +7,7 @@ copies, so a script or a replay never downloads anything.
 
 from __future__ import annotations
 
+import re
 import sys
 
 from kubelab.api import manifests
@@ -95,8 +96,7 @@ class Downloader:
         self._check_limits(url)
         if self.computer.keeps_task_files:
             self._check_task_limit(url, text)
-        if not manifests.load(text):
-            raise manifests.ManifestError("there are no objects")
+        _require_objects(url, text)
         return text
 
     def _check_task_limit(self, url: str, text: str) -> None:
@@ -114,6 +114,19 @@ class Downloader:
                 f"{url}: one input is limited to {MAX_URLS} URLs and "
                 f"{manifests.MAX_MANIFEST_BYTES // 10**6} MB of downloads. Apply it separately."
             )
+
+
+def _require_objects(url: str, text: str) -> None:
+    """Raise CommandError for a manifest with a syntax error, and ManifestError for other text."""
+    try:
+        objects = manifests.load(text)
+    except manifests.ManifestError as error:
+        is_manifest = re.search(r"(?m)^apiVersion:", text) and not text.lstrip().startswith("<")
+        if is_manifest and str(error).startswith(f"{manifests.YAML_ERROR_PREFIX}yaml: line "):
+            raise make_command_error(f"error parsing {url}: {error}") from None
+        raise
+    if not objects:
+        raise manifests.ManifestError("there are no objects")
 
 
 def read_download(computer: Computer, url: str) -> str:

@@ -132,6 +132,12 @@ def test_anything_but_kubernetes_objects_is_discarded(page, c, server, body):
     assert not list_copies(c) and not read_values(c)
 
 
+def test_a_syntax_error_in_a_raw_manifest_is_reported_with_its_line(page, c, server):
+    server.pages["/a"] = build_manifest().replace("  name", "\tname").encode()
+    output = type_line(page, server.apply)
+    assert "yaml: line 4: " in output and "raw YAML" not in output and not list_copies(c)
+
+
 def test_downloads_are_limited(page, c, server, monkeypatch):
     output = type_line(page, f"for n in {{1..22}}; do k apply -f {server.url}/$n; done")
     assert "limited to 20 URLs" in output and len(server.requests) == 20

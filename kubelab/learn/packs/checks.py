@@ -10,6 +10,7 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import takewhile
@@ -23,8 +24,16 @@ from kubelab.api.status_conditions import is_ready
 from kubelab.cluster.cluster import Cluster
 from kubelab.explain.probes import Client, Probe
 from kubelab.explain.problems import Problems
-from kubelab.learn.packs import access, changes, folders, observations, probes
-from kubelab.learn.packs.items import NOTHING, TASK, Check, CheckSpec, Report, Script, ScriptCommand
+from kubelab.learn.packs import access, changes, file_advice, folders, observations, probes
+from kubelab.learn.packs.items import (
+    QUESTION,
+    TASK,
+    Check,
+    CheckSpec,
+    Report,
+    Script,
+    ScriptCommand,
+)
 from kubelab.learn.packs.observations import format_namespace
 from kubelab.learn.packs.runner import CommandFailedError, Runner
 from kubelab.learn.packs.verdicts import (
@@ -142,11 +151,16 @@ def iter_checks(
 def _choose_finding(finding: Finding, check: Check, said: Runner, before: InitialState) -> Finding:
     """Prefer what the learner can see in their own cluster to what only the check's fork shows."""
     if said.item.manifests and (files := said.read_manifests()):
+        applied = said.fork()
         try:
-            folders.apply_manifests(said.fork(), files)
+            folders.apply_manifests(applied, files)
         except CommandFailedError as error:
             # The cluster lacks what the learner has written, so its state would only puzzle them.
-            return observations.describe_refusal(error)._replace(condition=check.that)
+            refusal = file_advice.explain_refusal(error, said.cluster, files)
+            return refusal._replace(condition=check.that)
+        if check.look.kind != "rebuild":
+            advice = file_advice.explain_omission(said.cluster, applied.cluster, files)
+            finding = finding._replace(advice=advice)
     if finding.steps or check.look.kind == "rebuild":
         return finding
     if not finding.command:
@@ -156,10 +170,12 @@ def _choose_finding(finding: Finding, check: Check, said: Runner, before: Initia
     look = check.look
     if look.kind == "wait":
         look = replace(look, wants={"within": 0})
-    failure = _run_trial(present, replace(check, look=look, after=NOTHING, lasts=0), said, before)
+    # The finding has no steps, so an experiment has failed at its first command.
+    first = Script("", tuple(step for step in check.after.steps if not step.is_wait)[:1])
+    failure = _run_trial(present, replace(check, look=look, after=first, lasts=0), said, before)
     now = failure.finding if failure else Finding()
     is_same = _AGE.sub("", now.observation) == _AGE.sub("", finding.observation)
-    if is_same and now.command == finding.command:
+    if is_same and now.command == finding.command and not now.steps:
         return finding._replace(observation=now.observation, fork=None)
     return finding
 
@@ -225,6 +241,8 @@ def _run_trial(
     finding = error.finding
     if reported := observations.describe_reports(runner, reports):
         finding, prepared = reported, succeeded
+    elif absence := observations.describe_not_found(error.saw, finding.command):
+        finding, prepared = absence, succeeded
     elif reports and finding.probe:
         cause = observations.explain_request(runner.cluster, finding.probe)
         finding = finding._replace(observation=cause or finding.observation)
@@ -327,6 +345,9 @@ def _check_kubectl(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
         if has_template:
             command = re.sub(r"^get (\w\S* \w\S*) -o wide$", r"describe \1", command)
         observation = out if has_template and not status else error.finding.observation
+        if not status and runner.item.kind != QUESTION:
+            with suppress(ValueError):
+                observation = observations.name_fields(runner, command) or observation
         error.finding = Finding(observation, f"kubectl {command}")
         raise
 
@@ -378,6 +399,8 @@ def _quote_output(output: str, *, counts: bool = False) -> str:
     if not lines:
         return "no output"
     if counts and len(lines) > 1:
+        if len(set(lines)) == 1:
+            return f"{len(lines)} lines that say “{truncate_value(lines[0], 120)}”"
         return f"{len(lines)} lines: “{truncate_value(' ↵ '.join(lines), 120)}”"
     # A command that fails ends with the reason.
     return f"“{truncate_value(lines[-1], 200)}”"
@@ -625,7 +648,11 @@ def _check_rebuild(runner: Runner, spec: CheckSpec, before: InitialState) -> Non
     try:
         folders.apply_manifests(rebuilt, runner.read_manifests())
     except CommandFailedError as error:
-        finding = observations.describe_refusal(error)._replace(steps=steps, fork=before.cluster)
+        finding = file_advice.explain_refusal(error, before.cluster, runner.read_manifests())
+        if finding.is_remedy:
+            # The learner cannot delete anything from the initial cluster.
+            finding = observations.describe_refusal(error)
+        finding = finding._replace(steps=steps, fork=before.cluster)
         raise build_failure(what, error.done.err.partition("\n")[0], wanted, finding) from None
     if _list_workloads(rebuilt.cluster) == _list_workloads(runner.cluster):
         # These workloads have just passed with every word of `each`, which takes long.

@@ -46,7 +46,7 @@ def list_goals(
         goals[number] = Goal(result.check.that, state)
         if result.failed is not None and state == "failed":
             finding = result.failed.finding
-            reason, command = _describe_observation(finding, labels), finding.command
+            reason, command = _describe_reason(finding, labels), finding.command
             fork = "" if finding.fork is None else labels["open_fork"]
             if fork and not opens_forks:
                 reason, command, fork = describe_evidence(finding, labels), "", ""
@@ -86,11 +86,15 @@ def describe_finding(finding: Finding, labels: Labels) -> str:
 
 def describe_evidence(finding: Finding, labels: Labels) -> str:
     """Say what a check saw, and how to look. What it expected could give the answer away."""
-    sentences = [_describe_observation(finding, labels)]
-    if finding.command:
+    sentences = [_describe_reason(finding, labels)]
+    if finding.command and not finding.is_remedy:
         key = "to_look" if finding.fork is None else "looked_with"
         sentences.append(labels.fill(key, command=f"`{finding.command}`"))
     return " ".join(sentences)
+
+
+def _describe_reason(finding: Finding, labels: Labels) -> str:
+    return f"{_describe_observation(finding, labels)} {finding.advice}".rstrip()
 
 
 def _describe_observation(finding: Finding, labels: Labels) -> str:
@@ -98,7 +102,7 @@ def _describe_observation(finding: Finding, labels: Labels) -> str:
     steps = "; ".join(finding.steps)
     if not steps:
         return labels.fill("check_saw" if finding.fork is None else "check_saw_later", saw=saw)
-    words = f"{finding.condition} {steps} {saw} {finding.command}".split()
+    words = f"{finding.condition} {steps} {saw} {finding.advice} {finding.command}".split()
     is_short = len(steps) <= MAX_STEPS_LENGTH and len(words) <= MAX_WORDS_WITH_STEPS
     key = "check_saw_after" if is_short else "check_saw_on_fork"
     return labels.fill(key, saw=saw, commands=f"`{steps}`")

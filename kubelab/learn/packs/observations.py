@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import json
 import re
+import shlex
 from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 
 from kubelab.addons.load.statistics import FailureKind
-from kubelab.api import jsonpath
+from kubelab.api import jsonpath, kinds
 from kubelab.api.objects import Obj, freeze, get, labels_of, name_of, namespace_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.explain.holds import find_subject
@@ -33,6 +34,7 @@ _PREAMBLE = re.compile(
     r"|\w+ in version \S+ cannot be handled as an? \w+: |error converting YAML to JSON: "
     r"|error validating (?:data: )?|; if you choose to ignore.*|resource mapping not found .* from "
 )
+_NOT_FOUND = re.compile(r'Error from server \(NotFound\): (\w+)\S* "([^"]+)" not found')
 _ADDRESS = re.compile(r"\d+(?:\.\d+){3}")
 # The start of a reason, which tells of the pods that only passed a request on.
 _CALLERS = re.compile(r"^.*://\S+(?: failed)?: ")
@@ -87,6 +89,34 @@ def _describe_absence(target: str) -> Finding:
     # The list shows an object that has another name, label or namespace.
     flags = (" -A" if " -n " in target else "") + (" --show-labels" if " -l " in target else "")
     return Finding(f"no {what}", f"kubectl get {target.split()[0]}{flags}")
+
+
+def describe_not_found(error: str, command: str) -> Finding | None:
+    """Name the object that a command has missed, if that is its error."""
+    match = _NOT_FOUND.fullmatch(error.strip())
+    kind = match and kinds.resolve(match[1])
+    if not match or not kind:
+        return None
+    flag = re.search(r" (?:-n|--namespace)[ =](\S+)", command.partition(" -- ")[0])
+    namespace = format_namespace(flag[1]) if flag and kind.namespaced else ""
+    return _describe_absence(f"{kind.kind.lower()} {match[2]}{namespace}")
+
+
+def name_fields(runner: Runner, command: str) -> str:
+    """Say what a `get -o jsonpath` prints, with the names of its fields, unless it has a loop."""
+    words = shlex.split(command)
+    template = next((word for word in words if word.startswith("jsonpath=")), "")
+    paths = re.findall(r"\{([^{}]*)\}", template)
+    if words[:1] != ["get"] or not paths or not all(re.fullmatch(r"\..*\w", p) for p in paths):
+        return ""
+    status, out, _ = runner.kubectl(shlex.join("json" if w == template else w for w in words))
+    answer = freeze(json.loads(out)) if out and not status else None
+    if not answer or not answer.get("items", True):
+        return ""
+    values = ", ".join(_read_field(answer, path) for path in paths)
+    if "items" in answer:
+        return values
+    return f"{answer['kind'].lower()} {name_of(answer)} with {values}"
 
 
 def _describe_restart(pods: Sequence[Obj]) -> Finding | None:

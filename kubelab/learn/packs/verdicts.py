@@ -33,6 +33,9 @@ class Finding(NamedTuple):
     probe: Probe | None = None
     # The word of `each` with which the check failed.
     word: str = ""
+    # What to do about the learner's files, and whether `command` does that instead of looking.
+    advice: str = ""
+    is_remedy: bool = False
 
 
 class CheckFailedError(Exception):

@@ -1,23 +1,36 @@
-"""Find the errors of a manifest for the editor, by submitting it to a fork of the cluster.
+"""Find the mistakes in a manifest, by submitting it to a fork of the cluster.
 
 kubectl's errors name a field, such as `spec.containers[0].image`. The result has the line of that
-field, or of its nearest ancestor if the field is missing.
+field, or of its nearest ancestor if the field is missing. The editor shows every mistake, and the
+terminal and Check give the advice for the first.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from itertools import islice
+from typing import NamedTuple
 
 import yaml
 
 from kubelab.api import quantity
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.tools.kubectl import commands
+from kubelab.tools.terminal.manifest_advice import (
+    CONFLICT,
+    IMMUTABLE,
+    NOT_BASE64,
+    WRONG_TYPE,
+    advise,
+    advise_on_immutable,
+)
 
 # The editor asks after each pause in typing, so a longer text is left to `kubectl apply`.
 MAX_LENGTH, MAX_ERRORS, MAX_MESSAGE_LENGTH = 100_000, 10, 400
+# An error is cut to this length if advice follows it.
+MAX_ADVISED_LENGTH = 160
 # Aliases let a short text describe an endless tree.
 MAX_NODES = 20_000
 NO_LINE = 0
@@ -28,12 +41,14 @@ PREAMBLE = re.compile(
     re.S,
 )
 UNKNOWN_FIELD = re.compile(r'(?:unknown|duplicate) field "([^"]+)"')
-WRONG_TYPE = re.compile(r"cannot unmarshal (\w+).* into Go struct field \w*\.(\S+) of type (\S+)")
 INVALID_FIELD = re.compile(r"(?:^|is invalid: \[?)([a-z][\w./\[\]-]*): [A-Z]")
-CONFLICT = "the object has been modified"
+# Some errors quote a whole pod template before they give their reason.
+LONG_VALUE = re.compile(r"(?<=Invalid value: )\{.{60,}\}(?=: )")
+BASE64 = re.compile(r"([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?")
 # The errors that concern a field without naming it.
 IMPLIED_FIELDS = {
     "no matches for kind": "apiVersion",
+    "is registered for version": "kind",
     'namespaces "': "metadata.namespace",
     CONFLICT: "metadata.resourceVersion",
     "error validating data": "",
@@ -44,32 +59,98 @@ JSON_TYPES = {"str": "string", "int": "number", "float": "number", "map": "objec
 Field = tuple[Sequence[str], int, yaml.Node]
 
 
+class Mistake(NamedTuple):
+    """Something that kubectl refuses, or that it drops without an `error`."""
+
+    # The index of the line, if it is known.
+    row: int | None
+    error: str
+    advice: str = ""
+    # The command that the advice asks for.
+    command: str = ""
+    path: str = ""
+
+    @property
+    def line(self) -> int:
+        return NO_LINE if self.row is None else self.row + 1
+
+    def format_message(self) -> str:
+        """Return the text for the editor."""
+        error = LONG_VALUE.sub("{…}", self.error)
+        if self.advice and len(error) > MAX_ADVISED_LENGTH:
+            error = f"{error[:MAX_ADVISED_LENGTH].rpartition(' ')[0]}…"
+        elif self.advice and error:
+            error += "."
+        return f"{error} {self.advice}".strip()[:MAX_MESSAGE_LENGTH]
+
+    def format_advice(self) -> str:
+        """Return the advice with its place."""
+        place = f"{self.path}, line {self.line}" if self.line and not self.command else self.path
+        return f"{place}: {self.advice[:MAX_MESSAGE_LENGTH]}"
+
+
 def list_errors(cluster: ClusterLike, text: str, *, replaces: bool) -> list[tuple[int, str]]:
     """Return the line, starting at 1, and the message of each error. Some have NO_LINE."""
-    if len(text) > MAX_LENGTH:
-        return []
-    try:
-        fork = cluster.fork()
-    except (ValueError, TypeError):
-        return []
-    errors, first = [], 1
-    # kubectl says neither which document is wrong, nor where that document begins.
-    for document in re.split(r"(?m)^---(?=\s|$)", text.removeprefix("\ufeff")):
-        for index, message in _check_document(fork, document, replaces=replaces):
-            line = NO_LINE if index is None else first + index
-            errors.append((line, message[:MAX_MESSAGE_LENGTH]))
-        first += document.count("\n")
+    mistakes = _iter_mistakes(cluster, {"": text}, replaces=replaces)
+    errors = [(mistake.line, mistake.format_message()) for mistake in mistakes]
     return sorted(dict.fromkeys(errors), key=lambda error: error[0])[:MAX_ERRORS]
 
 
-def _check_document(
-    fork: ClusterLike, text: str, *, replaces: bool
-) -> Iterator[tuple[int | None, str]]:
+def find_cause(cluster: ClusterLike, files: Mapping[str, str], stderr: str) -> Mistake | None:
+    """Return the first mistake that explains why kubectl has refused some files."""
+    stderr = _drop_yaml_line(stderr)
+    for mistake in _iter_mistakes(cluster, files, replaces=False):
+        # kubectl introduces the same error differently if it has several to report.
+        if mistake.error and mistake.error.rpartition("is invalid: ")[2] in stderr:
+            return mistake
+    return None
+
+
+def find_repeated_key(files: Mapping[str, str]) -> Mistake | None:
+    """Return the first key that replaces an earlier one, which kubectl does not report."""
+    for path, first, document in _iter_documents(files):
+        with suppress(yaml.YAMLError, RecursionError):
+            fields = _read_fields(document)
+            if mistake := _find_second_object(fields) or _find_second_key(fields):
+                return _place(mistake, path, first)
+    return None
+
+
+def _iter_documents(files: Mapping[str, str]) -> Iterator[tuple[str, int, str]]:
+    """Yield the path, the index of the first line and the text, which kubectl does not tell."""
+    if sum(map(len, files.values())) > MAX_LENGTH:
+        return
+    for path, text in files.items():
+        first = 0
+        for document in re.split(r"(?m)^---(?=\s|$)", text.removeprefix("\ufeff")):
+            yield path, first, document
+            first += document.count("\n")
+
+
+def _place(mistake: Mistake, path: str, first: int) -> Mistake:
+    return mistake._replace(row=None if mistake.row is None else first + mistake.row, path=path)
+
+
+def _iter_mistakes(
+    cluster: ClusterLike, files: Mapping[str, str], *, replaces: bool
+) -> Iterator[Mistake]:
     try:
-        root = yaml.compose(text, yaml.SafeLoader)
-        fields = (
-            list(islice(_iter_fields(root, (), root.start_mark.line), MAX_NODES)) if root else []
-        )
+        fork = cluster.fork()
+    except (ValueError, TypeError):
+        return
+    for path, first, document in _iter_documents(files):
+        for mistake in _check_document(fork, document, replaces=replaces):
+            yield _place(mistake, path, first)
+
+
+def _read_fields(text: str) -> list[Field]:
+    root = yaml.compose(text, yaml.SafeLoader)
+    return list(islice(_iter_fields(root, (), root.start_mark.line), MAX_NODES)) if root else []
+
+
+def _check_document(fork: ClusterLike, text: str, *, replaces: bool) -> Iterator[Mistake]:
+    try:
+        fields = _read_fields(text)
     except (yaml.YAMLError, RecursionError) as error:
         # kubectl accepts a little more than PyYAML does, so it has the last word.
         output = _submit(fork, "apply", text)
@@ -94,8 +175,49 @@ def _check_document(
         # The error for a patch with a wrong type does not name the field.
         creation = _submit(fork, "create", text)
         output = creation if WRONG_TYPE.search(creation) else output
-    for message in _split_messages(output):
-        yield _find_line(fields, message), message + _advise(message)
+    messages = _split_messages(output)
+    if mistake := _find_second_object(fields):
+        # kubectl has seen a mixture of both objects, so the lines of its errors would mislead.
+        yield mistake._replace(error="".join(messages[:1]))
+        return
+    if not messages and (mistake := _find_second_key(fields)):
+        yield mistake
+    # If the object is also invalid, the change may be a typo, and deleting it would not help.
+    needs_new_object = verb == "apply" and all(map(IMMUTABLE.search, messages))
+    name, namespace = values.get("metadata.name", ""), values.get("metadata.namespace", "")
+    for message in messages:
+        advice, command = advise(message, kind), ""
+        if needs_new_object and name:
+            advice, command = advise_on_immutable(kind, name, namespace)
+        yield Mistake(_find_line(fields, message), message, advice, command)
+
+
+def _list_repeated_keys(node: yaml.Node) -> list[yaml.ScalarNode]:
+    seen, repeated = set(), []
+    for key, _ in node.value if isinstance(node, yaml.MappingNode) else ():
+        if isinstance(key, yaml.ScalarNode) and key.value != "<<":
+            if key.value in seen:
+                repeated.append(key)
+            seen.add(key.value)
+    return repeated
+
+
+def _find_second_object(fields: list[Field]) -> Mistake | None:
+    repeated = _list_repeated_keys(fields[0][2]) if fields else []
+    if not any(key.value == "kind" for key in repeated):
+        return None
+    advice = "A second object begins here, so put a line with --- above it."
+    return Mistake(repeated[0].start_mark.line, "", advice)
+
+
+def _find_second_key(fields: list[Field]) -> Mistake | None:
+    for path, _, node in fields:
+        for key in _list_repeated_keys(node):
+            is_item = bool(path) and path[-1].isdecimal()
+            remedy = "Merge them, or begin a new item with a dash." if is_item else "Merge them."
+            advice = f"This {key.value} replaces an earlier one. {remedy}"
+            return Mistake(key.start_mark.line, "", advice)
+    return None
 
 
 def _submit(fork: ClusterLike, verb: str, text: str) -> str:
@@ -110,47 +232,26 @@ def _split_messages(output: str) -> list[str]:
     return unknown or re.findall(r"(?m)^\* (.*)", output) or output.splitlines()[:1]
 
 
-def _advise(message: str) -> str:
-    """Return a sentence to append to the errors that beginners find hard to read."""
-    if message in ('unknown field "spec.containers"', 'unknown field "spec.volumes"'):
-        return ". This field of a pod belongs under template.spec, so check its indentation."
-    if message.startswith("unknown field"):
-        parent = message.split('"')[1].rpartition(".")[0]
-        place = f"under {parent}" if parent else "at the top level"
-        return f". Check its spelling, and its indentation, which puts it {place}."
-    if CONFLICT in message:
-        return ". Delete the resourceVersion line before you next apply this file."
-    if "quantities must match" in message:
-        return ". Write an amount such as 100m or 128Mi."
-    if not (match := WRONG_TYPE.search(message)):
-        return ""
-    given, _, wanted = match.groups()
-    if given == "object" and "ServiceSpec.spec.selector" in message:
-        return ". A Service lists its labels directly under selector, without matchLabels."
-    if wanted.startswith("[]"):
-        return ". This field is a list, so each item begins with a dash and a space."
-    if given == "array":
-        return ". This field is not a list, so remove the dash."
-    if wanted == "string" and given != "object":
-        return ". Put the value in quotes."
-    if wanted in ("int32", "int64"):
-        return ". Write a whole number, without quotes."
-    return ". Write key: value, with a space after the colon." if "map[" in wanted else ""
+def _drop_yaml_line(output: str) -> str:
+    return re.sub(r"yaml: (line \d+: )?", "", output)
 
 
-def _describe_syntax_error(text: str, error: Exception, output: str) -> tuple[int | None, str]:
-    message = re.sub(r"yaml: (line \d+: )?", "", output.partition("\n")[0])
+def _describe_syntax_error(text: str, error: Exception, output: str) -> Mistake:
+    message = _drop_yaml_line(output.partition("\n")[0])
     if not isinstance(error, yaml.MarkedYAMLError) or error.problem_mark is None:
-        return None, message
+        return Mistake(None, message)
     context = error.context or ""
     # An unfinished key, quote or bracket is only noticed further down.
     if error.context_mark and re.search("simple key|quoted|flow", context):
-        advice = ". A key needs a colon and a space after it." if "simple key" in context else ""
-        return error.context_mark.line, message + advice
+        advice = "A key needs a colon and a space after it." if "simple key" in context else ""
+        return Mistake(error.context_mark.line, message, advice)
     mark = error.problem_mark
     if text[mark.index : mark.index + 1] == "\t":
-        return mark.line, f"{message}. Indent with spaces, not tabs."
-    return mark.line, f"{message}. Check the indentation and colons here and on the line above."
+        return Mistake(mark.line, message, "Indent with spaces, not tabs.")
+    if "alias" in context:
+        return Mistake(mark.line, message, "Put a value that begins with * in quotes.")
+    advice = "Check the indentation and colons here and on the line above."
+    return Mistake(mark.line, message, advice)
 
 
 def _iter_fields(node: yaml.Node, path: Sequence[str], line: int) -> Iterator[Field]:
@@ -173,6 +274,8 @@ def _find_line(fields: list[Field], message: str) -> int | None:
     """Return the index of the line that an error is about."""
     if match := WRONG_TYPE.search(message):
         return _find_wrong_type(fields, _split_path(match[2]), match[1])
+    if NOT_BASE64.search(message):
+        return _find_plain_text(fields)
     if "quantit" in message:
         for path, line, node in fields:
             if path[-2:-1] in (("requests",), ("limits",), ("hard",)) and not _is_quantity(node):
@@ -182,6 +285,16 @@ def _find_line(fields: list[Field], message: str) -> int | None:
     for words, name in IMPLIED_FIELDS.items():
         if words in message:
             return _find_nearest(fields, _split_path(name))
+    return None
+
+
+def _find_plain_text(fields: list[Field]) -> int | None:
+    is_secret = any(path == ("kind",) and node.value == "Secret" for path, _, node in fields)
+    encoded = ("data",) if is_secret else ("binaryData",)
+    for path, line, node in fields:
+        if path[:1] == encoded and isinstance(node, yaml.ScalarNode):
+            if not BASE64.fullmatch(node.value.replace("\n", "")):
+                return line
     return None
 
 

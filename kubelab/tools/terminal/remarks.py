@@ -7,7 +7,8 @@ import unicodedata
 from dataclasses import dataclass, field
 from posixpath import basename
 
-from kubelab.tools.terminal import command_text
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.tools.terminal import command_text, manifest_errors
 from kubelab.tools.terminal.files import TerminalFiles
 
 # What slides, word processors and web pages put in the place of the shell's own characters.
@@ -69,9 +70,30 @@ def has_pasted_syntax(command: str) -> bool:
 def explain_failure(command: str, files: TerminalFiles) -> list[str]:
     """Name the pasted characters in a command that has failed, and in the manifests it names."""
     sentences = name_pasted_characters(command)
+    for file, text in _read_named_files(command, files).items():
+        sentences += name_pasted_characters(text, file)
+    return sentences
+
+
+def advise_on_manifests(
+    command: str, stderr: str, files: TerminalFiles, cluster: ClusterLike
+) -> list[str]:
+    """Say what to do about the first mistake in the files that a command has failed to apply."""
+    texts = _read_named_files(command, files)
+    mistake = manifest_errors.find_cause(cluster, texts, stderr) if texts else None
+    if mistake is None or not mistake.advice:
+        return []
+    if mistake.command and re.search(r" (-n|--namespace|--context|--kubeconfig)", command):
+        # The files were tried without these flags, so the advice would name another object.
+        return []
+    return [mistake.format_advice().removeprefix("~/")]
+
+
+def _read_named_files(command: str, files: TerminalFiles) -> dict[str, str]:
+    texts = {}
     for path, use, _ in command_text.PathReader(files.script.variable).iter_paths(command):
         if path and use in (command_text.MANIFESTS, command_text.TREE, command_text.KUSTOMIZATION):
             names = files.list_names(path) if files.is_directory(path) else []
             for file in [f"{path.rstrip('/')}/{name}" for name in names] or [path]:
-                sentences += name_pasted_characters(files.text(file) or "", file)
-    return sentences
+                texts[file] = files.text(file) or ""
+    return texts

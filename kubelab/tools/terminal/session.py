@@ -128,6 +128,8 @@ class TerminalSession:
 
     save_error = ""
     is_save_in_memory = False
+    # Whether a person has typed the latest command, as opposed to a script.
+    _is_typed = False
 
     def __init__(self, cluster: ClusterLike) -> None:
         self._computer = Computer(cluster)
@@ -394,6 +396,7 @@ class TerminalSession:
             if command.strip() and computer.history[-1:] != [command]:
                 computer.history[:] = [*computer.history[1 - MAX_HISTORY :], command]
             self._running, shell.has_failed_stage = command, False
+            self._is_typed = computer.is_interactive
             shell.errors.clear()
             self._run_command(command)
         elif computer.is_interactive and self._buffer.delimiter is None and line[-1:] != "\\":
@@ -418,8 +421,12 @@ class TerminalSession:
             self._report(sentence)
 
     def _explain_failure(self, command: str) -> list[str]:
+        files = TerminalFiles(self._computer.shell)
         try:
-            return remarks.explain_failure(command, TerminalFiles(self._computer.shell))
+            hints = remarks.explain_failure(command, files)
+            if hints or not self._is_typed:
+                return hints
+            return remarks.advise_on_manifests(command, self.last_error, files, self.cluster)
         except (OSError, OutOfMemory):
             # The command has already reported a file that it cannot read.
             return []

@@ -117,7 +117,7 @@ def test_only_the_first_failure_is_explained_and_later_checks_still_count(tmp_pa
     goals = list_goals(item, results, labels)
     assert [one.state for one in goals] == ["failed", "open", "met", "open"]
     assert "later copy" in goals[0].note and not list_goals(item, (), labels)[0].note
-    assert (goals[0].command, goals[0].fork) == ("kubectl get pod web", "")
+    assert (goals[0].command, goals[0].fork) == ("kubectl get pod", "")
 
 
 def test_the_cause_is_named_unless_the_learner_has_to_find_it(tmp_path):
@@ -155,7 +155,7 @@ def test_a_command_for_a_fork_that_cannot_be_opened_is_only_quoted(tmp_path):
     item = load_task(tmp_path, "that: t\n  after: kubectl create ns a\n  kubectl: get cm b -n a")
     (goal,) = list_goals(item, Stage(item).run_checks(), load_labels(tmp_path), opens_forks=False)
     assert (goal.command, goal.fork) == ("", "")
-    assert goal.reason.endswith("It looked with `kubectl get cm b -n a`.")
+    assert goal.reason.endswith("It looked with `kubectl get configmap -A`.")
 
 
 @pytest.mark.parametrize("namespace", ["", "default/"])
@@ -208,3 +208,25 @@ def test_the_suggested_command_works_in_another_namespace(tmp_path, arguments, f
     stage.runner.run(scripts.parse(script))
     command = stage.run_checks()[0].failed.finding.command
     assert evidence in str(stage.runner.cluster.terminal(command)), command
+
+
+@pytest.mark.parametrize(
+    ("fields", "saw"),
+    [
+        (
+            "kubectl: get ns default -o jsonpath={.status.phase}",
+            "namespace default with phase Active",
+        ),
+        ("kubectl: get nodes -o jsonpath={.items[*].spec.unschedulable}", "no unschedulable"),
+        ("kubectl: get deploy a -n default", "no deployment a"),
+        ("after: kubectl label cronjob a b=c\n  kubectl: get jobs", "no cronjob a"),
+        (
+            "kubectl: get ns default kube-system --no-headers -o custom-columns=A:.status.phase",
+            "2 lines that say “Active”",
+        ),
+    ],
+)
+def test_a_check_without_a_report_says_what_its_output_means(tmp_path, fields, saw):
+    finding = run_check(tmp_path, f"that: t\n  {fields}\n  says: x", "settle").finding
+    assert (finding.observation, finding.fork) == (saw, None)
+    assert finding.command.startswith("kubectl get ")

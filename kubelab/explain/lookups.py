@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import labels_of, name_of, namespace_of
+from kubelab.api.objects import get, labels_of, name_of, namespace_of
 from kubelab.api.status_conditions import is_ready
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.packets import Failure, list_consequences, name_root_cause, shorten
@@ -304,4 +304,22 @@ def _explain_empty_service(problems: Problems, response: Detail) -> Caption:
     rows = source.get("endpoints", ())
     if any(not ready and source.get("hostname") in (None, name) for name, _, ready in rows):
         why = join_sentences(why, "With publishNotReadyAddresses, DNS includes unready pods.")
+    why = why or _explain_subdomain(problems, source)
     return Caption(explain_missing_name(response) or "CoreDNS has no record for it", why)
+
+
+def _explain_subdomain(problems: Problems, source: Detail) -> str:
+    """Name the setting that keeps an existing pod from having a DNS name under a Service."""
+    namespace, _, service = source["service"].partition("/")
+    for pod in problems.stored.list_kind("Pod") if "hostname" in source else ():
+        hostname, subdomain = get(pod, "spec", "hostname"), get(pod, "spec", "subdomain")
+        if (namespace_of(pod), hostname or name_of(pod)) != (namespace, source["hostname"]):
+            continue
+        if hostname and subdomain == service:
+            return ""
+        for owner in get(pod, "metadata", "ownerReferences", default=()):
+            if owner["kind"] == "StatefulSet":
+                setting = f"serviceName: {subdomain}" if subdomain else "no serviceName"
+                return f"StatefulSet {owner['name']} has {setting}, but this name needs {service}."
+        return f"The pod needs hostname: {source['hostname']} and subdomain: {service} for that."
+    return ""

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from kubelab.api.client.narration import describe_client_event
+from kubelab.network.addresses import is_address
 from kubelab.sim.kernel import Event
 from kubelab.sim.templates import Outcomes, Table, choose_sentence, default_sentence
 from kubelab.sim.templates import tell as from_table
@@ -134,6 +135,8 @@ def explain_missing_name(response: Mapping[str, Any]) -> str:
             "namespace": f"there is no namespace {name}",
             "service": f"namespace {namespace} has no Service named {name}",
         }.get(source.get("missing", ""), "")
+    if is_address(source.get("external_name", "")):
+        return f"the externalName of Service {name} is an IP address, but must be a name"
     if "hostname" in source:
         return f"Service {name} has no ready endpoint with the hostname {source['hostname']}"
     if source.get("ready") == 0:

@@ -16,6 +16,7 @@ from kubelab.tools.oncall.evidence import MAX_LOG_LINES, find_container
 # The kubelet considers a container stable, and resets its back-off, after it has run this long.
 RECENT_RESTART_SECONDS = 600
 PULL_ADVICE = "Check the image name and tag. A private registry also needs imagePullSecrets."
+OUTDATED_ADVICE = "Its StatefulSet's template has changed since, so delete the pod:"
 NEVER_PULL_ADVICE = (
     "Its imagePullPolicy is Never, so load the image onto the node with `minikube image load`, "
     "`kind load docker-image` or `c.build_image(..., load=True)`."
@@ -36,6 +37,9 @@ def diagnose_scheduled_pod(case: Case, pod: Obj) -> Answer:
     state = _get_state(pod, problem)
     answer = case.explain(about, state, problem)
     if problem.reason == "pull failed":
+        if _has_outdated_image(case, pod):
+            command = f"kubectl delete pod {name_of(pod)} -n {namespace_of(pod)}"
+            return answer._replace(advice=(f"{OUTDATED_ADVICE} {command}",))
         advice = NEVER_PULL_ADVICE if state == "ErrImageNeverPull" else PULL_ADVICE
         return answer._replace(advice=(advice,))
     if problem.reason not in IN_PROGRAM or not (container := find_container(pod, problem)):
@@ -48,6 +52,24 @@ def diagnose_scheduled_pod(case: Case, pod: Obj) -> Answer:
     return answer._replace(
         reasons=answer.reasons + failures, advice=(*answer.advice, hint), parts=parts, sure=sure
     )
+
+
+def _has_outdated_image(case: Case, pod: Obj) -> bool:
+    """Check whether a StatefulSet would pull the images of this pod's replacement differently."""
+    revision = get(pod, "metadata", "labels", "controller-revision-hash")
+    for reference in get(pod, "metadata", "ownerReferences", default=()):
+        if reference["kind"] != "StatefulSet":
+            continue
+        owner = case.find("StatefulSet", f"{namespace_of(pod)}/{reference['name']}")
+        if owner and revision != get(owner, "status", "updateRevision"):
+            return _list_pull_settings(pod) != _list_pull_settings(owner["spec"]["template"])
+    return False
+
+
+def _list_pull_settings(pod: Obj) -> list[object]:
+    containers = (*pod["spec"].get("initContainers", ()), *pod["spec"]["containers"])
+    images = [(one.get("image"), one.get("imagePullPolicy")) for one in containers]
+    return [*images, *pod["spec"].get("imagePullSecrets", ())]
 
 
 def _get_state(pod: Obj, problem: Problem) -> str:

@@ -19,6 +19,7 @@ from kubelab.control_plane.scheduler.framework.interface import Status
 from kubelab.control_plane.scheduler.whatif.closest_miss import format_amount
 from kubelab.control_plane.scheduler.whatif.decide import preview_decision
 from kubelab.explain.inference import Stored, get_message
+from kubelab.explain.user_transitions import LIMIT_RANGER
 from kubelab.sim.plurals import join_names
 from kubelab.tools.imported.agreement import SchedulerVerdicts, get_unschedulable_message
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, UNKNOWN, Answer, format_age, format_count
@@ -103,7 +104,14 @@ def _describe_requests(pod: Obj) -> str:
     parts = [
         f"{format_resource_amount(name, number)} {name}" for name, number in asked.items() if number
     ]
-    return f" It requests {join_names(parts, len(parts))}." if parts else ""
+    if not parts:
+        return ""
+    sentence = f" It requests {join_names(parts, len(parts))}."
+    # Admission lists the defaults that it has added, as in "cpu request for container web".
+    added = get(pod, "metadata", "annotations", LIMIT_RANGER, default="").partition(": ")[2]
+    if requests := [one for one in added.split("; ") if " request for " in one]:
+        sentence += f" A LimitRange set the {join_names(requests)}."
+    return sentence
 
 
 def format_resource_amount(resource: str, number: int) -> str:

@@ -62,6 +62,7 @@ UNAVAILABLE = {
     "psql mysql mariadb mongo mongosh redis-cli": (
         "Run it in the database's pod with `kubectl exec -it`."
     ),
+    "diagnose": 'Use `kubectl describe` here, or c.diagnose("deployment/NAME") in a Python cell.',
     "bc": "Calculate with $((…)) or awk.",
     "kubeadm crictl systemctl journalctl": "Run it on a node, after `ssh NODE`.",
     " ".join([*KERNEL_COMMANDS, "nslookup dig host hey ab stress stress-ng"]): (

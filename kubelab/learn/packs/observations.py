@@ -246,7 +246,7 @@ def _read_table(runner: Runner, command: str) -> list[dict[str, str]]:
 def _read_field(obj: Obj, path: str) -> str:
     """Return a field's name and values, or the name of the first part of it that is missing."""
     name = _PATH_START.sub("", path, count=1)
-    if values := [one for one in jsonpath.find_values(path, obj) if one not in (None, {})]:
+    if values := [one for one in jsonpath.find_values(path, obj) if one not in (None, {}, "")]:
         return f"{name.replace('..', ' ')} {_format_value(values)}"
     parent = path.rpartition(".")[0].rstrip(".")
     if "." in name and "\\" not in name and not jsonpath.find_values(parent, obj):

@@ -61,7 +61,7 @@ def draw(data: Frame, width: float) -> Picture:
         path_drawing.draw_request(picture, layout, data, ports)
     elif network.has_network(data):
         network.draw_network(picture, layout, data, ports)
-    if untied := list_disks_on(data, ""):
+    if not layout.has_path and (untied := list_disks_on(data, "")):
         draw_disks(picture, layout.shelf, untied, ports if layout.has_one_row else {})
     control_plane.draw_etcd(picture, layout.column, data)
     _draw_waits(picture, layout, data)

@@ -108,7 +108,7 @@ class Layout:
         path_height: float = 0,
     ) -> None:
         self.width, self.stacked = width, width < STACK_BELOW
-        self.bus = width - STACKED_BUS
+        self.bus, self.has_path = width - STACKED_BUS, bool(path_height)
         column = max(COLUMN_WIDTH, width * COLUMN_SHARE)
         left = width if self.stacked else width - column - LANE
         self.bar = Box(0, CARD_HEIGHT + LANE, left, BAR_HEIGHT)
@@ -152,7 +152,7 @@ class Layout:
                 0, bottom - path_height, room if self.stacked else width, path_height
             )
         self.shelf = self.network
-        if has_network and has_shelf:
+        if has_network and has_shelf and not path_height:
             self.network, self.shelf = split_row(self.network, [2, 1])
 
     def get_lane_end(self, y: float) -> float:
@@ -186,7 +186,7 @@ class Layout:
                 return [(x, edge), (x, y), (self.bus, y), (self.bus, target.y or target.bottom)]
             return [(x, edge), (x, y), (target.x, y)]
         start, end = (source.cx, source.bottom), (target.cx, target.bottom)
-        if source.y == target.y and source.bottom + GAP < self.height:
+        if source.y == target.y and source.bottom + GAP < self.height and not self.has_path:
             y = source.bottom + GAP
             return [start, (source.cx, y), (target.cx, y), end]
         if source.y == target.y:

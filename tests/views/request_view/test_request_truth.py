@@ -205,7 +205,8 @@ def test_a_policy_that_allows_a_request_is_not_drawn_as_a_drop():
 )
 def test_a_gate_is_on_the_side_of_the_pod_that_it_guards(kind, name, key):
     pieces = play(kind, name).picture().pieces
-    assert [piece.key for piece in pieces if piece.kind == "NetworkPolicy"] == [key]
+    table = ["rule-table/NetworkPolicy"] if kind == "TRAFFIC" else []
+    assert [piece.key for piece in pieces if piece.kind == "NetworkPolicy"] == [*table, key]
 
 
 def test_the_resolver_is_named_after_its_pod():

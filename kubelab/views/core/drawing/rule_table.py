@@ -11,7 +11,7 @@ from kubelab.views.core.drawing.picture import Picture, draw_rect
 
 LINE, INSET, COLUMN_GAP, MARK_WIDTH = 15, 9, 10, 16
 MIN_LINES = 3
-MAX_OWNER_WIDTH = 160
+MAX_OWNER_WIDTH, MIN_TITLE_WIDTH = 160, 150
 
 
 class RuleRow(TypedDict):
@@ -60,11 +60,12 @@ def wrap_table(table: RuleTable, w: float, max_rows: int) -> RuleTable:
     """Continue the rows that are too long for a width on a second line, while there is room."""
     room = w - 2 * INSET
     room -= min(_measure_columns(table)[0], room / 3) + MARK_WIDTH + COLUMN_GAP
-    wrapped, spare = table.copy(), max_rows - len(table["rows"])
+    wrapped, spare = table.copy(), max(max_rows - len(table["rows"]), 0)
+    longest = sorted(table["rows"], key=lambda row: -len(row["text"]))[:spare]
     wrapped["rows"] = []
     for row in table["rows"]:
         words, rest = row["text"].split(), list[str]()
-        while spare > 0 and words[1:] and measure_text(" ".join(words), 12) > room:
+        while spare and row in longest and words[1:] and measure_text(" ".join(words), 12) > room:
             rest.insert(0, words.pop())
         wrapped["rows"].append({**row, "text": " ".join(words)})
         if rest:
@@ -87,13 +88,15 @@ def add_rule_table(picture: Picture, table: RuleTable, x: float, y: float, w: fl
     h, room, has_failed = measure_height(table), w - 2 * INSET, table["has_failed"]
     fill, stroke = ("tint-alarm", "deep-alarm") if has_failed else ("paper", "edge")
     body = draw_rect(0, 0, w, h, radius=7, fill=fill, stroke=stroke, width=1.2)
-    note = min(measure_text(table["note"], 12) + COLUMN_GAP, room * 0.6)
-    title = min(measure_text(table["title"], 12, True) + 1, room - note)
+    note = measure_text(table["note"], 12) + COLUMN_GAP
+    title = measure_text(table["title"], 12, True) + 1
+    # A narrow table leaves out its note rather than shorten both.
+    has_note = min(title, MIN_TITLE_WIDTH) + note <= room
+    title = min(title, room - note if has_note else room)
     ink = "deep-alarm" if has_failed else "muted"
     body += draw_label(INSET, 14, table["title"], title, size=12, bold=True)
-    body += draw_label(
-        w - INSET, 14, table["note"], room - title - 6, size=12, fill=ink, anchor="end"
-    )
+    if has_note:
+        body += draw_label(w - INSET, 14, table["note"], note, size=12, fill=ink, anchor="end")
     body += _draw_rows(table, room)
     label = describe_table(table)
     picture.put(

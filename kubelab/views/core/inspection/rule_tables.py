@@ -83,6 +83,7 @@ def build_policy_table(gate: Obj, client: str = "client") -> RuleTable:
     for rule in gate["rules"]:
         miss, owner = rule["miss"], split_name(rule["policy"])[1]
         text = "no rules" if miss == "no rules" else policies.describe_rule(gate, rule)
+        text = text.replace(" in namespace ", " in ")
         rows.append(
             RuleRow(owner=owner, text=text, verdict=POLICY_VERDICTS[miss], is_match=not miss)
         )

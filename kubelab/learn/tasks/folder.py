@@ -149,7 +149,7 @@ class TaskFolder:
             if is_kept and not refused:
                 disk.marker.adopted.append(digest)
 
-    def keep_unknown(self, files: Mapping[str, str | None]) -> None:
+    def keep_unknown(self, files: Mapping[str, str | None], *, notifies: bool = True) -> None:
         """Keep each text that the folder does not have as an earlier version."""
         with self._open() as disk:
             current = self._get_files()
@@ -158,7 +158,8 @@ class TaskFolder:
                     continue
                 if not disk.marker.find_version(name, _digest_text(text)):
                     self._keep(disk, name, text)
-                    self.notify(SET_ASIDE, name)
+                    if notifies:
+                        self.notify(SET_ASIDE, name)
 
     def list_versions(self) -> list[Version]:
         """Return the earlier versions of all files, including deleted ones, newest first."""

@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from posixpath import basename
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.learn.tasks.folder import TaskFolder
+from kubelab.learn.tasks.folder import NOT_SAVED, TaskFolder
 from kubelab.tools.terminal.computer import HOME
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core.controls.journal import TASK_FILES, Entry, Journal, RestoreView
@@ -125,12 +125,17 @@ class FolderJournal(Journal):
     def _save_files(self, entries: list[Entry]) -> Iterator[None]:
         """Write what an input changes to the folder. The block adds that input to `entries`."""
         before, edited = self.read_files(), self.terminal.edited_path
+        outside_before = self.terminal.read_outside_files()
         yield
+        outside = find_changes(outside_before, self.terminal.read_outside_files())
         changes = find_changes(before, self.read_files())
         self._names.update(changes)
-        entries[-1] = entries[-1]._replace(has_written=bool(changes))
+        entries[-1] = entries[-1]._replace(has_written=bool(changes or outside))
         if self.folder is None:
             return
+        for path in outside:
+            if path not in outside_before and self.folder.location:
+                self.folder.notify(NOT_SAVED, path, "it is outside the home directory")
         if changes:
             self.folder.write(changes)
             self.files = self.folder.read()

@@ -125,7 +125,11 @@ class TaskSession(TaskCommands):
             return False
         if stored.ancestry is None and not stored.commands:
             return False
-        self._reset_cluster(None)
+        if self.journal.is_partial:
+            # No record could bring back what cells have done to this cluster.
+            return False
+        if self.journal.list_actions():
+            self._reset_cluster(None)
         self.journal.forget_actions()
         self.folder.forget_unsaved()
         self.alert, self.results = "", []
@@ -180,14 +184,14 @@ class TaskSession(TaskCommands):
 
     def _adopt_files(self, attempt: Attempt, journal: TaskJournal) -> None:
         """Write out the files of an attempt that is older than the folder, or came without it."""
-        if self.folder.has_received(attempt.folder):
-            return
         changes = find_changes(journal.starting_files, journal.read_files())
-        if attempt.is_old and attempt.commands:
+        saved = {n: text for n, text in changes.items() if n not in attempt.unsaved_files}
+        if self.folder.has_received(attempt.folder):
+            self.folder.keep_unknown(saved, notifies=False)
+        elif attempt.is_old and attempt.commands:
             self.folder.adopt(changes, json.dumps(attempt.commands))
         elif changes:
             self.folder.adopt(changes, OWN_FILES)
-            saved = {n: text for n, text in changes.items() if n not in attempt.unsaved_files}
             self.folder.keep_unknown(saved)
 
     def _adopt_old_attempts(self) -> None:

@@ -6,15 +6,19 @@ each task's folder must contain, and these laws are checked after every step:
 1. The folder has exactly the files that were saved last.
 2. Every other text that was ever saved is offered under My files.
 3. Whatever Check has passed gets its mark from the grader, which has only the progress file.
+4. A student who always carries their latest work between three computers and a lesson's page finds
+   exactly that work open, without a question, and it gets the same mark.
 
-A failure prints the steps. The student never opens the solution, uses Python or reaches a limit.
+A failure prints the steps. The student never uses Python or reaches a limit.
 """
 
 import copy
 import io
+import itertools
 import json
 import random
 import zipfile
+from base64 import b64decode, b64encode
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -24,10 +28,12 @@ from kubelab import learn
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.widgets import _grade_attempt
 from kubelab.learn.packs import progress
+from kubelab.learn.playground import lesson_page, worker
 from kubelab.learn.saved_work import work
 from kubelab.learn.tasks import attempts, practice_widget
 from kubelab.learn.tasks.folder import TaskFolder
 from kubelab.learn.workspace import student
+from tests.project.site.lesson_reader import Reader
 from tests.views.core.controls.test_controls import Page
 
 ID = "pack/setting"
@@ -60,6 +66,7 @@ COMMANDS = (
     *("kubectl apply -f ~/shop/", "kubectl delete configmap shop"),
     "kubectl apply -f ~/shop/; sleep 2; kubectl create deployment web --image=nginx",
 )
+EVENTS = itertools.count()
 
 
 @dataclass
@@ -70,21 +77,46 @@ class Expected:
     texts: set = field(default_factory=lambda: set(STARTING.items()))
     # The values of `in_workbench` with which Check has passed.
     passed: set = field(default_factory=set)
+    # Everything that may have changed the work, and the part of it that has changed a file.
+    events: set = field(default_factory=set)
+    edits: set = field(default_factory=set)
 
     def put(self, name, text):
+        if text != self.files.get(name):
+            self.edits.add(next(EVENTS))
+            self.events |= self.edits
         if text is None:
             self.files.pop(name, None)
         else:
             self.files[name] = text
             self.texts.add((name, text))
 
-    def restore(self, saved):
+    def restore(self, saved, found):
+        """Check the files that were `found` after Restore, and continue with them."""
+        merged = copy.deepcopy(self)
         for name in NAMES:
             is_work = saved.files.get(name) != STARTING.get(name)
             if is_work and self.files.get(name) in (None, STARTING.get(name)):
-                self.put(name, saved.files.get(name))
+                merged.put(name, saved.files.get(name))
+        if self.events <= saved.events:
+            assert found == saved.files
+        elif saved.events <= self.events:
+            assert found == self.files
+        else:
+            # The model does not know which commands have changed the cluster.
+            is_newer = self.edits <= saved.edits and found == saved.files
+            is_older = saved.edits <= self.edits and found == self.files
+            assert found == merged.files or is_newer or is_older
+            self.events.add(next(EVENTS))
+        self.files = found
+        self.events |= saved.events
+        self.edits |= saved.edits
         self.texts |= saved.texts
         self.passed |= saved.passed
+
+
+def read_files(seed):
+    return TaskFolder(ID, seed, STARTING).read()
 
 
 class Tab:
@@ -159,7 +191,7 @@ class WorkButtons:
 
     def send(self, reply, buffers):
         assert reply["succeeded"], reply["text"]
-        self.buffers = buffers
+        self.text, self.buffers = reply["text"], buffers
 
     def press(self, do, *buffers):
         self.callback(self, {"do": do, "name": "my-work.zip"}, buffers)
@@ -297,7 +329,7 @@ class Student:
     def check(self):
         state, tab = self.tab.press("check"), self.tab
         has_passed = bool(state["solved"]) if tab.in_workbench else "Solved" in state["said"]
-        if has_passed:
+        if has_passed and not tab.task.session.attempt.solution_shown:
             # An earlier solution must not stand in for this one.
             assert self.earns_mark(tab.task.session.attempt)
             self.expected.passed.add(tab.in_workbench)
@@ -316,6 +348,11 @@ class Student:
         self.type(f"rm -f ~/{NAMES[1]}; kubectl apply -f ~/shop/")
         self.expected.put(NAMES[1], None)
         assert self.check(), self.tab.task.get_state()
+
+    def show_solution(self):
+        self.leave_fork()
+        self.type("solution")
+        self.type("solution")
 
     def apply_and_check(self):
         self.type(COMMANDS[-1])
@@ -344,6 +381,18 @@ class Student:
         self.model, self.other_tab = {}, None
         self.restart_kernel()
 
+    def rename_folder(self):
+        """Rename the course folder or `my-tasks`, which takes the earlier versions with it."""
+        self.count += 1
+        if len(self.model) > 1 or self.choose([True, False]):
+            course = Path.cwd()
+            self.patch.chdir(self.root)
+            self.patch.chdir(course.rename(self.root / f"renamed-{self.count}"))
+        else:
+            Path("my-tasks").rename(f"renamed-{self.count}")
+            self.expected.texts = {*STARTING.items(), *self.expected.files.items()}
+        self.type("ls")
+
     def save(self):
         (data,) = work.WorkConnection(WorkButtons, work.WorkReport()).widget.press("save")
         self.downloads.append((data, copy.deepcopy(self.model)))
@@ -357,13 +406,19 @@ class Student:
             buttons.press("restore")
             self.tab.activate()
             for seed, saved in model.items():
-                self.model.setdefault(seed, Expected()).restore(saved)
+                self.model.setdefault(seed, Expected()).restore(saved, read_files(seed))
 
     def come_back(self):
         self.save()
         self.launch()
-        getattr(self, self.choose(["run_command", "edit", "check"]))()
+        self.take_step(self.choose(["run_command", "edit", "check"]))
         self.restore(-1)
+
+    def take_step(self, step):
+        print(f"\n{step}", end=": ")
+        getattr(self, step)()
+        if step not in ("save", "restore", "come_back", "check", "rerun_cell", "restart_kernel"):
+            self.expected.events.add(next(EVENTS))
 
     # The laws.
 
@@ -374,7 +429,7 @@ class Student:
 
     def check_marks(self, data):
         stored = attempts.read_progress(progress.parse_entries(data))
-        solved = [one for one in stored if one.claims_solved]
+        solved = [one for one in stored if one.claims_solved and not one.solution_shown]
         assert all(map(self.earns_mark, solved))
         for seed, expected in self.model.items():
             assert expected.passed <= {one.in_workbench for one in solved if one.seed == seed}
@@ -394,13 +449,121 @@ class Student:
             assert {name: one.read_text("utf-8") for name, one in paths.items()} == expected.files
 
 
+class Traveler(Student):
+    """A student who takes their latest work along whenever they change computers."""
+
+    def __init__(self, seed, root, patch):
+        self.seed, self.carried = 17 if seed % 4 == 1 else 0, []
+        super().__init__(seed, root, patch)
+        # The other computers: each one's folder, the texts that it keeps, and its open task.
+        self.computers = [(root / name, set(), None) for name in ("home", "library")]
+        self.browser_copy = None
+
+    def restart_kernel(self):
+        self.tab = Tab(self.patch, self.item.location, self.seed, self.choose(self.hosts))
+
+    def describe_work(self):
+        """Return what each kind of widget opens, the questions that it asks, and the mark."""
+        opened = []
+        for in_workbench in self.hosts:
+            task = Tab(self.patch, self.item.location, self.seed, in_workbench).task
+            session, others = task.session, attempts.list_set_aside(task.session.attempt)
+            assert "another text" not in task.alert
+            shown = session.attempt.solution_shown
+            opened.append((session.journal.list_work(), session.folder.read(), shown, set(others)))
+        stored = attempts.read_progress(progress.get_progress_store().entries)
+        self.tab.activate()
+        return opened, any(map(self.earns_mark, stored))
+
+    def upload(self, data):
+        buttons = work.WorkConnection(WorkButtons, work.WorkReport()).widget
+        buttons.press("upload", data)
+        buttons.press("restore")
+        assert "edited here" not in buttons.text
+
+    def pack(self, is_notebook):
+        if not is_notebook:
+            return work.WorkConnection(WorkButtons, work.WorkReport()).widget.press("save")[0]
+        return json.dumps(
+            {"cells": [{"outputs": [{"data": attempts.build_output([ID])}]}]}
+        ).encode()
+
+    def move(self, texts):
+        """Go to another computer, where the task may still be open."""
+        folder, own_texts, tab = self.computers.pop(self.choose([0, 1]))
+        self.computers.append((Path.cwd(), self.expected.texts, self.tab))
+        self.expected.texts = {*own_texts, *texts, *self.expected.files.items()}
+        folder.mkdir(exist_ok=True)
+        self.patch.chdir(folder)
+        self.tab, self.other_tab = tab, None
+        if tab is None or self.choose([True, False]):
+            self.restart_kernel()
+        self.tab.activate()
+
+    def travel(self, vehicle):
+        self.restart_kernel()
+        self.type("ls")
+        latest, data = self.describe_work(), self.pack(vehicle != "zip")
+        if self.choose([True, False]):
+            self.type("kubectl get configmaps")
+            self.tab.press("check")
+        self.move(self.expected.texts if vehicle == "zip" else ())
+        if vehicle == "running notebook":
+            (self.root / "lesson.ipynb").write_bytes(data)
+            self.patch.setenv("JPY_SESSION_NAME", str(self.root / "lesson.ipynb"))
+            self.restart_kernel()
+            self.patch.delenv("JPY_SESSION_NAME")
+        else:
+            older = self.random.sample(self.carried, min(len(self.carried), 1))
+            for one in self.random.sample([data, data, *older], len(older) + 2):
+                self.upload(one)
+        self.carried.append(data)
+        assert self.describe_work() == latest
+        self.restart_kernel()
+
+    def carry_zip(self):
+        self.travel("zip")
+
+    def carry_notebook(self):
+        self.travel("notebook")
+
+    def run_notebook(self):
+        self.travel("running notebook")
+
+    def visit_page(self):
+        """Restore on a lesson's page, edit a file there, and take that to another computer."""
+        (opened, _), data, text = self.describe_work(), self.pack(False), self.compose()
+        with self.patch.context() as patch:
+            patch.setattr(worker, "page", worker.page)
+            patch.setattr(practice_widget, "_SESSIONS", {})
+            patch.setenv("KUBELAB_PROGRESS", "")
+            patch.chdir(self.root)
+            lesson_page.start(str(self.root / f"page-{self.count}"))
+            reader = Reader()
+            for file in filter(None, (self.browser_copy, b64encode(data).decode())):
+                reader.ask("load", file=file)
+            reader.open("task", self.item.location)
+            assert reader.read_task()["texts"] == self.expected.files
+            assert practice_widget.find_session(ID).journal.list_work() == opened[0][0]
+            reader.send("task", do="save", name=NAMES[0], text=text)
+            self.browser_copy, latest = reader.copy["file"], self.describe_work()
+        self.move(self.expected.texts)
+        self.expected.put(NAMES[0], text)
+        self.upload(b64decode(self.browser_copy))
+        assert self.describe_work() == latest
+        self.restart_kernel()
+
+
 SHORT = ["solve", "undo", "start_over", "come_back", "edit_in_tab"]
 EVERY = [
     *(*SHORT, "edit", "rewind", "fork", "change_in_shell"),
     *("edit_in_both_kernels", "edit_in_jupyter", "take_offer", "leave_fork", "step", "use_control"),
     *("run_command", "run_command", "undo", "rewind", "solve", "check", "apply_and_check"),
     *("rerun_cell", "restart_kernel", "switch_kernel", "switch_kernel", "save", "restore"),
+    *("show_solution", "rename_folder"),
 ]
+TRIPS = ["carry_zip", "carry_notebook", "run_notebook", "visit_page"]
+WITH_TRIPS = [*TRIPS * 2, *(one for one in EVERY if one not in ("come_back", "save", "restore"))]
 
 
 @pytest.mark.parametrize(
@@ -411,13 +574,33 @@ EVERY = [
         *(pytest.param(n, EVERY * 2, id=str(n), marks=pytest.mark.sweep) for n in range(4, 60)),
     ],
 )
-def test_nothing_is_lost(seed, steps, tmp_path, monkeypatch):
+def test_nothing_is_lost(seed, steps, play):
+    play(Student, seed, steps)
+
+
+@pytest.mark.parametrize(
+    ("seed", "steps"),
+    [
+        pytest.param(0, [*TRIPS, "solve", "start_over", "rename_folder"], id="0"),
+        pytest.param(1, WITH_TRIPS, id="1", marks=pytest.mark.slow),
+        *(pytest.param(n, WITH_TRIPS, id=str(n), marks=pytest.mark.sweep) for n in range(2, 40)),
+    ],
+)
+def test_the_latest_work_follows_the_student(seed, steps, play):
+    play(Traveler, seed, steps)
+
+
+@pytest.fixture
+def play(tmp_path, monkeypatch):
     pytest.importorskip("ipywidgets")
     monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path / "data"))
     for name in ("KUBELAB_STILL", "KUBELAB_PROGRESS"):
         monkeypatch.setenv(name, "")
-    ada = Student(seed, tmp_path, monkeypatch)
-    for step in ada.random.sample(steps, len(steps)):
-        print(f"\n{step}", end=": ")
-        getattr(ada, step)()
-        ada.check_laws()
+
+    def play_steps(student_class, seed, steps):
+        ada = student_class(seed, tmp_path, monkeypatch)
+        for step in ada.random.sample(steps, len(steps)):
+            ada.take_step(step)
+            ada.check_laws()
+
+    return play_steps

@@ -1,0 +1,73 @@
+"""The work files and notebooks of every earlier release restore with their files and marks."""
+
+import shutil
+import sys
+import zipfile
+from pathlib import Path
+
+import pytest
+
+from kubelab import learn
+from kubelab.cli.main import main
+from kubelab.learn.packs import progress
+from kubelab.learn.tasks import attempts
+from kubelab.learn.workspace import student
+from tests.learn.grading.hand_ins import read_grades
+
+HERE = Path(__file__).parent
+WORK_FILES = sorted(HERE.glob("*/grading/hand-ins/*.zip"))
+NOTEBOOKS = [
+    path
+    for path in sorted(HERE.glob("*/grading/hand-ins/*.ipynb"))
+    if attempts.read_notebook(path.read_text("utf-8"))
+]
+
+
+def name_case(path):
+    return f"{path.parents[2].name}-{path.name}"
+
+
+@pytest.fixture(autouse=True)
+def _course(tmp_path, monkeypatch):
+    (tmp_path / "course").mkdir()
+    monkeypatch.chdir(tmp_path / "course")
+    monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path / "data"))
+    monkeypatch.setattr("kubelab.learn.tasks.practice_widget._SESSIONS", {})
+    for name in ("KUBELAB_STILL", "KUBELAB_PROGRESS", student.SEED_VARIABLE):
+        monkeypatch.setenv(name, "")
+
+
+def read_work(path):
+    with zipfile.ZipFile(path) as archive:
+        names = [n for n in archive.namelist() if "kubelab-" not in n and "/versions/" not in n]
+        entries = progress.parse_entries(archive.read(progress.FILE))
+        entries.pop(student.SEED_ENTRY, None)
+        return {name: archive.read(name) for name in names}, entries
+
+
+@pytest.mark.parametrize("path", WORK_FILES, ids=name_case)
+def test_a_work_file_is_saved_again_with_the_same_files_and_progress(path):
+    assert learn.restore_work(path) and learn.restore_work(path) and learn.save_work("../new.zip")
+    assert read_work("../new.zip") == read_work(path)
+
+
+@pytest.mark.parametrize("path", NOTEBOOKS, ids=name_case)
+def test_a_notebook_brings_its_solved_attempts(path):
+    assert learn.restore_work(path)
+    solved = {one for one in attempts.read_notebook(path.read_text("utf-8")) if one.claims_solved}
+    assert solved <= set(attempts.read_progress(progress.get_progress_store().entries))
+
+
+@pytest.mark.sweep
+@pytest.mark.native
+@pytest.mark.skipif(sys.platform == "win32", reason="grading needs Unix")
+@pytest.mark.parametrize("path", WORK_FILES, ids=name_case)
+def test_a_restored_work_file_gets_the_points_of_its_release(path, tmp_path):
+    grading = shutil.copytree(path.parents[1], tmp_path / "grading")
+    for other in (grading / "hand-ins").iterdir():
+        other.unlink()
+    assert learn.restore_work(path) and learn.save_work(grading / "hand-ins" / path.name)
+    arguments = grading / "assignment.yaml", grading / "hand-ins", "--output", tmp_path / "out"
+    assert main(["grade", *map(str, arguments)]) == 0
+    points = [read_grades(one)[path.stem]["points"] for one in (tmp_path / "out", grading)]
+    assert points[0] == points[1]

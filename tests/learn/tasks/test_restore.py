@@ -1,0 +1,265 @@
+"""Work that continues other work replaces it, whether it travels in a work file or a notebook."""
+
+import json
+import shutil
+from pathlib import Path
+
+import pytest
+
+from kubelab import learn, views
+from kubelab.learn.packs import ancestry, progress
+from kubelab.learn.tasks import attempts
+from kubelab.learn.workspace import student
+from tests.learn.tasks.test_session import (
+    APPLY,
+    ID,
+    NAME,
+    RIGHT,
+    TEMPLATE,
+    WRONG,
+    bring_back,
+    each_widget,
+    enter,
+    locate,
+    save,
+)
+from tests.learn.tasks.test_session import launch as launch
+
+
+@pytest.fixture
+def go(launch, tmp_path, monkeypatch):
+    """Return a function that starts a kernel on a computer, which keeps its folder."""
+
+    def go_to(name):
+        if not (tmp_path / name).exists():
+            launch(name)
+        monkeypatch.chdir(tmp_path / name)
+        monkeypatch.setattr(progress, "_OPEN", {})
+        monkeypatch.setattr("kubelab.learn.tasks.practice_widget._SESSIONS", {})
+
+    go_to("class")
+    return go_to
+
+
+def pack(name):
+    """Save a work file or a notebook next to the computers' folders."""
+    path = Path("..", name).resolve()
+    if path.suffix == ".zip":
+        assert learn.save_work(path)
+    else:
+        notebook = {"cells": [{"outputs": [{"data": attempts.build_output([ID])}]}]}
+        path.write_text(json.dumps(notebook, indent=1), "utf-8-sig", newline="\r\n")
+    return path
+
+
+def restore(*paths):
+    reports = [learn.restore_work(path) for path in paths]
+    assert all(reports)
+    return "\n".join(report.plain() for report in reports)
+
+
+def list_offered(task):
+    return [offer.text for offer in task.session.list_versions()]
+
+
+@pytest.mark.parametrize("suffix", ["zip", "ipynb"])
+def test_work_from_home_replaces_the_work_in_class_in_either_order(suffix, go):
+    task = learn.challenge(ID)
+    save(task, WRONG)
+    enter(task, f"echo old > old.txt; {APPLY}; kubectl create namespace dropped")
+    older = pack(f"older.{suffix}")
+    enter(task, "kubectl get pods")
+    assert not task.check()
+    go("home")
+    restore(older)
+    task = learn.challenge(ID).again()
+    enter(task, f"sed -i s/wrong/right/ {NAME}; mv old.txt new.txt; {APPLY}")
+    assert task.check()
+    newer, commands = pack(f"newer.{suffix}"), task.session.attempt.commands
+    for place, files in ("class", [newer]), ("a", [older, newer]), ("b", [newer, older]):
+        go(place)
+        assert "edited here" not in restore(*files, *files)
+        task = learn.challenge(ID)
+        assert task.session.folder.read() == {NAME: RIGHT, "new.txt": "old\n"}
+        assert task.session.attempt.commands == commands and task.get_state()["solved"]
+        assert task.alert == task.labels["restored"] and WRONG in list_offered(task)
+
+
+def test_edits_in_jupyterlab_count_without_an_open_task_and_back_to_the_start(go):
+    path, files = locate(learn.challenge(ID)), []
+    for number, text in enumerate([WRONG, RIGHT, WRONG, TEMPLATE]):
+        path.write_bytes(text.encode())
+        files.append(pack(f"{number}.zip"))
+    go("home")
+    for number, text in (
+        (1, RIGHT),
+        (0, RIGHT),
+        (2, WRONG),
+        (1, WRONG),
+        (3, TEMPLATE),
+        (2, TEMPLATE),
+    ):
+        restore(files[number])
+        assert learn.challenge(ID).session.folder.read() == {NAME: text}
+
+
+@pytest.mark.parametrize("lines", [["echo b > a", "echo a > a"], [APPLY]], ids=["file", "cluster"])
+def test_diverged_work_stays_and_the_merge_continues_both(lines, go):
+    task = learn.challenge(ID)
+    enter(task, "echo a > a")
+    common = pack("common.zip")
+    for line in lines:
+        enter(task, line)
+    go("home")
+    restore(common)
+    enter(learn.challenge(ID), "echo b > a")
+    other = pack("other.zip")
+    go("class")
+    assert "edited here" in restore(other)
+    for place in ("class", "home"):
+        merged = pack("merged.zip")
+        go(place)
+        assert "edited here" not in restore(merged)
+        task = learn.challenge(ID)
+        assert locate(task, "a").read_text() == "a\n" and "b\n" in list_offered(task)
+
+
+@each_widget
+def test_an_open_task_follows_a_start_over_and_keeps_its_pass_and_shown_solution(open_task, go):
+    enter(open_task(ID), f"sed -i s/___/right/ {NAME}; {APPLY}")
+    older = pack("older.zip")
+    go("home")
+    restore(older)
+    open_task(ID).again()
+    newer = pack("newer.zip")
+    go("class")
+    other_tab, task = open_task(ID), open_task(ID)
+    assert task.check() and task.session.show_solution()
+    restore(newer)
+    enter(other_tab, "ls")
+    assert "Run the cell" in other_tab.alert
+    assert not task.check() and not open_task(ID).check()
+    latest, solved = attempts.list_stored(ID, 0).values()
+    assert latest.solution_shown and solved.claims_solved and not solved.solution_shown
+
+
+def test_a_file_that_a_notebook_cannot_carry_is_not_deleted(go):
+    task = learn.challenge(ID)
+    locate(task, "shot.png").write_bytes(bytes(range(256)) * 100)
+    save(task, WRONG)
+    notebook = pack("lesson.ipynb")
+    go("home")
+    restore(notebook)
+    save(learn.challenge(ID), RIGHT)
+    newer = pack("newer.zip")
+    go("class")
+    restore(newer)
+    assert locate(task).read_text() == RIGHT and locate(task, "shot.png").exists()
+
+
+def test_only_the_running_notebook_is_adopted_and_it_displaces_no_work(go, monkeypatch):
+    student.keep_seed(7)
+    task = learn.challenge(ID)
+    enter(task, f"sed -i s/___/right/ {NAME}; {APPLY}")
+    assert task.check()
+    notebook = pack("lesson.ipynb")
+    go("library")
+    shutil.copy(notebook, ".")
+    monkeypatch.setenv("JPY_SESSION_NAME", str(Path("other.ipynb").absolute()))
+    student.keep_seed(7)
+    task = learn.challenge(ID)
+    assert not task.session.attempt.commands
+    enter(task, "echo mine > notes")
+    monkeypatch.setenv("JPY_SESSION_NAME", str(notebook))
+    task = learn.challenge(ID)
+    assert locate(task).read_text() == TEMPLATE and RIGHT in list_offered(task)
+    assert "another attempt" in task.alert and attempts.load_solved(ID, 7)
+    go("home")
+    with monkeypatch.context() as grading:
+        grading.setenv("KUBELAB_STILL", "1")
+        assert not learn.challenge(ID).check() and not attempts.list_stored(ID, 7)
+    task = learn.challenge(ID)
+    assert task.sitting.seed == 7 and task.get_state()["solved"]
+    assert locate(task).read_text() == RIGHT
+    notebook.write_bytes(notebook.read_bytes()[:-20])
+    assert "not restored" in learn.challenge(ID).alert
+
+
+@pytest.mark.parametrize("value", [None, 7, [[]], {"files": '{"../../a": ""}'}], ids=str)
+def test_a_damaged_notebook_costs_no_file(value, go):
+    task = learn.challenge(ID)
+    save(task, RIGHT)
+    record = attempts.build_output([ID])[attempts.MIME_TYPE]
+    (attempt,) = record["attempts"]
+    damaged = [attempt | {key: value} for key in attempt]
+    damaged += [attempt | {"folder": attempt["folder"] | {key: value}} for key in attempt["folder"]]
+    records = [record | {"attempts": [one]} for one in damaged]
+    go("home")
+    save(learn.challenge(ID), WRONG)
+    go("home")
+    for one in records + [record | {key: value} for key in record]:
+        notebook = {"cells": [{"outputs": [{"data": {attempts.MIME_TYPE: one}}]}]}
+        Path("a.ipynb").write_text(json.dumps(notebook))
+        learn.restore_work("a.ipynb")
+        assert Path("my-tasks/week_one/files", NAME).read_text() == WRONG
+
+
+@each_widget
+def test_start_over_keeps_the_texts_that_no_folder_has(open_task):
+    task = open_task(ID)
+    assert "Not saved to disk: /tmp/a" in enter(task, "echo mine | tr a-z A-Z > /tmp/a")
+    enter(task.again(), "nano /tmp/b")
+    enter(task, "EDITED\n", "close_editor")
+    enter(task.again(), "kubectl apply -f - <<EOF\nkind: Mistyped\nEOF")
+    task.again()
+    task = open_task(ID)
+    assert not task.alert and any("Mistyped" in text for text in list_offered(task))
+    for path, text in ("/tmp/a", "MINE"), ("/tmp/b", "EDITED"):
+        bring_back(task, path)
+        assert text in enter(task, f"cat {path[:-1]}*")
+
+
+@each_widget
+@pytest.mark.parametrize("seconds", [0.003, 1])
+def test_a_change_in_a_terminal_view_outranks_looks(open_task, seconds, go):
+    def type_lines(*lines):
+        view = views.terminal(open_task(ID).cluster)
+        for line in lines:
+            view.handle({"type": "line", "text": line})
+            while not view.session.is_idle:
+                view.handle({"type": "tick", "seconds": seconds})
+
+    type_lines("kubectl create configmap a --from-literal=v=right")
+    work = pack("work.zip")
+    go("home")
+    type_lines(*["kubectl get pods"] * 3)
+    restore(work)
+    assert open_task(ID).check()
+
+
+def test_a_new_seed_says_where_the_earlier_work_is():
+    task = learn.challenge(ID)
+    save(task, RIGHT)
+    student.keep_seed(7)
+    alert = learn.challenge(ID).alert
+    assert "has seed 0" in alert and task.session.folder.location in alert
+
+
+def test_a_record_at_its_limit_does_not_blame_python(monkeypatch):
+    monkeypatch.setattr(attempts, "MAX_COMMANDS", 3)
+    task = learn.challenge(ID)
+    for name in "abcd":
+        enter(task, f"touch {name}")
+    task = learn.challenge(ID)
+    assert "first 3 actions" in task.alert and locate(task, "d").exists()
+
+
+def test_an_ancestry_is_bounded_and_a_merge_keeps_both_ends(monkeypatch):
+    monkeypatch.setattr(ancestry, "MAX_STATES", 6)
+    first = second = ""
+    for _ in range(9):
+        first, second = ancestry.advance(first), ancestry.advance(second)
+    merged = ancestry.join(first, second)
+    assert len(merged.split()) == 6
+    assert ancestry.continues(merged, first) and ancestry.continues(merged, second)
+    assert not ancestry.continues(merged, ancestry.join(second, first))

@@ -23,7 +23,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from kubelab.learn.decks import slides
-from kubelab.learn.packs.course import CORE_LESSONS
+from kubelab.learn.packs.course import MAIN_LESSONS
 from kubelab.learn.packs.lesson_choice import choose_lesson
 from kubelab.learn.packs.lesson_file import read_lesson_file
 from kubelab.learn.playground import practice
@@ -131,7 +131,7 @@ def write_archive(path: Path, folder: Path, files: list[Path]) -> None:
 def front(site: Path, work: Path) -> None:
     """Build the front page, the gallery and the lessons' pages, which share their recordings."""
     write_assets(site)
-    names = set(gallery.QUESTIONS).union(*map(lessons.list_experiments, CORE_LESSONS))
+    names = set(gallery.QUESTIONS).union(*map(lessons.list_experiments, MAIN_LESSONS))
     recorded = {name: recordings.publish(site, name) for name in sorted(names)}
     gallery.build(site, recorded)
     lessons.build(site, recorded)

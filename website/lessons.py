@@ -1,4 +1,4 @@
-"""Build a plain page for each core lesson from its notebook, and an index of them.
+"""Build a plain page for each lesson of the two parts from its notebook, and an index of them.
 
 An experiment becomes a recording. It goes live in place, as do the task and the report. Other code
 is shown with its stored output, and cells with the tag `no-page` are left out.
@@ -20,7 +20,7 @@ from markdown_it import MarkdownIt
 
 from kubelab.learn.decks.records import LAST_PICTURE
 from kubelab.learn.packs import packs
-from kubelab.learn.packs.course import CORE_LESSONS, NOTEBOOK_FILES, NOTEBOOKS, START_PAGE
+from kubelab.learn.packs.course import MAIN_LESSONS, NOTEBOOK_FILES, NOTEBOOKS, PARTS, START_PAGE
 from website import frame
 from website.recordings import Recording, render_file, render_listing, render_player
 
@@ -35,9 +35,9 @@ LOCAL_LINK = re.compile(r'(<a href|<img src)="(?![a-z]+:)([^"#]+)(#[^"]*)?"')
 PAGES = {
     START_PAGE: "lessons/",
     "glossary.md": "manual/glossary.html",
-    **{NOTEBOOK_FILES[name]: f"lessons/{name}/" for name in CORE_LESSONS},
+    **{NOTEBOOK_FILES[name]: f"lessons/{name}/" for name in MAIN_LESSONS},
 }
-ABOUT = "Nine short lessons on how Kubernetes works, with experiments that you step through."
+ABOUT = "Short lessons on Kubernetes, with experiments that you step through."
 
 
 class Cell(NamedTuple):
@@ -73,19 +73,19 @@ def build(site: Path, recordings: Mapping[str, Recording]) -> None:
     """Write the lessons' pages and their index."""
     start = "\n".join(cell.source for cell in read_cells(START_PAGE))
     summaries = dict(re.findall(r"^\d+\. \[.+?\]\((.+?)\): (.+)", start, re.MULTILINE))
-    cards = ""
-    for number, lesson in enumerate(CORE_LESSONS, 1):
-        page = LessonPage(site / "lessons" / lesson, NOTEBOOK_FILES[lesson], recordings)
-        summary = summaries[page.file][0].upper() + summaries[page.file][1:]
-        page.write(number, summary)
-        experiments = " ".join(list_experiments(lesson))
-        cards += (
-            f'<a href="{lesson}/"><b>{number}. {escape(page.title)}</b> {escape(summary)}'
-            f'<small data-experiments="{experiments}" data-task="{page.task}"></small></a>'
-        )
-    body = frame.fill_template(
-        "lessons.html", {"about": ABOUT, "cards": cards, "start": START_PAGE}
-    )
+    summaries.update(re.findall(r'\]\((\S+) "(.+?)"\)', start))
+    cards = dict.fromkeys(PARTS, "")
+    for part_name, (part, lessons) in zip(("one", "two"), PARTS.items(), strict=True):
+        for number, lesson in enumerate(lessons, 1):
+            page = LessonPage(site / "lessons" / lesson, NOTEBOOK_FILES[lesson], recordings)
+            summary = summaries[page.file][0].upper() + summaries[page.file][1:]
+            page.write(f"Part {part_name} · Lesson {number} of {len(lessons)}", summary)
+            experiments = " ".join(list_experiments(lesson))
+            cards[part] += (
+                f'<a href="{lesson}/"><b>{number}. {escape(page.title)}</b> {escape(summary)}'
+                f'<small data-experiments="{experiments}" data-task="{page.task}"></small></a>'
+            )
+    body = frame.fill_template("lessons.html", {"about": ABOUT, "start": START_PAGE, **cards})
     index = frame.page("The course", body, root="../", here="lessons/", description=ABOUT)
     frame.write(site / "lessons/index.html", index)
 
@@ -109,10 +109,10 @@ class LessonPage:
         # Each file is shown once, after the first cell that names it.
         self.shown_files: set[str] = set()
 
-    def write(self, number: int, summary: str) -> None:
+    def write(self, position: str, summary: str) -> None:
         self.folder.mkdir(parents=True, exist_ok=True)
         values = {
-            "position": f"Lesson {number} of {len(CORE_LESSONS)}",
+            "position": position,
             "title": escape(self.title),
             "notebook": _locate_notebook(self.file),
             "cells": "\n".join(self._render_cell(cell, at) for at, cell in enumerate(self.cells)),
@@ -155,7 +155,7 @@ class LessonPage:
     def _render_markdown(self, text: str) -> str:
         html = MARKDOWN.render(text).replace("<pre>", '<pre tabindex="0">')
         files = {
-            posixpath.basename(path): (NOTEBOOKS / path).read_text("utf-8")
+            posixpath.basename(path): (NOTEBOOKS / self._resolve(path)).read_text("utf-8")
             for _, path, _ in LOCAL_LINK.findall(html)
             if path.startswith("manifests/")
         }
@@ -172,13 +172,17 @@ class LessonPage:
         self.anchor = escape(unescape(re.sub("<.*?>", "", html)).replace(" ", "-"))
         return f'<h{level} id="{self.anchor}">{html}</h{level}>'
 
+    def _resolve(self, link: str) -> str:
+        """Return the target of a link in this notebook, relative to the course's folder."""
+        return posixpath.normpath(posixpath.join(posixpath.dirname(self.file), link))
+
     def _translate_link(self, link: re.Match[str]) -> str:
         start, path, fragment = link.groups("")
-        name = posixpath.basename(path)
+        name, file = posixpath.basename(path), self._resolve(path)
         if start == "<img src":
-            shutil.copy(NOTEBOOKS / path, self.folder)
+            shutil.copy(NOTEBOOKS / file, self.folder)
             return f'<img src="{name}"'
         if path.startswith("manifests/"):
             return f'<a href="#{name}"'
-        page = "{{root}}" + PAGES[path] if path in PAGES else _locate_notebook(path)
+        page = "{{root}}" + PAGES[file] if file in PAGES else _locate_notebook(file)
         return f'<a href="{page}{fragment}"'

@@ -89,6 +89,9 @@ class FileRecords:
 
     @cached_property
     def _events(self) -> dict[str, list[int]]:
+        if self.cluster.imported is not None:
+            # A copy of a real cluster lacks the files on its disks.
+            return {}
         index = index_of(self.cluster, FILES_KEY, _join_places)
         events: dict[str, list[int]] = {}
         for places in index.ids:

@@ -43,7 +43,7 @@ def _build_effect(story: Comparison, check: Check) -> Effect:
     rank = Rank.DECIDER
     if values["bound"]:
         facts.insert(0, Fact("at bound", values))
-    elif any(app.subject == check.target for app in story.changed):
+    elif reading.limit or any(app.subject == check.target for app in story.changed):
         rank = Rank.ASIDE
     else:
         facts.insert(0, Fact("size kept", values))

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from kubelab.api.objects import Obj, get, key_of, name_of, uid_of
 from kubelab.explain.disks import (
+    MAX_NAMES_LENGTH,
     Disk,
     FileRecords,
     Source,
@@ -19,7 +20,14 @@ from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
 from kubelab.explain.inference import count_restarts, get_subject, is_deleted
 from kubelab.node.runtime.filesystem.disk import Listing
+from kubelab.sim.plurals import get_natural_sort_key, join_names
 from kubelab.sim.reasons import Subject
+
+PLURALS = {
+    "claim stays": "claims stay",
+    "disk deleted": "disks deleted",
+    "disk retained": "disks retained",
+}
 
 
 def list_data_effects(story: Comparison) -> list[Effect]:
@@ -42,7 +50,15 @@ def list_data_effects(story: Comparison) -> list[Effect]:
 
 
 def _merge(effects: list[Effect]) -> Effect:
-    first = min(effects, key=lambda one: one.rank)
+    first = min(effects, key=lambda one: (one.rank, not one.facts[0].values["files"]))
+    result, *details = first.facts
+    names = sorted({str(one.facts[0].values["name"]) for one in effects}, key=get_natural_sort_key)
+    if names[1:] and result.name in PLURALS:
+        is_short = len(", ".join(names)) <= MAX_NAMES_LENGTH
+        claims = f"claims {join_names(names)}" if is_short else f"{len(names)} claims"
+        with_files = Fact("with their files") if result.values["files"] else None
+        result = Fact(PLURALS[result.name], {"claims": claims, "with_files": with_files})
+        return first._replace(facts=(result, *details))
     others = [Fact("more disks", {"count": len(effects) - 1})] if effects[1:] else []
     return first._replace(facts=(*first.facts, *others))
 
@@ -67,6 +83,7 @@ class DataComparison:
         files = self._name_files(disk)
         values = {
             "disk": disk.title,
+            "name": disk.name,
             "node": disk.node,
             "files": files,
             "with_files": Fact("with files", {"files": files}) if files else None,

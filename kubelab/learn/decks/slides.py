@@ -83,7 +83,7 @@ def _render_deck(slides: list[Slide], labels: Mapping[str, str], language: str) 
 
 
 def list_lessons(folder: Path) -> list[Path]:
-    """Return the numbered lessons in a copy of the course, with `apps/` and `more/`, or else all."""
+    """Return the lessons in a copy of the course, or all notebooks of any other folder."""
     numbered = sorted(set(folder.glob("[0-9]*-*.ipynb")) - {folder / course.START_PAGE})
     if not numbered:
         return sorted(folder.glob("*.ipynb"))

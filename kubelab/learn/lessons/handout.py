@@ -19,7 +19,7 @@ from kubelab.learn.lessons.sources import read_sources
 from kubelab.learn.packs import lesson_file, packs
 from kubelab.sim import storage
 
-# The lessons in more/ reach the course's files through their parent folder.
+# The lessons in apps/ and more/ reach the course's files through their parent folder.
 PARENT_FOLDER = re.compile(r"(?<![\w./])\.\./(?=(?:manifests|figures)\b)")
 COURSE_LINK = re.compile(r"(?<!!)\[([^\[\]]*)\]\([\w./-]+\.(?:ipynb|md)(?:#[^)]*)?\)")
 SOLUTION_FIELDS = ("solution", "alternatives", "cheats")
@@ -32,10 +32,12 @@ def read_lesson(notebook: Path, *, keep_solutions: bool = False) -> dict[str, by
     read_sources(notebook)
     text, folder = decode_text(notebook.read_bytes()), notebook.parent
     files, is_own = {}, lesson_file.read_lesson_file(folder) is not None
+    folders = [folder]
     if is_own:
         files = _read_items(folder)
     else:
-        folder = folder / ".." if PARENT_FOLDER.search(text) else folder
+        if PARENT_FOLDER.search(text):
+            folders.insert(0, folder / "..")
         text = COURSE_LINK.sub(r"\1", PARENT_FOLDER.sub("", text))
     book = json.loads(text)
     book.get("metadata", {}).pop("widgets", None)
@@ -45,7 +47,8 @@ def read_lesson(notebook: Path, *, keep_solutions: bool = False) -> dict[str, by
             is_code = cell["cell_type"] == "code"
             cells.append(cell | {"outputs": [], "execution_count": None} if is_code else cell)
             sources[cell["cell_type"]] += "".join(cell["source"]) + "\n"
-    _add_named_files(files, folder, sources["code"], unquote(sources["markdown"]))
+    for one in folders:
+        _add_named_files(files, one, sources["code"], unquote(sources["markdown"]))
     text = json.dumps(book | {"cells": cells}, indent=1, ensure_ascii=False) + "\n"
     return files | {notebook.name: text.encode()}
 

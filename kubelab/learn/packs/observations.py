@@ -267,7 +267,9 @@ def explain_request(cluster: Cluster, probe: Probe) -> str:
     for result in send_probes(cluster.fork(), [probe]):
         if result.has_failed:
             problem = find_problem(Problems(cluster), result, Subject("Pod", probe.client.pod))
-            return f"the request fail: {problem.root.brief}"
+            root = problem.root
+            reason = root.detail.rstrip(".") if root.reason == "denied" else root.brief
+            return f"the request fail: {reason}"
     return ""
 
 

@@ -103,6 +103,36 @@ GROUPS = {
             "api-server/stored": "What if I create a Deployment?",
         },
     ),
+    "releases": Group(
+        "Settings and releases",
+        "controllers",
+        {
+            "app-configuration/reload": "What if I change nginx's mounted file?",
+            "app-configuration/secret": "What if I store a token in a Secret?",
+            "app-releases/no-rollback": "What if a rollout misses its deadline?",
+            "app-releases/undo": "What if I undo a release that changed a ConfigMap?",
+        },
+    ),
+    "storage": Group(
+        "Storage and Jobs",
+        "etcd",
+        {
+            "app-storage/replica": "What if I scale up a StatefulSet?",
+            "app-storage/uninstall": "What if I delete a StatefulSet?",
+            "app-jobs/never": "What if a Job keeps failing?",
+            "app-jobs/overlap": "What if a scheduled run takes too long?",
+        },
+    ),
+    "traffic": Group(
+        "Traffic and scaling",
+        "proxy",
+        {
+            "app-traffic/prefix": "What if I put an app under a path?",
+            "app-traffic/deny": "What if two NetworkPolicies disagree?",
+            "app-autoscaling/no-requests": "What if autoscaled pods have no requests?",
+            "app-autoscaling/down": "What if the traffic stops?",
+        },
+    ),
 }
 _added: dict[str, tuple[Group, Pack]] = {}
 

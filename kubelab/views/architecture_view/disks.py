@@ -24,7 +24,7 @@ from kubelab.views.core.drawing.picture import (
 
 DISK_HEIGHT = 2 * ROW
 LARGE_RADIUS, SMALL_RADIUS = 10, 5.5
-MIN_WIDTH, MAX_WIDTH = 84, 220
+MIN_WIDTH, MAX_WIDTH = 100, 220
 # A disk's link avoids the middle of a large pod, where that of a Service arrives.
 LINK_OFFSET = 12
 

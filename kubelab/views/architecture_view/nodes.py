@@ -164,7 +164,9 @@ def _draw_contents(
             taken = min(17 * len(system), w / 3)
             w, bottom = w - taken, footer.bottom + 1
             footer = Box(footer.right - taken + 3, footer.y, taken, footer.h)
-        h = measure_disks(disks, w, bottom - area.y - pods.LARGE_HEIGHT)
+        # The pods become a list before a disk is left out.
+        least = min(pods.ROW * len(list_own_pods(node)), pods.SHRUNK_HEIGHT)
+        h = measure_disks(disks, w, bottom - area.y - least)
         shelf = Box(area.x + 2, bottom - h, w, h)
         area = Box(area.x, area.y, area.w, shelf.y - area.y)
     ports = pods.draw_pods(picture, area, data, list_own_pods(node), crowd, may_shrink=bool(disks))

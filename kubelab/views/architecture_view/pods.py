@@ -374,6 +374,9 @@ def _draw_listed_pod(picture: Picture, data: Frame, pod: Frame, row: Box) -> Non
     status = _describe_status(pod, min(spare, room * 0.4 + 20)) if spare > 40 else ""
     room -= measure_text(status, 12) + 5 if status else 0
     text = draw_small_mark(r, mark)
+    if status and "gauge" in pod and room - name_width > LISTED_GAUGE_WIDTH + 4:
+        room -= LISTED_GAUGE_WIDTH + 4
+        text += draw_gauge(row.w - 10 - LISTED_GAUGE_WIDTH / 2, 0, pod["gauge"], LISTED_GAUGE_WIDTH)
     has_room = measure_text(identify_pod(pod, room), 12) + measure_badge(mark) + 3 <= room
     if mark and has_room and "gauge" not in pod:
         spare = room - measure_text(identify_pod(pod, room), 12) - measure_badge(mark)
@@ -384,9 +387,6 @@ def _draw_listed_pod(picture: Picture, data: Frame, pod: Frame, row: Box) -> Non
     if status:
         x = 15 + measure_text(name, 12)
         text += draw_text(x, 4, status, size=12, fill=_get_status_color(pod))
-        if "gauge" in pod and room - measure_text(name, 12) > LISTED_GAUGE_WIDTH + 4:
-            x += measure_text(status, 12) + LISTED_GAUGE_WIDTH / 2 + 4
-            text += draw_gauge(x, 0, pod["gauge"], LISTED_GAUGE_WIDTH)
     _add_pod(picture, data, pod, row.x + 9, row.cy, r, text)
 
 

@@ -275,7 +275,7 @@ def test_a_copy_of_a_built_in_lesson_has_its_own_ids_code_and_files(tmp_path, nu
     # An experiment is found by the ID of its question or exercise.
     assert not re.search(rf"(?:experiment|start)\W+{number}\.\w\b", text)
     for path in re.findall(r"(?<!/)(?:manifests|figures)/[\w./-]*\w", text):
-        base = ROOT / ("notebooks/apps" if number in course.APP_LESSONS else "notebooks")
+        base = ROOT / ("notebooks/apps" if "/app-" in path else "notebooks")
         original = base / path
         for file in (original, *original.rglob("*")):
             assert (folder / file.relative_to(base)).exists() == file.exists()

@@ -6,7 +6,7 @@ from html import escape
 
 import pytest
 
-from kubelab.learn.packs.course import CORE_LESSONS, NOTEBOOK_FILES, NOTEBOOKS
+from kubelab.learn.packs.course import MAIN_LESSONS, NOTEBOOK_FILES, NOTEBOOKS
 from tests.project.site.conftest import BELOW, LAPTOP, PHONE, Files, count_bytes, is_in_sight
 from tests.project.site.test_gallery import load
 from tests.project.site.test_lab import Browser, worker_environment  # noqa: F401
@@ -16,24 +16,25 @@ pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
 FIRST_BYTES, ALL_BYTES = 300e3, 1.5e6
 # Only the sweep plays every lesson.
 LESSONS = [
-    pytest.param(one, marks=() if one == "scheduler" else pytest.mark.sweep) for one in CORE_LESSONS
+    pytest.param(one, marks=() if one == "scheduler" else pytest.mark.sweep) for one in MAIN_LESSONS
 ]
 WATCH_PROGRESS = """window.amounts = new Set();
 new MutationObserver(() => amounts.add(document.getElementById("loaded")?.textContent))
   .observe(document, {subtree: true, childList: true});"""
 
 
-@pytest.mark.parametrize("lesson", CORE_LESSONS)
+@pytest.mark.parametrize("lesson", MAIN_LESSONS)
 def test_a_page_has_its_notebooks_contents_and_is_small(site, lesson):
     page = site / BELOW / f"lessons/{lesson}/index.html"
     html = page.read_text("utf-8")
-    cells = json.loads((NOTEBOOKS / NOTEBOOK_FILES[lesson]).read_text("utf-8"))["cells"]
+    notebook = NOTEBOOKS / NOTEBOOK_FILES[lesson]
+    cells = json.loads(notebook.read_text("utf-8"))["cells"]
     source = "\n".join("".join(cell["source"]) for cell in cells)
     names = re.findall(r"^%%experiment (\S+)", source, re.M)
     assert re.findall(r'class="player" id="(.+?)"', html) == names
     assert len(re.findall(r"</figure>\s*<details>\s*<summary>.*\s*<p><strong>", html)) == len(names)
     for path in re.findall(r"manifests/\S+\.yaml", source):
-        assert escape((NOTEBOOKS / path).read_text("utf-8").rstrip()) in html, path
+        assert escape((notebook.parent / path).read_text("utf-8").rstrip()) in html, path
     assert "The last picture of this experiment" not in html
     assert "Do the task in Jupyter" in html and "Shift+Enter" not in html
 

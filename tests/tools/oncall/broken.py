@@ -140,7 +140,12 @@ DEFAULT = {
     ),
     "egress policy forgets DNS": (
         [policy({"run": "client"}, policyTypes=["Egress"], egress=[{"ports": [{"port": 80}]}]), 5],
-        ("client", "Degraded", "cannot be resolved", "default/deny allows this egress"),
+        (
+            "client",
+            "Degraded",
+            "cannot be resolved",
+            "deny allows only traffic to anywhere on port 80",
+        ),
     ),
     "stopped kube-proxy": (
         [stop("kube-proxy/node-2"), "expose deployment web --name=new --port=80", 5],

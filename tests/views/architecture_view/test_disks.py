@@ -1,7 +1,10 @@
 """The map draws the disks of a story's app, and the ending says what became of their files."""
 
+import json
+
 import pytest
 
+from kubelab import Cluster
 from tests.explain.laws.drawing import find_text_problems
 from tests.views.architecture_view.deciders import (
     ON_CLAIM,
@@ -112,6 +115,23 @@ def test_an_earlier_chapter_keeps_the_files_of_its_moment():
     for _ in chapters[2:]:
         view.back()
     assert read_disks(view.picture()) == ["claim files, cat"]
+
+
+@pytest.mark.slow
+def test_all_claims_that_stay_are_named():
+    _, chapters = play(
+        prepare(LOCAL + "kubectl scale sts db --replicas=2"), "kubectl delete sts db"
+    )
+    assert "data-db-0 and data-db-1 and their disks are kept, with their files" in chapters[-1][0]
+
+
+@pytest.mark.slow
+def test_the_disks_of_an_imported_cluster_have_unknown_contents():
+    dump = prepare(LOCAL).fork().kubectl("get nodes,sts,controllerrevisions,pods,pvc,pv,sc -o json")
+    _, chapters = play(Cluster.from_dump(json.loads(dump)["items"]), "kubectl delete pod db-0")
+    told, picture, _ = chapters[-1]
+    assert "empty" not in told
+    assert read_disks(picture) == ["claim data-db-0"]
 
 
 def test_a_disk_without_a_record_is_not_called_empty():

@@ -24,7 +24,7 @@ options:
   because: kubectl writes the file's replicas, and the autoscaler later writes its own number again.
 - say: web drops to 1 pod, and stays there.
   when: {shows: 'from 3 to 1.*web +1/1'}
-  because: The autoscaler is still at work. It finds the remaining pod overloaded, and scales up again.
+  because: The autoscaler is still at work. At its next check, it scales web up again.
 - say: web keeps its 3 pods the whole time.
   when: {shows: 'web +3/3', lacks: from 3 to 1}
   because: The file is unchanged, but it differs from the cluster, so kubectl sets replicas back to 1.

@@ -10,7 +10,7 @@ start:
     skip 45s
 then: |
   kubectl apply -f hpa.yaml
-  skip 45s
+  skip 65s
 evidence:
 - kubectl get pods -l app=web
 - kubectl top nodes

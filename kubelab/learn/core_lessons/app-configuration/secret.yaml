@@ -20,4 +20,4 @@ options:
   when: {shows: 'dHVsaXA=.*tulip'}
   because: The API server returns the value in base64, which is just another way to write the same bytes.
 conclusion: By default, a Secret is only encoded, not encrypted.
-try: Type `kubectl get secret payment --as=guest`. What protects the token from this user?
+try: Type `kubectl describe secret payment`. Does it show the token?

@@ -27,7 +27,7 @@ checks:
     load http://tickets/ 20
     skip 3s
   failed_requests: 0%
-  report: deployment tickets {.spec.strategy} {.spec.template.spec.containers[*].readinessProbe..port}
+  report: deployment tickets {.spec.strategy.type} {.spec.template.spec.containers[*].readinessProbe..port}
 - that: no request fails during a release
   story: Watch the release
   after: |
@@ -37,7 +37,7 @@ checks:
     kubectl set image deployment tickets '*=kubelab/http:2'
     skip 1m
   failed_requests: 0%
-  report: deployment tickets {.spec.template.spec.containers[*].lifecycle.preStop}
+  report: deployment tickets {.spec.template.spec.containers[*]..preStop}
 - that: no request fails while a node is drained
   story: Watch the drain
   each: $(kubectl get pods -l app=tickets -o jsonpath={.items[*].spec.nodeName})

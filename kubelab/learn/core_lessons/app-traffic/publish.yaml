@@ -17,14 +17,12 @@ checks:
   curl: http://api.default/
   from: ingress-nginx/app=ingress-nginx
   gives: Hello from api
-  report: &policies
-  - deployment api
-  - networkpolicies {.spec.ingress[*].from} {.spec.ingress[*].ports[*].port}
+  report: deployment api
 - that: api answers shop.example.com/api
   curl: http://shop.example.com/api
   from: client
   gives: Hello from api
-  report: ingress {.spec.rules[*].http.paths[*].path} {.spec.rules[*].http.paths[*].backend.service}
+  report: ingress {.spec.rules[*].http.paths[*].path} {.spec.rules[*].http.paths[*].backend.service.name} {.spec.rules[*].http.paths[*].backend.service.port.number}
 - that: api also answers the paths below /api
   curl: http://shop.example.com/api/items
   from: client
@@ -39,7 +37,7 @@ checks:
   curl: http://api/
   from: app=shop
   gives: Hello from api
-  report: *policies
+  report: deployment api
 - that: the pod client cannot connect to api directly
   curl: http://api/
   from: client

@@ -65,7 +65,7 @@ def wrap_table(table: RuleTable, w: float, max_rows: int) -> RuleTable:
     wrapped["rows"] = []
     for row in table["rows"]:
         words, rest = row["text"].split(), list[str]()
-        while spare and row in longest and words[1:] and measure_text(" ".join(words), 12) > room:
+        while spare and row in longest and words[2:] and measure_text(" ".join(words), 12) > room:
             rest.insert(0, words.pop())
         wrapped["rows"].append({**row, "text": " ".join(words)})
         if rest:

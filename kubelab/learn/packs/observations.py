@@ -196,6 +196,8 @@ def _describe_problem(runner: Runner, problem: Problem) -> Finding:
     if probe and (port := _find_undeclared_port(find_subject(moment, subject), str(probe))):
         # The kubelet says only that the name is not a number.
         reason = f"the {probe} probe asks for a port named {port}, which no container declares"
+    if reason.lower().startswith(f"{name} "):
+        return Finding(f"that {reason}", command)
     return Finding(f"a problem with {name}: {reason}", command)
 
 

@@ -23,7 +23,9 @@ export class TaskPanel {
   // `show` displays an update from Python, and `actions` are the page's own, such as `next`.
   constructor({ cluster, show, isRunning, actions }) {
     Object.assign(this, { cluster, show, actions, task: null, round: 0, deadline: 0 });
-    for (const word of ["hint", "solution", "again"]) byId(word).onclick = () => this.ask(word);
+    for (const word of ["hint", "again"]) byId(word).onclick = () => this.ask(word);
+    // A double click must not answer the warning that its first click has caused.
+    byId("solution").onclick = (event) => event.detail > 1 || this.ask("solution");
     byId("check").onclick = () => this.runChecks(true);
     byId("next").onclick = () => (this.task.exam ? this.ask("next") : actions.next());
     byId("leave").onclick = () => actions.leave();

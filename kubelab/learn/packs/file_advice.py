@@ -36,11 +36,14 @@ def explain_omission(own: Cluster, applied: Cluster, files: Mapping[str, str]) -
     """Say why the learner's cluster lacks a part of their files, given a fork that has them."""
     if mistake := manifest_errors.find_repeated_key(files):
         return mistake.format_advice()
+    paths = []
     for path, text in files.items():
         with suppress(manifests.ManifestError):
             if any(_is_unapplied(obj, own, applied) for obj in manifests.load(text)):
-                return f"Press Apply to apply {path}."
-    return ""
+                paths.append(path)
+    if len(paths) > 1:
+        return "Press Apply to apply your files."
+    return f"Press Apply to apply {paths[0]}." if paths else ""
 
 
 def _is_unapplied(obj: Obj, own: Cluster, applied: Cluster) -> bool:

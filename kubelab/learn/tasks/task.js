@@ -32,7 +32,8 @@ function renderButtons(item, say) {
   return buttons
     .filter(([what]) => !item.options.length || !["check", "hint", "solution"].includes(what))
     .map(([what, text]) => {
-      const onclick = () => say({ do: what });
+      // A double click must not answer the warning that its first click has caused.
+      const onclick = (event) => (what === "solution" && event.detail > 1) || say({ do: what });
       return element("button", { class: what === "check" ? "klq-main" : "", onclick }, text);
     });
 }

@@ -88,6 +88,8 @@ def test_check_asks_for_apply_only_while_a_file_is_newer_than_the_cluster(task):
         assert "Apply" not in check(task)["reason"]
     save(task, RIGHT)
     assert "Press Apply" in check(task)["reason"]
+    save(task, POD, "app/b.yaml")
+    assert "Press Apply to apply your files." in check(task)["reason"]
 
 
 @pytest.mark.parametrize(

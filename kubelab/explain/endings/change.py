@@ -273,7 +273,9 @@ def _iter_write_facts(story: Comparison, write: Milestone) -> Iterator[Fact]:
     subject, kind = write.subject, write.subject.kind
     obj = story.now.find(subject)
     if write.kind is MilestoneKind.USER_DELETED:
-        omits_pods = kind in ("Pod", *PODLESS) or _has_removed_pod(story)
+        # That its pods outlive a Service is worth saying.
+        is_podless = kind in PODLESS and kind != "Service"
+        omits_pods = is_podless or kind == "Pod" or _has_removed_pod(story)
         yield Fact("gone" if omits_pods else "deleted", {"kind": kind, "name": write.name})
     elif kind == "Deployment" and subject in story.before.apps and not story.list_fields(subject):
         yield Fact("unchanged")

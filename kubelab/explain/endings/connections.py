@@ -33,6 +33,7 @@ from kubelab.explain.probes import (
 from kubelab.explain.problems import Problem
 from kubelab.explain.transitions import list_images
 from kubelab.network.dns.resolver import PORT
+from kubelab.network.payloads import Exchange
 from kubelab.sim.reasons import Subject
 
 MAX_CLIENTS, MAX_ROUTES = 4, 12
@@ -304,8 +305,15 @@ def _measure_reach(results: list[Result]) -> Reach:
         return Reach.ALL
     # A client needs both a lookup and a connection to succeed.
     needed = {one.probe.program for one in results}
+    if any(one.is_denied for one in results):
+        # No policy applies to a pod that reaches itself, which says nothing about other clients.
+        results = [one for one in results if not _has_reached_itself(one)]
     passed = {one.probe.program for one in results if not one.has_failed}
     return Reach.SOME if passed == needed else Reach.NONE
+
+
+def _has_reached_itself(result: Result) -> bool:
+    return isinstance(result.reply, Exchange) and result.reply.pod == result.probe.client.pod
 
 
 def _has_dns(story: Comparison) -> bool:

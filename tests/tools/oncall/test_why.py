@@ -231,7 +231,7 @@ def test_a_service_names_the_policies_that_isolate_its_pods(web, app, side, is_n
     spec = {"podSelector": {"matchLabels": {"app": app}}, "policyTypes": [side]}
     kind = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy"}
     web.apply({**kind, "metadata": {"name": "deny"}, "spec": spec})
-    assert ("default/deny" in str(web.diagnose("svc/web"))) == is_named
+    assert ("NetworkPolicy deny" in str(web.diagnose("svc/web"))) == is_named
 
 
 @pytest.mark.slow

@@ -27,7 +27,8 @@ def iter_scaling_effects(story: Comparison) -> Iterator[Effect]:
         app = story.now.apps.get(check.target)
         if app and check.event.id > start and check.reading.desired == count_wanted_pods(app.obj):
             is_short = app.problem or len(app.active) != check.reading.desired
-            if not is_short:
+            # The autoscaler's hold already says that it waits to scale down.
+            if not is_short and check.reading.limit != "ScaleDownStabilized":
                 yield _build_effect(story, check)
 
 

@@ -71,6 +71,14 @@ def test_pods_with_different_secrets_name_them():
     assert "has PASS from Secret v2" in story.ending
 
 
+@slow
+def test_a_long_name_above_a_service_leaves_room_for_both_copies():
+    store = app("storefront", envFrom=VARIABLES, volumes=VOLUMES, volumeMounts=[MOUNT])
+    service = "kubectl expose deploy/storefront --port=80"
+    story = Played(prefs(MODE="safe"), store, service, prefs(MODE="fast"), seconds=60)
+    assert "MODE=safe | file: fast" in story.read()
+
+
 def test_a_rollback_that_only_removes_a_field_leaves_settings_and_size_alone():
     setup = prefs(MODE="safe"), app(envFrom=VARIABLES), prefs(MODE="fast")
     release = "kubectl set env deploy/shop CACHE=on", "kubectl scale deploy/shop --replicas=2"

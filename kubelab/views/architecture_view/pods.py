@@ -335,6 +335,10 @@ def _draw_large_pod(picture: Picture, data: Frame, pod: Frame, cell: Box) -> flo
     if len(lines) > most and is_inside and name[0]:
         # What a pod has says more than its suffix.
         del lines[0]
+    elif len(lines) > most and r == LARGE_RADIUS and "gauge" not in pod:
+        # A smaller symbol makes room for a line. A pod that only starts or stops keeps its size.
+        if pod["state"] in ("ready", "failed") and not is_inside:
+            r, most = r - 6, most + 1
     del lines[most:]
     text, gap = "", 0
     if "gauge" in pod and pod["note"]:

@@ -150,7 +150,7 @@ export class TaskPanel {
   }
 
   showHelp({ hints, solution, warning }) {
-    byId("solution").textContent = warning ? "Show it anyway" : "Solution";
+    byId("solution").textContent = warning ? "Show it" : "Solution";
     const box = (title, ...content) => element("div", {}, element("b", {}, title), ...content);
     byId("help").replaceChildren(
       ...hints.map((hint, index) => box(`Hint ${index + 1} `, ...withCode(hint))),

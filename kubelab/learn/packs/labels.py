@@ -91,7 +91,7 @@ DEFAULT_LABELS = {
     "solution_shown": "You have seen the solution of this task, so it earns no points.",
     "solution_costs": (
         "If you see the solution before Check has passed, this task earns no points. "
-        "To see it anyway, type `solution` again."
+        "To see it anyway, ask for it again."
     ),
     "download": "Download my files",
     "too_long": "There are too many actions to save. Press Start over, which keeps your files.",

@@ -124,9 +124,13 @@ class LessonPage(worker.Page):
         except ValueError:
             return {"is_damaged": True}
         work.restore(other, COPY_NAME)
+        own = work_file.collect_work(self.folder)
+        # Tabs with the same work must not keep sending it to each other. The first copy always
+        # goes out, because the page's marks come with it.
+        is_stored = self._loaded and (own.entries, own.files) == (other.entries, other.files)
+        self._records = self._read_records() if is_stored else None
         self._loaded = hashlib.sha256(data).hexdigest()
-        # This tab may have work that the file lacks.
-        return self.on_copy()
+        return {}
 
     def on_copy(self) -> Message:
         """Send the work again, even if its records have not changed."""

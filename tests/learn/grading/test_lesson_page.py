@@ -198,3 +198,5 @@ def test_an_idle_tab_follows_every_change_in_another(open_tab, has_written):
         busy.type(line)
         idle.ask("load", file=busy.copy["file"])
         assert idle.read_task()["texts"] == busy.read_task()["texts"] != {}
+    # It has nothing to send back.
+    assert idle.copy["loaded"] != busy.copy["digest"]

@@ -72,8 +72,10 @@ def test_no_hint_or_suggestion_quotes_a_command_of_the_solution(lesson):
     (task,) = (item for item in items if item.kind == TASK)
     prose = [cell["source"] for cell in read_cells(lesson) if cell["cell_type"] == "markdown"]
     suggestions = [load(one).suggestion for one in find_experiments(lesson)]
-    first = task.solution.steps[0].shown
-    assert first not in " ".join([*prose, *suggestions])
+    answers = [step.shown for step in task.solution.steps[:1]] + list(task.solution_files.values())
+    assert answers
+    for answer in answers:
+        assert answer not in " ".join([*prose, *suggestions])
     for script in (task.solution, *task.alternatives):
         assert not any(step.shown in " ".join(task.hints) for step in script.steps)
 

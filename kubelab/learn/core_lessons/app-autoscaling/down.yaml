@@ -1,6 +1,6 @@
 kind: Question
 title: What if the traffic stops?
-ask: The autoscaler has grown web to 3 pods, and all traffic stops. How many pods are left after two minutes?
+ask: The autoscaler has grown web to 3 pods, and all traffic stops. When is web back to 1 pod?
 start:
   nodes: 2
   apply: [web.yaml, service.yaml]
@@ -11,19 +11,19 @@ start:
     skip 1m
 then: |
   stop_load
-  skip 2m
+  skip 6m
 evidence:
-- kubectl get hpa web
+- kubectl events --for hpa/web | tail -1
 - kubectl get deployment web
 options:
-- say: None, because there is no work.
-  when: {shows: 'web +0/0'}
-  because: The autoscaler never goes below minReplicas, which is 1.
-- say: One, which is the minimum.
-  when: {shows: 'web +1/1'}
-  because: It will get there, but only after the use has been low for five minutes.
-- say: All three, although they are idle.
+- say: Not until you scale it yourself.
   when: {shows: 'web +3/3'}
+  because: The autoscaler works in both directions, down to minReplicas.
+- say: Within a minute.
+  when: {shows: '^5m[^\n]*New size: 1'}
+  because: The autoscaler notices that soon, but it waits in case the traffic returns.
+- say: After about five minutes.
+  when: {shows: '^\d+s [^\n]*New size: 1'}
   because: The autoscaler keeps the highest number that it has calculated in the last five minutes.
 conclusion: The autoscaler adds pods quickly, but waits five minutes before it removes them.
-try: Type `skip 4m`. How many pods are left now?
+try: Type `load http://web/ 6`, and then `skip 1m`. Does growing take as long?

@@ -23,7 +23,7 @@ checks:
   kubectl: logs job/trial -c backup
   matches: saved
   report: [cronjob backup, job trial]
-- that: that Job completes
+- that: the Job completes after the backup
   after: *trial
   kubectl: get job trial -o jsonpath={.status.succeeded}
   says: 1

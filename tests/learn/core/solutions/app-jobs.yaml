@@ -24,11 +24,11 @@ app-jobs/repair:
     concurrencyPolicy in the Job's spec: [*schedule, *init, *always, *forbid, "sed -i 's/concurrency/    &/' backup/cronjob.yaml", *apply]
     in stages, leaving the stuck Job: [*schedule, *apply, skip 3m, *init, *always, *forbid, *apply]
   feedback:
-    no sidecar: container proxy still runs
+    no sidecar: saw that a new pod of trial is not finished, because container proxy still runs
     an ordinary init container: the init container proxy has not finished
     no proxy: Connection refused
     two minutes past the hour: SCHEDULE 2 * * * *
     no concurrencyPolicy: concurrencyPolicy Allow
     Replace: concurrencyPolicy Replace
-    concurrencyPolicy in the Job's spec: unknown field
+    concurrencyPolicy in the Job's spec: puts it under spec.jobTemplate.spec
     in stages, leaving the stuck Job: an earlier version of the file

@@ -23,3 +23,12 @@ app-traffic/publish:
     the Service's port in the policy: [*path, *proxy, "echo '    ports: [{port: 80}]' >> site/policy.yaml", *apply]
     allow every namespace: [*path, "echo '    - namespaceSelector: {}' >> site/policy.yaml", *apply]
     replace the shop's permission: [*path, "sed -i '/- podSelector/,$d' site/policy.yaml", *proxy, *apply]
+  feedback:
+    forget the policy: only traffic from app=shop in namespace default
+    forget the path: ingress shop with path /,
+    both selectors in one item: only traffic from app=shop in namespace ingress-nginx
+    an exact path: pathType Prefix Exact
+    a wrong port in the Ingress: port.number 80 8000
+    the Service's port in the policy: on port 80, but the connection is to port 8080
+    allow every namespace: client cannot connect to api directly
+    replace the shop's permission: only traffic from any pod in namespace ingress-nginx

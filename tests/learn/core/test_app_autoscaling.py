@@ -1,0 +1,39 @@
+"""What the lesson on autoscaling says about its pictures."""
+
+import pytest
+
+from tests.learn.core.playing import assert_in_order, follow_suggestion, press_end, type_command
+from tests.learn.whatif.plays import group_by_lesson, take_page
+
+pytestmark = [pytest.mark.slow, group_by_lesson("app-autoscaling")]
+
+
+def test_the_picture_shows_the_calculation_and_the_maximum_ends_the_growth():
+    page, headlines = take_page("app-autoscaling/grow")
+    assert_in_order(headlines, "133%", "The Deployment controller", "The scheduler")
+    picture = page.live.view.picture().svg()
+    assert "45% / 50%" in picture and picture.count(">CPU ") == 3
+    follow_suggestion(page)
+    assert_in_order([press_end(page)], "5 pods", "maximum")
+
+
+def test_a_request_repairs_the_autoscaler():
+    page, _ = take_page("app-autoscaling/no-requests")
+    assert "no CPU request" in page.live.view.picture().svg()
+    follow_suggestion(page)
+    assert "3/3" in type_command(page, "kubectl get deployment web")
+
+
+def test_the_waiting_pod_starts_on_a_new_node():
+    page, headlines = take_page("app-autoscaling/no-room")
+    assert "Insufficient cpu" in headlines[-1]
+    follow_suggestion(page)
+    press_end(page)
+    assert "3/3" in type_command(page, "kubectl get deployment web")
+
+
+def test_shrinking_takes_five_minutes_and_growing_only_one():
+    page, headlines = take_page("app-autoscaling/down")
+    assert "took 5 min" in headlines[-1]
+    follow_suggestion(page)
+    assert "3/3" in type_command(page, "kubectl get deployment web")

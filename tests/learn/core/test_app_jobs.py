@@ -1,0 +1,37 @@
+"""What the lesson on Jobs says about its pictures."""
+
+import pytest
+
+from tests.learn.core.playing import assert_in_order, follow_suggestion, type_command
+from tests.learn.whatif.plays import group_by_lesson, take_page
+
+pytestmark = [pytest.mark.slow, group_by_lesson("app-jobs")]
+
+
+def test_three_components_run_the_job_and_its_log_stays():
+    page, headlines = take_page("app-jobs/run")
+    assert_in_order(headlines, "The Job controller", "The scheduler", "The kubelet", "Complete")
+    assert "42 orders" in follow_suggestion(page)
+
+
+def test_the_image_of_a_job_cannot_be_changed():
+    page, _ = take_page("app-jobs/again")
+    assert "immutable" in type_command(page, "kubectl set image job/report report=alpine")
+
+
+def test_the_job_controller_waits_between_attempts_and_gives_up():
+    page, headlines = take_page("app-jobs/never")
+    assert_in_order(headlines, "10 s and doubles", "backoffLimit is 2")
+    assert "BackoffLimitExceeded" in follow_suggestion(page)
+
+
+def test_the_work_is_done_although_the_proxy_keeps_the_job_open():
+    page, headlines = take_page("app-jobs/helper")
+    assert "container proxy still runs" in headlines[-1]
+    assert "42 orders" in follow_suggestion(page)
+
+
+def test_runs_overlap_and_three_finished_jobs_are_kept():
+    page, headlines = take_page("app-jobs/overlap")
+    assert_in_order(headlines[-1:], "2 Jobs", "concurrencyPolicy Allow")
+    assert follow_suggestion(page).count("Complete") == 3

@@ -1,0 +1,46 @@
+"""What the lesson on Ingress and NetworkPolicy says about its pictures."""
+
+import pytest
+
+from kubelab import learn
+from tests.learn.core.playing import assert_in_order, follow_suggestion, press_end, type_command
+from tests.learn.whatif.plays import group_by_lesson, take_page
+from tests.views.core.controls.test_controls import Page
+
+pytestmark = [pytest.mark.slow, group_by_lesson("app-traffic")]
+
+
+def test_both_rules_are_drawn_and_the_shorter_one_catches_the_rest():
+    page, _ = take_page("app-traffic/route")
+    assert_in_order(
+        [page.live.view.picture().svg()], "/ (Prefix)", "less specific", "/api (Prefix)"
+    )
+    assert "Hello from shop" in follow_suggestion(page)
+
+
+def test_one_404_comes_from_the_app_and_the_other_from_the_proxy():
+    page, _ = take_page("app-traffic/prefix")
+    assert "HTTP 404 from pod help-" in page.live.view.picture().svg()
+    follow_suggestion(page)
+    assert_in_order([press_end(page)], "404", "no rule")
+
+
+def test_a_policy_compares_labels_and_leaves_other_pods_open():
+    page, _ = take_page("app-traffic/policy")
+    assert_in_order([page.live.view.picture().svg()], "app=client", "app=shop")
+    assert "Hello from api" in follow_suggestion(page)
+
+
+def test_deny_all_blocks_the_shop_only_when_it_is_the_only_policy():
+    page, headlines = take_page("app-traffic/deny")
+    assert_in_order(headlines[-1:], "HTTP 200", "allow-shop", "deny-all")
+    follow_suggestion(page)
+    assert "timed out" in type_command(page, "kubectl exec shop -- curl -sS -m 3 http://api/")
+
+
+def test_the_task_gives_504_while_the_policy_blocks_the_proxy():
+    page = Page(learn.challenge("app-traffic/publish", resume=False).view)
+    type_command(
+        page, "kubectl create ingress api --class=nginx --rule=shop.example.com/api=api:80"
+    )
+    assert "504" in type_command(page, "curl http://shop.example.com/api")

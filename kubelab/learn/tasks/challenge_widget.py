@@ -71,7 +71,7 @@ def challenge(id: str | os.PathLike[str], *, tab: str = "", resume: bool = True)
         if item is None or item.kind != TASK:
             return Note(f"{id} is not a single task", f'open it with practice("{id}")')
         # This can also bring the student's seed.
-        problem = saved_notebooks.adopt_saved_work([item.id])
+        problem = saved_notebooks.adopt_saved_work(part.id for part in _list_parts(item))
         sitting = PracticeSession([(pack, name)], student.get_seed(), in_workbench=True)
         task = Challenge(sitting, tab, resume)
         task.alert = f"{problem} {task.alert}".strip()
@@ -80,6 +80,11 @@ def challenge(id: str | os.PathLike[str], *, tab: str = "", resume: bool = True)
         return Note(str(error), todo)
     except (PackError, SetupError) as error:
         return Note(f"this challenge cannot be opened: {error}")
+
+
+def _list_parts(item: Item | None) -> list[Item]:
+    """Return the tasks that a task continues, in order, and then the task itself."""
+    return [*_list_parts(item.previous), item] if item else []
 
 
 def _mark_up(html: str) -> str:
@@ -127,6 +132,7 @@ class Challenge(Renderable):
                 self._show_opened()
                 if "view" in vars(self):
                     self._leave_fork().now()
+                    self.show_outcome()
                     self.view.select("", "")
         self._redraw()
 
@@ -276,12 +282,7 @@ class Challenge(Renderable):
 
     def _list_unsolved_parts(self) -> list[Item]:
         """Return the earlier tasks whose points a working copy would cost."""
-        parts, part = [], self.item.previous
-        while part is not None:
-            if not self.session.is_solved(part):
-                parts.append(part)
-            part = part.previous
-        return parts[::-1]
+        return [one for one in _list_parts(self.item.previous) if not self.session.is_solved(one)]
 
     def _offer_working_copy(self, previous: Item) -> None:
         if titles := ", ".join(f"“{part.title}”" for part in self._list_unsolved_parts()):

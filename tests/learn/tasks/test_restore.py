@@ -41,13 +41,13 @@ def go(launch, tmp_path, monkeypatch):
     return go_to
 
 
-def pack(name):
+def pack(name, item=ID):
     """Save a work file or a notebook next to the computers' folders."""
     path = Path("..", name).resolve()
     if path.suffix == ".zip":
         assert learn.save_work(path)
     else:
-        notebook = {"cells": [{"outputs": [{"data": attempts.build_output([ID])}]}]}
+        notebook = {"cells": [{"outputs": [{"data": attempts.build_output([item])}]}]}
         path.write_text(json.dumps(notebook, indent=1), "utf-8-sig", newline="\r\n")
     return path
 
@@ -235,6 +235,15 @@ def test_a_change_in_a_terminal_view_outranks_looks(open_task, seconds, go):
     type_lines(*["kubectl get pods"] * 3)
     restore(work)
     assert open_task(ID).check()
+
+
+def test_a_later_part_finds_the_earlier_one_in_the_running_notebook(go, monkeypatch):
+    save(learn.challenge("week/first"), RIGHT)
+    monkeypatch.setenv("JPY_SESSION_NAME", str(pack("project.ipynb", "week/first")))
+    go("home")
+    second = learn.challenge("week/second")
+    second.on_command({"do": "bring"})
+    assert second.check()
 
 
 def test_a_new_seed_says_where_the_earlier_work_is():

@@ -47,6 +47,5 @@ def test_a_notebook_carries_its_task(lab):
         chooser.value.set_files(carried)
         in_class.get_by_text("Your newer work has replaced 1 file.").wait_for()
         lab.idle(in_class)
-        in_class.screenshot(path="/tmp/restore/a.png")
         assert "from-home" in in_class.locator(".ke-text:visible").input_value()
         assert in_class.locator(".kl svg", has_text="from-home").count()

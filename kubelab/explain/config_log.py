@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-import weakref
 from collections.abc import Callable
 
-from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, uid_of
+from kubelab.explain.state_log import StateLog
 from kubelab.sim.kernel import Event
-from kubelab.sim.scans import MAX_SCANNED_EVENTS, Scan, resume_scan
 
 Includes = Callable[[int], bool]
 
 
-class ConfigLog(Scan):
+class ConfigLog(StateLog):
     """Each history has pairs of an event and what it recorded, oldest first."""
 
     def __init__(self) -> None:
@@ -40,18 +38,3 @@ class ConfigLog(Scan):
             if includes(event) and any(data.get(key) != copy[key] for key in copy):
                 return Obj({**data, **copy})
         return data
-
-
-_LOGS: weakref.WeakKeyDictionary[ClusterLike, list[ConfigLog]] = weakref.WeakKeyDictionary()
-
-
-def get_config_log(cluster: ClusterLike) -> ConfigLog:
-    trace = cluster.trace
-    log = resume_scan(_LOGS.setdefault(cluster, []), trace, ConfigLog)
-    # A gap would leave outdated copies behind, so only the first read may skip events.
-    is_first = log.seen == log.begins
-    start = max(log.seen, len(trace) - MAX_SCANNED_EVENTS) if is_first else log.seen
-    for event in trace.iter_from(start):
-        log.read(event)
-    log.seen = len(trace)
-    return log

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from enum import Enum
+from posixpath import normpath
 from typing import NamedTuple
 
 from kubelab.api.objects import Obj, get, namespace_of
@@ -104,11 +105,11 @@ def _iter_files(
     way, slot, prefix = Way.FILE, f"volume/{volume['name']}", ""
     if mount.get("subPath"):
         way, slot = Way.SUB_PATH, f"subPath/{container['name']}/{volume['name']}"
-        prefix = "/" + mount["subPath"].strip("/")
+        prefix = normpath(f"/{mount['subPath']}").rstrip("/")
     for kind, name, items in config_copies.iter_volume_sources(volume):
         source = _get_source(pod, kind, name)
         data = lookup(slot, source)
-        keys = {item["path"]: item["key"] for item in items} or {key: key for key in data}
+        keys = {normpath(item["path"]): item["key"] for item in items} or {key: key for key in data}
         for path, key in keys.items():
             if key in data and f"/{path}/".startswith(f"{prefix}/"):
                 file = mount["mountPath"].rstrip("/") + f"/{path}".removeprefix(prefix)

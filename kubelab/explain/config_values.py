@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj
-from kubelab.explain.config_log import ConfigLog, Includes, get_config_log
+from kubelab.explain.config_log import ConfigLog, Includes
 from kubelab.explain.config_places import (
     Entries,
     Place,
@@ -19,6 +19,7 @@ from kubelab.explain.config_places import (
     name_source,
     resolve_places,
 )
+from kubelab.explain.state_log import get_log
 from kubelab.node.kubelet.config_copies import summarize_data
 from kubelab.sim.reasons import Subject
 
@@ -68,7 +69,7 @@ class ConfigReader:
 
     @cached_property
     def _log(self) -> ConfigLog:
-        return get_config_log(self.cluster)
+        return get_log(self.cluster, ConfigLog)
 
     def list_values(self, pods: Sequence[Obj], *, is_rollback: bool = False) -> list[PodValue]:
         """Compare the pods of one app. After a rollback, changes from before the story count."""

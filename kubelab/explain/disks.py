@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Collection, Iterable, Iterator
 from enum import Enum
 from functools import cached_property
@@ -12,9 +13,9 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.api.volumes import PROVISIONED_BY
 from kubelab.explain.event_reader import find_target_pod
-from kubelab.explain.index import index_of
 from kubelab.explain.milestones import get_workload
 from kubelab.explain.sentences import shorten_note
+from kubelab.explain.state_log import StateLog, get_log
 from kubelab.node.kubelet.volume import contents
 from kubelab.node.kubelet.volume.claims import CLAIM, VOLUME, claim_refs, get_volume_path
 from kubelab.node.runtime.filesystem.disk import (
@@ -77,8 +78,20 @@ class Disk(NamedTuple):
         return self.source is Source.EMPTY_DIR or (is_provisioned and self.policy == "Delete")
 
 
-def _join_places(event: Event) -> str:
-    return "\0".join(event.detail[FILES_KEY]) if FILES_KEY in event.detail else ""
+class FileLog(StateLog):
+    """The events that have listed each place, oldest first, and their listings."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.events: dict[str, list[int]] = {}
+        self.listings: dict[tuple[str, int], Listing] = {}
+
+    def read(self, event: Event) -> None:
+        for place in event.detail.get(FILES_KEY, ()):
+            self.events.setdefault(place, []).append(event.id)
+            listing = Listing(**event.detail[FILES_KEY][place])
+            # An event that has been packed has a list here, which would not equal a tuple.
+            self.listings[place, event.id] = listing._replace(names=tuple(listing.names))
 
 
 class FileRecords:
@@ -88,30 +101,22 @@ class FileRecords:
         self.cluster, self.end = cluster, end
 
     @cached_property
-    def _events(self) -> dict[str, list[int]]:
-        if self.cluster.imported is not None:
-            # A copy of a real cluster lacks the files on its disks.
-            return {}
-        index = index_of(self.cluster, FILES_KEY, _join_places)
-        events: dict[str, list[int]] = {}
-        for places in index.ids:
-            for place in places.split("\0"):
-                events.setdefault(place, []).extend(index.list_until(places, self.end))
-        return events
-
-    def _read(self, disk: Disk, number: int) -> Listing:
-        return Listing(**self.cluster.trace[number - 1].detail[FILES_KEY][disk.place])
+    def _log(self) -> FileLog:
+        # A copy of a real cluster lacks the files on its disks.
+        return get_log(self.cluster, FileLog) if self.cluster.imported is None else FileLog()
 
     def find_last_event(self, disk: Disk) -> int:
-        return max(self._events.get(disk.place, ()), default=0)
+        events = self._log.events.get(disk.place, [])
+        at = bisect_right(events, self.end)
+        return events[at - 1] if at else 0
 
     def find_last(self, disk: Disk) -> Listing | None:
-        number = self.find_last_event(disk)
-        return self._read(disk, number) if number else None
+        return self._log.listings.get((disk.place, self.find_last_event(disk)))
 
     def iter_since(self, disk: Disk, start: int) -> Iterator[Listing]:
-        numbers = sorted(self._events.get(disk.place, ()))
-        return (self._read(disk, number) for number in numbers if number >= start)
+        events = self._log.events.get(disk.place, [])
+        for at in range(bisect_left(events, start), bisect_right(events, self.end)):
+            yield self._log.listings[disk.place, events[at]]
 
 
 def name_files(listing: Listing) -> list[str]:

@@ -62,6 +62,8 @@ def explain_own_response(routed: Event) -> Caption:
         return Caption(MISSES[rule["miss"]].format(path=detail["path"].partition("?")[0]), why)
     if location := detail.get("location"):
         return Caption(f"{origin} redirects it to {location}", why)
+    if rule["backends"]:
+        return Caption(f"its rule in {origin} sends it to an invalid backend", why)
     return Caption(f"its rule in {origin} leads to no Service", why)
 
 

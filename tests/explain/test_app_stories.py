@@ -144,3 +144,13 @@ def test_runs_are_counted_after_their_jobs_are_gone(script, spec, text):
 def test_a_run_by_hand_is_the_result_of_its_story():
     story = Played(cron_job("true", schedule="0 3 * * *"), "kubectl create job now --from=cj/sync")
     assert story.ending.startswith("Job now, a run of CronJob sync, is complete")
+
+
+@slow
+def test_a_sub_path_finds_an_item_with_a_leading_dot():
+    source = {"name": "prefs", "items": [{"key": "A", "path": "./a"}]}
+    shop = app(
+        volumes=[{"name": "v", "configMap": source}], volumeMounts=[{**MOUNT, "subPath": "a"}]
+    )
+    story = Played(prefs(A="1"), shop, prefs(A="2"), seconds=70)
+    assert "still has “1” in the file /etc/app, because a subPath" in story.ending

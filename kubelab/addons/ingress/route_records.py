@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from kubelab.addons.ingress import routes
-from kubelab.addons.ingress.routes import BackendRef, Route
+from kubelab.addons.ingress.routes import BackendRef, MatchCondition, Route
 from kubelab.api.objects import Obj
 from kubelab.network.payloads import HttpRequest
 
 MAX_RULES = 4
 # Why a route was not used, beginning with the closest miss. The route that was used has none.
-MISSES = ("", "class", "precedence", "condition", "host precedence", "path", "host")
+MISSES = ("", "class", "order", "precedence", "condition", "host precedence", "path", "host")
 
 
 def compare_routes(
@@ -22,7 +22,7 @@ def compare_routes(
     `ignored` has the routes of the Ingresses of other classes, each with its class.
     """
     host = routes.choose_host(known, request)
-    misses = [(one, "" if one is used else _find_miss(one, request, host)) for one in known]
+    misses = [(one, _find_miss(one, request, host, used)) for one in known]
     misses += [(one, "class") for one in ignored if routes.match_route([one], request)]
 
     def rank(at: int) -> tuple[int, bool]:
@@ -39,14 +39,18 @@ def compare_routes(
     return Obj(rules=tuple(rules), count=len(misses))
 
 
-def _find_miss(route: Route, request: HttpRequest, host: str | None) -> str:
+def _find_miss(route: Route, request: HttpRequest, host: str | None, used: Route | None) -> str:
+    if route is used:
+        return ""
     if routes.choose_host([route], request) is None:
         return "host"
     if not routes.match_route([route._replace(conditions=())], request):
         return "path"
     if route.host != host:
         return "host precedence"
-    return "precedence" if routes.match_route([route], request) else "condition"
+    if not routes.match_route([route], request):
+        return "condition"
+    return "order" if used and used.rank == route.rank else "precedence"
 
 
 def _build_rule(route: Route, miss: str, position: int, ingress_class: str) -> Obj:
@@ -55,7 +59,8 @@ def _build_rule(route: Route, miss: str, position: int, ingress_class: str) -> O
         host=route.host,
         path=route.path,
         kind=route.kind,
-        backends=tuple(_name_backend(one) for one in route.targets if one.service),
+        backends=tuple(_name_backend(one) for one in route.targets if one.weight),
+        conditions=tuple(map(_name_condition, route.conditions)),
         miss=miss,
         position=position,
         ingress_class=ingress_class,
@@ -63,4 +68,9 @@ def _build_rule(route: Route, miss: str, position: int, ingress_class: str) -> O
 
 
 def _name_backend(target: BackendRef) -> str:
-    return f"{target.service}:{target.port}"
+    return f"{target.service}:{target.port}" if target.service else "an invalid backend"
+
+
+def _name_condition(condition: MatchCondition) -> str:
+    sign = "~" if condition.pattern else "="
+    return f"{condition.name or condition.field}{sign}{condition.value}"

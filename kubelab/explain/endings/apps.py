@@ -122,6 +122,8 @@ def list_failure_facts(story: Comparison, problem: Problem) -> tuple[Fact, ...]:
         # The pod may be running although its status says otherwise.
         troubles = (one for one in story.list_troubles() if one.subject == problem.subject)
         problem = next(troubles, problem)
+    if not problem.cause and (facts := tuple(iter_missing_request(story, problem.subject))):
+        return facts
     fact = Fact("problem", {"problem": problem})
     evidence = next(_iter_evidence(story, problem.root), None)
     # A CronJob has the problem of its latest Job.
@@ -143,7 +145,6 @@ def _iter_evidence(story: Comparison, root: Problem) -> Iterator[Fact]:
     obj = story.now.find(root.subject)
     if obj and obj["kind"] == "Pod":
         yield from _iter_pod_evidence(story, root, obj)
-    yield from iter_missing_request(story, root.subject)
     if root.is_inferred:
         yield Fact("suspected" if root.setting else "inferred")
 

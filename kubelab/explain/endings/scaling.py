@@ -56,4 +56,7 @@ def iter_missing_request(story: Comparison, subject: Subject) -> Iterator[Fact]:
     scaler = story.now.find(subject) if subject.kind == AUTOSCALER else None
     check = find_last_check(story.cluster, scaler, len(story.cluster.trace)) if scaler else None
     if check and check.reading.unrequested:
-        yield Fact("no request", {"resource": check.reading.label})
+        pod, container = check.reading.unrequested
+        values = {"pod": pod, "container": container, "resource": check.reading.label}
+        yield Fact("lacks request", values)
+        yield Fact("no request", values)

@@ -39,7 +39,7 @@ CAUSES = {
     "policy Delete": "With the reclaim policy Delete, a volume goes when its claim does",
     "policy Retain": "With the reclaim policy Retain, a volume stays when its claim goes",
     "last check": "At the last check, {reading}",
-    "no request": "Its target is a percentage of the pods' {resource} request, so it needs one",
+    "no request": "Its target is a percentage of the pods' {resource} request",
     "open ports": "They listen on {open_ports}, so connections are refused",
     "pod's port": "pod {pod} runs {images}, and listens on {open_ports} instead of {port}",
     "no port": "pod {pod} is Ready, but listens on no port",
@@ -87,7 +87,7 @@ TEXTS = {
     "has value": "{who} {count:has|have} {what}",
     "old variable": STILL_HAS + "variables are set only when a container starts",
     "old subPath": STILL_HAS + "a subPath mount is set only when a container starts",
-    "old file": STILL_HAS + "the kubelet has not updated the volume yet",
+    "old file": STILL_HAS + "the kubelet has not updated the volume",
     "orphaned copy": STILL_HAS + "a running container keeps its copy",
     "same pods": "the same {count:pod|pods}",
     "from source": "{name} from {source}",
@@ -200,6 +200,8 @@ TEXTS = {
     "restart keeps": "The {disk} still holds {files}, because only a container restarted",
     "more disks": "The same rule applies to {count:more disk}",
     "at bound": "{app} is at {count:pod}, the autoscaler's {bound}",
+    "lacks request": "{subject} cannot scale, because container {container} of pod {pod} has no "
+    "{resource} request",
     "size kept": "the autoscaler keeps {app} at {count:pod}",
     "manifest reverted": "The manifest scaled {app} to {count}, but that was undone",
     # Nodes and components.

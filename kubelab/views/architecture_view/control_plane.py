@@ -212,10 +212,11 @@ def _add_workload(picture: Picture, row: Box, data: Frame, *, is_acting: bool) -
         workload["name"].partition("/")[2], max(row.w - measure_text(text, 13) - 16, 30), 13
     )
     words = choose_wording([f"{name}: {text}", text, text.rpartition(", ")[2]], row.w - 8, 13)
-    if not is_acting or data["is_autoscaling"]:
-        wordings = [*data["arithmetic"].get(workload["name"], ()), words]
-        facts = [*facts, *map(constant, wordings[:-1])]
-        words = choose_wording(wordings, row.w - 4, 13)
+    label, arithmetic = f"{workload['kind']} {words}", data["arithmetic"].get(workload["name"])
+    if arithmetic and (not is_acting or data["is_autoscaling"]):
+        facts = [*facts, *map(constant, arithmetic)]
+        words = choose_wording([*arithmetic, words], row.w - 4, 13)
+        label = f"{workload['kind']} {name}, {arithmetic[0]}"
     w, dots = measure_text(words, 13) + 8, workload["dots"]
     body = f'<rect width="{w:.0f}" height="18" fill="transparent"/>'
     body += draw_text(4, 13, words, fill="ink" if is_acting else "muted")
@@ -232,7 +233,7 @@ def _add_workload(picture: Picture, row: Box, data: Frame, *, is_acting: bool) -
         kind=workload["kind"],
         name=workload["name"],
         state=workload["text"],
-        label=f"{workload['kind']} {words}",
+        label=label,
         facts=tuple(facts),
     )
 

@@ -121,7 +121,7 @@ def _draw_client(picture: Picture, box: Box, path: RequestPath, load: str) -> No
     body += draw_label(
         10, 42.5, path["result"], room, size=12, fill="deep-alarm" if has_failed else "muted"
     )
-    label = f"{path['client']} asks for {path['address']}: {path['result']}"
+    label = f"{path['client']}, request for {path['address']}: {path['result']}"
     picture.put(
         "clients",
         box.x,

@@ -155,3 +155,22 @@ def test_deleting_a_gateway_deletes_its_proxies(installed):
     c.kubectl("delete gateway edge")
     c.settle()
     assert "edge-nginx" not in c.kubectl("get deployments,services -o name")
+
+
+def test_the_map_tells_rules_of_one_path_apart(installed):
+    c = installed.fork()
+    rules = """
+  - matches: [{headers: [{name: beta, value: "1"}]}]
+    backendRefs: [{name: tea, port: 80}]
+  - backendRefs: [{name: missing, port: 80}, {name: tea, port: 80, weight: 0}]
+  - backendRefs: [{name: coffee, port: 80}]
+"""
+    route(c, rules)
+    ask(c, "/")
+    table = c.show().picture().piece("rule-table/HTTPRoute").label
+    assert table.split("; shop.example.com/ (Prefix)") == [
+        "HTTPRoute shop, proxy answers 500",
+        " if beta=1: condition not met",
+        ": to an invalid backend",
+        ": comes later",
+    ]

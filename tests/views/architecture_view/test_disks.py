@@ -5,6 +5,9 @@ import json
 import pytest
 
 from kubelab import Cluster
+from kubelab.explain import state_log
+from kubelab.explain.disks import Disk, FileRecords, Source
+from kubelab.sim import scans
 from tests.explain.laws.drawing import find_text_problems
 from tests.views.architecture_view.deciders import (
     ON_CLAIM,
@@ -139,3 +142,14 @@ def test_a_disk_without_a_record_is_not_called_empty():
         prepare(LOCAL), static_claim(nfs={"server": "nas", "path": "/"}).strip().replace("\n", "; ")
     )
     assert read_disks(chapters[-1][1]) == ["claim files, new"]
+
+
+def test_a_write_before_a_very_long_wait_is_not_missed(monkeypatch):
+    c, disk = prepare(SHARED).fork(), Disk(Source.CLAIM, "files", "", "/network/nas")
+    start = len(c.trace)
+    assert FileRecords(c, start).find_last(disk).names == ("cat",)
+    c.terminal("kubectl exec deploy/gallery -- touch /photos/dog\nskip 20s")
+    for module in (scans, state_log):
+        monkeypatch.setattr(module, "MAX_SCANNED_EVENTS", 5)
+    assert FileRecords(c, len(c.trace)).find_last(disk).names == ("cat", "dog")
+    assert FileRecords(c, start).find_last(disk).names == ("cat",)

@@ -35,7 +35,7 @@ def test_the_picture_has_the_figures_behind_the_ending(flags, words, arithmetic,
     view, chapters = play(prepare(SCENE), f"{AUTOSCALE} web {flags}")
     told, picture, _ = chapters[-1]
     assert words in told
-    assert arithmetic in picture.piece("workload").label
+    assert f"web, autoscaler: {arithmetic}" in picture.piece("workload").label
     assert count_pods(picture, usage) == 2
     for _ in chapters[1:]:
         view.back()
@@ -44,6 +44,8 @@ def test_the_picture_has_the_figures_behind_the_ending(flags, words, arithmetic,
 
 def test_pods_without_a_request_are_marked():
     told, picture, _ = play(prepare(SCENE), f"{AUTOSCALE} unsized --max=4")[1][-1]
+    assert re.search(r"ontainer main of pod unsized-\S+ has no CPU request", told)
+    assert "utilization" not in told
     assert "a percentage of the pods' CPU request" in told
     assert count_pods(picture, "no CPU request") == 2
 

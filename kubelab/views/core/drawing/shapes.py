@@ -54,7 +54,6 @@ def get_pod_symbol(state: str, status: str) -> str:
     return "made" if state == "working" and status not in ("Running", "NotReady") else state
 
 
-@lru_cache(maxsize=1024)
 def fade(markup: str) -> str:
     """Give a shape the pale shade of an outdated version."""
     return f'<g opacity=".4">{markup}</g>'
@@ -68,6 +67,7 @@ def draw_old_pod(r: float, tone: str, name: str) -> str:
     return body
 
 
+@lru_cache(maxsize=1024)
 def draw_pod(state: str, r: float = 16, tone: str = "api", name: str = "") -> str:
     """Draw a pod as a heptagon around the origin, with its `name` or a mark for its state."""
     tones = {"failed": "alarm", "leaving": "muted", "unknown": "muted", "stopped": "muted"}

@@ -14,6 +14,7 @@ PATH_TYPES = {"exact": " (Exact)", "prefix": " (Prefix)", "pattern": " (regex)"}
 ROUTE_MISSES = {
     "host": "another host",
     "path": "another path",
+    "order": "comes later",
     "precedence": "less specific",
     "host precedence": "less specific host",
     "condition": "condition not met",
@@ -65,6 +66,8 @@ def _build_route_row(rule: Obj, *, has_owner: bool) -> RuleRow:
     text = routing.name_rule(rule) + PATH_TYPES.get(rule["kind"], "")
     if not rule["path"]:
         text = f"{rule['host']} default backend".strip()
+    if rule["conditions"]:
+        text += f" if {', '.join(rule['conditions'])}"
     if rule["miss"] == "class":
         verdict = f"ignored: class {rule['ingress_class'] or 'not set'}"
     elif rule["miss"]:

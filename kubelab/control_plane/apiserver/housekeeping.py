@@ -13,9 +13,9 @@ from typing import TYPE_CHECKING, Any, cast
 
 from kubelab.api import kinds
 from kubelab.api.objects import name_of
+from kubelab.api.rbac.rule_resolver import CACHES as RIGHTS
 from kubelab.control_plane.apiserver import bootstrap, identity
 from kubelab.control_plane.apiserver.access import role_reconciliation
-from kubelab.control_plane.apiserver.access.rule_resolver import CACHES as RIGHTS
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.etcd import records

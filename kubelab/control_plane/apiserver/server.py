@@ -24,6 +24,7 @@ from typing import Any
 from kubelab.api import errors, kinds
 from kubelab.api.kinds import CustomKind
 from kubelab.api.objects import EMPTY, Arr, Obj, get
+from kubelab.api.rbac.rule_resolver import RuleResolver
 from kubelab.api.rest import JSON_PATCH, Request, Response
 from kubelab.control_plane.apiserver import aggregation, bootstrap, metrics, routes, unsimulated
 from kubelab.control_plane.apiserver.access import (
@@ -33,8 +34,8 @@ from kubelab.control_plane.apiserver.access import (
     rbac,
     tokens,
 )
+from kubelab.control_plane.apiserver.access.default_roles import index_default_roles
 from kubelab.control_plane.apiserver.access.node_authorizer import NodeGraph
-from kubelab.control_plane.apiserver.access.rule_resolver import RuleResolver
 from kubelab.control_plane.apiserver.admission import admission
 from kubelab.control_plane.apiserver.admission import enabled_plugins as chosen
 from kubelab.control_plane.apiserver.admission.webhooks import WebhookCallNeeded, WebhookMixin
@@ -115,7 +116,7 @@ class APIServer(CacherMixin, WebhookMixin):
         self.unreachable_backends: dict[str, None] = {}
         self.api_services_by_service: dict[str, dict[str, None]] = {}
         # The indexes of the RBAC and Node authorizers.
-        self.grants, self.relations = RuleResolver(), NodeGraph()
+        self.grants, self.relations = RuleResolver(index_default_roles()), NodeGraph()
         self.request_durations = Histogram(metrics.REQUEST_LABELS, metrics.BUCKETS)
         self.last_token = 0
         self.connect()

@@ -6,16 +6,15 @@ from collections.abc import Iterator
 
 from kubelab.api import kinds
 from kubelab.api.objects import Obj, key_of, labels_of, namespace_of
-from kubelab.api.users import AUTHENTICATED, get_effective_groups
-from kubelab.control_plane.apiserver.access.grant_records import identify
-from kubelab.control_plane.apiserver.access.rbac import iter_uncovered_actions
-from kubelab.control_plane.apiserver.access.rule_resolver import (
+from kubelab.api.rbac.rule_resolver import (
     PREFIXES,
     Grant,
     RuleResolver,
     get_subjects,
+    identify,
 )
-from kubelab.control_plane.apiserver.access.rules import AccessAttributes
+from kubelab.api.rbac.rules import AccessAttributes, iter_uncovered_actions
+from kubelab.api.users import AUTHENTICATED, get_effective_groups
 from kubelab.explain.endings.comparison import Comparison, State
 from kubelab.explain.endings.record import Fact
 from kubelab.explain.permissions import name_object, name_user

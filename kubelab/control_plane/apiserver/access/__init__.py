@@ -1,4 +1,4 @@
 """Authentication, authorization and access reviews.
 
-Start with `authentication.py`, then read `rbac.py`. `rule_resolver.py` indexes the RBAC rules.
+Start with `authentication.py`, then read `rbac.py`. `api/rbac` indexes the RBAC rules.
 """

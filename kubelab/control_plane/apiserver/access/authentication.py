@@ -17,6 +17,7 @@ from urllib.parse import unquote
 
 from kubelab.api import bootstraptokens, errors
 from kubelab.api.objects import EMPTY, Arr, Obj, merge_fields
+from kubelab.api.rbac.rules import AccessAttributes
 from kubelab.api.rest import Request
 from kubelab.api.users import (
     ANONYMOUS,
@@ -26,7 +27,6 @@ from kubelab.api.users import (
     get_effective_groups,
 )
 from kubelab.control_plane.apiserver.access import rbac, tokens
-from kubelab.control_plane.apiserver.access.rules import AccessAttributes
 from kubelab.control_plane.apiserver.handlers.decoding import get_header
 from kubelab.sim.links import is_user_client
 

@@ -14,7 +14,8 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import Any
 
-from kubelab.api.objects import Obj, freeze
+from kubelab.api.objects import Obj, freeze, name_of, namespace_of
+from kubelab.api.rbac.rule_resolver import PREFIXES
 from kubelab.control_plane.apiserver.access import addon_roles, controller_roles
 
 GROUP = "rbac.authorization.k8s.io"
@@ -337,3 +338,14 @@ def _build_subject(kind: str, name: str) -> dict[str, str]:
     if kind == "ServiceAccount":
         return {"kind": kind, "name": name, "namespace": "kube-system"}
     return {"kind": kind, "apiGroup": GROUP, "name": name}
+
+
+@lru_cache(maxsize=1)
+def index_default_roles() -> Obj:
+    """Return the default roles and bindings by storage key."""
+    by_key = {}
+    for obj in build_default_objects():
+        if obj["kind"] in PREFIXES:
+            name = f"{namespace_of(obj)}/{name_of(obj)}".lstrip("/")
+            by_key[PREFIXES[obj["kind"]] + name] = obj
+    return Obj(by_key)

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from kubelab.api.objects import Obj
-from kubelab.control_plane.apiserver.access.rule_resolver import (
-    PREFIXES,
+from kubelab.api.rbac.rule_resolver import (
     Grant,
     RuleResolver,
     get_subjects,
+    identify,
 )
-from kubelab.control_plane.apiserver.access.rules import AccessAttributes, rule_allows
+from kubelab.api.rbac.rules import AccessAttributes, rule_allows
 
 MAX_BINDINGS = 3
 
@@ -43,9 +43,3 @@ def _compare(resolver: RuleResolver, grant: Grant, ask: AccessAttributes, *, app
         allows=any(rule_allows(rule, ask) for rule in resolver.get_role_rules(grant.role)),
         applies=applies,
     )
-
-
-def identify(key: str) -> tuple[str, str]:
-    """Return the kind and the name of the object with a storage key."""
-    kind = next(kind for kind, prefix in PREFIXES.items() if key.startswith(prefix))
-    return kind, key.removeprefix(PREFIXES[kind])

@@ -16,19 +16,18 @@ webhooks are not simulated.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api import errors
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import NOTHING, Obj, name_of, namespace_of
+from kubelab.api.rbac.rule_resolver import get_role_key, get_subjects
+from kubelab.api.rbac.rules import AccessAttributes, iter_uncovered_actions
 from kubelab.api.rest import ADMIN, Request
 from kubelab.api.users import MASTERS, NODES
 from kubelab.control_plane.apiserver import routes
 from kubelab.control_plane.apiserver.access import node_authorizer
 from kubelab.control_plane.apiserver.access.grant_records import compare_grants
-from kubelab.control_plane.apiserver.access.rule_resolver import get_role_key, get_subjects
-from kubelab.control_plane.apiserver.access.rules import AccessAttributes, rule_allows
 from kubelab.control_plane.apiserver.routes import Route
 
 if TYPE_CHECKING:
@@ -215,22 +214,6 @@ def _get_role_reference_rules(
 def covers(held: list[Obj], rule: Obj) -> bool:
     """Check whether the given rules allow everything that `rule` allows."""
     return not any(True for _ in iter_uncovered_actions(held, rule))
-
-
-def iter_uncovered_actions(held: list[Obj], rule: Obj) -> Iterator[AccessAttributes]:
-    """Yield each action that `rule` allows and the given rules do not."""
-    for group in rule.get("apiGroups") or NOTHING:
-        for full in rule.get("resources") or NOTHING:
-            resource, _, subresource = full.partition("/")
-            for verb in rule.get("verbs") or NOTHING:
-                for name in rule.get("resourceNames") or ("",):
-                    ask = AccessAttributes(verb, group, resource, subresource, "", name)
-                    if not any(rule_allows(other, ask) for other in held):
-                        yield ask
-    for path in rule.get("nonResourceURLs") or NOTHING:
-        for verb in rule.get("verbs") or NOTHING:
-            if not any(rule_allows(other, AccessAttributes(verb, path=path)) for other in held):
-                yield AccessAttributes(verb, path=path)
 
 
 def _format_missing_rules(missing: list[AccessAttributes]) -> list[str]:

@@ -29,9 +29,9 @@ from kubelab.api.objects import (
     uid_of,
     with_,
 )
+from kubelab.api.rbac.rules import AccessAttributes
 from kubelab.api.volumes import get_default_class
 from kubelab.control_plane.apiserver.access import rbac
-from kubelab.control_plane.apiserver.access.rules import AccessAttributes
 from kubelab.control_plane.apiserver.admission import resourcequota
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 

@@ -19,8 +19,8 @@ from kubelab.api.cel import cel, evaluation
 from kubelab.api.cel.evaluation import CelError
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import EMPTY, NOTHING, Arr, Obj, freeze, get, labels_of, name_of
+from kubelab.api.rbac.rules import AccessAttributes
 from kubelab.control_plane.apiserver.access import rbac
-from kubelab.control_plane.apiserver.access.rules import AccessAttributes
 from kubelab.control_plane.apiserver.admission import matching
 from kubelab.control_plane.apiserver.admission.matching import Attributes
 from kubelab.control_plane.apiserver.handlers import versioning

@@ -16,10 +16,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, cast
 
 from kubelab.api.objects import Obj, key_of
+from kubelab.api.rbac.rule_resolver import CACHES as RIGHTS
+from kubelab.api.rbac.rule_resolver import RuleResolver
 from kubelab.control_plane.apiserver import aggregation
 from kubelab.control_plane.apiserver.access.node_authorizer import PODS, NodeGraph
-from kubelab.control_plane.apiserver.access.rule_resolver import CACHES as RIGHTS
-from kubelab.control_plane.apiserver.access.rule_resolver import RuleResolver
 from kubelab.control_plane.apiserver.crd import conversion_webhook
 from kubelab.control_plane.apiserver.crd.discovery import DEFINITIONS
 from kubelab.control_plane.apiserver.crd.lifecycle import SERVICES

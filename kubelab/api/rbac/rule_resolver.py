@@ -14,9 +14,8 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from typing import Any, NamedTuple
 
-from kubelab.api.objects import NOTHING, Obj, name_of, namespace_of
-from kubelab.control_plane.apiserver.access import default_roles
-from kubelab.control_plane.apiserver.access.rules import AccessAttributes, rule_allows
+from kubelab.api.objects import EMPTY, NOTHING, Obj, name_of, namespace_of
+from kubelab.api.rbac.rules import AccessAttributes, rule_allows
 
 ROLES, CLUSTER_ROLES = "/registry/roles/", "/registry/clusterroles/"
 BINDINGS, CLUSTER_BINDINGS = "/registry/rolebindings/", "/registry/clusterrolebindings/"
@@ -49,7 +48,9 @@ class RuleIndex(NamedTuple):
 class RuleResolver:
     """All roles and bindings, indexed by subject and action."""
 
-    def __init__(self) -> None:
+    def __init__(self, defaults: Obj = EMPTY) -> None:
+        # The built-in roles and bindings, by storage key.
+        self.defaults = defaults
         # Grants by subject and namespace (empty for cluster-wide), and each binding's index keys.
         self.grants_by_subject: dict[tuple[Subject, str], tuple[Grant, ...]] = {}
         self.places: dict[str, tuple[tuple[Subject, str], ...]] = {}
@@ -58,7 +59,7 @@ class RuleResolver:
         self.rules: dict[str, RuleIndex] = {}
         # Cached decisions that apply in every namespace and to every object name.
         self.found: dict[tuple[Any, ...], tuple[str, Obj]] = {}
-        for key, obj in _index_default_roles().items():
+        for key, obj in defaults.items():
             self.put(key, obj)
 
     def load_objects(self, prefix: str, objects: dict[str, Obj], *, restored: bool = False) -> None:
@@ -70,9 +71,7 @@ class RuleResolver:
         if not objects:
             return
         for key in [key for key in (*self.places, *self.roles) if key.startswith(prefix)]:
-            if key[len(prefix) :] not in objects and not (
-                restored and key in _index_default_roles()
-            ):
+            if key[len(prefix) :] not in objects and not (restored and key in self.defaults):
                 self.put(key, None)
         for name, obj in objects.items():
             self.put(prefix + name, obj)
@@ -175,17 +174,6 @@ def get_subjects(user: str, groups: tuple[str, ...]) -> tuple[Subject, ...]:
     return ("User", user), *(("Group", group) for group in groups)
 
 
-@lru_cache(maxsize=1)
-def _index_default_roles() -> dict[str, Obj]:
-    """Return the default roles and bindings by storage key."""
-    by_key = {}
-    for obj in default_roles.build_default_objects():
-        if obj["kind"] in PREFIXES:
-            name = f"{namespace_of(obj)}/{name_of(obj)}".lstrip("/")
-            by_key[PREFIXES[obj["kind"]] + name] = obj
-    return by_key
-
-
 def get_role_key(reference: Obj, namespace: str) -> str:
     """Return the storage key of the role that a roleRef in a namespace refers to."""
     name = reference.get("name", "")
@@ -213,3 +201,9 @@ def _iter_binding_grants(key: str, binding: Obj) -> Iterator[tuple[tuple[Subject
             f"to {who}"
         )
         yield (subject_key, namespace), Grant(key, get_role_key(role, namespace), reason)
+
+
+def identify(key: str) -> tuple[str, str]:
+    """Return the kind and the name of the object with a storage key."""
+    kind = next(kind for kind, prefix in PREFIXES.items() if key.startswith(prefix))
+    return kind, key.removeprefix(PREFIXES[kind])

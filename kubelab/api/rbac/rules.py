@@ -5,6 +5,7 @@ Upstream: pkg/registry/rbac/validation and the `VerbMatches` family in pkg/apis/
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 from kubelab.api.objects import NOTHING, Obj
@@ -54,3 +55,19 @@ def rule_allows(rule: Obj, ask: AccessAttributes) -> bool:
 
 def _contains_or_wildcard(values: Any, wanted: str) -> bool:
     return "*" in (values or NOTHING) or wanted in (values or NOTHING)
+
+
+def iter_uncovered_actions(held: list[Obj], rule: Obj) -> Iterator[AccessAttributes]:
+    """Yield each action that `rule` allows and the given rules do not."""
+    for group in rule.get("apiGroups") or NOTHING:
+        for full in rule.get("resources") or NOTHING:
+            resource, _, subresource = full.partition("/")
+            for verb in rule.get("verbs") or NOTHING:
+                for name in rule.get("resourceNames") or ("",):
+                    ask = AccessAttributes(verb, group, resource, subresource, "", name)
+                    if not any(rule_allows(other, ask) for other in held):
+                        yield ask
+    for path in rule.get("nonResourceURLs") or NOTHING:
+        for verb in rule.get("verbs") or NOTHING:
+            if not any(rule_allows(other, AccessAttributes(verb, path=path)) for other in held):
+                yield AccessAttributes(verb, path=path)

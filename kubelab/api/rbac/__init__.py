@@ -1,0 +1,1 @@
+"""What roles and bindings allow. The API server enforces it, and stories explain it."""

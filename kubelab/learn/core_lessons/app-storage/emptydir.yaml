@@ -2,7 +2,7 @@ kind: Question
 title: What if I delete a pod with two kinds of volume?
 ask: The pod has the file draft in an emptyDir, and the file order on a claim's disk. Which does its replacement find?
 start:
-  nodes: 2
+  nodes: 1
   apply: [two-volumes.yaml]
   do: |
     kubectl rollout status deployment notes

@@ -2,7 +2,7 @@ kind: Question
 title: What if I scale up a StatefulSet?
 ask: db-0 and db-1 each have the file order on their disks, and you add a third replica. What does db-2 get?
 start:
-  nodes: 2
+  nodes: 3
   apply: [db.yaml]
   do: |
     kubectl rollout status statefulset db

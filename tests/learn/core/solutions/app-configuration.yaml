@@ -39,12 +39,12 @@ app-configuration/move-settings:
     the Secret is in no file: [kubectl create secret generic db --from-literal=password=maple, *ref, *mount, *volume, *apply]
   feedback:
     a volume without a mount: no volumeMounts
-    a mount without a volume: 'Not found: "files"'
+    a mount without a volume: no valid volume named files
     the example's path: mountPath=/config
     the example's ConfigMap: ConfigMap settings does not exist
     no Secret: Secret db does not exist
     another key: find key password
     another password: tulip
-    plain text under data: base64
+    plain text under data: under stringData
     the password stays in the Deployment: value=maple
     the Secret is in no file: the files alone

@@ -31,6 +31,6 @@ app-releases/no-downtime:
     a liveness probe: no readinessProbe
     the example's port: "8080: connect: connection refused"
     no hook: no preStop
-    a hook outside the container: spec.template.spec.lifecycle
+    a hook outside the container: puts it under spec.template.spec
     one replica: had no endpoints after losing pod
     scaled only by a command: the files alone

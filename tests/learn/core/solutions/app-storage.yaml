@@ -42,10 +42,10 @@ app-storage/keep-data:
   feedback:
     only the emptyDir: emptyDir
     a claim that is not mounted: emptyDir
-    a mount that names no claim: 'Not found: "store"'
+    a mount that names no claim: no valid volume named store
     no serviceName: no serviceName
     another Service: serviceName carts
     the Service is not applied: no service redis
-    changed without deleting: updates to statefulset spec
+    changed without deleting: kubectl delete statefulset carts
     the small claims of a first attempt: CAPACITY 1Gi
     one claim for both: claimName shared

@@ -18,8 +18,9 @@ options:
 - say: Two pods in all.
   when: {shows: 'web +2/2'}
   because: Two pods would each use about 65% of their request, which is still above the target.
-- say: Three pods in all.
-  when: {shows: 'web +3/3'}
+# Clients arrive at random, so a single measurement can call for a fourth pod.
+- say: Three or four pods.
+  when: {shows: 'web +(3/3|4/4)'}
   because: Three pods share the work at about 43% each. That is the smallest number that meets the target.
 - say: Five pods, the maximum.
   when: {shows: 'web +5/5'}

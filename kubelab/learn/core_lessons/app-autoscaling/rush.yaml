@@ -19,8 +19,8 @@ checks:
   matches: cpu
   report:
   - deployment web
-  - hpa
   - hpa {TARGETS}
+  - deployment web {.spec.template.spec.containers[*].resources.requests.cpu}
 - that: its minimum is 2 pods, and its maximum is 10
   kubectl: get hpa -o jsonpath='{.items[*].spec.minReplicas}-{.items[*].spec.maxReplicas}'
   says: 2-10
@@ -36,7 +36,7 @@ checks:
   matches: ^(4/4|5/5|6/6|7/7)$
   report:
   - deployment web
-  - hpa {TARGETS} {REPLICAS}
+  - hpa {REPLICAS}
   - deployment web {.spec.template.spec.containers[*].resources.requests.cpu}
 - that: applying the Deployment again leaves its number of replicas alone
   after: |

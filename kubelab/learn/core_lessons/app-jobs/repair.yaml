@@ -48,9 +48,7 @@ checks:
     skip 250s
   kubectl: get cronjob backup -o jsonpath={.status.active[*].kind}
   lacks: Job Job
-  report:
-  - jobs {STATUS}
-  - cronjob backup {.spec.concurrencyPolicy}
+  report: cronjob backup {.spec.concurrencyPolicy}
 - that: a slow Job is allowed to finish
   after: |
     kubectl patch cronjob backup -p '{"spec": {"successfulJobsHistoryLimit": 9, "jobTemplate": {"spec": {"ttlSecondsAfterFinished": null}}}}'
@@ -59,9 +57,7 @@ checks:
     skip 320s
   kubectl: get jobs
   matches: Complete +1/1 +3m
-  report:
-  - jobs {STATUS} {DURATION}
-  - cronjob backup {.spec.concurrencyPolicy} {.spec.jobTemplate.spec.activeDeadlineSeconds}
+  report: cronjob backup {.spec.concurrencyPolicy} {.spec.jobTemplate.spec.activeDeadlineSeconds}
 - that: no Job from an earlier version of the file is stuck
   after: |
     kubectl patch cronjob backup -p '{"spec": {"suspend": true}}'

@@ -3,7 +3,7 @@ title: Publish the API
 minutes: 10
 manifests: site
 text: |
-  Edit both files in `site/`, so that `api` answers `http://shop.example.com/api` and every path below it, and `shop` answers the rest.
+  Edit both files in `site/`, so that `api` answers `http://shop.example.com/v1` and every path below it, and `shop` answers the rest.
   Only `shop` and the Ingress controller, which runs in the namespace `ingress-nginx`, may connect to `api` directly.
 files: [site/ingress.yaml, site/policy.yaml]
 start:
@@ -18,13 +18,13 @@ checks:
   from: ingress-nginx/app=ingress-nginx
   gives: Hello from api
   report: deployment api
-- that: api answers shop.example.com/api
-  curl: http://shop.example.com/api
+- that: api answers shop.example.com/v1
+  curl: http://shop.example.com/v1
   from: client
   gives: Hello from api
   report: ingress {.spec.rules[*].http.paths[*].path} {.spec.rules[*].http.paths[*].backend.service.name} {.spec.rules[*].http.paths[*].backend.service.port.number}
-- that: api also answers the paths below /api
-  curl: http://shop.example.com/api/items
+- that: api also answers the paths below /v1
+  curl: http://shop.example.com/v1/items
   from: client
   gives: Hello from api
   report: ingress {.spec.rules[*].http.paths[*].path} {.spec.rules[*].http.paths[*].pathType}
@@ -58,5 +58,5 @@ hints:
 - Each item under `from` begins with a dash, and allows one group of clients. Two selectors in the same item must both match.
 - An Ingress names the port of the Service, which `kubectl get services` shows. If a policy lists ports, they are those of the pod.
 solution_files:
-  ingress.yaml: ingress.yaml
+  ingress.yaml: solutions/ingress.yaml
   policy.yaml: solutions/policy.yaml

@@ -26,7 +26,7 @@ app-autoscaling/rush:
     a request without its unit: [*request, *range, *replicas, sed -i s/500m/500/ web/deployment.yaml, *apply]
     two replicas in the manifest: [*request, *range, sed -i /replicas/s/1/2/ web/deployment.yaml, *apply]
   feedback:
-    no request: missing request for cpu
+    no request: <unknown>/50%, and deployment web with no resources
     the old range: minReplicas 1, maxReplicas 3
     a tiny request: REPLICAS 10, and deployment web with resources.requests.cpu 100m
     a large request: requests.cpu 1200m

@@ -1,11 +1,11 @@
 app-traffic/publish:
   right:
     a second path and a second client:
-    - &path "echo '      - {path: /api, pathType: Prefix, backend: {service: {name: api, port: {number: 80}}}}' >> site/ingress.yaml"
+    - &path "echo '      - {path: /v1, pathType: Prefix, backend: {service: {name: api, port: {number: 80}}}}' >> site/ingress.yaml"
     - &proxy "echo '    - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ingress-nginx}}' >> site/policy.yaml"
     - &apply kubectl apply -f site/
     a second Ingress, and only the pod's port:
-    - kubectl create ingress api --class=nginx --rule='shop.example.com/api*=api:80' --dry-run=client -o yaml > site/api.yaml
+    - kubectl create ingress api --class=nginx --rule='shop.example.com/v1*=api:80' --dry-run=client -o yaml > site/api.yaml
     - *proxy
     - "echo '    ports: [{port: 8080}]' >> site/policy.yaml"
     - *apply

@@ -80,7 +80,8 @@ def _combine_attempt(attempts: dict[str, object], key: str, other: object) -> No
     if not (LATEST_KEY.fullmatch(key) and isinstance(own, dict) and isinstance(other, dict)):
         set_aside(attempts, key, lesser)
         return
-    has_ancestry = "ancestry" in own or "ancestry" in other
+    # Attempts from earlier releases have none, and neither do those that have only looked.
+    has_ancestry = any(one.get("ancestry") or one.get("folder") for one in (own, other))
     newest = [one for one in (own, other) if _continues(one, own) and _continues(one, other)]
     if has_ancestry and newest:
         # If both are in the same state, they differ only in looks and checks.

@@ -16,6 +16,7 @@ from kubelab.explain.event_reader import find_target_pod
 from kubelab.explain.milestones import get_workload
 from kubelab.explain.sentences import shorten_note
 from kubelab.explain.state_log import StateLog, get_log
+from kubelab.explain.transitions import is_bound
 from kubelab.node.kubelet.volume import contents
 from kubelab.node.kubelet.volume.claims import CLAIM, VOLUME, claim_refs, get_volume_path
 from kubelab.node.runtime.filesystem.disk import (
@@ -171,17 +172,24 @@ def _iter_own_storage(
     pods = [pod for pod in list_kind("Pod") if get_pod_app(pod) in apps] if claims else []
     used = {key for pod in pods for key in list_claims(pod)}
     # A StatefulSet finds the claims of its earlier pods by their names.
-    stems = {
-        f"{namespace_of(owner)}/{get(template, 'metadata', 'name')}-{name_of(owner)}"
-        for owner in (list_kind("StatefulSet") if claims else ())
-        for template in get(owner, "spec", "volumeClaimTemplates") or ()
-        if key_of(owner) in apps
-    }
+    named = {_strip_ordinal(one.key) for one in subjects if one.kind == CLAIM}
+    stems: set[str] = set()
+    for owner in list_kind("StatefulSet") if claims else ():
+        own = {
+            f"{namespace_of(owner)}/{get(template, 'metadata', 'name')}-{name_of(owner)}"
+            for template in get(owner, "spec", "volumeClaimTemplates") or ()
+        }
+        if key_of(owner) in apps or own & named:
+            stems |= own
     for claim in claims:
         key = key_of(claim)
-        if key in used or Subject(CLAIM, key) in subjects or re.sub(r"-\d+$", "", key) in stems:
+        if key in used or Subject(CLAIM, key) in subjects or _strip_ordinal(key) in stems:
             yield Subject(CLAIM, key)
             yield Subject(VOLUME, get(claim, "spec", "volumeName", default=""))
+
+
+def _strip_ordinal(key: str) -> str:
+    return re.sub(r"-\d+$", "", key)
 
 
 def _collect_disks(
@@ -215,7 +223,7 @@ def _iter_inline(pod: Obj, records: FileRecords) -> Iterator[Disk]:
 def _iter_persistent(
     list_kind: Lister, pods: list[Obj], own: set[Subject], records: FileRecords
 ) -> Iterator[Disk]:
-    bound = (one for one in list_kind(CLAIM) if get(one, "status", "phase") == "Bound")
+    bound = filter(is_bound, list_kind(CLAIM))
     claims = {get(one, "spec", "volumeName"): one for one in bound}
     nodes = list(map(name_of, list_kind("Node")))
     users: dict[str, list[Obj]] = {}

@@ -154,9 +154,9 @@ HOLD_REASONS = {
     "failed daemon": _retry("the pods of {subject} keep failing on {node}"),
     "job back-off": HoldReason(
         "Back-off",
-        "{subject} delays its next pod after {failed:failure}",
+        "{subject} delays its next pod after {failed:failure} in a row",
         "for the Job's back-off to end",
-        "The delay starts at 10 s and doubles with each failure.",
+        "The delay starts at 10 s and doubles with each failure, until a success resets it.",
     ),
     "job deadline": _timer(
         "Job deadline",
@@ -204,6 +204,13 @@ HOLD_REASONS = {
         "Cloud",
         "the cloud is creating a load balancer for {subject}",
         "for the cloud's load balancer",
+    ),
+    "ingress status": _timer(
+        "Status update",
+        "{subject} gets its address at the controller's next status update",
+        "before it publishes its address",
+        "It updates the status of Ingresses every {seconds} s. Their rules do not wait for that.",
+        setting="seconds",
     ),
     "no free address": _retry("the cloud has no free address for {subject}"),
     # Claims and volumes.
@@ -535,10 +542,11 @@ HOLD_REASONS = {
         recurs=True,
     ),
     "stabilization": HoldReason(
-        "Autoscaler",
+        "Stabilization",
         "{subject} keeps {current:replica}, although {proposed} would be enough",
         "before it scales",
-        "It checks every 15 s, and scales down only after a stable period.",
+        "It checks every 15 s, and scales down only after a stabilization window of {seconds} s.",
+        setting="seconds",
     ),
     "no metrics": HoldReason(
         "No metrics",

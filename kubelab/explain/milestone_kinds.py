@@ -183,7 +183,12 @@ class MilestoneKind(Enum):
         "{noun} failed", "{actor} mark{v} {who} as Failed ({note})", "{message}", is_failure=True
     )
     NO_METRICS = Row("No metrics", "{who} cannot scale ({note})", "{message}", is_failure=True)
-    METRICS = Row("Metrics", "{who} can scale now", "The metrics have arrived", uses_decision=False)
+    METRICS = Row(
+        "Metrics",
+        "{who} has metrics now",
+        "It can calculate how many pods are needed",
+        uses_decision=False,
+    )
     AT_MAXIMUM = Row(
         "At maximum",
         "{who} cannot add pods",
@@ -196,6 +201,7 @@ class MilestoneKind(Enum):
         "Bound",
         "{actor} bind{v} {who}",
         "A volume matches the claim, and is now reserved for it",
+        addendum={"is_pending": "The status says Pending until the binder's next write", "": ""},
         uses_decision=False,
     )
     VOLUME_RELEASED = Row(
@@ -244,7 +250,7 @@ class MilestoneKind(Enum):
         {
             "is_cached": "The node has the image, but imagePullPolicy Always asks the registry "
             "again",
-            "": "A node pulls an image if it has no copy that it can use",
+            "": "There is no local copy of the image to use",
         },
         importance=5,
         is_minor=True,

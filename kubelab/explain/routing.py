@@ -59,7 +59,11 @@ def explain_own_response(routed: Event) -> Caption:
         has = f"the class {rule['ingress_class']}" if rule["ingress_class"] else "no class"
         return Caption(f"the controller ignores {origin}, which has {has}", why)
     if rule["miss"]:
-        return Caption(MISSES[rule["miss"]].format(path=detail["path"].partition("?")[0]), why)
+        path = detail["path"].partition("?")[0]
+        is_below = path.startswith(f"{rule['path'].rstrip('/')}/")
+        if (rule["miss"], rule["kind"]) == ("path", "exact") and is_below:
+            return Caption(f"the rule for {rule['path']} is Exact, and does not match {path}", why)
+        return Caption(MISSES[rule["miss"]].format(path=path), why)
     if location := detail.get("location"):
         return Caption(f"{origin} redirects it to {location}", why)
     if rule["backends"]:

@@ -184,11 +184,32 @@ def _write_round_title(
 
 def _write_round(groups: list[Group], known: Container[object]) -> str:
     """List the steps of a round. If they do not fit, the least important ones are left out."""
-    clauses = [(group[0].importance, _write_repeat(group, known)) for group in groups]
+    clauses = [(group[0].importance, _write_repeat(group, known)) for group in _sort(groups)]
     while len(clauses) > 2 and sum(len(text) for _, text in clauses) > MAX_REASON_LENGTH:
         least = min(clauses, key=lambda clause: clause[0])
         clauses.remove(least if least[0] < ESSENTIAL else clauses[-2])
     return join_sentences(text for _, text in clauses)
+
+
+def _sort(groups: list[Group]) -> list[Group]:
+    """Keep the groups in order, but tell none before an earlier step of one of its pods."""
+    waiting = {
+        at: {one.subject: one.event for one in reversed(group) if one.is_pod}
+        for at, group in enumerate(groups)
+    }
+
+    def is_due(at: int) -> bool:
+        steps = waiting[at].items()
+        return all(
+            event <= other.get(pod, event) for other in waiting.values() for pod, event in steps
+        )
+
+    ordered = []
+    while waiting:
+        at = next(filter(is_due, waiting), min(waiting))
+        ordered.append(groups[at])
+        del waiting[at]
+    return ordered
 
 
 def _group_by_key(milestones: Iterable[Milestone]) -> list[Group]:

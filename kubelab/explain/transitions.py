@@ -125,8 +125,9 @@ def _read_node_condition(node: Obj, name: str) -> Transition:
 
 def iter_other_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
     yield from _iter_scaling(old, new)
-    if new["kind"] == "PersistentVolumeClaim" and _is_bound(new) and not _is_bound(old):
-        yield Transition(MilestoneKind.CLAIM_BOUND)
+    if new["kind"] == "PersistentVolumeClaim" and is_bound(new) and not is_bound(old):
+        is_pending = get(new, "status", "phase") == "Pending"
+        yield Transition(MilestoneKind.CLAIM_BOUND, values=Obj(is_pending=is_pending))
     elif has_changed(old, new, "status", "phase"):
         yield from _iter_phase(new)
     if has_changed(old, new, "status", "loadBalancer"):
@@ -145,7 +146,7 @@ def _iter_scaling(old: Obj, new: Obj) -> Iterator[Transition]:
         yield Transition(kind, str(after), Obj(is_up=after > before))
 
 
-def _is_bound(claim: Obj) -> bool:
+def is_bound(claim: Obj) -> bool:
     """Check for the binding that the scheduler sees, which is written before the claim's phase."""
     phase = get(claim, "status", "phase")
     is_complete = get(claim, "metadata", "annotations", BIND_COMPLETED) is not None

@@ -53,6 +53,15 @@ TIMERS = {
 }
 DEADLINE, EVICTION = TIMERS["progress deadline"], TIMERS["next eviction"]
 SCHEDULE, UNNAMED = TIMERS["schedule"], Timer("", "Pause", "")
+# A kubelet does not know that mounted files are out of date, so it cannot record a hold for them.
+FILE_SYNC = Timer(
+    "file sync",
+    "File sync",
+    "",
+    "Mounted files stay as they are until the kubelet next syncs the pod, about once a minute.",
+)
+# These run from an earlier moment, so a wait is only what is left of them.
+DEADLINES = ("progress deadline", "job deadline", "pod deadline")
 
 
 class Wait(NamedTuple):
@@ -164,7 +173,8 @@ def find_past_wait(cluster: ClusterLike, since_ns: int, ended_by: Event) -> Wait
     elif released:
         hold = released[0]
     else:
-        return Wait(UNNAMED, "", "", since_ns, ended_by.ns)
+        timer = FILE_SYNC if "refreshed_files" in ended_by.detail else UNNAMED
+        return Wait(timer, "", "", since_ns, ended_by.ns)
     return _build_wait(hold, holds, since_ns, hold.until_ns if expired else ended_by.ns)
 
 

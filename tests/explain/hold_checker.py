@@ -127,6 +127,7 @@ PREDICATES = {
         not s.has("Failed")
         and (s.status.get("failed") or any(pod["status"]["phase"] == "Failed" for pod in s.pods))
     ),
+    "ingress status": lambda s: s.status.get("loadBalancer") != {"ingress": s.values["addresses"]},
     "job deadline": lambda s: s.spec["activeDeadlineSeconds"] and not s.has("Complete"),
     "suspended": lambda s: s.spec.get("suspend"),
     "schedule": lambda s: s.spec["schedule"] == s.values["schedule"] and not s.spec["suspend"],

@@ -383,6 +383,6 @@ PREPARED_STORIES = {
     partition_heals: "You heal|marks node-2 Ready|removes|of web|Done",
     scale_without_manager: "You stop|You scale|Stuck: No controller has acted|is stopped",
     missing_config_arrives: "ConfigMap settings|Ready|Done",
-    job_gives_up: "exit code 1|BackoffLimitExceeded|Stuck: Job render has failed",
+    job_gives_up: "exit code 1|BackoffLimitExceeded|Failed: Job render has failed",
     quota_lifted: "You delete ResourceQuota|tries again|creates|Ready|Done",
 }

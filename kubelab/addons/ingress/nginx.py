@@ -204,13 +204,22 @@ class IngressNginx(Proxy, Candidate):
 
     def _await_status_update(self) -> None:
         """Make `settle` wait for the next status update if an Ingress has an outdated address."""
-        if not self.leading or not any(
-            self._lacks_address(one) for one in self.list_own_ingresses()
-        ):
+        if not self.leading:
+            return
+        late = next(filter(self._lacks_address, self.list_own_ingresses()), None)
+        if late is None:
             return
         self.cancel(self.status_timer)
         left = max(self.status_due - self.now, 0) / SECOND
         self.status_timer = self.after(left, "write_statuses")
+        # Requests already work, so this has no end for later stories to count down to.
+        self.hold(
+            Subject("Ingress", key_of(late)),
+            "ingress status",
+            timer=self.status_timer,
+            seconds=self.status_seconds,
+            addresses=self.addresses(),
+        )
 
     def routine(self, verb: str, args: tuple[Any, ...]) -> RoutineTimer | None:
         if verb == "write_statuses":

@@ -8,6 +8,7 @@ cause of everything that follows from it.
 from __future__ import annotations
 
 import json
+import shlex
 from collections.abc import Callable, Mapping
 from typing import Any
 from urllib.parse import parse_qsl, unquote, unquote_plus
@@ -371,11 +372,12 @@ def _note_target(you: UserClient, request: Request) -> None:
         ):
             index = parts.index(subresource, 3)
             argv = request.query.get("command") or ""
-            command = argv if isinstance(argv, str) else " ".join(argv)
+            command = argv if isinstance(argv, str) else shlex.join(map(str, argv))
+            command = command if len(command) <= 60 else f"{command[:59]}…"
             where = f"{parts[index - 2][:-1]} {parts[index - 1]}"
-            you.note(what=template.format(command=command[:60], where=where))
+            you.note(what=template.format(command=command, where=where))
             if subresource == "exec":
-                you.note(runs=command[:60], where=where)
+                you.note(runs=command, where=where)
             return
     if isinstance(body, dict) and body.get("kind") and isinstance(body.get("metadata"), dict):
         you.note(what=f"{body['kind']} {body['metadata'].get('name', '')}".strip())

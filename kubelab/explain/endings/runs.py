@@ -28,7 +28,11 @@ def list_attempt_facts(job: Obj) -> list[Fact]:
         return [Fact("failed before", {"count": failed})]
     is_replaced = get(job, "spec", "template", "spec", "restartPolicy") == "Never"
     if reason == "BackoffLimitExceeded" and is_replaced:
-        return [Fact("attempts", {"count": failed, "limit": limit})]
+        facts = [Fact("attempts", {"count": failed, "limit": limit})]
+        done, wanted = get(job, "status", "succeeded"), get(job, "spec", "completions")
+        if done and wanted:
+            facts.append(Fact("completions", {"count": done, "wanted": wanted}))
+        return facts
     return []
 
 

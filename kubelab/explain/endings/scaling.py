@@ -8,6 +8,7 @@ from kubelab.explain.autoscalers import AUTOSCALER, Check, find_last_check, list
 from kubelab.explain.endings.comparison import Comparison
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
 from kubelab.explain.inference import count_wanted_pods
+from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Subject
 
 BOUNDS = {"TooManyReplicas": "maximum", "TooFewReplicas": "minimum"}
@@ -39,7 +40,7 @@ def _is_resized(story: Comparison, subject: Subject) -> bool:
 
 def _build_effect(story: Comparison, check: Check) -> Effect:
     reading = check.reading
-    facts = [Fact("last check", {"reading": reading.describe()})] if reading.metric else []
+    facts = [_describe_check(story, check)] if reading.metric else []
     values = {"count": reading.desired, "bound": BOUNDS.get(reading.limit)}
     rank = Rank.DECIDER
     if values["bound"]:
@@ -49,6 +50,16 @@ def _build_effect(story: Comparison, check: Check) -> Effect:
     else:
         facts.insert(0, Fact("size kept", values))
     return Effect(EffectKind.DECIDER, check.target, rank, tuple(facts))
+
+
+def _describe_check(story: Comparison, check: Check) -> Fact:
+    """Give the reading, and the stabilization window if this check is the one that ended it."""
+    values = {"reading": check.reading.describe()}
+    for hold in story.cluster.world.holds.list_open(check.event.id - 1):
+        is_window = (hold.reason, hold.subject) == ("stabilization", check.autoscaler)
+        if is_window and abs(check.event.ns - hold.until_ns) <= SECOND:
+            return Fact("stabilized", {**values, "seconds": hold.values["seconds"]})
+    return Fact("last check", values)
 
 
 def iter_missing_request(story: Comparison, subject: Subject) -> Iterator[Fact]:

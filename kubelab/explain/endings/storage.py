@@ -23,6 +23,8 @@ from kubelab.node.runtime.filesystem.disk import Listing
 from kubelab.sim.plurals import get_natural_sort_key, join_names
 from kubelab.sim.reasons import Subject
 
+# No rule lies behind these, so one disk cannot stand for the others.
+WRITES = ("disk holds", "disk emptied")
 PLURALS = {
     "claim stays": "claims stay",
     "disk deleted": "disks deleted",
@@ -59,7 +61,11 @@ def _merge(effects: list[Effect]) -> Effect:
         with_files = Fact("with their files") if result.values["files"] else None
         result = Fact(PLURALS[result.name], {"claims": claims, "with_files": with_files})
         return first._replace(facts=(result, *details))
-    others = [Fact("more disks", {"count": len(effects) - 1})] if effects[1:] else []
+    others = [one.facts[0] for one in effects if one is not first]
+    if result.name not in WRITES:
+        others = [Fact("more disks", {"count": len(others)})] if others else []
+    elif len(others) > 1 or len(names) < len(effects):
+        others = [Fact("more changed disks", {"count": len(others)})]
     return first._replace(facts=(*first.facts, *others))
 
 

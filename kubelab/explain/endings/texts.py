@@ -21,6 +21,7 @@ CAUSES = {
     "rolls back by itself",
     "rollback kept": "A rollback restores only the pod template, so {kept}",
     "attempts": "{count} of its pods failed, and its backoffLimit is {limit}",
+    "completions": "It reached {count} of its {wanted} completions",
     "Allow": "A run was due before the previous one had finished, and concurrencyPolicy Allow "
     "lets them overlap",
     "Forbid": "A run was due before the previous one had finished, and concurrencyPolicy Forbid "
@@ -33,11 +34,12 @@ CAUSES = {
     "claim outlives": "A claim and its disk outlive the pods that use them",
     "claim shared": "The pods name the same claim, so they share its disk",
     "volume reused": "The new claim is bound to a volume that already had files",
-    "own claims": "Each pod of a StatefulSet gets a claim of its own, and nothing is copied to it",
+    "own claims": "Each pod of a StatefulSet gets a claim of its own, and a new claim starts empty",
     "node directory": "This volume is a directory on the node, so each node has its own files",
     "mount path": "A volume keeps only what is written under its mountPath",
     "policy Delete": "With the reclaim policy Delete, a volume goes when its claim does",
     "policy Retain": "With the reclaim policy Retain, a volume stays when its claim goes",
+    "stabilized": "After a stabilization window of {seconds} s, {reading}",
     "last check": "At the last check, {reading}",
     "no request": "Its target is a percentage of the pods' {resource} request",
     "open ports": "They listen on {open_ports}, so connections are refused",
@@ -198,6 +200,7 @@ TEXTS = {
     "disk holds": "the {disk} now holds {files}",
     "disk emptied": "the {disk} is now empty",
     "restart keeps": "The {disk} still holds {files}, because only a container restarted",
+    "more changed disks": "The files on {count:more disk} changed too",
     "more disks": "The same rule applies to {count:more disk}",
     "at bound": "{app} is at {count:pod}, the autoscaler's {bound}",
     "lacks request": "{subject} cannot scale, because container {container} of pod {pod} has no "

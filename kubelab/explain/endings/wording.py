@@ -79,6 +79,9 @@ Sentence = tuple[Need, str]
 def write_label(ending: Ending, *, is_waiting: bool) -> str:
     """Return the name on the time track. `is_waiting` tells whether a timer is still running."""
     is_unfinished = is_waiting or ending.has_problems
+    problem = ending.headline.problem
+    if ending.is_failure and problem and problem.reason == "job failed" and not is_waiting:
+        return FAILED
     # A refusal that leaves nothing wrong or waiting is over.
     if ending.is_failure and (is_unfinished or ending.change.fate is not Fate.REFUSED):
         return STUCK if ending.has_looked_ahead or ending.change.is_contested else FAILING

@@ -69,11 +69,13 @@ def list_disks(pods: list[PodRow], story: StoryState, topic: Topic) -> list[Disk
             contents = [*(f"lost: {one}" for one in contents), "lost"] if has_files else [GONE]
         keys = [f"{'pod' if uid_of(pod) in stored else 'gone'}/{key_of(pod)}" for pod in disk.pods]
         tones = (by_key[key].get("tone") for key in keys if key in by_key)
+        # A disk that is about to follow its claim keeps that name to the end.
+        named = old.get(disk.place, disk) if disk.is_disposable and not disk.claim else disk
         rows.append(
             DiskRow(
                 place=disk.place,
                 node=disk.node,
-                titles=[disk.title, disk.name if disk.volume else disk.source.value],
+                titles=[named.title, named.name if disk.volume else disk.source.value],
                 contents=contents,
                 has_files=has_files,
                 mark=mark,

@@ -19,7 +19,7 @@ LIMITS = {
     "TooManyReplicas": ("at most {}", "max {}"),
     "TooFewReplicas": ("at least {}", "min {}"),
 }
-PASSING_LIMIT = ("{} for now", "now {}")
+PASSING_LIMIT = ("but {} for now", "now {}")
 
 
 class Gauge(TypedDict):

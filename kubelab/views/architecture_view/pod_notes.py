@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 
 from kubelab.api.objects import Obj, uid_of
+from kubelab.control_plane.controllers.job.completion import get_completion_index
 from kubelab.explain.config_places import Way, list_sources
 from kubelab.explain.config_values import ConfigReader, PodValue
 from kubelab.explain.milestone_kinds import MilestoneKind
@@ -29,6 +30,8 @@ def add_notes(
     values = _read_values(pods, story, own_apps)
     for row, pod in pods:
         notes = _describe_values(values.get(uid_of(pod), []))
+        if row["app"] in own_apps and (index := get_completion_index(pod)) >= 0:
+            notes.append([f"index {index}", f"#{index}"])
         revision = get_revision(pod)
         if revision and (version := versions.get(revision)):
             row["is_old"] = version.is_old

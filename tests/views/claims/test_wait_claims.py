@@ -93,7 +93,7 @@ def test_an_autoscaler_that_gets_its_metrics_says_so():
     c.run(16)
     c.kubectl("set resources deployment shop --requests=cpu=100m")
     c.run(65)
-    assert_tells(views.architecture(c), "HorizontalPodAutoscaler shop can scale now")
+    assert_tells(views.architecture(c), "HorizontalPodAutoscaler shop has metrics now")
 
 
 @pytest.mark.slow

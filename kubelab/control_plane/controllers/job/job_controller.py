@@ -34,7 +34,10 @@ from kubelab.api.objects import (
 from kubelab.api.rest import MERGE_PATCH, Response
 from kubelab.api.selectors import compile_selector
 from kubelab.api.status_conditions import is_condition_true, is_ready
-from kubelab.control_plane.controllers.job.backoff_limit import has_backoff_limit_per_index
+from kubelab.control_plane.controllers.job.backoff_limit import (
+    get_index_failure_count,
+    has_backoff_limit_per_index,
+)
 from kubelab.control_plane.controllers.job.completion import (
     COMPLETED,
     FINALIZER,
@@ -214,6 +217,7 @@ class JobController(PodBatches):
         now, per_index = self.process.now, has_backoff_limit_per_index(job)
         backoff = self.backoffs.get(self.key, Backoff()).with_finished_pods(tally)
         wait = 0.0 if per_index else backoff.get_remaining_seconds(now)
+        failures = backoff.failures
         indexes = get_pending_indexes(job, tally)[: min(count, BURST)] if is_indexed(job) else []
         if per_index:
             before = {get_completion_index(pod): pod for pod in tally.kept}
@@ -222,10 +226,12 @@ class JobController(PodBatches):
             }
             indexes = [index for index in indexes if not waits[index]]
             wait = min(waits.values(), default=0.0) if not indexes else 0.0
+            if wait:
+                failures = get_index_failure_count(before[min(waits, key=waits.__getitem__)]) + 1
         if wait:
             self.decide("back-off-job", seconds=round(wait))
             self.enqueue_after(self.key, max(wait, BATCH_SECONDS))
-            self.hold("job back-off", max(wait, BATCH_SECONDS), failed=tally.failed)
+            self.hold("job back-off", max(wait, BATCH_SECONDS), failed=failures)
             return []
         if not is_indexed(job):
             return [build_job_pod(job)] * min(count, BURST)

@@ -338,7 +338,8 @@ class HorizontalController(Controller):
             until_ns = round_up_to_tick(due_ns, PERIOD_SECONDS, end_ns)
             sizes = {"current": current, "proposed": max(best.size, limits.least)}
             if best.size < current:
-                self.hold("stabilization", until_ns=until_ns, **sizes)
+                seconds = window["stabilizationWindowSeconds"]
+                self.hold("stabilization", until_ns=until_ns, seconds=seconds, **sizes)
         able = build_condition("AbleToScale", why)
         bounded = build_condition("ScalingLimited", bound, str(desired != steady))
         self.note(desired=desired, current=current, act="—", proposed=best.size, steadied=steady)

@@ -26,7 +26,7 @@ from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_
 from kubelab.explain.story import get_story
 from kubelab.explain.summary import Summary, summarize
 from kubelab.explain.titles import MAX_REASON_LENGTH
-from kubelab.explain.waits import Wait, format_duration, list_pending_waits
+from kubelab.explain.waits import DEADLINES, Wait, format_duration, list_pending_waits
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Subject
 from kubelab.views.core.controls.pauses import TYPING_SECONDS
@@ -333,7 +333,8 @@ def _describe_stop(chapter: Chapter, start_ns: int) -> list[object]:
     if chapter.kind == WAIT and (wait := chapter.wait):
         name = wait.timer.label
         name = name.lower() if name == name.capitalize() else name
-        label = f"{format_duration(wait.measure())}: {name}"
+        link = " to" if wait.timer.reason in DEADLINES else ":"
+        label = f"{format_duration(wait.measure())}{link} {name}"
     seconds = (chapter.ns - start_ns) / SECOND
     weight = min(chapter.importance, DETAIL + 1)
     # A step that a whole crowd takes matters more than the peculiarities of one workload.

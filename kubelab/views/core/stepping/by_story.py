@@ -88,6 +88,7 @@ def step(view: View, cursor: Cursor) -> Stepping:
     """Go to the next chapter, and advance the cluster if it has not happened yet."""
     if view.player.has_reached_ending:
         return stay_at_end(view.cursor, view.player.shared)
+    cursor = _keep_up_with_wait(view, cursor)
     following = None if view.is_present else find_following(view, cursor)
     if following and _is_unfinished(view, *following):
         yield from search.finish_wave(view.cluster)
@@ -98,6 +99,16 @@ def step(view: View, cursor: Cursor) -> Stepping:
     if following:
         return arrive(view, *following)
     return (yield from _step_into_future(view, cursor))
+
+
+def _keep_up_with_wait(view: View, cursor: Cursor) -> Cursor:
+    """Move to the end of the wait that is shown. A read extends it, which is no new chapter."""
+    shown = cursor.chapter
+    if shown and shown.kind == WAIT:
+        for one in projection.retell(view, get_story(view.cluster, cursor.event)):
+            if (one.kind, one.wait) == (WAIT, shown.wait):
+                return cursor._replace(event=max(cursor.event, one.end))
+    return cursor
 
 
 def _is_unfinished(view: View, story: Story, index: int) -> bool:

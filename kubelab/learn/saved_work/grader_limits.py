@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from kubelab.api.links import DownloadError
 from kubelab.learn.packs import archives, progress
 from kubelab.learn.saved_work.work_file import MANIFEST, SIZE_LIMIT, Work
-from kubelab.learn.tasks.attempts import MAX_COMMANDS, Attempt, limit_commands
+from kubelab.learn.tasks.attempts import MAX_COMMANDS, Attempt
 from kubelab.learn.tasks.marker import find_task_files
 
 MAX_STUDENT_BYTES, MAX_STUDENT_FILES = 200_000_000, 5_000
@@ -72,9 +72,5 @@ def _find_cut_off(work: Work) -> Iterator[str]:
             with suppress(ValueError):
                 attempts.append(Attempt.from_json(stored))
         solved = [attempt for attempt in attempts if attempt.claims_solved]
-        if solved and all(map(_is_cut_off, solved)):
+        if solved and all(one.is_partial and one.is_full for one in solved):
             yield f"{name} took more than {MAX_COMMANDS:,} commands; start over and solve it again"
-
-
-def _is_cut_off(attempt: Attempt) -> bool:
-    return attempt.is_partial and limit_commands((*attempt.commands, "")) == attempt.commands

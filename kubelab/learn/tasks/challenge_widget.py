@@ -67,11 +67,10 @@ def challenge(id: str | os.PathLike[str], *, tab: str = "", resume: bool = True)
         return Note(f"there is no tab {tab!r}", f"choose one of {', '.join(TABS)}")
     try:
         pack, name = packs.resolve_location(id)
-        item = packs.load_item(pack, name) if name else None
-        if item is None or item.kind != TASK:
+        if not name or packs.load_item(pack, name).kind != TASK:
             return Note(f"{id} is not a single task", f'open it with practice("{id}")')
         # This can also bring the student's seed.
-        problem = saved_notebooks.adopt_saved_work(part.id for part in _list_parts(item))
+        problem = saved_notebooks.adopt_saved_work()
         sitting = PracticeSession([(pack, name)], student.get_seed(), in_workbench=True)
         task = Challenge(sitting, tab, resume)
         task.alert = f"{problem} {task.alert}".strip()

@@ -105,9 +105,8 @@ def practice(
             return Note(
                 f"the pack {pack.name} has no items", "add a file with `kind: Task` and a `title`"
             )
-        sitting = PracticeSession(chosen, seed)
-        problem = saved_notebooks.adopt_saved_work(entry.item.id for entry in sitting.entries)
-        task = Practice(sitting, resume)
+        problem = saved_notebooks.adopt_saved_work()
+        task = Practice(PracticeSession(chosen, seed), resume)
         task.alert = f"{problem} {task.alert}".strip()
         return task
     except (PackError, SetupError, packs.NotFoundError) as error:
@@ -345,7 +344,7 @@ class Practice(Renderable):
     # The session's calls.
 
     def _open_task(self) -> None:
-        """Register the current item and, on the first visit, open its saved work."""
+        """Register the current item and open its saved work, which Restore may have replaced."""
         register_session(self)
         if self.sitting.item.id not in self._tasks:
             session = TaskSession(self.sitting, in_workbench=False)
@@ -353,6 +352,8 @@ class Practice(Renderable):
             session.open(resume=self._resume)
             session.on_change, session.on_request = self._on_action, self._on_request
             self._on_action()
+        elif self._resume and not self.sitting.over:
+            self.show_restored_work()
 
     def show_restored_work(self) -> None:
         """Continue with the work that Restore has brought."""

@@ -1,13 +1,14 @@
 """The work on tasks that a saved notebook holds in its outputs.
 
-Restore takes all of it. Running a task's cell replaces its output, so the task first takes its own
-part from the running notebook, if Jupyter says which file that is.
+Running a task's cell replaces its output, so the task first takes the work from the running
+notebook, if Jupyter says which file that is. It takes that of the other tasks too, because Run All
+clears every output at once, and the notebook may be saved before their cells have run.
 """
 
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
 
@@ -77,8 +78,8 @@ def _find_seed(record: Mapping[str, object], saved: list[Attempt]) -> int:
     return seed if type(seed) is int and seed > 0 else 0
 
 
-def adopt_saved_work(items: Iterable[str]) -> str:
-    """Take some tasks' work from the running notebook. Return why it cannot be read, if so."""
+def adopt_saved_work() -> str:
+    """Take the tasks' work from the running notebook. Return why it cannot be read, if so."""
     try:
         path = _find_running_notebook()
         if path is None:
@@ -87,10 +88,9 @@ def adopt_saved_work(items: Iterable[str]) -> str:
             data = file.read(paths.MAX_BYTES)
         if attempts.MIME_TYPE.encode() not in data:
             return ""
-        work = read_work(data)
+        saved, seed = read_work(data)
     except (OSError, ValueError) as error:
         return f"The work that is saved in this notebook was not restored: {error}."
-    saved = {item: work.entries[item] for item in items if item in work.entries}
     if not saved:
         return ""
     store, base = get_progress_store(), find_base()
@@ -103,7 +103,7 @@ def adopt_saved_work(items: Iterable[str]) -> str:
             _set_aside(task)
     store.add(saved)
     if not (store.entries.get(student.SEED_ENTRY) or os.environ.get(student.SEED_VARIABLE)):
-        student.restore_seed(work.seed)
+        student.restore_seed(seed)
     store.save()
     return ""
 

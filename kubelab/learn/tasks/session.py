@@ -58,6 +58,7 @@ class TaskSession(TaskCommands):
         self.output: Renderable = TextOutput()
         # What a typed check has seen, until its line has been recorded.
         self._checked_state: object = None
+        self._is_pass_unaided = False
         self.on_change: Callable[[], object] = lambda: None
         self.on_request: Callable[[str], object] = lambda _: None
         self.journal = TaskJournal(sitting, in_workbench)
@@ -87,9 +88,9 @@ class TaskSession(TaskCommands):
         self.on_change()
 
     def _on_request(self, word: str) -> None:
-        if word == "check":
+        if word in ("check", "solution"):
             self._finish_typed_check()
-        elif word == "solution":
+        if word == "solution":
             self._warn_of_solution()
         self.on_request(word)
 
@@ -225,9 +226,14 @@ class TaskSession(TaskCommands):
         super().check()
         if self.journal.is_in_input:
             self._checked_state = self._describe_state()
+            self._is_pass_unaided |= self._all_checks_hold and not self._has_seen_solution()
         else:
             self._record_check()
         return self.results
+
+    @property
+    def _all_checks_hold(self) -> bool:
+        return all(result.holds for result in self.results)
 
     def _describe_state(self) -> object:
         cluster, files = self.journal.cluster, self.journal.read_files()
@@ -236,16 +242,20 @@ class TaskSession(TaskCommands):
     def _finish_typed_check(self) -> None:
         """Record a check with its whole line, which is what a grader repeats."""
         checked, self._checked_state = self._checked_state, None
+        is_unaided, self._is_pass_unaided = self._is_pass_unaided, False
         if checked is None:
             return
         if checked != self._describe_state():
             self.results = self.stage.run_checks()
+        if is_unaided and self._all_checks_hold and self.attempt.solution_shown:
+            # The line has shown the solution only after its check, as in `check && solution`.
+            passed = replace(self.attempt, claims_solved=True, solution_shown=False)
+            attempts.save_outcome(passed, self.attempt)
         self._record_check()
 
     def _record_check(self) -> None:
-        is_solved = all(result.holds for result in self.results)
-        self.record(is_solved)
-        if is_solved and self._is_kept and self.in_workbench:
+        self.record(self._all_checks_hold)
+        if self._all_checks_hold and self._is_kept and self.in_workbench:
             passed_checks.record_pass(self.journal)
 
     def recall_results(self) -> list[CheckResult]:
@@ -268,7 +278,13 @@ class TaskSession(TaskCommands):
     def _is_mark_decided(self) -> bool:
         if not self._is_kept:
             return super()._is_mark_decided()
-        return self.attempt.solution_shown or self._has_mark()
+        return self._has_seen_solution() or self._is_pass_unaided or self._has_mark()
+
+    def _has_seen_solution(self) -> bool:
+        stored = self.attempt
+        with suppress(ValueError):
+            stored = self._load()
+        return self._entry.shown or self.attempt.solution_shown or stored.solution_shown
 
     def _has_mark(self) -> bool:
         stored = attempts.list_stored(self.item.id, self.sitting.seed).values()

@@ -67,6 +67,18 @@ def test_the_solution_needs_no_warning_after_a_pass(display):
     assert SOLUTION in screen and WARNING not in screen
 
 
+@pytest.mark.parametrize(
+    ("line", "earns_mark"),
+    [("check && solution", True), ("solution; solution; check; solution", False)],
+)
+def test_the_order_within_a_line_decides_whether_the_solution_costs_the_mark(line, earns_mark):
+    task = learn.challenge(ID)
+    assert SOLUTION in enter(task, f"{SOLVE}; {line}")
+    unaided = [one for one in attempts.list_stored(ID, 0).values() if not one.solution_shown]
+    assert any(replay(one).check() for one in unaided) == earns_mark
+    assert task.session.attempt.solution_shown and (WARNING not in task.alert) == earns_mark
+
+
 @pytest.mark.slow
 @pytest.mark.native
 def test_the_real_shell_warns_once():

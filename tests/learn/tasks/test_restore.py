@@ -246,6 +246,41 @@ def test_a_later_part_finds_the_earlier_one_in_the_running_notebook(go, monkeypa
     assert second.check()
 
 
+def test_run_all_keeps_a_later_task_whose_cleared_output_is_saved_before_it_runs(go, monkeypatch):
+    save(learn.challenge(ID), RIGHT)
+    notebook = pack("project.ipynb")
+    monkeypatch.setenv("JPY_SESSION_NAME", str(notebook))
+    go("home")
+    learn.challenge("week/first")
+    notebook.write_text('{"cells": []}')
+    assert locate(learn.challenge(ID)).read_text() == RIGHT
+
+
+def test_going_back_to_an_item_opens_the_work_that_was_restored_meanwhile(go):
+    def open_pack():
+        for name in ("first", "second"):
+            Path(f"week/{name}.yaml").unlink()
+        shutil.copy("week/one.yaml", "week/two.yaml")
+        return learn.practice("week")
+
+    enter(open_pack(), f"sed -i s/___/right/ {NAME}; {APPLY}")
+    work = pack("work.zip")
+    go("home")
+    task = open_pack().next()
+    restore(work)
+    enter(task, "back")
+    assert task.sitting.at == 0 and task.check()
+
+
+@pytest.mark.parametrize("damage", [{"seed": 7}, {"item": "week/other"}], ids=str)
+def test_an_attempt_under_the_wrong_key_is_reported(damage):
+    task = learn.challenge(ID)
+    save(task, WRONG)
+    locate(task).write_text(RIGHT)
+    progress.get_progress_store().entries[ID]["attempts"][task.session.attempt.key].update(damage)
+    assert "damaged" in learn.challenge(ID).alert and locate(task).read_text() == RIGHT
+
+
 def test_a_new_seed_says_where_the_earlier_work_is():
     task = learn.challenge(ID)
     save(task, RIGHT)

@@ -75,7 +75,7 @@ skip 70s""")
         slow(
             ingress("*.b.test/x=shop:80"),
             curl("w.b.test", "/x/"),
-            "matches /x/",
+            "/x is Exact, and does not match /x/",
             "404 *.b.test/x (Exact) another path |",
         ),
         slow(ingress("b.test/=shop:81"), curl("b.test"), "no port 81, only 80", "has no port 81"),

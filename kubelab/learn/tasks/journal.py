@@ -109,6 +109,10 @@ class TaskJournal(FolderJournal):
             raise ValueError("the recorded actions are damaged")
 
     def _run_word(self, word: str, args: list[str], stdin: str) -> tuple[str, int]:
+        moves = [one for one in self._requests if one in ("again", "next", "back")]
+        if moves and word in rules.IMMEDIATE_COMMANDS and self.run_typed and self._replies:
+            refusal = f"kubelab: {moves[0]} takes effect after this line, so type {word} separately"
+            return self._replies.record(lambda: (refusal, 1))
         if word in rules.SESSION_COMMANDS:
             self._requests[word] = None
             if word not in rules.IMMEDIATE_COMMANDS or self._replies is None:

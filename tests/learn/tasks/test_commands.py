@@ -115,6 +115,13 @@ def test_a_pass_that_its_own_line_undoes_is_not_claimed(open_task):
     assert [goal["state"] for goal in task.get_state()["goals"]] == ["failed"]
 
 
+def test_a_check_after_again_in_one_line_does_not_judge_the_old_cluster():
+    task = learn.challenge(ID)
+    enter(task, f"{SOLVE}; again; check > result 2>&1")
+    assert "separately" in locate(task, "result").read_text() and not task.sitting.entry.tries
+    assert "Solved." in enter(task, f"{APPLY}; check")
+
+
 def test_a_failed_check_keeps_what_its_line_has_written():
     task = learn.challenge("week/first")
     enter(task, f"sed -i s/___/right/ {NAME}; check")

@@ -41,7 +41,7 @@ CAUSES = {
     "policy Retain": "With the reclaim policy Retain, a volume stays when its claim goes",
     "stabilized": "After a stabilization window of {seconds} s, {reading}",
     "last check": "At the last check, {reading}",
-    "no request": "Its target is a percentage of the pods' {resource} request",
+    "no request": "The autoscaler's target is a percentage of the pods' {resource} request",
     "open ports": "They listen on {open_ports}, so connections are refused",
     "pod's port": "pod {pod} runs {images}, and listens on {open_ports} instead of {port}",
     "no port": "pod {pod} is Ready, but listens on no port",

@@ -20,24 +20,26 @@ def test_the_pod_waits_for_the_provisioner_and_the_binder():
 
 def test_an_emptydir_outlives_a_container_but_not_a_pod():
     page, headlines = take_page("app-storage/emptydir")
-    assert_in_order(headlines[-1:], "lost", "draft", "order")
-    assert count_labels(page, "lost: draft") == count_labels(page, "order") == 1
+    assert_in_order(headlines[-1:], "lost", "draft.txt", "order.txt")
+    assert count_labels(page, "lost: draft.txt") == count_labels(page, "order.txt") == 1
     type_command(page, "kubectl exec deploy/notes -- touch /scratch/kept /tmp/lost")
     type_command(page, "kubectl exec deploy/notes -- kill 1")
     press_end(page)
     files = type_command(page, "kubectl exec deploy/notes -- ls /scratch /tmp /data").split()
-    assert {"kept", "lost", "order"} & set(files) == {"kept", "order"}
+    assert {"kept", "lost", "order.txt"} & set(files) == {"kept", "order.txt"}
 
 
 def test_the_old_pod_is_gone_before_the_new_one_gets_its_name_and_disk():
     page, headlines = take_page("app-storage/identity")
-    assert_in_order(headlines, "removes pod db-0", "creates pod db-0", "order on claim data-db-0")
+    assert_in_order(
+        headlines, "removes pod db-0", "creates pod db-0", "order.txt on claim data-db-0"
+    )
     assert "200 OK" in follow_suggestion(page)
 
 
 def test_the_new_disk_is_empty_and_scaling_down_keeps_every_claim():
     page, _ = take_page("app-storage/replica")
-    assert (count_labels(page, "order"), count_labels(page, "empty")) == (2, 1)
+    assert (count_labels(page, "order.txt"), count_labels(page, "empty")) == (2, 1)
     follow_suggestion(page)
     press_end(page)
     assert type_command(page, "kubectl get pods -o name").split() == ["pod/db-0"]
@@ -46,7 +48,7 @@ def test_the_new_disk_is_empty_and_scaling_down_keeps_every_claim():
 
 def test_a_disk_stays_until_its_claim_is_deleted():
     page, headlines = take_page("app-storage/uninstall")
-    assert "kept" in headlines[-1] and count_labels(page, "order") == 1
+    assert "kept" in headlines[-1] and count_labels(page, "order.txt") == 1
     follow_suggestion(page)
     press_end(page)
     volumes = type_command(page, "kubectl get pv")

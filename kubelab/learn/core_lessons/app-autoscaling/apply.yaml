@@ -16,8 +16,8 @@ then: |
   kubectl apply -f web.yaml
   skip 1m
 evidence:
-- kubectl events --for deployment/web | tail -3
-- kubectl get deployment web
+- kubectl get events -o custom-columns=:.message | grep 'Scaled down'
+- kubectl get deployment web --no-headers
 options:
 - say: web drops to 1 pod, and grows again.
   when: {shows: 'from [2-5] to 1.*web +\d/[2-5]'}

@@ -14,14 +14,13 @@ then: |
   skip 6m
 evidence:
 - kubectl events --for hpa/web | tail -1
-- kubectl get deployment web
 options:
 - say: Not until you scale it yourself.
-  when: {shows: 'web +3/3'}
+  when: {shows: 'New size: [2-5]'}
   because: The autoscaler works in both directions, down to minReplicas.
 - say: Within a minute.
   when: {shows: '^5m[^\n]*New size: 1'}
-  because: The autoscaler notices that soon, but it waits in case the traffic returns.
+  because: The autoscaler sees the drop within a minute, but it waits in case the traffic returns.
 - say: After about five minutes.
   when: {shows: '^\d+s [^\n]*New size: 1'}
   because: The autoscaler keeps the highest number that it has calculated in the last five minutes.

@@ -12,7 +12,6 @@ then: |
   kubectl apply -f hpa.yaml
   skip 1m
 evidence:
-- kubectl get hpa web
 - kubectl get deployment web
 options:
 - say: Two pods in all.
@@ -26,4 +25,4 @@ options:
   when: {shows: 'web +5/5'}
   because: The maximum is only a bound. The controller calculates how many pods the load needs.
 conclusion: The autoscaler adds enough pods to bring their average use down to the target.
-try: Type `set_rate 20`, and press End. Can the autoscaler still meet its target?
+try: Type `set_rate 20` for 20 calls a second, and press End. Can the autoscaler still meet its target?

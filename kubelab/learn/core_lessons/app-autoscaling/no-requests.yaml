@@ -13,7 +13,6 @@ then: |
   skip 45s
 evidence:
 - kubectl get hpa web
-- kubectl top pods
 options:
 - say: It aims for 50% of one CPU.
   when: {shows: '%/50% +1 +5 +[2-5]'}

@@ -12,7 +12,7 @@ then: |
   kubectl apply -f hpa.yaml
   skip 65s
 evidence:
-- kubectl get pods -l app=web
+- kubectl get pods -l app=web --no-headers
 - kubectl top nodes
 options:
 - say: A third pod is created, but waits.

@@ -10,7 +10,7 @@ then: |
   kubectl scale deployment web --replicas=3
   skip 30s
 evidence:
-- kubectl get pods
+- kubectl get pods --no-headers
 options:
 - say: 0, because they all need it.
   when: {shows: web, lacks: 1/1}

@@ -9,13 +9,12 @@ then: |
   kubectl apply -f site-open.yaml
   skip 2m
 evidence:
-- kubectl exec deploy/web -- grep return /etc/nginx/conf.d/default.conf
 - kubectl exec deploy/web -- curl -sS localhost
 options:
-- say: It answers "We are closed".
-  when: {shows: 'open.*We are closed$'}
+- say: It still says that the shop is closed.
+  when: {shows: 'We are closed$'}
   because: The file is new, but nginx read it when it started, and nothing has told it to read it again.
-- say: It answers "We are open".
+- say: It now says that the shop is open.
   when: {shows: 'We are open$'}
   because: The file does say that. However, the kubelet does not tell a program that a file has changed.
 - say: It has stopped answering.

@@ -7,8 +7,8 @@ then: |
   kubectl apply -f notes.yaml
   skip 20s
 evidence:
-- kubectl get pvc
-- kubectl get pods
+- kubectl get pvc --no-headers
+- kubectl get pods --no-headers
 options:
 - say: A volume is created, and the pod starts.
   when: {shows: 'Bound.*Running'}

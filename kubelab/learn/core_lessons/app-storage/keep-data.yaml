@@ -4,7 +4,7 @@ minutes: 10
 manifests: carts
 text: |
   `carts/carts.yaml` describes two Redis databases, which save to `/data`. Before you apply it, give each pod its own 2Gi disk that outlives it,
-  and a DNS name such as `carts-0.redis`. To correct either one later, first type `kubectl delete statefulset,pvc --all`.
+  and a DNS name such as `carts-0.redis`. If you need to change the disks or names afterward, first type `kubectl delete statefulset,pvc --all`.
 files: [carts/carts.yaml, carts/service.yaml]
 start: {nodes: 2}
 checks:

@@ -1,19 +1,19 @@
 kind: Question
 title: What if I scale up a StatefulSet?
-ask: db-0 and db-1 each have the file order on their disks, and you add a third replica. What does db-2 get?
+ask: db-0 and db-1 each have the file order.txt on their disks, and you add a third replica. What does db-2 get?
 start:
   nodes: 3
   apply: [db.yaml]
   do: |
     kubectl rollout status statefulset db
-    kubectl exec db-0 -- touch /data/order
-    kubectl exec db-1 -- touch /data/order
+    kubectl exec db-0 -- touch /data/order.txt
+    kubectl exec db-1 -- touch /data/order.txt
 then: |
   kubectl scale statefulset db --replicas=3
   skip 20s
 evidence:
 - kubectl describe pod db-2 | grep ClaimName
-- kubectl exec db-2 -- ls /data/order
+- kubectl exec db-2 -- ls /data/order.txt
 options:
 - say: It gets a disk with no files.
   when: {shows: 'data-db-2.*No such file'}

@@ -343,6 +343,11 @@ def register_magics(shell: Any) -> None:
     )
 
     support_released_notebooks(shell)
+    # A lesson has imported `challenge` by now. Other notebooks should not wait for that import.
+    if "kubelab.learn.tasks.saved_notebooks" in sys.modules:
+        from kubelab.learn.tasks import saved_notebooks
+
+        saved_notebooks.adopt_or_warn()
 
     @magics_class
     class KubelabMagics(Magics):

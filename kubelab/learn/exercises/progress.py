@@ -31,7 +31,7 @@ from kubelab.learn.packs.rendering import escape_csv_cell
 from kubelab.learn.predictions.misconceptions import claim_of, get_correction, is_misconception
 from kubelab.learn.rendering import format_html_table, format_table
 from kubelab.learn.saved_work import work
-from kubelab.learn.tasks import attempts
+from kubelab.learn.tasks import attempts, saved_notebooks
 from kubelab.learn.whatif import menu
 from kubelab.learn.workspace import student
 from kubelab.views.core.widgets.saved_output import AFTER_RESTART
@@ -313,5 +313,6 @@ def report(lesson: str = "") -> ProgressReport:
     choices = (*course.PARTS, *course.NAMED_LESSONS)
     if lesson and lesson not in choices:
         raise ValueError(f"lesson must be one of {', '.join(choices)}, got {lesson!r}")
+    saved_notebooks.adopt_or_warn()
     progress = get_progress_store()
     return ProgressReport(progress.entries, progress.remark, lesson)

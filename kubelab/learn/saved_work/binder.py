@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from kubelab.learn.packs.rendering import is_static
 from kubelab.learn.predictions import page
 from kubelab.learn.saved_work.work import WorkConnection, WorkReport
+from kubelab.learn.tasks import saved_notebooks
 
 if TYPE_CHECKING:
     from IPython.core.interactiveshell import ExecutionInfo, ExecutionResult
@@ -49,6 +50,7 @@ def _start_autosave() -> None:
     The notice cannot do this, because its output can be cleared, and because Jupyter does not
     render the widgets of a restored notebook, which is untrusted, when the page is reloaded.
     """
+    saved_notebooks.adopt_or_warn()
     if widget_class := page.load_autosave_class():
         page.register_widget(
             WorkConnection(widget_class, NOTICE).widget, "autosave", is_permanent=True

@@ -359,11 +359,13 @@ class TaskJournal(FolderJournal):
         return tuple(map(json.dumps, [*done, ["answer", answer]] if answer else done))
 
     def list_work(self) -> list[str | None]:
-        """Return the inputs that have changed the cluster or a file, and the answers."""
+        """Return the inputs that changed the cluster, a file or the kubeconfig, and the answers."""
         work = [
             entry.text
             for entry in actions.list_entries(self)
-            if entry.has_written or self.has_changes(entry.start.inputs, entry.end.inputs)
+            if entry.has_written
+            or self.has_changes(entry.start.inputs, entry.end.inputs)
+            or entry.start.client_state[0] != entry.end.client_state[0]
         ]
         return work + [word for word in (self.runner.answer, self.runner.cause) if word]
 

@@ -39,7 +39,7 @@ class LiveSession(TaskSession):
         # No input passes through the journal, so it must not copy the folder over newer files.
         self.terminal, self.journal.folder = self.journal.terminal, None
         self.files, self.has_old_rules = dict(self.journal.starting_files), False
-        self.warns_of_solution, self._is_solution_free = True, False
+        self._is_solution_free = False
         self._cluster = self.stage.cluster
         # What the editor has saved last, until that becomes a version.
         self._edits: dict[str, str | None] = {}
@@ -58,10 +58,6 @@ class LiveSession(TaskSession):
         if word == "next" and not self.sitting.exam:
             return "To continue, press Next task above the terminal.\n", 0
         return self.run_typed(word, arguments, stdin)
-
-    @property
-    def solution_costs_points(self) -> bool:
-        return self.warns_of_solution and super().solution_costs_points
 
     def show_solution(self) -> Renderable:
         if not self._entry.shown:

@@ -121,10 +121,14 @@ class Terminal:
         asked = json.loads(body)
         # Hold the clock, because the forks used for grading share state with the cluster.
         with self.lock, self.sitting.stage.cluster.lock:
-            output, status = self.run_command(asked["words"], asked.get("stdin", ""))
+            output, status = self.run_command(
+                asked["words"], asked.get("stdin", ""), is_typed=asked.get("typed", False)
+            )
         return Response(200, body=json.dumps({"text": output, "status": status}))
 
-    def run_command(self, words: list[str], stdin: str) -> tuple[str, int]:
+    def run_command(
+        self, words: list[str], stdin: str, *, is_typed: bool = False
+    ) -> tuple[str, int]:
         """Run a command and return its output and exit status."""
         name, *rest = words
         if name not in self._list_commands():
@@ -132,6 +136,8 @@ class Terminal:
         if name not in (*COMMANDS, *rules.list_allowed(self.sitting.item)):
             return f"error: {name} is not allowed in this task", 1
         task = self._tasks.setdefault(self.sitting.at, TaskCommands(self.sitting))
+        # A script cannot read a warning and ask again.
+        task.warns_of_solution = is_typed
         try:
             return task.run_typed(name, [shlex.join(rest)] if name == "etcdctl" else rest, stdin)
         except Exception as error:

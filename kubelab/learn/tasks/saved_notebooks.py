@@ -2,12 +2,14 @@
 
 Running a task's cell replaces its output, so the task first takes the work from the running
 notebook, if Jupyter says which file that is. It takes that of the other tasks too, because Run All
-clears every output at once, and the notebook may be saved before their cells have run.
+clears every output at once, and the notebook may be saved before their cells have run. For the
+same reason, a lesson's first cell, a report and the autosave on Binder take the work earlier.
 """
 
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
@@ -106,6 +108,12 @@ def adopt_saved_work() -> str:
         student.restore_seed(seed)
     store.save()
     return ""
+
+
+def adopt_or_warn() -> None:
+    """Take that work before a task opens, and print why it cannot be read, if so."""
+    if problem := adopt_saved_work():
+        sys.stderr.write(f"Warning: {problem}\n")
 
 
 def _find_running_notebook() -> Path | None:

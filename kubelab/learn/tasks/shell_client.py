@@ -14,6 +14,15 @@ from http.client import HTTPException, HTTPSConnection
 TIMEOUT_SECONDS = 300
 
 
+def _is_typed() -> bool:
+    """Check whether this command was typed at a prompt.
+
+    A script can inherit the terminal, but only an interactive shell gives each command a process
+    group of its own.
+    """
+    return os.isatty(0) and (not hasattr(os, "getpgrp") or os.getpgrp() == os.getpid())
+
+
 def main(argv: list[str]) -> int:
     """Send a command, print the response and return the exit status."""
     with open(argv[0], encoding="utf-8") as file:
@@ -24,7 +33,7 @@ def main(argv: list[str]) -> int:
         columns = os.get_terminal_size(sys.stdout.fileno()).columns
     except (OSError, ValueError):
         columns = 0
-    body = json.dumps({"words": argv[1:], "stdin": stdin, "columns": columns})
+    body = json.dumps({"words": argv[1:], "stdin": stdin, "columns": columns, "typed": _is_typed()})
     context = ssl.create_default_context(cadata=server["authority"])
     connection = HTTPSConnection(
         server["host"], server["port"], timeout=TIMEOUT_SECONDS, context=context

@@ -17,12 +17,14 @@ class TaskCommands:
 
     Attributes:
         results: What the last check found.
+        warns_of_solution: Whether `solution` warns before it costs points.
     """
 
     def __init__(self, sitting: PracticeSession) -> None:
         self.sitting, self.item, self._entry = sitting, sitting.item, sitting.entry
         self.labels = load_labels(self.item.folder)
         self.results: list[CheckResult] = []
+        self.warns_of_solution = True
         self._has_passed = self._has_warned = False
 
     def run_command(self, word: str, rest: str = "", stdin: str = "") -> Renderable:
@@ -31,7 +33,7 @@ class TaskCommands:
             return self.sitting.check(self.check)
         if word != "solution":
             return self.sitting.run_command(word, rest, stdin)
-        if self.solution_costs_points and not self._has_warned:
+        if self.warns_of_solution and self.solution_costs_points and not self._has_warned:
             self._has_warned = True
             return TextOutput(self.labels["solution_costs"], good=False)
         return self.show_solution()

@@ -166,6 +166,15 @@ def test_terminal_session_leaves_only_its_progress_behind(home):
     assert (home / ".bash_history").read_text() == "ls\n"
 
 
+def test_a_script_that_inherits_the_terminal_gets_the_solution_at_once(home):
+    (home / "solve.sh").write_text("solution\necho status $?\n")
+    me = Learner(home, "week3/one.yaml")
+    output = me.types("sh ~/solve.sh")
+    os.write(me.terminal, b"exit\n")
+    assert me.process.wait(20) == 0
+    assert "kubectl scale" in output and output.endswith("status 0")
+
+
 def test_solved_flag_runs_the_solution_first(home):
     me = Learner(home, "week3/one", "--solved")
     assert me.types("check; echo status $?").endswith("status 0")

@@ -88,11 +88,26 @@ def test_the_real_shell_warns_once():
     shell = Terminal(PracticeSession([packs.resolve_location(ID)]))
     try:
         words = ("check", "hint", "hint", "solution", "solution")
-        outputs, statuses = zip(*(shell.run_command([word], "") for word in words), strict=True)
+        outputs, statuses = zip(
+            *(shell.run_command([word], "", is_typed=True) for word in words), strict=True
+        )
     finally:
         shell.end()
     assert statuses == (1, 0, 1, 1, 0)
     assert WARNING in outputs[3] and SOLUTION in outputs[4]
+
+
+@pytest.mark.native
+def test_a_script_in_the_real_shell_gets_the_solution_at_once():
+    pytest.importorskip("cryptography")
+    from kubelab.learn.tasks.real_shell import Terminal
+
+    shell = Terminal(PracticeSession([packs.resolve_location(ID)]))
+    try:
+        status, output = shell.paste("solution")
+    finally:
+        shell.end()
+    assert status == 0 and SOLUTION in output and shell.sitting.entry.shown
 
 
 @each_widget

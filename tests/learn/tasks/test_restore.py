@@ -3,11 +3,14 @@
 import json
 import shutil
 from pathlib import Path
+from unittest.mock import MagicMock
 
 import pytest
 
 from kubelab import learn, views
+from kubelab.cli import magics
 from kubelab.learn.packs import ancestry, progress
+from kubelab.learn.saved_work import binder
 from kubelab.learn.tasks import attempts
 from kubelab.learn.workspace import student
 from tests.learn.tasks.test_session import (
@@ -254,6 +257,44 @@ def test_run_all_keeps_a_later_task_whose_cleared_output_is_saved_before_it_runs
     learn.challenge("week/first")
     notebook.write_text('{"cells": []}')
     assert locate(learn.challenge(ID)).read_text() == RIGHT
+
+
+def load_extension():
+    pytest.importorskip("IPython")
+    magics.register_magics(MagicMock(history_manager=None))
+
+
+@pytest.mark.parametrize("first_cell", [learn.report, load_extension, binder._start_autosave])
+def test_run_all_keeps_work_whose_cleared_output_is_saved_before_any_task(
+    first_cell, go, monkeypatch
+):
+    monkeypatch.setattr(binder.page, "load_autosave_class", lambda: None)
+    save(learn.challenge(ID), RIGHT)
+    notebook = pack("lesson.ipynb")
+    monkeypatch.setenv("JPY_SESSION_NAME", str(notebook))
+    go("home")
+    first_cell()
+    notebook.write_text('{"cells": []}')
+    assert locate(learn.challenge(ID)).read_text() == RIGHT
+
+
+@each_widget
+@pytest.mark.parametrize("change", ["use-context shop", "set-context --current --namespace=shop"])
+def test_a_change_of_context_is_work_that_later_looks_do_not_displace(change, open_task, go):
+    task = open_task(ID)
+    enter(task, "kubectl config get-contexts")
+    assert not task.session.attempt.has_work
+    enter(task, "kubectl config set-context shop --cluster=kubelab --user=kubelab --namespace=shop")
+    older = pack("older.zip")
+    for _ in range(4):
+        enter(task, "kubectl config current-context")
+    go("home")
+    restore(older)
+    enter(open_task(ID), f"kubectl config {change}")
+    newer = pack("newer.zip")
+    go("class")
+    restore(newer)
+    assert "in shop namespace" in enter(open_task(ID), "kubectl get pods")
 
 
 def test_going_back_to_an_item_opens_the_work_that_was_restored_meanwhile(go):

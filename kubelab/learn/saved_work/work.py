@@ -192,7 +192,8 @@ def restore(work: Work, name: str, is_in_jupyter: bool = True) -> WorkReport:
             "Overwrite discards your work."
         )
     report = _report(work, *lines)
-    report._replaced = sorted({*replaced, *_stat_files(tasks.replaced)})
+    if is_in_jupyter:
+        report._replaced = sorted({*replaced, *_stat_files(tasks.replaced)})
     return report
 
 

@@ -105,6 +105,19 @@ def test_restored_files_are_kept_although_no_progress_changes(open_tab):
     assert work.files == {"a.txt": b"mine", "b.txt": b"mine"}
 
 
+def test_a_page_has_no_documents_to_reopen_after_restore(open_tab):
+    tab = open_tab("page")
+    tab.open("task", TASK)
+    tab.send("task", do="save", name="notes.txt", text="older")
+    home = open_tab("home", tab.copy)
+    home.open("task", TASK)
+    home.send("task", do="save", name="notes.txt", base="older\n", text="newer")
+    reply = tab.restore(home.hand_in())
+    assert tab.read_task()["texts"] == {"notes.txt": "newer\n"}
+    assert "has replaced 1 file" in reply["text"]
+    assert reply["replaced"] == []
+
+
 def test_a_page_restores_a_saved_notebook(open_tab):
     learn.challenge(TASK).journal.type("feed", "echo mine > notes.txt")
     notebook = make_notebook("", data=attempts.build_output([TASK]))

@@ -136,6 +136,16 @@ def test_the_reminder_to_apply_outlasts_commands_that_only_look(tab, task):
     assert tab.type(f"cat {POD} | kubectl apply -f -") and not reminder.count()
 
 
+def test_the_reminder_to_apply_ends_when_its_text_is_replaced(tab, task):
+    reminder = tab.page.get_by_text("not applied yet")
+    applied = task.item.solution_files[POD]
+    tab.field.fill(applied)
+    tab.press("Apply").field.fill(TEXT)
+    assert tab.type("ls") and reminder.is_visible()
+    task.session.folder.write({POD: applied})
+    assert tab.type("ls").text == applied and not reminder.count()
+
+
 def test_a_file_is_saved_before_binder_ends_an_idle_session(tab, task):
     tab.page.clock.install()
     tab.field.fill(TEXT)

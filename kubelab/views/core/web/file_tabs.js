@@ -207,7 +207,11 @@ export function createFileTabs({ connection, launch, labels, onApply }) {
       const text = readText(name);
       if (editor.isChanged || editor.tickets.size) continue;
       if (text === null || (text === undefined && Object.hasOwn(before, name))) remove(name);
-      else if (!isSameText(text ?? "", editor.file.text)) load(editor, name);
+      else if (!isSameText(text ?? "", editor.file.text)) {
+        // This text was not typed here, and may have been applied on another computer.
+        unapplied.delete(name);
+        load(editor, name);
+      }
     }
     if (!editors.has(current)) openFirst();
     draw();

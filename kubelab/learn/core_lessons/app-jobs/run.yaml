@@ -7,8 +7,8 @@ then: |
   kubectl apply -f report.yaml
   skip 20s
 evidence:
-- kubectl get job report
 - kubectl get pods
+- kubectl get job report
 options:
 - say: It is deleted right away.
   when: {shows: No resources}

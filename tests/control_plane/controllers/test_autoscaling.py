@@ -8,7 +8,7 @@ from kubelab.control_plane.controllers.podautoscaler.replica_calculator import (
     MetricTarget,
     PodUsage,
     Tolerance,
-    calculate_replicas,
+    propose_replicas,
 )
 from kubelab.control_plane.controllers.podautoscaler.stabilization import (
     ReplicaLimits,
@@ -24,37 +24,41 @@ from kubelab.sim.tree import freeze
 HALF = MetricTarget(50, True)
 
 
+def propose(
+    current: int, target: MetricTarget, pods: list[PodUsage], tolerance: Tolerance = Tolerance()
+) -> int | None:
+    return propose_replicas(current, target, pods, tolerance)[0]
+
+
 @pytest.mark.parametrize(
     ("count", "used", "want"),
     [
         (3, 90, 6),
-        (3, 53, 3),
-        (3, 55, 3),
+        (3, 53, None),
+        (3, 55, None),
         (3, 56, 4),
         (5, 10, 1),
         (2, 250, 10),
-        (4, 45, 4),
+        (4, 45, None),
         (4, 44, 4),
         (10, 25, 5),
     ],
 )
 def test_replicas_follow_the_usage_ratio_outside_the_tolerance(
-    count: int, used: int, want: int
+    count: int, used: int, want: int | None
 ) -> None:
-    assert calculate_replicas(count, HALF, [PodUsage(100, used, True)] * count) == want
+    assert propose(count, HALF, [PodUsage(100, used, True)] * count) == want
 
 
 def test_average_value_target_ignores_requests() -> None:
-    assert calculate_replicas(3, MetricTarget(500, False), [PodUsage(0, 900, True)] * 3) == 6
+    assert propose(3, MetricTarget(500, False), [PodUsage(0, 900, True)] * 3) == 6
 
 
 def test_tolerance_is_configurable_per_direction() -> None:
     eleven = [PodUsage(100, 60, True)] * 10
-    assert calculate_replicas(10, HALF, eleven, Tolerance(0.1, 0.2)) == 10
-    assert calculate_replicas(10, HALF, eleven, Tolerance(0.1, 0.1)) == 12
-    assert (
-        calculate_replicas(100, HALF, [PodUsage(100, 49, True)] * 100, Tolerance(0.01, 0.1)) == 98
-    )
+    assert propose(10, HALF, eleven, Tolerance(0.1, 0.2)) is None
+    assert propose(10, HALF, eleven, Tolerance(0.1, 0.1)) == 12
+    assert propose(100, HALF, [PodUsage(100, 49, True)] * 100, Tolerance(0.01, 0.1)) == 98
 
 
 def test_scale_up_is_limited_to_double_or_four_replicas() -> None:
@@ -66,15 +70,15 @@ def test_scale_up_is_limited_to_double_or_four_replicas() -> None:
 
 def test_pods_without_metrics_dampen_scaling_in_both_directions() -> None:
     low, high, unknown = PodUsage(100, 10, True), PodUsage(100, 90, True), PodUsage(100, None, True)
-    assert calculate_replicas(3, HALF, [low, low, unknown]) == 3
-    assert calculate_replicas(3, HALF, [high, high, unknown]) == 4
-    assert calculate_replicas(2, HALF, [high, unknown]) == 2
+    assert propose(3, HALF, [low, low, unknown]) == 3
+    assert propose(3, HALF, [high, high, unknown]) == 4
+    assert propose(2, HALF, [high, unknown]) is None
 
 
 def test_unready_pods_count_as_idle_when_scaling_up() -> None:
     high, waiting = PodUsage(100, 90, True), PodUsage(100, 70, False)
-    assert calculate_replicas(2, HALF, [high, waiting]) == 2
-    assert calculate_replicas(2, HALF, [PodUsage(100, 10, True), waiting]) == 1
+    assert propose(2, HALF, [high, waiting]) is None
+    assert propose(2, HALF, [PodUsage(100, 10, True), waiting]) == 1
 
 
 def test_scale_down_is_stabilized_for_five_minutes() -> None:

@@ -78,14 +78,6 @@ def get_pods_with_metrics(pods: Sequence[PodUsage]) -> list[PodUsage]:
     return [pod for pod in pods if pod.ready and pod.used is not None]
 
 
-def calculate_replicas(
-    current: int, target: MetricTarget, pods: Sequence[PodUsage], tolerance: Tolerance = Tolerance()
-) -> int:
-    """Return the replica count that would bring the average usage to the target."""
-    size, _ = propose_replicas(current, target, pods, tolerance)
-    return current if size is None else size
-
-
 def propose_replicas(
     current: int, target: MetricTarget, pods: Sequence[PodUsage], tolerance: Tolerance
 ) -> tuple[int | None, list[PodUsage]]:

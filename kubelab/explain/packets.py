@@ -9,7 +9,7 @@ from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.faults import COMPONENT, describe_partition
 from kubelab.explain.past import find_object
-from kubelab.explain.policies import explain_drop
+from kubelab.explain.policies import explain_drop, name_policies
 from kubelab.explain.problems import Problem, Problems, build_problem
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event
@@ -123,17 +123,23 @@ class Failure:
         stop = next((event for event in self.events if event.detail.get("why")), None)
         detail = stop.detail if stop else Obj()
         why = str(detail.get("why", ""))
-        if policy := detail.get("denied_by"):
-            text = f"a NetworkPolicy drops the {noun}"
-            rule = explain_drop(detail["gates"][-1], self.client)
-            problem = build_problem(Subject("NetworkPolicy", policy), "denied", text, rule)
-            return problem._replace(brief=f"NetworkPolicy {shorten(policy)} drops the {noun}")
+        if detail.get("denied_by"):
+            return self._explain_denial(detail["gates"][-1], noun)
         if self.service and (cause := self._explain_service(detail.get("verdict", ""), why)):
             return cause
         if "listening" in detail:
             return self._explain_closed_port(detail["listening"])
         other = build_problem(Subject("Node", self.node), "not delivered", why) if why else None
         return self._explain_loss(noun) or other
+
+    def _explain_denial(self, gate: Obj, noun: str) -> Problem:
+        """Name the policies that isolate the pod, and point at the one with the closest rule."""
+        policy, rule = gate["rules"][0]["policy"], explain_drop(gate, self.client)
+        text = f"a NetworkPolicy drops the {noun}"
+        problem = build_problem(Subject("NetworkPolicy", policy), "denied", text, rule)
+        if len(gate["selecting"]) > 1:
+            return problem._replace(brief=f"{name_policies(gate['selecting'])} drop the {noun}")
+        return problem._replace(brief=f"NetworkPolicy {shorten(policy)} drops the {noun}")
 
     def _explain_service(self, verdict: str, why: str) -> Problem | None:
         """Recognize a Service that cannot take the packet, and rules that no longer match it."""

@@ -32,7 +32,7 @@ def describe_request(
         return LookupRecord(cluster, lookup, end.id).describe_answer()
     detail, status, cause = end.detail, end.detail.get("status", 0), None
     routed = routing.find_routing(events)
-    host = (routed or end).detail.get("host")
+    host = routing.name_destination(routed) if routed else detail.get("host")
     request = f"{noun} to {host or detail.get('name') or detail.get('url')}"
     packets = _list_last_attempt(events, "connects")
     verdicts = [one.detail["verdict"] for one in packets]
@@ -61,7 +61,7 @@ def describe_routed_request(cluster: ClusterLike, routed: Event, until: int) -> 
     events = list_consequences(cluster, routed, until)
     status, backend = routing.read_response(routed, events)
     request, server = (
-        f"The request to {routed.detail['host']}",
+        f"The request to {routing.name_destination(routed)}",
         backend or routed.detail["proxy_pod"],
     )
     return _add_cause(*_describe_response(cluster, events, request, status, server))

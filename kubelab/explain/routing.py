@@ -35,6 +35,12 @@ def name_proxy(routed: Event) -> str:
     return PROXIES[routed.detail["route_kind"]]
 
 
+def name_destination(routed: Event) -> str:
+    """Return the host and the path of a request, which together select its rule."""
+    path = routed.detail["path"].partition("?")[0]
+    return f"{routed.detail['host']}{'' if path == '/' else path}"
+
+
 def name_rule(rule: Obj) -> str:
     """Return the host and the path of a rule, as its manifest has them."""
     return f"{rule['host']}{rule['path'].removeprefix('^')}"

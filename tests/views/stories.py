@@ -122,7 +122,7 @@ STORIES = {
     ),
     "Job with a TTL": (
         job(["sleep", "20"], ttlSecondsAfterFinished=100),
-        "the container's program|as Complete|TTL|removes|Done",
+        "the program to finish|as Complete|TTL|removes|Done",
     ),
     "failing Job": (job(["false"], backoffLimit=2), "exit code 1|BackoffLimitExceeded"),
     "liveness": (

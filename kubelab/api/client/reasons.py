@@ -132,8 +132,8 @@ REASONS = {
         "create {count}",
         "tries to create {count:pod}",
         "{resource} wants {desired} and has {current} active",
-        detail="{resource} wants {desired} and has {current} active. Its parallelism and its "
-        "missing completions set that number",
+        detail="{resource} wants {desired} and has {current} active. It wants enough pods for "
+        "the work that is left, up to its parallelism",
         noun=PODS,
     ),
     "delete-job-pods": Reason(

@@ -15,8 +15,9 @@ from copy import copy
 from dataclasses import replace
 
 from kubelab import views
-from kubelab.explain.actions import has_actions
-from kubelab.explain.chapter import ENDING, STATE, STEP
+from kubelab.explain.actions import has_actions, has_changes
+from kubelab.explain.captions import Caption
+from kubelab.explain.chapter import ENDING, REPEAT, STATE, STEP, Chapter
 from kubelab.explain.index import get_readings
 from kubelab.explain.story import get_story
 from kubelab.explain.waits import format_duration
@@ -42,7 +43,7 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.kind import BY_CHAPTER
-from kubelab.views.core.stepping import by_stage, moves, search
+from kubelab.views.core.stepping import by_stage, by_story, moves, search
 from kubelab.views.core.stepping.results import Stepping
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view.tabs import open_tab
@@ -51,6 +52,7 @@ MAX_CACHED_STARTS = 8
 EDITED_NOTE = "The cell differs from the question, so there is no verdict."
 CHANGED_NOTE = "There is no verdict, because you changed the cluster that the question is about."
 UNDECIDED_NOTE = "There is no verdict, because no single option is true of this cluster now."
+NO_CHANGE = Caption("Nothing changed", "The picture shows the result of the earlier commands.")
 _starts: dict[str, Stage] = {}
 
 
@@ -120,6 +122,22 @@ def _format_evidence(evidence: Evidence, age_ns: int) -> dict[str, str]:
     if abs(age_ns) >= SECOND and not evidence.is_result:
         command += f"  # {format_duration(abs(age_ns))} {'earlier' if age_ns > 0 else 'later'}"
     return {"command": command, "output": evidence.output}
+
+
+def _shows_earlier_ending(view: View, start: int) -> bool:
+    """Check whether a view is at the ending of a story that was over before an event."""
+    cluster = view.cluster
+    if not view.cursor.is_ending or has_actions(cluster, start) or has_changes(cluster, start):
+        return False
+    return all(wave.milestones[-1].event <= start for wave in view.position.story.waves)
+
+
+def _has_only_grown(shown: Chapter | None, chapter: Chapter | None) -> bool:
+    """Check whether a chapter is the one that is shown, with more rounds of the same steps."""
+    if not (shown and chapter) or (chapter.kind, chapter.start) != (REPEAT, shown.start):
+        return False
+    known = {(one.step, one.subject) for one in shown.milestones}
+    return all((one.step, one.subject) in known for one in chapter.milestones)
 
 
 class QuestionExperiment:
@@ -197,6 +215,8 @@ class QuestionExperiment:
             if not has_actions(cluster, start.event):
                 return view.now()
         view.player.begin_after(start.event)
+        if _shows_earlier_ending(view, start.event):
+            view.position.caption = view.player.shared.event, NO_CHANGE
         return view
 
     def _run_commands(self, view: View, *, runs_waits: bool) -> None:
@@ -221,7 +241,7 @@ class QuestionExperiment:
         journal.show_command(self.commands, output, error.strip())
 
     def extend(self, view: View, steps: Stepping, move: Callable[[View], Stepping]) -> Stepping:
-        cluster = view.cluster
+        cluster, shown = view.cluster, view.cursor.chapter
         arrival = yield from steps
         if not self.decided_ns or get_journal(cluster).has_changes(self.end or self.start):
             return arrival
@@ -229,6 +249,8 @@ class QuestionExperiment:
         if is_ending and cluster.world.now < self.decided_ns and not self.is_open(view):
             cluster.history.run_to(self.decided_ns, quick=True)
             arrival = yield from move(view)
+            if _has_only_grown(shown, arrival.cursor.chapter):
+                arrival = yield from by_story.step(view, arrival.cursor)
         cursor = arrival.cursor
         is_stage = view.kind.stages and cursor.shows == STEP
         if is_stage and cluster.world.now >= self.decided_ns and by_stage.is_last(view, cursor):

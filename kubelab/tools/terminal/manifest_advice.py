@@ -10,6 +10,7 @@ import shlex
 
 from kubelab.api import kinds
 
+UNKNOWN_VOLUME = re.compile(r'volumeMounts\[\d+\]\.name: Not found: "([^"]+)"')
 WRONG_TYPE = re.compile(r"cannot unmarshal (\w+).* into Go struct field \w*\.(\S+) of type (\S+)")
 UNKNOWN_KIND = re.compile(
     r'no (?:matches for )?kind "([^"]*)" (?:in|is registered for) version "(.*?)"'
@@ -43,9 +44,6 @@ ADVICE = {
     r'restartPolicy: .*values: "OnFailure", "Never"': (
         "A Job's pod needs restartPolicy: Never or OnFailure, beside its containers."
     ),
-    r'volumeMounts\[\d+\]\.name: Not found: "([^"]+)"': (
-        r"The pod has no valid volume named \1. Compare the names under volumes and volumeMounts."
-    ),
     r"spec\.ports\[\d+\]\.name: Required": "A Service with several ports needs a name for each.",
     "pathType must be specified": "Add pathType: Prefix or pathType: Exact beside the path.",
     r'Invalid value: "_{3,}"': "Fill in the gap.",
@@ -64,6 +62,10 @@ def advise(message: str, kind: str = "") -> str:
         return _advise_on_kind(match[1], match[2])
     if match := WRONG_TYPE.search(message):
         return _advise_on_type(message, match[1], match[3])
+    if match := UNKNOWN_VOLUME.search(message):
+        sources = "volumeClaimTemplates, volumes" if kind == "StatefulSet" else "volumes"
+        problem = f"The pod has no valid volume named {match[1]}."
+        return f"{problem} Compare the names under {sources} and volumeMounts."
     for pattern, advice in ADVICE.items():
         if match := re.search(pattern, message):
             return match.expand(advice)

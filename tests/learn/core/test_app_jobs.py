@@ -3,7 +3,7 @@
 import pytest
 
 from tests.learn.core.playing import assert_in_order, follow_suggestion, type_command
-from tests.learn.whatif.plays import group_by_lesson, take_page
+from tests.learn.whatif.plays import group_by_lesson, play, take_page
 
 pytestmark = [pytest.mark.slow, group_by_lesson("app-jobs")]
 
@@ -11,6 +11,7 @@ pytestmark = [pytest.mark.slow, group_by_lesson("app-jobs")]
 def test_three_components_run_the_job_and_its_log_stays():
     page, headlines = take_page("app-jobs/run")
     assert_in_order(headlines, "The Job controller", "The scheduler", "The kubelet", "Complete")
+    assert_in_order(headlines, "enough pods for the work that is left")
     assert "42 orders" in follow_suggestion(page)
 
 
@@ -22,6 +23,7 @@ def test_the_image_of_a_job_cannot_be_changed():
 def test_the_job_controller_waits_between_attempts_and_gives_up():
     page, headlines = take_page("app-jobs/never")
     assert_in_order(headlines, "10 s and doubles", "backoffLimit is 2")
+    assert page.head["experiment"]["evidence"][0]["output"].startswith("report-")
     assert "BackoffLimitExceeded" in follow_suggestion(page)
 
 
@@ -35,3 +37,8 @@ def test_runs_overlap_and_three_finished_jobs_are_kept():
     page, headlines = take_page("app-jobs/overlap")
     assert_in_order(headlines[-1:], "2 Jobs", "concurrencyPolicy Allow")
     assert follow_suggestion(page).count("Complete") == 3
+
+
+def test_an_unchanged_manifest_does_not_take_credit_for_the_first_run():
+    (headline,) = play("app-jobs/again").headlines
+    assert headline.startswith("Nothing changed.")

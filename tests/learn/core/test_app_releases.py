@@ -1,5 +1,7 @@
 """What the lesson on releases says about its pictures and its commands."""
 
+from itertools import pairwise
+
 import pytest
 
 from tests.learn.core.playing import assert_in_order, follow_suggestion, press_end, type_command
@@ -23,6 +25,7 @@ def test_the_old_pod_goes_after_the_probe_succeeds_and_no_request_fails():
 def test_without_a_probe_the_rollout_succeeds_and_the_outage_ends_by_itself():
     page, headlines = take_page("app-releases/no-probe")
     assert_in_order(headlines[-1:], "no readiness probe", "requests fail")
+    assert "Failed to connect" in page.head["experiment"]["evidence"][0]["output"]
     assert "successfully rolled out" in follow_suggestion(page)
     cluster = page.live.view.cluster
     cluster.run(15)
@@ -32,6 +35,7 @@ def test_without_a_probe_the_rollout_succeeds_and_the_outage_ends_by_itself():
 def test_the_deadline_is_only_reported_and_an_undo_keeps_the_old_pod():
     page, headlines = take_page("app-releases/no-rollback")
     assert_in_order(headlines, "ProgressDeadlineExceeded", "never rolls back")
+    assert all(one != following for one, following in pairwise(headlines))
     running = type_command(page, "kubectl get pods -o name --field-selector=status.phase=Running")
     follow_suggestion(page)
     press_end(page)

@@ -5,6 +5,7 @@ import re
 import pytest
 
 from kubelab import Cluster
+from kubelab.tools.terminal.manifest_advice import advise
 
 pytestmark = pytest.mark.slow
 
@@ -136,3 +137,9 @@ def test_an_exported_manifest_that_has_been_applied_is_told_to_drop_its_version(
     ((line, message),) = c.terminal_session.check_manifest(text)
     assert "resourceVersion:" in text.split("\n")[line - 1]
     assert "Delete the resourceVersion line" in message
+
+
+def test_only_a_stateful_set_is_pointed_to_its_claim_templates():
+    message = 'spec.template.spec.containers[0].volumeMounts[0].name: Not found: "data"'
+    assert "under volumeClaimTemplates, volumes and" in advise(message, "StatefulSet")
+    assert "named data. Compare the names under volumes and" in advise(message, "Deployment")

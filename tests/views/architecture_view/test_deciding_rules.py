@@ -135,6 +135,18 @@ def test_the_map_shows_the_rule_that_decided(scene, setup, command, said, drawn)
     assert list(find_problems(view.cluster, pictures[-1], view.cursor.event)) == []
 
 
+def test_the_verdict_on_a_routed_request_names_its_path(scene):
+    view, _ = play(scene, curl("a.test", "/api?page=2"), "")
+    assert "The request to a.test/api gets HTTP 404" in view.told
+
+
+@pytest.mark.slow
+def test_a_drop_is_blamed_on_every_policy_that_isolates_the_pod(scene):
+    view, _ = play(scene, f"{policy('deny')}\n{allow(FRONTEND)}", "")
+    assert "NetworkPolicies deny and allow drop the connection" in view.told
+    assert view.chapters[-1].ending.root_cause.subject.key == "default/allow"
+
+
 def test_a_past_request_keeps_its_rules_and_credits_the_app(scene):
     c = scene.fork()
     c.terminal(f"{curl('a.test', '/api')}\nkubectl delete ingress site\nskip 3s")

@@ -7,14 +7,14 @@ then: |
   kubectl apply -f failing.yaml
   skip 1m
 evidence:
-- kubectl get pods
+- kubectl get pods --no-headers
 - kubectl get job report
 options:
 - say: Once, and it is not tried again.
-  when: {shows: 'Error +0', count: 4}
+  when: {shows: 'Error +0', count: 3}
   because: Never tells the kubelet not to restart the container. The Job controller still creates new pods.
 - say: Three times, in three pods.
-  when: {shows: '(Error +0.*){3}Failed', count: 6}
+  when: {shows: '(Error +0.*){3}Failed', count: 5}
   because: The Job controller makes a first attempt and two retries, each with a new pod.
 - say: Three times, in the same pod.
   when: {shows: 'report-\w+ +\S+ +\w+ +2'}

@@ -12,8 +12,8 @@ then: |
   kubectl set image deployment web app=kubelab/http:2
   skip 12s
 evidence:
-- kubectl get pods
 - kubectl exec deploy/web -- curl -sS http://web/
+- kubectl get pods
 options:
 - say: The old pod answers them.
   when: {shows: '0/1', lacks: 'curl: '}
@@ -22,7 +22,7 @@ options:
   when: {shows: '1/1', lacks: '0/1|curl: '}
   because: A Service has no queue. It sends each connection to a Ready pod, whether or not the program listens yet.
 - say: They reach the new pod, and fail.
-  when: {shows: '1/1.*Failed to connect'}
+  when: {shows: 'Failed to connect.*1/1'}
   because: The new pod counts as Ready, so it replaces the old one before its program listens.
 conclusion: Without a readiness probe, a pod counts as Ready as soon as its containers run.
 try: Type `kubectl rollout status deployment web`. Has Kubernetes noticed a problem?

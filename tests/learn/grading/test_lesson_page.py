@@ -16,7 +16,7 @@ from kubelab.learn.saved_work import work_file
 from kubelab.learn.tasks import attempts
 from kubelab.learn.workspace import student
 from tests.learn.grading.hand_ins import grade, make_notebook, make_zip, write_files
-from tests.project.site.lesson_reader import Reader
+from tests.project.site.lesson_reader import Reader, format_solution
 from tests.support.tiers import mark_others
 
 pytestmark = [pytest.mark.native, pytest.mark.usefixtures("in_process")]
@@ -60,7 +60,8 @@ def open_tab(enter, tmp_path):
 def test_a_hand_in_is_graded_and_restored_as_from_a_notebook(open_tab, enter, tmp_path, lesson):
     (name,) = packs.list_ids(read_lesson_file(CORE_FOLDER / lesson))[1]
     task = learn.challenge(name)
-    task.journal.type("feed", task.item.solution.text)
+    task.session.folder.write(task.item.solution_files)
+    task.journal.type("feed", format_solution(task.item))
     assert task.check() and learn.save_work("work.zip")
     files = {"notebook.zip": Path("work.zip").read_bytes()}
     tab = open_tab("page")

@@ -34,6 +34,12 @@ kubectl drain node-1 --ignore-daemonsets --force; kubectl uncordon node-1
 kubectl edit deployment own"""
 
 
+def format_solution(item):
+    """Return the commands that solve a task, once the solution's files have been saved."""
+    apply = f"kubectl apply -f {item.manifests}/\n" if item.solution_files else ""
+    return apply + item.solution.text
+
+
 class Reader:
     def __init__(self):
         self.page, self.copy = worker.page, None
@@ -73,7 +79,10 @@ class Reader:
         for action in ("check", "hint", "files"):
             self.send("task", do=action)
         assert not self.read_task()["solved"]
-        self.type(packs.load_item(*packs.resolve_location(name)).solution.text)
+        item = packs.load_item(*packs.resolve_location(name))
+        for path, text in item.solution_files.items():
+            self.send("task", do="save", name=path, text=text)
+        self.type(format_solution(item))
         self.send("task", do="check")
         assert self.read_task()["solved"], self.read_task()["results"]
 

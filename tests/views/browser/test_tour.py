@@ -101,7 +101,7 @@ def test_an_experiment_goes_from_a_prediction_to_a_verdict(lab: Lab, tour: Any) 
 def test_the_task_is_solved_handed_in_and_graded(lab: Lab, tour: Any, tmp_path) -> None:
     buttons = tour.locator(BUTTONS)
     assert "Task not solved yet" in buttons.inner_text()
-    assert not buttons.get_by_role("button", name="Restore my work").count()
+    assert buttons.get_by_role("button", name="Restore my work").count() == 1
     bench = Bench(tour.locator(".jp-Cell:has-text('challenge(') .kl[data-view]").last)
     bench.press("Open the workbench").use("power-node-2", True).finish()
     bench.type("kubectl delete pods -l app=web").finish()

@@ -15,12 +15,14 @@ from tests.learn.core.lesson import NOTEBOOKS, find_experiments, get_folder, rea
 from tests.learn.student_shell import open_shell
 from tests.learn.whatif.plays import list_cases, play
 from tests.learn.whatif.test_questions import QUESTIONS, load
+from tests.support.tiers import mark_others
 from tests.views.core.controls.test_controls import Page
 
 MAX_WORDS = 1600
 FOLD = "<details>\n<summary>Conclusion (open it after the experiment)</summary>\n\n"
 MAX_HEADLINES = 16
-pytestmark = pytest.mark.parametrize("lesson", list_cases(MAIN_LESSONS))
+LESSONS = list_cases(MAIN_LESSONS)
+for_each_lesson = pytest.mark.parametrize("lesson", LESSONS)
 
 
 def list_code(lesson):
@@ -28,6 +30,7 @@ def list_code(lesson):
 
 
 @pytest.mark.slow
+@for_each_lesson
 def test_a_lesson_is_short_and_needs_no_python(lesson):
     texts = [LAST_PICTURE.sub("", cell["source"]) for cell in read_cells(lesson)]
     assert sum(len(text.split()) for text in texts) <= MAX_WORDS
@@ -42,6 +45,7 @@ def test_a_lesson_is_short_and_needs_no_python(lesson):
     assert re.fullmatch(rf'challenge\("{lesson}/[\w-]+"(, tab="\w+")?\)', task)
 
 
+@for_each_lesson
 def test_the_text_after_an_experiment_is_folded_and_begins_with_its_conclusion(lesson):
     cells = read_cells(lesson)
     for cell, following in itertools.pairwise(cells):
@@ -53,6 +57,7 @@ def test_the_text_after_an_experiment_is_folded_and_begins_with_its_conclusion(l
 
 
 @pytest.mark.slow
+@for_each_lesson
 def test_a_lesson_shows_yaml_and_links_to_the_documentation_and_the_project(lesson):
     text = "\n".join(cell["source"] for cell in read_cells(lesson))
     blocks = re.findall(r"```yaml\n(.*?)```", text, re.S)
@@ -67,6 +72,7 @@ def test_a_lesson_shows_yaml_and_links_to_the_documentation_and_the_project(less
 
 
 @pytest.mark.slow
+@for_each_lesson
 def test_no_hint_or_suggestion_quotes_a_command_of_the_solution(lesson):
     items = [load(f"{lesson}/{name}") for name in packs.load_pack(lesson).files]
     (task,) = (item for item in items if item.kind == TASK)
@@ -81,6 +87,9 @@ def test_no_hint_or_suggestion_quotes_a_command_of_the_solution(lesson):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    "lesson", mark_others(LESSONS, "sweep", keep=list_cases(["tour", "app-jobs"]))
+)
 def test_cells_run_in_any_order_and_twice_and_each_experiment_asks_its_question(lesson, tmp_path):
     shutil.copytree(get_folder(lesson) / "manifests", tmp_path / "manifests")
     first, *others = list_code(lesson)
@@ -96,6 +105,7 @@ def test_cells_run_in_any_order_and_twice_and_each_experiment_asks_its_question(
 
 
 @pytest.mark.slow
+@for_each_lesson
 def test_each_experiment_soon_reaches_its_verdict(lesson):
     for question in find_experiments(lesson):
         heads, answer = play(question).heads, load(question).lettered[QUESTIONS[question]]
@@ -103,6 +113,7 @@ def test_each_experiment_soon_reaches_its_verdict(lesson):
         assert heads[-1]["experiment"]["answer"] == answer.says
 
 
+@for_each_lesson
 def test_the_task_accepts_only_its_solutions(lesson):
     pack = packs.load_pack(lesson)
     (name,) = (name for name in pack.files if packs.load_item(pack, name).kind == TASK)

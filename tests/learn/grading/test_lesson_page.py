@@ -8,7 +8,7 @@ import pytest
 
 from kubelab import learn
 from kubelab.learn.packs import packs
-from kubelab.learn.packs.course import CORE_FOLDER, MAIN_LESSONS
+from kubelab.learn.packs.course import APP_LESSONS, CORE_FOLDER, CORE_LESSONS
 from kubelab.learn.packs.lesson_file import read_lesson_file
 from kubelab.learn.packs.progress import FILE, format_entries, get_progress_store
 from kubelab.learn.playground import lesson_page, worker
@@ -56,7 +56,13 @@ def open_tab(enter, tmp_path):
     return Tab
 
 
-@pytest.mark.parametrize("lesson", mark_others(MAIN_LESSONS, "slow", keep=1))
+@pytest.mark.parametrize(
+    "lesson",
+    [
+        *mark_others(CORE_LESSONS, "sweep", keep=1),
+        *mark_others(mark_others(APP_LESSONS, "sweep", keep=1), "slow", keep=0),
+    ],
+)
 def test_a_hand_in_is_graded_and_restored_as_from_a_notebook(open_tab, enter, tmp_path, lesson):
     (name,) = packs.list_ids(read_lesson_file(CORE_FOLDER / lesson))[1]
     task = learn.challenge(name)

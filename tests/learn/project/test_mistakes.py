@@ -68,7 +68,7 @@ def list_cases():
     for part in PACK.order:
         mistakes = list(iter_mistakes(part))
         random.Random(part).shuffle(mistakes)
-        cases += mark_others(mistakes, "sweep", keep=3 if part == "finale" else 10)
+        cases += mark_others(mistakes, "sweep", keep=2 if part == "finale" else 4)
     return cases
 
 

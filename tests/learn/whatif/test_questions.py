@@ -19,6 +19,7 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import get_time_ns
 from tests.learn.core.playing import press_end
 from tests.learn.whatif.plays import QUESTIONS, list_cases, play
+from tests.support.tiers import mark_others
 from tests.views.core.controls.test_controls import Page
 
 MAX_EVIDENCE_LINES = 9
@@ -90,7 +91,9 @@ def test_the_evidence_the_ending_and_the_last_picture_share_their_moment(id):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("id", list_cases(QUESTIONS))
+@pytest.mark.parametrize(
+    "id", mark_others(list_cases(QUESTIONS), "sweep", keep=list_cases(QUESTIONS)[::5])
+)
 def test_end_leads_to_the_same_verdict_as_step(id):
     page = Page(learn.what_if(id, tabs=False))
     page.ask("guess", value="a")

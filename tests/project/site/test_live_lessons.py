@@ -18,6 +18,7 @@ from tests.project.site.conftest import (
     serve,
 )
 from tests.project.site.test_gallery import load
+from tests.support.tiers import mark_others
 from tests.views.browser.bench import Bench
 from tests.views.browser.still_frame import fail_check, print_outputs, reach_verdict
 from website.frame import compute_digest
@@ -187,7 +188,9 @@ def test_a_lesson_is_finished_on_its_page_with_a_reload_and_a_second_tab(visit):
     page.get_by_role("button", name="Restore this copy").wait_for()
 
 
-@pytest.mark.parametrize("viewport", [LAPTOP, PHONE], ids=["laptop", "phone"])
+@pytest.mark.parametrize(
+    "viewport", mark_others([LAPTOP, PHONE], "sweep", keep=1), ids=["laptop", "phone"]
+)
 def test_the_frame_stands_still_on_a_lessons_page(visit, viewport):
     visitor = visit(viewport=viewport, reduced_motion="reduce")
     page = visitor.page

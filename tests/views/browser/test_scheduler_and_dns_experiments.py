@@ -57,6 +57,7 @@ def test_drag_the_requests_until_the_winner_changes_and_nothing_fits(schedule):
     assert get_node(bench)
 
 
+@pytest.mark.sweep
 def test_taint_a_node_and_tolerate_it(schedule):
     bench = schedule("uneven")
     bench.select("Node", "node-1")
@@ -70,6 +71,7 @@ def test_taint_a_node_and_tolerate_it(schedule):
     assert bench.python("len(c.get('node/node-1')['spec']['taints'])") == 1
 
 
+@pytest.mark.sweep
 def test_label_zones_and_spread_over_them(schedule):
     bench = schedule("uneven", alone=True)
     for number, zone in enumerate("aab", 1):
@@ -82,6 +84,7 @@ def test_label_zones_and_spread_over_them(schedule):
     assert "zone=a has 1 peer" in bench.drawn
 
 
+@pytest.mark.sweep
 def test_switch_between_spreading_and_bin_packing(schedule):
     bench = schedule("uneven")
     for strategy, node in (("MostAllocated", "node-3"), ("LeastAllocated", "node-1")):
@@ -134,6 +137,7 @@ def test_drag_ndots_and_count_the_queries_by_keyboard(look_up):
     assert bench.python("c.get('pod/client')['spec']['dnsConfig']['options'][0]['value']") == "2"
 
 
+@pytest.mark.sweep
 def test_compare_a_headless_service_with_a_normal_one_while_a_pod_is_unready(look_up):
     bench = look_up("kv-headless", objects=True, alone=True)
     assert "3 records" in bench.drawn
@@ -145,6 +149,7 @@ def test_compare_a_headless_service_with_a_normal_one_while_a_pod_is_unready(loo
     assert get_lookup(bench, "answers") == [f"A {address}"]
 
 
+@pytest.mark.sweep
 def test_scale_coredns_to_zero_and_then_block_it(look_up):
     bench = look_up("www.example.com")
     bench.select("Deployment", "kube-system/coredns").use("selected-replicas", 0).finish()

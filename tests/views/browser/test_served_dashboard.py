@@ -96,6 +96,7 @@ def test_a_fork_has_undo_and_redo(bench):
     assert bench.wait().command.startswith("# redone: kubectl create configmap mine")
 
 
+@pytest.mark.sweep
 def test_drag_a_request_until_the_winner_changes(bench, server):
     type_uneven_loads(bench).drag("cpu", 1000, 2000, 3000)
     wait_for_update(bench)
@@ -104,6 +105,7 @@ def test_drag_a_request_until_the_winner_changes(bench, server):
     assert server.cluster.get("pod/report")["spec"]["nodeName"] == "node-2"
 
 
+@pytest.mark.sweep
 def test_put_a_key_twice_and_read_the_old_revision(bench, server):
     bench.tab("etcd").use("put", value="plum")
     wait_for_update(bench)
@@ -115,6 +117,7 @@ def test_put_a_key_twice_and_read_the_old_revision(bench, server):
     assert "value: plum" in bench.drawn and "value: lime" not in bench.drawn
 
 
+@pytest.mark.sweep
 def test_look_up_one_name_from_two_namespaces(bench, server):
     bench.type(NAMESPACES).tab("DNS").use("pod", "default/client")
     wait_for_update(bench.use("name", "api"))

@@ -155,7 +155,8 @@ def test_progress_postpones_the_countdown_to_the_deadline():
     left = re.search(r"another (\d+) s for the rollout", repr(views.architecture(cluster)))[1]
     before = cluster.now
     assert cluster.run_until("deployment/slow condition=Progressing=False", timeout=900)
-    assert (cluster.now - before).total_seconds() == pytest.approx(int(left), abs=1)
+    # As upstream does, the controller checks one second after the deadline.
+    assert (cluster.now - before).total_seconds() == pytest.approx(int(left) + 1, abs=1)
 
 
 @pytest.mark.slow

@@ -40,7 +40,5 @@ def test_deny_all_blocks_the_shop_only_when_it_is_the_only_policy():
 
 def test_the_task_gives_504_while_the_policy_blocks_the_proxy():
     page = Page(learn.challenge("app-traffic/publish", resume=False).view)
-    type_command(
-        page, "kubectl create ingress api --class=nginx --rule=shop.example.com/v1=api:80"
-    )
+    type_command(page, "kubectl create ingress api --class=nginx --rule=shop.example.com/v1=api:80")
     assert "504" in type_command(page, "curl http://shop.example.com/v1")

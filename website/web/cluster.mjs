@@ -1,9 +1,9 @@
 // The page's connection to its cluster: requests to the worker, and widget models for the views.
 import { keepOffline, registerServiceWorker, waitAtMost } from "./offline.mjs";
 
-// Register the service worker first, so that it caches the cluster's files as they load. Do not
-// wait long for it, because it may be slow or unavailable.
-const SERVICE_WORKER_TIMEOUT_MS = 1000;
+// Register the service worker first, so that it caches the cluster's files as they load. If it
+// takes longer than this, Python starts without it, and is downloaded again for the cache.
+const SERVICE_WORKER_TIMEOUT_MS = 5000;
 
 // The editor's drafts belong to a tab, also after a reload. Another tab is only offered them.
 function identifyLaunch() {

@@ -20,7 +20,8 @@ from kubelab.learn.packs import lesson_file, packs
 from kubelab.sim import storage
 
 # The lessons in apps/ and more/ reach the course's files through their parent folder.
-PARENT_FOLDER = re.compile(r"(?<![\w./])\.\./(?=(?:manifests|figures)\b)")
+SHARED_FOLDERS = ("manifests", "figures")
+PARENT_FOLDER = re.compile(rf"(?<![\w./])\.\./(?=(?:{'|'.join(SHARED_FOLDERS)})\b)")
 COURSE_LINK = re.compile(r"(?<!!)\[([^\[\]]*)\]\([\w./-]+\.(?:ipynb|md)(?:#[^)]*)?\)")
 SOLUTION_FIELDS = ("solution", "alternatives", "cheats")
 TEACHER_FILE = re.compile(r"\.ipynb$|^(?:slides|plan)\.html$|^kubelab-progress|__pycache__")
@@ -32,12 +33,11 @@ def read_lesson(notebook: Path, *, keep_solutions: bool = False) -> dict[str, by
     read_sources(notebook)
     text, folder = decode_text(notebook.read_bytes()), notebook.parent
     files, is_own = {}, lesson_file.read_lesson_file(folder) is not None
-    folders = [folder]
+    uses_parent = False
     if is_own:
         files = _read_items(folder)
     else:
-        if PARENT_FOLDER.search(text):
-            folders.insert(0, folder / "..")
+        uses_parent = PARENT_FOLDER.search(text) is not None
         text = COURSE_LINK.sub(r"\1", PARENT_FOLDER.sub("", text))
     book = json.loads(text)
     book.get("metadata", {}).pop("widgets", None)
@@ -47,8 +47,10 @@ def read_lesson(notebook: Path, *, keep_solutions: bool = False) -> dict[str, by
             is_code = cell["cell_type"] == "code"
             cells.append(cell | {"outputs": [], "execution_count": None} if is_code else cell)
             sources[cell["cell_type"]] += "".join(cell["source"]) + "\n"
-    for one in folders:
-        _add_named_files(files, one, sources["code"], unquote(sources["markdown"]))
+    code, prose = sources["code"], unquote(sources["markdown"])
+    if uses_parent:
+        _add_named_files(files, folder / "..", code, prose, only=SHARED_FOLDERS)
+    _add_named_files(files, folder, code, prose)
     text = json.dumps(book | {"cells": cells}, indent=1, ensure_ascii=False) + "\n"
     return files | {notebook.name: text.encode()}
 
@@ -75,18 +77,26 @@ def remove_solutions(item: str) -> str:
     return str(yaml.serialize(tree, allow_unicode=True, width=1000))
 
 
-def _add_named_files(files: dict[str, bytes], folder: Path, code: str, prose: str) -> None:
-    """Add the files that a notebook names, then those that these name, and so on."""
+def _add_named_files(
+    files: dict[str, bytes], folder: Path, code: str, prose: str, only: tuple[str, ...] = ()
+) -> None:
+    """Add the files that a notebook names, then those that these name, and so on.
+
+    With `only`, files outside those subfolders are left out.
+    """
     count = -1
     while count < len(files):
         count = len(files)
         texts = [decode_text(v) for k, v in files.items() if k.endswith((".py", ".yaml", ".yml"))]
         for path in _iter_named(folder, "", "\n".join([code, *texts]), prose):
-            files.update(_read_files(folder, path) | files)
+            if not only or path.relative_to(folder).parts[0] in only:
+                files.update(_read_files(folder, path) | files)
 
 
 def _iter_named(folder: Path, prefix: str, code: str, prose: str) -> Iterator[Path]:
     for path in sorted(folder.glob("[!.]*")):
+        if path.stem not in code and path.stem not in prose:
+            continue
         name = rf"(?<![\w-]){re.escape(prefix + path.name)}"
         module = rf"(?m)^\s*(?:import|from) .*\b{re.escape(path.stem)}\b|: {re.escape(path.stem)}\."
         # At the top, a folder's name alone may be an ordinary word, such as `grades`.

@@ -130,7 +130,8 @@ def _find_excerpt(value: str | int, variants: set[Value]) -> str:
         return ""
     lines = value.strip().splitlines() or ['""']
     if len(lines) > 1:
-        others = [one.strip().splitlines() for one in variants if isinstance(one, str)]
+        texts = sorted(one for one in variants if isinstance(one, str))
+        others = [one.strip().splitlines() for one in texts]
         lines = [line for line in lines if line.strip() and any(line not in one for one in others)]
     text = " ".join(lines[0].split()) if lines else ""
     return text if len(text) <= MAX_TEXT_LENGTH else ""

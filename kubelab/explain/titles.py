@@ -91,8 +91,8 @@ def write_reason(group: Group) -> str:
     """Give the reason for a group, with the facts that go with it."""
     row = group[0].row
     preface, addendum = _fill(row.preface, group), _fill(row.addendum, group)
-    reasons = {explain_access(one.values["access"]) for one in group if "access" in one.values}
-    access = reasons.pop() if len(reasons) == 1 else ""
+    reasons = [explain_access(one.values["access"]) for one in group if "access" in one.values]
+    access = reasons[0] if len(set(reasons)) == 1 else ""
     return join_sentences([preface, _write_shared_reason(_merge_pods(group)), access, addendum])
 
 

@@ -18,7 +18,7 @@ def iter_scaling_effects(story: Comparison) -> Iterator[Effect]:
     if story.action is None:
         return
     cluster, start = story.cluster, story.action.id
-    told = {one.subject for one in story.milestones}
+    told = dict.fromkeys(one.subject for one in story.milestones)
     # Only a change of size makes an app's story that of its autoscaler.
     resized = [one.key for one in told if _is_resized(story, one)]
     scalers = story.now.list_kind(AUTOSCALER)

@@ -4,6 +4,7 @@ import { writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { browser, released, resetBrowser } from "./fake_browser.mjs";
 import { collectStoredWork } from "./stored_work.mjs";
+import { readMember, readZip } from "./zip.mjs";
 
 const ANSWERS = { "etcd/race": { key: "b", right: true, first: { key: "a", right: false } } };
 const RELEASED_FILE = Buffer.from(released.copy.file, "base64");
@@ -30,6 +31,21 @@ test("answers join the stored file, or make one of their own", async () => {
   assert.deepEqual([joined.warnings, alone.warnings], [[], []]);
   writeFileSync("joined.zip", joined.data);
   writeFileSync("alone.zip", alone.data);
+});
+
+test("after any series of saves, the file has the latest answer and the first", async () => {
+  const answer = (key) => ({ key, right: key === "b" });
+  for (const keys of ["aab", "aba", "bac", "acb"]) {
+    let { data } = await collect(null, ANSWERS);
+    for (const key of keys) {
+      // The file's first answer wins, because it may come from another browser.
+      ({ data } = await collect(data, { "tour/spread": { ...answer(key), first: answer(key) } }));
+      const members = readZip(Uint8Array.from(data).buffer);
+      const { entries } = JSON.parse(await readMember(members.get("kubelab-progress.json")));
+      const expected = { ...answer(key), first: answer(keys[0]) };
+      assert.deepEqual(entries, { ...ANSWERS, "tour/spread": expected });
+    }
+  }
 });
 
 test("a damaged file is reported, and the answers are still saved", async () => {

@@ -20,6 +20,7 @@ SCRIPTS = {
     "work_copies.mjs": "kubelab/learn/saved_work/work_copies.js",
     "answers.mjs": "website/web/answers.mjs",
     "stored_work.mjs": "website/web/stored_work.mjs",
+    "zip.mjs": "website/web/zip.mjs",
 }
 
 

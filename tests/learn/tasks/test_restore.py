@@ -88,6 +88,33 @@ def test_work_from_home_replaces_the_work_in_class_in_either_order(suffix, go):
         assert task.alert == task.labels["restored"] and WRONG in list_offered(task)
 
 
+@pytest.mark.parametrize(
+    ("kept", "other"),
+    [
+        (["check"], ["ls"] * 4),
+        (["ls", "pwd"], ["ls"]),
+        (["kubectl delete configmap a"], ["ls", "check"]),
+    ],
+    ids=["a pass over looks", "more looks over fewer", "a change over a pass"],
+)
+def test_both_computers_choose_the_same_continuation_of_common_work(kept, other, go):
+    enter(learn.challenge(ID), f"sed -i s/___/right/ {NAME}; {APPLY}")
+    common, files, recorded = pack("common.zip"), [], {}
+    for place, lines in ("class", kept), ("home", other):
+        go(place)
+        restore(common)
+        task = learn.challenge(ID)
+        for line in lines:
+            enter(task, line)
+        recorded[place] = task.session.attempt
+        files.append(pack(f"{place}.zip"))
+    assert recorded["class"].claims_solved == ("check" in kept)
+    for place in recorded:
+        go(place)
+        restore(*files)
+        assert attempts.load(ID, 0, in_workbench=True) == recorded["class"]
+
+
 def test_edits_in_jupyterlab_count_without_an_open_task_and_back_to_the_start(go):
     path, files = locate(learn.challenge(ID)), []
     for number, text in enumerate([WRONG, RIGHT, WRONG, TEMPLATE]):

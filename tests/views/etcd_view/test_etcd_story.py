@@ -308,6 +308,24 @@ def test_a_conflict_shows_the_stale_version_and_the_write_in_between(request_):
     assert list(find_problems(cluster, view.picture(), view.cursor.event)) == []
 
 
+@pytest.mark.parametrize("read", range(3))
+def test_a_conflict_blames_the_first_write_after_the_version_that_was_read(read):
+    cluster = build_scene().fork()
+    copies = [cluster.get("ConfigMap", "a")]
+    for number in range(1, 4):
+        cluster.kubectl(f"label configmap a write-{number}=x")
+        copies.append(cluster.get("ConfigMap", "a"))
+    sent, cause, *_ = (one["metadata"]["resourceVersion"] for one in copies[read:])
+    patch = json.dumps({"metadata": {"resourceVersion": sent}})
+    assert cluster.terminal(f"kubectl patch configmap a -p '{patch}'").status
+    view = cluster.show().end().select("tab", "etcd").innermost
+    why = view.state()["head"]["sentence"]["why"]
+    assert f"resourceVersion {sent}. You changed the object after that, at revision {cause}." in why
+    drawn = " ".join(drawn_text(view).split())
+    added = [number for number in range(1, 4) if f"+ write-{number}: x" in drawn]
+    assert added == list(range(read + 1, 4))
+
+
 def test_a_made_up_version_blames_no_write():
     cluster = build_scene().fork()
     cluster.terminal("""kubectl patch deployment web -p '{"metadata":{"resourceVersion":"1"}}'""")

@@ -141,6 +141,8 @@ def group_for_xdist(items: list[pytest.Item]) -> None:
         folder = item.path.parent.name
         if item.get_closest_marker("last"):
             return len(first) + 2
+        if item.path.name == "test_notebooks.py":
+            return 0
         if folder in first:
             return first.index(folder)
         return len(first) + (item.path not in slow and not is_long(item.nodeid))

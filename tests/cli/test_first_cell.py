@@ -17,6 +17,7 @@ CELLS = [
 ]
 
 
+@pytest.mark.sweep
 @pytest.mark.native
 @pytest.mark.parametrize("cell", CELLS, ids=["experiment", "task", "report"])
 def test_the_first_cell_runs_after_the_users_own_startup_file(tmp_path, cell):
@@ -34,6 +35,7 @@ def test_the_first_cell_runs_after_the_users_own_startup_file(tmp_path, cell):
             assert reply["content"]["status"] == "ok", reply["content"]
 
 
+@pytest.mark.sweep
 @pytest.mark.native
 @pytest.mark.parametrize(
     ("cell", "expected"),

@@ -5,6 +5,7 @@ import pytest
 from kubelab import Cluster
 from kubelab.explain.actions import has_changes
 from kubelab.explain.story import get_story
+from tests.support.tiers import mark_others
 from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
@@ -86,7 +87,9 @@ def scene():
     return c
 
 
-@pytest.mark.parametrize("command", [*LOOKS, *ATTEMPTS, *CHANGES, *WAITS])
+@pytest.mark.parametrize(
+    "command", mark_others([*LOOKS, *ATTEMPTS, *CHANGES, *WAITS], "sweep", keep=14)
+)
 def test_the_effect_decides(scene, command):
     c = scene.fork()
     page = Page(c.show())

@@ -12,6 +12,7 @@ from kubelab.explain.problems import Problems
 from kubelab.explain.story import get_story
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.stage import Stage
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -110,7 +111,7 @@ EDITS = {
 }
 
 
-@pytest.mark.parametrize("name", EDITS)
+@pytest.mark.parametrize("name", mark_others(EDITS, "sweep", keep=2))
 def test_an_edit_is_named_until_it_is_repaired(c, name):
     node, file, edit, restart, *phrases = EDITS[name]
     c.shell(node, f"cp {file} /root/saved; sed -i '{edit}' {file}; {restart}")
@@ -140,6 +141,7 @@ def test_etcd_starts_empty(c):
     assert finish(c)[1].startswith("etcd started with an empty /var/lib/etcd")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("edit", "setting"),
     [("s/10.96.0.10/10.96.0.1/", "clusterDNS"), ("s/cluster.local/lab.local/", "clusterDomain")],
@@ -238,6 +240,7 @@ def test_a_service_without_a_creation_time_gets_endpoints():
     assert "raw-" in str(c.kubectl("get endpointslices"))
 
 
+@pytest.mark.sweep
 def test_an_ending_does_not_give_away_an_incident():
     stage = Stage(packs.load_item(*packs.resolve_location("cka/all-pending")))
     c = stage.cluster.fork()
@@ -256,6 +259,7 @@ def test_a_scheduler_is_not_ready_because_of_a_partition(c):
     assert ending.root_cause.reason == "partitioned" and "statuscode" not in text
 
 
+@pytest.mark.sweep
 def test_one_of_three_api_servers_has_an_expired_certificate():
     c = boot(control_plane="kubeadm", etcd=3).fork()
     c.faults.expire("apiserver")

@@ -20,6 +20,7 @@ def tell(c, command):
     return " ".join([ending.title, ending.why, *list_details(ending.ending)])
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 @pytest.mark.parametrize("fault", ["liveness", "power"])
 def test_pods_that_are_reported_ready_are_not_called_unready(fault):

@@ -25,6 +25,7 @@ print(len(alive))
 """
 
 
+@pytest.mark.sweep
 @pytest.mark.native
 def test_discarded_clusters_are_garbage_collected() -> None:
     command = [sys.executable, "-c", PROGRAM]

@@ -75,6 +75,7 @@ def count_records(c):
     }
 
 
+@pytest.mark.sweep
 def test_records_stop_growing(c, monkeypatch):
     monkeypatch.setattr(process, "MIN_LOG_LINES", 10)
     monkeypatch.setattr(statistics, "MIN_KEPT_SECONDS", 10)
@@ -94,6 +95,7 @@ class Ticker(Component):
         self.after(1, "start")
 
 
+@pytest.mark.sweep
 def test_a_limit_that_spans_more_than_all_recent_snapshots_is_enforced():
     history = History(World())
     history.world.add(Ticker("ticker"))
@@ -173,6 +175,7 @@ def test_following_a_log_misses_no_line_when_it_is_rotated(c, monkeypatch):
     assert int(kept[-1]) - numbers[-1] <= 1
 
 
+@pytest.mark.sweep
 def test_hey_reports_all_of_its_requests_after_trims_and_a_suspend(c, monkeypatch):
     monkeypatch.setattr(statistics, "MIN_KEPT_SECONDS", 10)
     c.kubectl("run hey --image=williamyeh/hey --restart=Never -- -n 480 -c 2 -q 1 http://web")

@@ -56,6 +56,7 @@ def test_read_only_iteration_copies_nothing() -> None:
     assert twin.world.components.copied == 0
 
 
+@pytest.mark.sweep
 @settings(max_examples=60, deadline=None)
 @given(before=Moves, first=Moves, second=Moves, third=Moves)
 def test_nested_forks_are_independent(

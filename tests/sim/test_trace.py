@@ -42,6 +42,7 @@ def event(number: int, detail: object = None) -> Event:
 PLAIN = [event(number) for number in range(1, OLD + 1)]
 
 
+@pytest.mark.sweep
 @given(st.lists(Details, min_size=1, max_size=8))
 @pytest.mark.slow
 def test_packing_preserves_types_and_key_order(details: list[object]) -> None:

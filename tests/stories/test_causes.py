@@ -128,18 +128,15 @@ def check(cluster: Cluster, begin: int, acts: dict[str, int]) -> int:
     return count
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("seed", "nodes", "options"),
-    mark_others(
-        [
-            (1, 3, {}),
-            (2, 3, {"etcd": 3}),
-            (3, 3, {"apiservers": 2}),
-            (4, 50, {}),
-        ],
-        "sweep",
-        keep=1,
-    ),
+    [
+        (1, 3, {}),
+        (2, 3, {"etcd": 3}),
+        (3, 3, {"apiservers": 2}),
+        (4, 50, {}),
+    ],
 )
 def test_consequences_trace_back_to_the_user_action(seed: int, nodes: int, options: Any) -> None:
     chance = Random(seed)

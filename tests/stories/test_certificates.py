@@ -90,6 +90,7 @@ def test_request_for_an_unknown_signer_is_never_issued(cluster: Cluster) -> None
     assert words(cluster, "other") == "Approved"
 
 
+@pytest.mark.sweep
 def test_resolved_requests_are_deleted_after_an_hour_and_others_after_a_day(
     cluster: Cluster,
 ) -> None:

@@ -45,6 +45,7 @@ def test_generated_damage(prefix):
         assert ("cannot serve" in finish(cluster)) == is_damaged, one
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("typo", [(b"{", b"hello"), (b'"spec"', b'"spce"')])
 def test_a_damaged_deployment_keeps_its_pods_until_it_is_repaired(typo, tmp_path):
     c = cases.build_cluster("clean", 0).fork()

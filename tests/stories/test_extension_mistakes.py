@@ -9,6 +9,7 @@ import pytest
 
 from kubelab import Cluster, diy
 from kubelab.sim.guard import ENDLESS_LOOP, SLEEPING_LOOP
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -132,7 +133,11 @@ def run_pod(c, name):
 
 @pytest.mark.parametrize(
     ("install", "act", "message"),
-    [(install, act, message) for act, message, points in MISTAKES for install in points],
+    mark_others(
+        [(install, act, message) for act, message, points in MISTAKES for install in points],
+        "sweep",
+        keep=9,
+    ),
 )
 def test_a_mistake_is_reported_and_the_cluster_keeps_running(
     booted, install, act, message, capsys, recwarn

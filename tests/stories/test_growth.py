@@ -20,5 +20,6 @@ def events_per_pod(pods: int) -> float:
     return (len(c.trace) - before) / pods
 
 
+@pytest.mark.sweep
 def test_events_per_pod_do_not_grow_with_the_deployment() -> None:
     assert events_per_pod(120) <= 1.1 * events_per_pod(30)

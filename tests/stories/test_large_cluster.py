@@ -106,6 +106,7 @@ def heard(events: list[Event], target: str, verb: str) -> int:
     return sum(event.verb == verb and event.target.startswith(target) for event in events)
 
 
+@pytest.mark.sweep
 def test_objects_and_timestamps_match_a_small_cluster(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -132,6 +133,7 @@ def changes(cluster: Cluster) -> Cluster:
     return cluster
 
 
+@pytest.mark.sweep
 def test_changes_have_the_same_effect_on_hollow_nodes(monkeypatch: pytest.MonkeyPatch) -> None:
     small = changes(Cluster(nodes=5, seed=3, dns=False))
     monkeypatch.setattr(machines, "LARGE", 4)

@@ -65,6 +65,7 @@ def test_forks_at_any_event_produce_identical_traces(story: Cluster, data: st.Da
     assert list(story.trace) == full, "looking and forking leave the original alone"
 
 
+@pytest.mark.sweep
 @settings(max_examples=15)
 @given(data=st.data())
 def test_rewind_without_new_calls_reproduces_the_future(

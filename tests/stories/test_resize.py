@@ -85,6 +85,7 @@ def test_cpu_is_resized_without_a_restart(running: Cluster) -> None:
     ]
 
 
+@pytest.mark.sweep
 def test_resize_policy_can_require_a_restart(running: Cluster) -> None:
     cluster = running.fork()
     resize(cluster, resources={"requests": {"memory": "96Mi"}})

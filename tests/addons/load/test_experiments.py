@@ -6,7 +6,6 @@ import pytest
 
 from kubelab import Cluster
 from tests.addons.load.apps import URL, deploy, http_probe, measure, pods, web
-from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -137,7 +136,8 @@ def daily_curve(seconds):
     return 2 + 40 * math.sin(math.pi * min(seconds / DAY, 1)) ** 2
 
 
-@pytest.mark.parametrize("autoscales", mark_others([True, False], "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("autoscales", [True, False])
 def test_the_autoscalers_follow_a_daily_curve(autoscales):
     c = deploy(Cluster(1), cost="100ms", request="1", limit="1")
     if autoscales:

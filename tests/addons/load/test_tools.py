@@ -103,6 +103,7 @@ def test_invalid_commands_fail_with_a_message(c, command, message):
         c.kubectl(f"exec client -- {command}")
 
 
+@pytest.mark.sweep
 def test_the_official_hpa_walkthrough_scales_up_and_back_to_one(monkeypatch):
     monkeypatch.setattr(filesystem, "download_manifest", lambda url: PHP_APACHE)
     c = Cluster()

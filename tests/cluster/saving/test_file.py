@@ -78,6 +78,7 @@ def test_the_size_limit_applies_to_opening_and_saving(path, data, monkeypatch):
     assert path.read_bytes() == data
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_a_wrong_value_either_opens_or_is_reported_as_damage(path, data):
     document, rng, refused = freeze(json.loads(gzip.decompress(data))), Rng(0, "damage"), 0

@@ -66,6 +66,7 @@ def lasting_objects(cluster):
     }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "options",
     [
@@ -225,6 +226,7 @@ def test_loads_schedulers_metrics_and_the_namespace_are_kept(c, reopen):
     assert lasting_objects(opened)[b"\xff"].value == b"\x00\xfe"
 
 
+@pytest.mark.sweep
 def test_the_terminal_keeps_its_files_images_and_clusters(c, reopen):
     c.terminal("""
 mkdir site && cd site && echo Menu > index.html && chmod 600 index.html && ln -s index.html link

@@ -185,6 +185,7 @@ def operations() -> Iterator[tuple[str, str, Any]]:
                     yield version, path, said
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 @pytest.mark.native
 def test_operation_ids_are_unique_and_match_the_python_client() -> None:

@@ -193,6 +193,7 @@ def test_replication_controller_behaves_like_a_replicaset() -> None:
     assert source == "replication-controller"
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_pod_creation_is_limited_by_burst_and_client_rate():
     c = Cluster(nodes=0, dns=False)

@@ -103,6 +103,7 @@ def test_a_large_cluster_and_its_saved_copy_keep_their_past(tmp_path):
     assert_readable(opened, scale_and_compact(opened, (3, 6)))
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_a_served_cluster_keeps_only_the_past_that_its_history_has():
     c, states, sizes = create_web(Cluster(nodes=2)), {}, []
@@ -120,6 +121,7 @@ def test_a_served_cluster_keeps_only_the_past_that_its_history_has():
         c.at(revision=min(states))
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_the_past_is_kept_on_both_sides_of_a_restore():
     c = create_web(get_healthy_cluster().fork())

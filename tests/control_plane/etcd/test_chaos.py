@@ -8,7 +8,6 @@ from kubelab.control_plane.etcd.status import list_members
 from tests.control_plane.etcd import chaos
 from tests.control_plane.etcd.chaos import Chaos
 from tests.control_plane.etcd.linearizable import FOREVER, Operation, is_linearizable
-from tests.support.tiers import mark_others
 
 SEEDS = 1000
 QUICK = 40
@@ -20,8 +19,9 @@ def test_invariants_hold_under_random_faults(first: int) -> None:
         chaos.run(seed)
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
-@pytest.mark.parametrize("first", mark_others(range(QUICK, SEEDS, 40), "sweep", keep=1))
+@pytest.mark.parametrize("first", range(QUICK, SEEDS, 40))
 def test_invariants_hold_for_a_thousand_seeds(first: int) -> None:
     for seed in range(first, min(first + 40, SEEDS)):
         chaos.run(seed)

@@ -74,6 +74,7 @@ def test_calls_and_watches_survive_an_etcd_restart(etcd: RealEtcd, crash: bool) 
     assert names(c) == ["after", "before"]
 
 
+@pytest.mark.sweep
 def test_writes_and_health_checks_fail_until_etcd_recovers(etcd: RealEtcd) -> None:
     c = Cluster(nodes=1, dns=False, store=etcd.store)
     c.settle()
@@ -174,6 +175,7 @@ class Forgetful(BaseHTTPRequestHandler):
         """Suppress request logging."""
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("lost", ["answer", "request"])
 def test_write_is_stored_once_if_the_request_or_response_is_lost(etcd: RealEtcd, lost: str) -> None:
     proxy = type("Proxy", (Forgetful,), {"etcd": etcd.address, "loses": []})

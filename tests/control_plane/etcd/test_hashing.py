@@ -44,6 +44,7 @@ def test_all_members_hash_the_same_after_compaction_and_restore() -> None:
     assert [again.hash_kv().hash] * 3 == hashes
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 @pytest.mark.native
 def test_random_histories_hash_as_in_a_real_etcd() -> None:

@@ -41,6 +41,7 @@ def list_captions(slide):
     return re.findall(r"<figcaption><b>(.*?)</b>", re.sub(r"</?span.*?>", "", slide.body))
 
 
+@pytest.mark.sweep
 @pytest.mark.native
 def test_own_lesson_steps_through_its_story_without_changing_the_cluster(tmp_path, capsys):
     start = "from kubelab import Cluster, views\nc = Cluster(nodes=2)\nc.settle()\nprint('secret')"
@@ -251,6 +252,7 @@ def test_a_folded_conclusion_gives_the_same_slides_and_the_plan_marks_an_optiona
     assert "Can be skipped" in plan.render_plan(build(text, "optional"), 30, [])
 
 
+@pytest.mark.sweep
 def test_the_plan_of_the_project_has_every_version_of_a_file_once_and_in_order():
     folder = course.CORE_FOLDER / "project"
     page = slides.build_pages(NOTEBOOKS / "project.ipynb", packs.find_lesson(str(folder)))["plan"]

@@ -20,7 +20,6 @@ from kubelab.learn.packs.runner import Runner
 from kubelab.learn.packs.stage import Stage
 from kubelab.learn.tasks import attempts
 from tests.learn.grading.hand_ins import grade, make_link, make_notebook
-from tests.support.tiers import mark_others
 
 pytestmark = [pytest.mark.native, pytest.mark.slow, pytest.mark.usefixtures("in_process")]
 
@@ -121,8 +120,9 @@ def make_hand_ins(item, seed, script, folder):
     return files
 
 
-@pytest.mark.parametrize("task", mark_others(TASKS, "sweep", keep=1))
-@pytest.mark.parametrize("seed", mark_others(SEEDS, "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("task", TASKS)
+@pytest.mark.parametrize("seed", SEEDS)
 def test_only_the_solution_earns_marks(tmp_path, task, seed):
     item = packs.load_item(*packs.resolve_location(task), seed)
     if item.needs_helm and (reason := helm.explain_unavailable()):

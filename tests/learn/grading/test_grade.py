@@ -146,6 +146,7 @@ def test_overview_groups_mistakes_and_escapes_names(graded):
     assert re.search(r"<summary><b>\d students.</b> Expected: [^\n]*<b>wrong</b>", page)
 
 
+@pytest.mark.sweep
 def test_endless_loops_are_stopped_and_the_rest_is_graded(tmp_path):
     quick = "check('07.3', why_not)"
     files = {
@@ -158,6 +159,7 @@ def test_endless_loops_are_stopped_and_the_rest_is_graded(tmp_path):
     assert rows["answer"]["points"] == "0"
 
 
+@pytest.mark.sweep
 def test_process_that_ignores_the_alarm_is_killed(tmp_path):
     code = "import signal, time\nsignal.signal(signal.SIGALRM, signal.SIG_IGN)\ntime.sleep(999)"
     rows = grade(tmp_path, "07.3", {"deaf.py": code}, "--time-limit", "1")
@@ -165,6 +167,7 @@ def test_process_that_ignores_the_alarm_is_killed(tmp_path):
     assert (rows["deaf"]["points"], rows["deaf"]["review"]) == ("", "07.3")
 
 
+@pytest.mark.sweep
 def test_checks_use_the_rosters_seed_rather_than_the_notebooks(tmp_path):
     spy = (
         "from kubelab.learn import check, set_seed\n"
@@ -179,6 +182,7 @@ def test_checks_use_the_rosters_seed_rather_than_the_notebooks(tmp_path):
     assert "ValueError: [5]" in rows["bob"]["comments"] and rows["bob"]["seed"] == "5"
 
 
+@pytest.mark.sweep
 def test_components_earn_points_by_stage(tmp_path):
     lab = diy.get_lab("scheduler")
     (tmp_path / "project.yaml").write_text("items:\n- {id: build/scheduler, points: 8}\n")
@@ -207,6 +211,7 @@ solution: kubectl create configmap shop --from-literal=color=blue
 CONFIG_MAP = "{apiVersion: v1, kind: ConfigMap, metadata: {name: shop}, data: {color: COLOR}}"
 
 
+@pytest.mark.sweep
 def test_manifest_is_applied_to_a_task_of_your_own_pack(tmp_path):
     write_files(tmp_path, {"pack/setting.yaml": TASK, "week.yaml": "items: [pack/setting, 07.2]"})
     files = {
@@ -219,6 +224,7 @@ def test_manifest_is_applied_to_a_task_of_your_own_pack(tmp_path):
     assert "red" in rows["bob"]["comments"]
 
 
+@pytest.mark.sweep
 def test_incident_earns_points_for_the_repair_and_the_cause(tmp_path):
     lesson = json.loads((ROOT / "notebooks/more/troubleshooting.ipynb").read_text("utf-8"))
     start = "broken = incident(1)\nc = broken.cluster"
@@ -251,6 +257,7 @@ def test_bad_arguments_are_explained(tmp_path, monkeypatch, capsys, assignment, 
     assert message in capsys.readouterr().err
 
 
+@pytest.mark.sweep
 def test_playground_links_are_replayed(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     write_files(tmp_path, {"packs/mine/setting.yaml": TASK})

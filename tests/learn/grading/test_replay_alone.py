@@ -29,6 +29,7 @@ def solve(task):
     assert task.check()
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_no_cell_runs_even_if_a_task_was_not_attempted(tmp_path, capsys):
     trace = tmp_path / "ran"
@@ -75,6 +76,7 @@ def test_no_code_runs_for_the_project(tmp_path):
     assert not trace.exists()
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_the_app_of_a_link_runs_only_with_a_warning(tmp_path, capsys, monkeypatch):
     link = make_link(
@@ -134,6 +136,7 @@ def test_the_overview_counts_first_predictions_and_no_mark_depends_on_them(tmp_p
     assert counts == [("2", options["b"].says), ("1", options["a"].says)]
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_the_project_counts_only_with_the_rosters_seed(tmp_path, capsys, monkeypatch):
     monkeypatch.setenv("KUBELAB_STUDENT_SEED", "")
@@ -157,6 +160,7 @@ def test_the_project_counts_only_with_the_rosters_seed(tmp_path, capsys, monkeyp
     assert grade(tmp_path / "no roster", "project", {"bob.zip": relabeled})["bob"]["points"] == "1"
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 @pytest.mark.parametrize("roster", [{}, {"seeds.csv": "ada,17\nbob,17"}])
 def test_a_working_copy_under_another_seed_sends_a_pass_to_review(tmp_path, monkeypatch, roster):

@@ -12,6 +12,7 @@ from tests.learn.grading.hand_ins import write_files
 pytestmark = pytest.mark.slow
 
 
+@pytest.mark.sweep
 @pytest.mark.native
 @pytest.mark.skipif(os.name != "posix", reason="grading needs POSIX")
 def test_sigterm_stops_the_workers(tmp_path):

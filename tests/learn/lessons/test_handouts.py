@@ -119,6 +119,7 @@ def test_your_own_lesson_is_graded_in_place_of_a_core_lesson():
     assert load_assignment("scheduler").items[0].id == "scheduler/three-pods"
 
 
+@pytest.mark.sweep
 @pytest.mark.native
 @needs_unix
 def test_the_task_of_a_core_lesson_is_graded(tmp_path):
@@ -133,6 +134,7 @@ def test_the_task_of_a_core_lesson_is_graded(tmp_path):
     assert [grades[name]["scheduler/gpu"] for name in ("ada", "bob")] == ["1", "0"]
 
 
+@pytest.mark.sweep
 @pytest.mark.native
 @needs_unix
 def test_a_copy_without_solutions_does_not_excuse_a_lost_mark(tmp_path):

@@ -23,6 +23,7 @@ from kubelab.learn.teacher import teaching
 from kubelab.learn.whatif.cell import open_cell
 from tests.project.public_api.declared import find_names_in_code, join_cells, read_declared_names
 from tests.support.tidy import ROOT
+from tests.support.tiers import mark_others
 
 SOLUTION = "max(0, min(replicas, limit - used))"
 
@@ -255,7 +256,7 @@ def describe_items(unit):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("number", course.NOTEBOOK_FILES)
+@pytest.mark.parametrize("number", mark_others(course.NOTEBOOK_FILES, "sweep", keep=12))
 def test_a_copy_of_a_built_in_lesson_has_its_own_ids_code_and_files(tmp_path, number):
     folder = tmp_path / "mine"
     scaffold.create_lesson(folder, number)
@@ -325,6 +326,7 @@ def test_lesson_test_passes_a_copy_that_borrows_code_from_another_lesson(tmp_pat
     assert result.returncode == 0, result.stdout + result.stderr
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 @pytest.mark.native
 def test_lesson_test_passes_a_new_lesson_and_finds_mistakes(lesson):
@@ -345,6 +347,7 @@ def test_lesson_test_passes_a_new_lesson_and_finds_mistakes(lesson):
         assert problem in result.stdout
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 @pytest.mark.native
 @pytest.mark.skipif(sys.platform == "win32", reason="grading needs Unix")

@@ -119,6 +119,7 @@ def hand_out(item, folder):
     stage.hand_out(folder)
 
 
+@pytest.mark.sweep
 @pytest.mark.skipif(os.name != "posix", reason="needs symbolic links and named pipes")
 @pytest.mark.filterwarnings("ignore:Duplicate name")
 @settings(max_examples=int(os.environ.get("KUBELAB_HOSTILE_PACKS", "100")), deadline=None)

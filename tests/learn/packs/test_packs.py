@@ -14,7 +14,6 @@ import pytest
 from kubelab.learn.packs import helm, packs
 from kubelab.learn.packs.items import QUESTION
 from kubelab.learn.tasks.selftest import check_item
-from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -44,7 +43,8 @@ def test_item_passes_only_when_solved(item, monkeypatch):
     assert not found.problems + remarks, "\n".join(found.lines())
 
 
-@pytest.mark.parametrize("item", mark_others(ITEMS, "sweep", keep=["ckad/cron-job"]))
+@pytest.mark.sweep
+@pytest.mark.parametrize("item", ITEMS)
 def test_every_alternative_passes_and_every_cheat_fails(item):
     found = run_self_test(item)
     assert not found.problems + found.remarks, "\n".join(found.lines())

@@ -20,7 +20,6 @@ import pytest
 from kubelab.learn.packs import packs
 from kubelab.learn.tasks.selftest import check_in_shell
 from tests.learn.packs import signalled
-from tests.support.tiers import mark_others
 
 pytestmark = [pytest.mark.slow, pytest.mark.native]
 FIRST = """\
@@ -129,6 +128,7 @@ def left(home: Path) -> list[str]:
     return sorted(str(path.relative_to(home)) for path in home.rglob("*") if path.is_file())
 
 
+@pytest.mark.sweep
 def test_terminal_session_leaves_only_its_progress_behind(home):
     before = left(home)
     me = Learner(home, "week3", "--seed", "3")
@@ -166,6 +166,7 @@ def test_terminal_session_leaves_only_its_progress_behind(home):
     assert (home / ".bash_history").read_text() == "ls\n"
 
 
+@pytest.mark.sweep
 def test_a_script_that_inherits_the_terminal_gets_the_solution_at_once(home):
     (home / "solve.sh").write_text("solution\necho status $?\n")
     me = Learner(home, "week3/one.yaml")
@@ -175,6 +176,7 @@ def test_a_script_that_inherits_the_terminal_gets_the_solution_at_once(home):
     assert "kubectl scale" in output and output.endswith("status 0")
 
 
+@pytest.mark.sweep
 def test_solved_flag_runs_the_solution_first(home):
     me = Learner(home, "week3/one", "--solved")
     assert me.types("check; echo status $?").endswith("status 0")
@@ -196,6 +198,7 @@ def test_real_flag_runs_the_solution_in_a_shell(home, monkeypatch):
     assert not list((home / "tmp").iterdir())
 
 
+@pytest.mark.sweep
 def test_closing_the_terminal_cleans_up(home):
     me = Learner(home, "week3/two")
     assert list((home / "tmp").iterdir())
@@ -210,9 +213,10 @@ def test_closing_the_terminal_cleans_up(home):
     assert not list((home / "tmp").iterdir())
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "number",
-    mark_others([signal.SIGHUP, signal.SIGTERM, signal.SIGINT], "sweep", keep=[signal.SIGINT]),
+    [signal.SIGHUP, signal.SIGTERM, signal.SIGINT],
 )
 @pytest.mark.parametrize("moment", signalled.MOMENTS)
 def test_interrupt_during_startup_cleans_up(home, number, moment):

@@ -122,6 +122,7 @@ def test_subfolders_share_the_progress_of_the_course(start_kernel):
     assert read_entries() == {"old": {"tries": 2}, "01.1": {"hints": 2}}
 
 
+@pytest.mark.sweep
 def test_a_task_is_resumed_and_its_solution_outlives_starting_over(start_kernel):
     task = learn.practice(TASK, 3)
     for line in ("nonsense", task.sitting.item.solution.text, "kubectl get pods -A"):

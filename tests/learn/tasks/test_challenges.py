@@ -75,6 +75,7 @@ def test_a_check_about_a_pod_needs_that_pod(tmp_path, monkeypatch, id, commands,
     assert line in str(challenge.check())
 
 
+@pytest.mark.sweep
 def test_reopening_repeats_steps_and_commands_but_not_what_was_undone(task):
     assert not task.check()
     task.journal.run(["kubectl delete deployment web"])

@@ -44,6 +44,7 @@ def test_line_endings_are_no_conflict_and_a_binary_file_gets_no_tab(task):
     assert (texts[POD], texts["logo.png"]) == ("a: 2\n", None) and not reply["saved"]["notice"]
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_a_solved_task_shows_its_result_and_saves_a_record_that_passes(task):
     replies = []

@@ -144,6 +144,7 @@ def test_no_copy_of_the_course_has_a_task_folder(launch, tmp_path):
     assert list(read_tree(site)) == [site / "lesson.md"]
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 @pytest.mark.native
 def test_the_grader_knows_a_task_folder_by_its_marker(tmp_path):

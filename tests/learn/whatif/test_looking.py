@@ -60,6 +60,7 @@ def look_around(page):
         assert page.head["console"]["undo"] == "", line
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("id", sample(QUESTIONS, 3, "etcd/restore", "etcd/leader-dies"))
 def test_the_verdict_comes_after_looking_around(id):
     page = Page(learn.what_if(id))

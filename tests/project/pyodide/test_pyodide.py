@@ -21,9 +21,10 @@ from tests.support.tidy import ROOT
 EVERY = int(os.environ.get("KUBELAB_EVERY", "9"))
 
 
+@pytest.mark.sweep
 @pytest.mark.pyodide
 @pytest.mark.slow
-@pytest.mark.parametrize("tier", ["default", pytest.param("rest", marks=pytest.mark.sweep)])
+@pytest.mark.parametrize("tier", ["default", "rest"])
 def test_the_suite_passes_in_pyodide(tier, node, npm, fetched):
     """Tests that need sockets, processes, front ends or external tools are excluded."""
     args = f"--share 0/{EVERY} -q --tier={tier} -p no:cacheprovider -p no:faulthandler"

@@ -135,6 +135,7 @@ def run_all(page):
     return outputs
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "lesson",
     [
@@ -169,6 +170,7 @@ def test_run_all_ends_without_an_error(visit, lesson):
         assert f"]({visitor.served}manual/{target})" in str(model)
 
 
+@pytest.mark.sweep
 def test_without_https_the_page_says_so_before_jupyter_loads(visit):
     visitor = visit()
     address = visitor.served.replace("127.0.0.1", CLASSROOM)

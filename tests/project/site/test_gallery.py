@@ -40,6 +40,7 @@ def predict(page, option):
     return page.locator(VERDICT).inner_text()
 
 
+@pytest.mark.sweep
 def test_the_front_page_opens_on_the_map_in_motion(visit):
     visitor = visit(viewport=LAPTOP)
     page = visitor.page
@@ -123,6 +124,7 @@ def test_the_pictures_of_earlier_releases_keep_their_addresses(site):
         assert "<svg" in (site / BELOW / f"views/{name}.svg").read_text("utf-8")
 
 
+@pytest.mark.sweep
 def test_a_question_steps_to_its_verdict_and_opens_live(visit):
     name = "scheduler/too-big"
     item, visitor = load(name), visit(viewport=LAPTOP, reduced_motion="reduce")
@@ -159,6 +161,7 @@ def test_a_question_steps_to_its_verdict_and_opens_live(visit):
     page.locator(".kl-console", has_text="pod/big-pod").wait_for()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("width", [900, 680, 360])
 def test_the_snippet_plays_in_a_page_of_another_origin(visit, site, width):
     name = "tour/power-cut"

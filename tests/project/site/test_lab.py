@@ -178,6 +178,7 @@ def test_an_error_is_reported_on_its_line(right, wrong, line, said):
     assert browser.ask("state") == before
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 @pytest.mark.parametrize("ending", [["step"], ["back", "back", "back"], ["back", "back", "rewind"]])
 def test_a_link_opens_at_the_same_step(ending):
@@ -216,6 +217,7 @@ def test_a_link_opens_at_the_same_step(ending):
     assert other.run("cat note draft").endswith("日本語-🚀\nabc\n")
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_a_link_repeats_controls_and_undo():
     browser = Browser()
@@ -269,6 +271,7 @@ def test_a_link_repeats_the_laboratories_but_no_what_if():
     assert (restored["tab"], restored["sentence"]) == ("dns", head["sentence"])
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_a_task_decides_which_verbs_are_allowed():
     browser = Browser()
@@ -488,6 +491,7 @@ def test_skip_refuses_bad_durations(duration):
     assert "at most one day" in Browser().run(f"skip {duration}")
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_checks_pass_as_a_task_is_solved():
     browser = Browser()
@@ -522,6 +526,7 @@ def test_a_solution_can_be_pasted(item):
     assert "Solved." in browser.run("check")
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_an_exam_shows_results_only_at_the_end():
     browser = Browser()
@@ -590,6 +595,7 @@ def encode_files(**files: str) -> dict[str, str]:
     }
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_a_teachers_pack_is_tested_solved_and_shared():
     browser = Browser()
@@ -654,6 +660,7 @@ def test_every_view_opens_on_an_empty_cluster():
     assert "node-1" in browser.run("kubectl get nodes")
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_a_link_keeps_its_selection_and_its_subject():
     def reopen(link):

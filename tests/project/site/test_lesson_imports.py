@@ -8,7 +8,6 @@ import pytest
 
 from kubelab.learn.packs.course import MAIN_LESSONS
 from tests.project.site.conftest import BELOW
-from tests.support.tiers import mark_others
 
 pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
 
@@ -32,7 +31,8 @@ Reader().{call}
 """
 
 
-@pytest.mark.parametrize("lesson", mark_others(MAIN_LESSONS, "sweep", keep=["dns"]))
+@pytest.mark.sweep
+@pytest.mark.parametrize("lesson", MAIN_LESSONS)
 def test_a_lesson_imports_nothing_beyond_the_snapshot(site, node, lesson):
     html = (site / BELOW / f"lessons/{lesson}/index.html").read_text("utf-8")
     experiments = re.findall(r'class="player" id="(.+?)"', html)
@@ -41,6 +41,7 @@ def test_a_lesson_imports_nothing_beyond_the_snapshot(site, node, lesson):
     assert_no_download(site, node, f"finish({experiments!r}, {tasks!r})")
 
 
+@pytest.mark.sweep
 def test_ordinary_commands_and_tabs_import_nothing_beyond_the_snapshot(site, node):
     assert_no_download(site, node, "explore('scheduler/gpu')")
 

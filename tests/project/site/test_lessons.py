@@ -46,6 +46,7 @@ def test_a_page_has_its_notebooks_contents_and_is_small(site, lesson):
     assert count(html) <= ALL_BYTES
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("lesson", LESSONS)
 def test_a_lesson_is_completed_by_keyboard_at_a_phones_size(visit, lesson):
     Files.sent.clear()
@@ -91,6 +92,7 @@ def test_a_manifest_unfolds_and_a_failed_download_is_tried_again(visit):
     player.locator(".kl-option").first.wait_for()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("lesson", LESSONS)
 def test_the_live_cluster_shows_the_recorded_step(site, lesson):
     browser = Browser()
@@ -109,6 +111,7 @@ def test_the_live_cluster_shows_the_recorded_step(site, lesson):
         assert live["experiment"] == heads[-1]["verdicts"]["b"] | suggestion
 
 
+@pytest.mark.sweep
 def test_the_link_to_the_playground_continues_from_the_readers_step(visit):
     visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
     page = visitor.page

@@ -33,6 +33,7 @@ def answer(player):
     return player.get_attribute("id")
 
 
+@pytest.mark.sweep
 def test_a_lesson_reloads_and_saves_without_a_server_or_python(site, visit):
     Files.sent.clear()
     visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
@@ -51,6 +52,7 @@ def test_a_lesson_reloads_and_saves_without_a_server_or_python(site, visit):
     assert not list_large_downloads()
 
 
+@pytest.mark.sweep
 def test_work_outlives_an_update_and_moves_to_another_browser(site, visit, tmp_path):
     folder = shutil.copytree(site / BELOW, tmp_path / "site")
     school, home = (visit(viewport=LAPTOP, reduced_motion="reduce") for _ in range(2))

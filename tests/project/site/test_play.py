@@ -179,6 +179,7 @@ def test_a_flask_app_runs_and_a_link_to_it_asks_first(visit):
     assert page.frame_locator("#page").locator("h1").inner_text() == "42"
 
 
+@pytest.mark.sweep
 def test_the_terminal_the_editor_and_a_link_to_a_past_step(visit):
     page = visit(viewport=LAPTOP, reduced_motion="reduce").live("play/")
     enter(page, "k get nodes -o jsonpath='{.items[*].metadata.name}'", f"node-3\n{PROMPT}")
@@ -357,6 +358,7 @@ def test_a_pack_stays_in_the_browser(visit, site):
         page.wait_for_selector("text=does not allow cross-origin requests (CORS)")
 
 
+@pytest.mark.sweep
 def test_the_second_visit_needs_no_network_and_offers_the_last_ones_work(visit):
     """The service worker caches the files as they load, so nothing is downloaded twice."""
     Files.sent.clear()
@@ -417,6 +419,7 @@ def test_a_new_version_does_not_take_old_files_from_the_http_cache(visit, tmp_pa
             assert visitor.page.evaluate(UPDATE_AND_READ) == version
 
 
+@pytest.mark.sweep
 def test_the_editor_keeps_unsaved_and_saved_text_through_a_reload(visit):
     from playwright.sync_api import expect
 

@@ -48,6 +48,7 @@ def shell(user, script):
     return user.run("kubelab", "shell", "--no-start", "-c", script).stdout
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("release", ["9db6b6d", "c517777"])
 def test_an_old_cluster_is_whole_after_an_upgrade_and_after_a_restart(user, folder, release):
     shutil.copytree(ROOT / "tests/compat" / release / "background", folder)
@@ -64,6 +65,7 @@ def test_an_old_cluster_is_whole_after_an_upgrade_and_after_a_restart(user, fold
     assert "Menu été" in user.python(code).stdout
 
 
+@pytest.mark.sweep
 def test_a_private_file_from_c517777_keeps_the_token_and_the_consent(user, folder):
     shutil.copytree(ROOT / "tests/compat/c517777/background", folder)
     token = json.loads((folder / "clusters/kubelab.private.json").read_text())["secrets"]["token"]
@@ -73,6 +75,7 @@ kubectl run client --image=busybox --restart=Never --rm -i -- wget -qO- http://a
     assert token in (folder / "kubeconfig").read_text()
 
 
+@pytest.mark.sweep
 def test_a_cluster_that_cannot_be_saved_keeps_running(user, folder):
     import resource
 
@@ -105,6 +108,7 @@ os.fsync = lambda handle: next(writes) == {number} and os.kill(os.getpid(), 9)
 """
 
 
+@pytest.mark.sweep
 def test_a_kill_while_saving_leaves_the_previous_file(user):
     code = f"""{kill_at_write(2)}
 from kubelab import Cluster
@@ -118,6 +122,7 @@ for name in ("first", "second"):
     assert "first" in user.python(code).stdout
 
 
+@pytest.mark.sweep
 def test_a_kill_during_any_write_of_the_migration_loses_nothing(user, folder):
     shutil.copytree(ROOT / "tests/compat/9db6b6d/background", folder)
     (folder / "clusters/minikube.zip").unlink()

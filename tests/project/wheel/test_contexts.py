@@ -68,6 +68,7 @@ def running(user, *command):
             process.kill()
 
 
+@pytest.mark.sweep
 def test_binder_has_one_cluster_that_outlives_a_killed_notebook(user, config):
     user.env["JUPYTERHUB_SERVICE_PREFIX"] = "/user/ada/"
     code = (
@@ -98,6 +99,7 @@ def test_binder_has_one_cluster_that_outlives_a_killed_notebook(user, config):
     assert config.read_text() == THEIRS
 
 
+@pytest.mark.sweep
 def test_the_other_commands_use_the_cluster_of_kubelab_serve(user, config):
     with running(user, "kubelab", "serve", "--nodes=1", "--kubeconfig", config):
         shell = user.run("kubelab", "shell", "-c", f"{WEB} && minikube service web --url")
@@ -112,6 +114,7 @@ def test_the_other_commands_use_the_cluster_of_kubelab_serve(user, config):
     assert config.read_text() == THEIRS
 
 
+@pytest.mark.sweep
 def test_start_recovers_from_a_kill_during_a_write_but_fails_on_a_foreign_lock(user, config):
     lock = config.with_name("config.lock")
     assert user.python(DIE_WHILE_WRITING + SERVE, check=False).returncode == -signal.SIGKILL

@@ -17,6 +17,7 @@ from kubelab.cli import lab
 from kubelab.learn.workspace import course_files
 from kubelab.learn.workspace.course_copy import update_copy
 from tests.support.tidy import ROOT
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -73,6 +74,7 @@ def add_cell(path, source):
     return path.read_bytes()
 
 
+@pytest.mark.sweep
 def test_later_launches_open_the_same_work(user, folder, course):
     assert "Added" in launch(user).stdout
     mine = add_cell(folder / LESSON, "mine = 1")
@@ -96,6 +98,7 @@ def test_every_link_leads_to_a_file_in_the_copy(folder, course):
     assert [path for path in targets if not (path.exists() and path.is_relative_to(folder))] == []
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("release", ["94d5b90", "b8b38ae", "9db6b6d"])
 def test_an_unedited_copy_of_a_release_becomes_the_current_course(user, folder, course, release):
     unpack_release(release, folder)
@@ -104,6 +107,7 @@ def test_an_unedited_copy_of_a_release_becomes_the_current_course(user, folder, 
     assert read_files(folder) == course
 
 
+@pytest.mark.sweep
 def test_an_edited_lesson_keeps_its_name_and_its_manifest(folder, course):
     unpack_release("b8b38ae", folder)
     mine = add_cell(folder / OLD_LESSON, "%kubectl apply -f fill.yaml")
@@ -158,6 +162,7 @@ def test_a_damaged_record_loses_nothing(tmp_path, record):
     assert course_files.find_unedited(tmp_path) == {"b"}
 
 
+@pytest.mark.sweep
 def test_a_folder_that_cannot_be_updated(user, folder):
     folder.mkdir()
     (folder / lab.START_PAGE).write_text("newer")
@@ -168,6 +173,7 @@ def test_a_folder_that_cannot_be_updated(user, folder):
     assert read_files(folder) == {lab.START_PAGE: b"newer"}
 
 
+@pytest.mark.sweep
 @needs_limits
 def test_an_upgrade_that_was_killed_is_completed(user, folder, course):
     unpack_release("b8b38ae", folder)
@@ -210,7 +216,7 @@ WRITERS = {
 
 
 @needs_limits
-@pytest.mark.parametrize("name", WRITERS)
+@pytest.mark.parametrize("name", mark_others(WRITERS, "sweep", keep=2))
 def test_a_killed_write_leaves_the_previous_file(user, name):
     setup, write = WRITERS[name]
     (user.home / name).write_text("previous")

@@ -54,6 +54,7 @@ def read_objects(page, kind):
     return {one["metadata"]["name"]: one for one in json.loads(page.evaluate(RUN_CODE, code))}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("given", dict.fromkeys(["", os.environ.get("KUBELAB_MANIFEST", "")]))
 def test_an_app_beside_the_sandbox_is_scheduled_stored_and_found_by_name(user, chromium, given):
     file, text = (Path(given).name, manifests.read_file(given)) if given else ("shop.yaml", SHOP)

@@ -23,6 +23,7 @@ WATCH_PAUSES = """() => {
 IS_DRAWN = "image => image.decode().then(() => image.naturalWidth > 300 && image.width > 300)"
 
 
+@pytest.mark.sweep
 def test_a_saved_notebook_passes_nbval_and_shows_its_pictures_untrusted(user, chromium):
     folder = user.home / "kubelab-notebooks"
     with InstalledLab(user, chromium) as lab:

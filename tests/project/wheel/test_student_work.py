@@ -47,6 +47,7 @@ def test_two_kernels_lose_no_update(user):
     assert entries.pop("shared") == {"tries": 80} and len(entries) == 80
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("call", ["predict('00.b', 'a')", "save_work()", "restore_work()"])
 def test_an_interrupted_write_leaves_the_previous_version(user, call):
     def read_files():
@@ -65,6 +66,7 @@ def test_an_interrupted_write_leaves_the_previous_version(user, call):
     assert not user.python(f"from kubelab import learn; assert learn.{call}").stderr
 
 
+@pytest.mark.sweep
 def test_work_that_began_in_an_earlier_release_is_restored_into_an_empty_folder(user):
     course, empty = user.home / "kubelab-notebooks", user.home / "empty"
     user.run("kubelab", "lab", "--version")

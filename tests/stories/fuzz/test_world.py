@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 
 from tests.stories.fuzz.world import Fuzz
-from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -13,7 +12,8 @@ pytestmark = pytest.mark.slow
 FOUND = (3, 5, 6, 167, 7151)
 
 
-@pytest.mark.parametrize("seed", mark_others([*FOUND, 1, 2], "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("seed", [*FOUND, 1, 2])
 def test_a_world_comes_to_rest(seed: int) -> None:
     try:
         Fuzz(seed).play()

@@ -12,6 +12,7 @@ from tests.tools.clients.test_kubectl import words
 pytestmark = pytest.mark.slow
 
 
+@pytest.mark.sweep
 def test_builtin_kubectl_passes_the_real_kubectl_scenario(tmp_path):
     for name, text in FILES.items():
         (tmp_path / f"{name}.yaml").write_text(text, "utf-8")

@@ -115,6 +115,7 @@ TALE: tuple[tuple[str, str, int, str], ...] = (
 )  # fmt: skip
 
 
+@pytest.mark.sweep
 @needs_kubectl
 def test_real_kubectl_exec_cp_attach_logs_debug_and_proxy(server: Any, home: Path) -> None:
     failed = []

@@ -95,6 +95,7 @@ def eventually(holds: Callable[[], Any], seconds: float = 60) -> Any:
     return found
 
 
+@pytest.mark.sweep
 def test_official_client_manages_a_custom_resource(server, tmp_path):
     kubernetes = pytest.importorskip("kubernetes")
     client = kubernetes.config.new_client_from_config(server.kubeconfig)
@@ -251,6 +252,7 @@ async def running(stopped, name, **_):
 """
 
 
+@pytest.mark.sweep
 def test_kopf_operator_handles_a_custom_resource_lifecycle(server, tmp_path: Path):
     pytest.importorskip("kopf")
     (tmp_path / "operator_.py").write_text(OPERATOR, "utf-8")

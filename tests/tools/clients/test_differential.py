@@ -112,6 +112,7 @@ def differing(pair: Pair, commands: list[str], *, changing: bool = False) -> lis
     return wrong
 
 
+@pytest.mark.sweep
 @needs_kubectl
 @pytest.mark.parametrize("part", ["look", "listed", "described", "slips"])
 def test_read_commands_match_the_real_kubectl(pair: Pair, part: str):
@@ -125,6 +126,7 @@ def test_read_commands_match_the_real_kubectl(pair: Pair, part: str):
     assert not wrong, "\n".join(wrong)
 
 
+@pytest.mark.sweep
 @needs_kubectl
 def test_write_commands_match_the_real_kubectl(pair: Pair):
     wrong = differing(pair, scripts.CHANGE, changing=True)

@@ -17,6 +17,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.native]
 AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
 
 
+@pytest.mark.sweep
 def test_not_modified_response_has_no_content_headers():
     """kubectl's cache applies the headers of a 304 response to the cached document."""
     cluster = Cluster(nodes=1, dns=False)

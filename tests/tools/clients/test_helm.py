@@ -64,6 +64,7 @@ def run_helm(server, folder, words):
     return done.stdout
 
 
+@pytest.mark.sweep
 @needs_helm
 def test_helm_install_upgrade_rollback_test_and_uninstall(tmp_path):
     for name, text in CHART.items():

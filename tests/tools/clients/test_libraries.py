@@ -41,6 +41,7 @@ def server():
         yield running
 
 
+@pytest.mark.sweep
 def test_official_client_manages_builtin_resources(server):
     kubernetes = pytest.importorskip("kubernetes")
     client = kubernetes.config.new_client_from_config(server.kubeconfig)
@@ -112,6 +113,7 @@ def made(name, patch, **_):
 """
 
 
+@pytest.mark.sweep
 def test_kopf_operator_handles_and_annotates_an_object(server, tmp_path: Path):
     kopf = pytest.importorskip("kopf")
     assert kopf

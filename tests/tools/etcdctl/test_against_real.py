@@ -127,6 +127,7 @@ def expand(side, line):
     return f"etcdctl {flags} {line}".format(*side.endpoints, **side.values).replace("\\n", "\n")
 
 
+@pytest.mark.sweep
 def test_output_and_exit_status_agree(tmp_path):
     if not all(map(shutil.which, ("etcd", "etcdctl", "bash"))):
         pytest.skip("no etcd here to compare with: apt-get install etcd-server etcd-client")

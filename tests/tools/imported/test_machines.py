@@ -49,6 +49,7 @@ def pods(c: Cluster, **labels: str) -> list:
     return c.list("Pod", "shop", ",".join(f"{key}={value}" for key, value in labels.items()))
 
 
+@pytest.mark.sweep
 def test_hollow_node_is_materialized_for_a_request(before):
     c = before.fork()
     known = held(c)

@@ -88,6 +88,7 @@ def test_drain_moves_the_pods_of_a_node(cluster: Cluster) -> None:
     assert nodes == ["node-2"] * 4
 
 
+@pytest.mark.sweep
 def test_blocked_command_does_not_wait_forever(cluster: Cluster) -> None:
     run(cluster, "create deployment web --image=nginx")
     run(cluster, "rollout status deploy/web")

@@ -19,6 +19,7 @@ PAGE = ROOT / "docs/reference/on-call.md"
 BLOCK = re.compile(r"```console\n\$ kubelab (.+)\n((?:(?!```).*\n)*)```")
 
 
+@pytest.mark.sweep
 def test_documented_output_is_up_to_date(
     tmp_path: Path,
     capsys: pytest.CaptureFixture[str],

@@ -242,6 +242,7 @@ def test_two_budgets_block_an_eviction_forever() -> None:
     assert "more than one budget can never be evicted: default/web-" in text
 
 
+@pytest.mark.sweep
 def test_capacity_estimate_respects_quotas() -> None:
     cluster = copy_of(dumped(workload("web"), quota(cpu="850m", pods="20")))
     found = changes.simulate_change(cluster, "fit", ["deploy/web"])

@@ -105,6 +105,7 @@ def reserve_node_port():
     raise AssertionError("no port is free")
 
 
+@pytest.mark.sweep
 def test_the_life_of_a_background_cluster(home, run):
     run("start --nodes 2")
     config = yaml.safe_load(Path("config").read_text())
@@ -153,6 +154,7 @@ def test_the_life_of_a_background_cluster(home, run):
     assert list(home.clusters.iterdir()) == []
 
 
+@pytest.mark.sweep
 def test_commands_need_the_token_and_never_replace_a_foreign_context(home, run):
     foreign = OWN_KUBECONFIG.replace("minikube", "kubelab")
     Path("config").write_text(foreign)

@@ -94,6 +94,7 @@ def test_a_command_does_not_lock_out_other_clients_for_long(server, monkeypatch)
         assert "shorter steps" in ask(link, "run", seconds=10**8)["alert"]
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 @pytest.mark.parametrize("how", ["kubelab stop", "SIGTERM"])
 def test_stopping_interrupts_the_dashboard_and_saves(home, run, how):
@@ -118,6 +119,7 @@ def test_stopping_interrupts_the_dashboard_and_saves(home, run, how):
     assert "early" in screen and "late" not in screen
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_a_background_command_ends_with_its_client_or_at_a_stop(home, run):
     def send(line):

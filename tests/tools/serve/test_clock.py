@@ -101,6 +101,7 @@ def test_python_api_rejects_out_of_range_numbers(cluster, options):
         cluster.serve(**options)
 
 
+@pytest.mark.sweep
 def test_command_waits_for_etcd_and_survives_its_restart(tmp_path: Path) -> None:
     with stoppable_etcd() as etcd:
         command = [

@@ -182,6 +182,7 @@ def test_stopping_closes_the_open_pages_before_it_returns(server, monkeypatch):
         assert one.recv() == other.recv() == ""
 
 
+@pytest.mark.sweep
 def test_the_dashboard_of_a_background_cluster_ends_and_returns_with_it(home, run):
     assert "kubelab start" in run("dashboard", 1).err
     run("start --nodes=1")

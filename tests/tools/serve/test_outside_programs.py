@@ -164,6 +164,7 @@ def test_the_real_scheduler_is_named(c, tmp_path):
     assert "kube-scheduler (outside)" in views.etcd(c).picture().svg()
 
 
+@pytest.mark.sweep
 @pytest.mark.skipif(not shutil.which("prometheus"), reason="prometheus is not installed")
 def test_the_real_prometheus_scrapes_every_component(c, tmp_path):
     def query(expression):

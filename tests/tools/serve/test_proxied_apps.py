@@ -140,6 +140,7 @@ def jupyter(tmp_path):
         yield url
 
 
+@pytest.mark.sweep
 @pytest.mark.browser
 @pytest.mark.skipif(not shutil.which("kubectl"), reason="needs kubectl")
 def test_an_app_works_in_a_browser_behind_the_real_proxy(jupyter, chromium, tmp_path, monkeypatch):

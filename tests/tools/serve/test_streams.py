@@ -205,6 +205,7 @@ PROTOCOLS = (
 )
 
 
+@pytest.mark.sweep
 @settings(max_examples=40, deadline=None, suppress_health_check=list(HealthCheck))
 @given(
     st.sampled_from(PATHS),

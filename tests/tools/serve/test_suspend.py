@@ -62,12 +62,14 @@ def test_ages_keep_counting_after_the_clock_is_set_back(c, tick):
     assert tick(NIGHT, 0.02) == pytest.approx(0, abs=1)
 
 
+@pytest.mark.sweep
 def test_the_clock_trims_the_history(c, tick):
     while len(c.trace) < 2.5 * clock.KEEP_EVENTS:
         tick(30, 30)
     assert 1 <= len(list(c.trace)) / clock.KEEP_EVENTS <= 1.6
 
 
+@pytest.mark.sweep
 def test_a_notebook_keeps_its_past_unless_it_asks_otherwise(c):
     c.run(3000)
     for options in ({}, {"keep_events": None}, {"keep_events": 1000}):

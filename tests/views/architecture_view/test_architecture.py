@@ -213,6 +213,7 @@ def test_a_dead_node_shows_what_the_api_server_believes():
         )
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_objects_that_do_not_fit_are_counted():
     c = Cluster(nodes=1)
@@ -230,6 +231,7 @@ def test_objects_that_do_not_fit_are_counted():
     assert not list(find_problems(c, picture, view.cursor.event))
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_a_large_application_is_named_and_everything_can_be_selected():
     c, names = Cluster(nodes=6), [f"warehouseservice-{letter}" for letter in "abcdefghijkl"]

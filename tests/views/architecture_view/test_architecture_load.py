@@ -10,6 +10,7 @@ from kubelab import Cluster, views
 pytestmark = pytest.mark.slow
 
 
+@pytest.mark.sweep
 def test_a_load_is_drawn_as_flows_that_turn_red_up_to_the_client():
     cluster = Cluster(nodes=3)
     cluster.apply(kubelab.DEMO_SHOP)

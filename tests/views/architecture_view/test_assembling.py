@@ -28,6 +28,7 @@ def test_every_outline_can_be_selected():
         assert name in str(view.select("component", name).state())
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_the_map_fills_in(tmp_path):
     for steps, added in enumerate(list(STEPS)[:5]):

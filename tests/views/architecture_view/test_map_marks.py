@@ -166,6 +166,7 @@ def test_a_failed_pod_is_not_marked_as_new(scene):
     assert "new" not in read(pictures[-1], "pod/default/bad")[0].split()
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_coredns_is_drawn_large_only_in_its_own_story(scene):
     def measure(command):

@@ -15,7 +15,6 @@ from kubelab.views.architecture_view.pods import identify_pod
 from kubelab.views.architecture_view.store import describe_writes
 from kubelab.views.core.drawing.workload_colors import Ownership, WorkloadColors
 from tests.explain.laws.drawing import find_text_problems
-from tests.support.tiers import mark_others
 from tests.views.architecture_view.test_map_marks import read
 from tests.views.browser import cast
 from tests.views.laws.sessions import Session, build_cluster
@@ -75,8 +74,9 @@ def test_the_panels_follow_the_action_and_then_a_click(c):
     assert read(act(c, "delete deployment worker").picture(), "workload") == ["worker: deleted"]
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", mark_others(range(6), "sweep", keep=1))
+@pytest.mark.parametrize("seed", range(6))
 def test_cards_keep_their_order_and_no_text_overlaps(seed):
     session, pairs = Session(seed, tabs=("map",)), set()
     for did in session.play(3):
@@ -120,6 +120,7 @@ def test_a_large_cluster_opens_a_node_of_the_story():
     assert list_keys(act(Cluster(nodes=12), *apps).picture(), "pod/default/api")
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_requests_between_apps_are_drawn_up_to_their_failure():
     c = Cluster(nodes=3)

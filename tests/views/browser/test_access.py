@@ -52,6 +52,7 @@ def axe() -> str:
     return (Path(package.__file__).parent / "axe.min.js").read_text("utf-8")
 
 
+@pytest.mark.sweep
 def test_axe_finds_nothing(notebook: Notebook) -> None:
     """Check every view in both themes, with its Why? panel and its tables open."""
     page = notebook.page

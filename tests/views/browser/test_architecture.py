@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 
 from kubelab import Cluster, views
-from tests.support.tiers import mark_others
 from tests.views.browser.stage import find_layout_problems
 from tests.views.worlds import random_world, seeds
 
@@ -32,17 +31,14 @@ def test_random_steps_fit_every_screen(stage):
                 assert stage.layout_problems() == [], f"{world}, event {stop}, {screen}"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "options",
-    mark_others(
-        [
-            {"nodes": 1, "control_plane": "kubeadm"},
-            {"nodes": 7, "etcd": 5, "apiservers": 3, "schedulers": 2, "controller_managers": 3},
-            {"nodes": 50},
-        ],
-        "sweep",
-        keep=1,
-    ),
+    [
+        {"nodes": 1, "control_plane": "kubeadm"},
+        {"nodes": 7, "etcd": 5, "apiservers": 3, "schedulers": 2, "controller_managers": 3},
+        {"nodes": 50},
+    ],
 )
 def test_other_clusters_fit(stage, options):
     cluster = Cluster(**options)

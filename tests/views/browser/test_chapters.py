@@ -31,6 +31,7 @@ def test_the_track_goes_to_a_chapter_and_opens_it(stage):
     assert stage.root.locator("[aria-current]").inner_text().startswith("Scheduled")
 
 
+@pytest.mark.sweep
 def test_the_track_names_the_waits_and_the_failed_requests_once_they_have_happened(stage):
     c = Cluster(nodes=3)
     c.kubectl("create deployment web --image=nginx --replicas=3")
@@ -50,6 +51,7 @@ def test_the_track_names_the_waits_and_the_failed_requests_once_they_have_happen
     assert "300 s: toleration" in stage.show(view).root.inner_text()
 
 
+@pytest.mark.sweep
 def test_replay_plays_through_a_wait_at_the_chosen_speed(stage):
     stage.show(begin("scheduler returns").run(30)).press("Replay this story")
     stage.root.locator(".kl-what", has_text="waits another").wait_for()

@@ -44,6 +44,7 @@ def drawn(view: Any) -> list[str]:
     return list(view.locator(".kl-drawing text").all_text_contents())
 
 
+@pytest.mark.sweep
 def test_a_tab_shows_its_part_of_what_is_selected(lab: Lab, page: Any) -> None:
     view = page.locator(".kl[data-view=dashboard]")
     tabs = view.locator(".kl-tabs > button")
@@ -62,6 +63,7 @@ def test_a_tab_shows_its_part_of_what_is_selected(lab: Lab, page: Any) -> None:
         assert "Pod big" in view.locator(".kl-side h4").first.inner_text()
 
 
+@pytest.mark.sweep
 def test_a_what_if_appears_in_place_and_marks_what_differs(lab: Lab, page: Any) -> None:
     """Stopping a node in a fork marks that node as different and leaves the original unchanged."""
     view = page.locator(".kl[data-view=dashboard]").first

@@ -159,6 +159,7 @@ def tab(browser, tmp_path, monkeypatch):
     assert errors == []
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("host", ["workbench", "terminal", "practice"])
 def test_text_outlives_the_kernel_and_the_page(tab, host):
     tab.show(create_widget(host)).open_file().field.fill(TEXT)

@@ -21,6 +21,7 @@ def get_color(bench):
     return bench.python(f"{COLOR}.value.decode(), {COLOR}.version")
 
 
+@pytest.mark.sweep
 def test_put_twice_and_read_the_old_revision_by_keyboard(start):
     bench = start(keyboard=True)
     bench.use("put", value="plum").use("put", value="lime")
@@ -34,6 +35,7 @@ def test_put_twice_and_read_the_old_revision_by_keyboard(start):
     ) == [old]
 
 
+@pytest.mark.sweep
 def test_race_two_writers(start):
     bench = start(alone=True).use("put").use("race")
     assert get_color(bench) == ["alice", 2] and "Stored only if the key is still at" in bench.drawn

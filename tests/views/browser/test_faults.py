@@ -145,7 +145,8 @@ def frames(page: Any, view: Any, window: int) -> list[Any]:
     ]
 
 
-@pytest.mark.parametrize("name", mark_others(VIEWS, "sweep", keep=3))
+@pytest.mark.sweep
+@pytest.mark.parametrize("name", VIEWS)
 def test_texts_are_seen_whole(page: Any, cluster: Any, name: str) -> None:
     """No text is under 12 pixels, clipped or covered, and a wide view fits a laptop screen."""
     view = VIEWS[name](cluster)

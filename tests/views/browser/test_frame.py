@@ -109,6 +109,7 @@ def test_pieces_travel_and_fade_unless_motion_is_reduced(browser, motion):
         assert stage.root.locator(".kl-drawing text").all_text_contents() == ["moves", "comes"]
 
 
+@pytest.mark.sweep
 def test_shift_enter_brings_a_view_into_sight_and_run_all_does_not(lab):
     filler = "print('line\\n' * 25)"
     cell = "from kubelab import Cluster\nc = Cluster()\nc.kubectl('run a --image=nginx')\nc.show()"

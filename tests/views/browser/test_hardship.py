@@ -53,6 +53,7 @@ views.cluster(c)
     assert notebook.page.evaluate("() => window.bad === undefined")
 
 
+@pytest.mark.sweep
 def test_an_object_that_was_deleted_says_so(notebook: Notebook) -> None:
     """The details panel says that the pod no longer exists, and Back shows it again."""
     view = notebook.play(SMALL + 'c.apply(pod("gone"))\nc.settle()\nviews.cluster(c)')
@@ -64,6 +65,7 @@ def test_an_object_that_was_deleted_says_so(notebook: Notebook) -> None:
     assert "phase" in view.locator(".kl-side").inner_text()
 
 
+@pytest.mark.sweep
 def test_an_empty_cluster_says_what_to_do(notebook: Notebook) -> None:
     for kind in ("cluster", "scheduler", "etcd", "controllers", "owners", "timeline"):
         view = notebook.play(f"c = Cluster(nodes=1, dns=False)\nviews.{kind}(c)")
@@ -126,6 +128,7 @@ def left_behind(notebook: Notebook) -> dict[str, int]:
     return counts | {"listeners": found["JSEventListeners"], "heap": found["JSHeapUsedSize"]}
 
 
+@pytest.mark.sweep
 def test_a_cell_run_twenty_times_leaves_nothing_behind(notebook: Notebook) -> None:
     """Rerunning a cell does not leak views, widgets, comms, listeners or memory."""
     notebook.cell(SMALL)
@@ -151,6 +154,7 @@ def test_a_cell_run_twenty_times_leaves_nothing_behind(notebook: Notebook) -> No
     assert after["heap"] <= before["heap"] + 3_000_000
 
 
+@pytest.mark.sweep
 def test_a_panel_beside_the_notebook(notebook: Notebook) -> None:
     """A docked view opens in its own panel and stays in sync with the view in the notebook."""
     pytest.importorskip("sidecar", reason="no sidecar: pip install sidecar")

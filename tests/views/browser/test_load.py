@@ -8,6 +8,7 @@ from tests.addons.load.apps import URL, web
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
 
+@pytest.mark.sweep
 def test_the_view_fits_and_responds(stage):
     c = web(cost="20ms", limit="500m")
     assert stage.show(views.load(c)).layout_problems() == []

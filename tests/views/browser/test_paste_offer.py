@@ -9,6 +9,7 @@ from tests.views.browser.bench import Bench
 pytestmark = pytest.mark.browser
 
 
+@pytest.mark.sweep
 def test_the_offer_opens_the_paste_box(stage, monkeypatch):
     monkeypatch.setattr(downloads, "IS_IN_BROWSER", True)
     monkeypatch.delattr("kubelab.api.links.download")

@@ -9,6 +9,7 @@ from tests.views.browser.notebook import Notebook
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
 
+@pytest.mark.sweep
 def test_a_task_is_solved_on_the_page(notebook: Notebook) -> None:
     """Typed commands reach the cluster that the views show, and Check reports what is missing."""
     from playwright.sync_api import expect

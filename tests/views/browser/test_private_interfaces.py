@@ -6,7 +6,6 @@ JupyterLab needs these interfaces itself, so the tests misspell them in kubelab'
 import pytest
 
 from kubelab.learn.saved_work import work_file
-from tests.support.tiers import mark_others
 from tests.views.browser.notebook import write
 from tests.views.browser.test_saved_work import wait_for_copy, wait_for_text
 
@@ -35,7 +34,8 @@ pathlib.Path("notes.txt").write_text("my notes")"""
 VIEW = "c = Cluster()\nc.kubectl('run web --image=nginx')\nc.show()"
 
 
-@pytest.mark.parametrize("name", mark_others(list(INTERFACES), "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("name", list(INTERFACES))
 def test_only_the_interfaces_own_feature_stops(lab, name, tmp_path):
     pattern, may_copy_lag, are_tabs_lost = INTERFACES[name]
     folder = lab.folder / f"without-{name}"

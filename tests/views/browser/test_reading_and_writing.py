@@ -80,6 +80,7 @@ def test_a_manifest_is_indented_corrected_and_applied(stage, view):
     assert view.cluster.get("pod/a") and get_focus(stage) == "Command line"
 
 
+@pytest.mark.sweep
 def test_apply_applies_the_whole_folder_of_a_task(stage, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path))
@@ -104,6 +105,7 @@ def test_the_suggestion_stays_while_it_is_followed(stage):
     assert find_overlaps(stage.root) == []
 
 
+@pytest.mark.sweep
 def test_a_refused_edit_keeps_its_text_and_its_object(stage, view):
     bench = Bench(stage.show(view.select("Deployment", "default/web"), "bench").root)
     field = bench.press("Edit YAML…").root.get_by_label("File contents")
@@ -159,6 +161,7 @@ def test_a_name_in_a_headline_stays_on_one_line(stage, view):
     assert set(root.locator(".kl-what").evaluate(count_lines)) == {1}
 
 
+@pytest.mark.sweep
 def test_a_phone_shows_the_headline_the_pods_and_step_together(stage):
     stage.show(learn.what_if("tour/power-cut"), "phone")
     stage.page.set_viewport_size({"width": 390, "height": 664})

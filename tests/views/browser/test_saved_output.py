@@ -101,6 +101,7 @@ def test_nbconvert(lab, position):
         check_stills(page, position)
 
 
+@pytest.mark.sweep
 def test_identical_cells_keep_their_own_stills(lab):
     """This holds in one notebook, in a copy that is open beside it, and after a restart."""
     cells = [nbformat.v4.new_code_cell(CELLS[0]) for _ in range(2)]

@@ -63,6 +63,7 @@ def wait_for_copy(page, name, text, entries=0, file="lesson.ipynb"):
     pytest.fail(f"the browser's copy does not contain {text!r}")
 
 
+@pytest.mark.sweep
 def test_work_comes_back_from_the_browser_and_from_the_download(lab, tmp_path):
     page = launch(lab, "monday")
     wait_for_text(page, ".jp-Cell:first-child [data-work]", "This Binder session is temporary")
@@ -142,6 +143,7 @@ def switch_to(page, path):
     page.wait_for_function(is_current, arg=path, polling=POLL_MS)
 
 
+@pytest.mark.sweep
 def test_a_report_restores_over_an_open_lesson_and_outlives_its_kernel(lab, tmp_path):
     folder = lab.folder / "saturday"
     folder.mkdir()
@@ -219,6 +221,7 @@ def test_the_copy_is_updated_without_the_notice_and_in_a_new_page(lab):
     page.evaluate("() => { indexedDB.deleteDatabase('kubelab-work'); }")
 
 
+@pytest.mark.sweep
 def test_a_slow_save_does_not_conflict_with_the_save_for_the_copy(lab):
     page = launch(lab, "friday")
     wait_for_copy(page, "friday", "predict")

@@ -37,6 +37,7 @@ def places(view: Any) -> dict[str, list[str]]:
     return dict(view.locator(".kl-drawing").evaluate(PLACES))
 
 
+@pytest.mark.sweep
 def test_a_deleted_pod_is_replaced_and_none_moves(notebook: Notebook) -> None:
     """The controller creates a pod with a new name, and no pod ever appears on two nodes."""
     loops = notebook.play(WEB + "everywhere = views.cluster(c)\nviews.controllers(c)")
@@ -65,6 +66,7 @@ def test_a_deleted_pod_is_replaced_and_none_moves(notebook: Notebook) -> None:
     assert all(len(nodes) == 1 for nodes in seen.values())
 
 
+@pytest.mark.sweep
 def test_a_stopped_manager_leaves_the_gap(notebook: Notebook) -> None:
     """A stopped controller manager does not scale. Once started, it lists and creates two pods."""
     view = notebook.play(WEB + "view = views.controllers(c)\nview")
@@ -115,6 +117,7 @@ views.etcd(c, "/registry/configmaps/default/notes")
     assert then == "2"
 
 
+@pytest.mark.sweep
 def test_a_reader_behind_catches_up_by_steps(notebook: Notebook) -> None:
     """When stepping by message, a watcher is shown as waiting until the write reaches it."""
     source = """
@@ -137,6 +140,7 @@ view
     assert heard[-1] == "ready"
 
 
+@pytest.mark.sweep
 def test_five_members_cut_two_from_three(notebook: Notebook) -> None:
     """Dragging a line between two rows separates the leader and one follower from the rest.
 
@@ -187,6 +191,7 @@ view
     assert "never committed" in told
 
 
+@pytest.mark.sweep
 def test_without_a_majority_nothing_is_written_and_pods_answer(notebook: Notebook) -> None:
     """With two of three members stopped, quorum is lost and writes fail, but pods still respond."""
     source = """

@@ -18,6 +18,7 @@ c.settle()
 """
 
 
+@pytest.mark.sweep
 def test_a_name_of_another_namespace_takes_two_questions(notebook: Notebook) -> None:
     """`api.prod` fails in the pod's own namespace and resolves with the next search domain.
 
@@ -53,6 +54,7 @@ views.dns(c, "api.prod", by="decision")
     assert other.locator("g.kl-selected[data-name='prod/api']").count() == 1
 
 
+@pytest.mark.sweep
 def test_a_headless_name_has_one_address_for_each_ready_pod(notebook: Notebook) -> None:
     source = """
 c = Cluster(nodes=3, seed=0)
@@ -97,6 +99,7 @@ def test_a_hundred_requests_are_spread(notebook: Notebook) -> None:
     assert "kube-proxy only writes these rules" in notebook.drawn(view)
 
 
+@pytest.mark.sweep
 def test_a_stale_node_sends_to_a_dead_address(notebook: Notebook) -> None:
     """A node whose kube-proxy is stopped still sends requests to pods that have been replaced.
 
@@ -136,6 +139,7 @@ views.traffic(c, "near", "http://web/", by="decision")
     assert "HTTP 200" in notebook.drawn(other)
 
 
+@pytest.mark.sweep
 def test_a_typo_in_a_selector_is_refused_at_once(notebook: Notebook) -> None:
     """The Service has no endpoints, and the owners view highlights the mismatched selector."""
     source = """

@@ -18,6 +18,7 @@ c.run(8)
 """
 
 
+@pytest.mark.sweep
 def test_a_failed_liveness_probe_restarts_the_container(notebook: Notebook) -> None:
     """The container restarts after three consecutive failures, and the pod keeps its IP address."""
     view = notebook.play(ILL.replace("KIND", "livenessProbe") + 'views.kubelet(c, "app")')
@@ -35,6 +36,7 @@ def test_a_failed_liveness_probe_restarts_the_container(notebook: Notebook) -> N
     assert notebook.python('c.get("Pod", "app")["status"]["podIP"]') == address
 
 
+@pytest.mark.sweep
 def test_a_failed_readiness_probe_kills_nothing(notebook: Notebook) -> None:
     """The container is not restarted, but its endpoint is marked as not ready."""
     view = notebook.play(ILL.replace("KIND", "readinessProbe") + 'views.kubelet(c, "app")')
@@ -51,6 +53,7 @@ def test_a_failed_readiness_probe_kills_nothing(notebook: Notebook) -> None:
     )
 
 
+@pytest.mark.sweep
 def test_a_missing_secret_holds_the_pod_until_it_is_there(notebook: Notebook) -> None:
     """The view explains why startup is blocked, and the same pod starts once the Secret exists."""
     source = """
@@ -81,6 +84,7 @@ views.kubelet(c, "app", by="decision")
     assert notebook.python('c.get("Pod", "app")["metadata"]["uid"]') == uid
 
 
+@pytest.mark.sweep
 def test_a_dead_nodes_pods_are_replaced_in_time(notebook: Notebook) -> None:
     """A node is NotReady 40 to 55 s after losing power, and its pods are replaced at about 350 s.
 
@@ -122,6 +126,7 @@ shown
     assert "node-2" in story
 
 
+@pytest.mark.sweep
 def test_by_keyboard_alone_in_the_dark(notebook: Notebook) -> None:
     """The view works from the keyboard in the dark theme, with reduced motion.
 

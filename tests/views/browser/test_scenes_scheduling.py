@@ -23,6 +23,7 @@ c.apply(pod("big", "3"))
 """
 
 
+@pytest.mark.sweep
 def test_a_filter_drops_the_nodes_with_their_numbers(notebook: Notebook) -> None:
     """A pod requests 3 CPUs, but each node has only 2 free.
 
@@ -69,6 +70,7 @@ c.apply(pod("pick", "1", affinity={
 """
 
 
+@pytest.mark.sweep
 def test_a_weight_moved_on_a_fork_moves_the_winner(notebook: Notebook) -> None:
     """Changing a weight previews a different winner in place, and keeps the original decision.
 
@@ -120,6 +122,7 @@ views.scheduler(c, "any", by="decision", play=True)
     assert verdict.get_attribute("data-right") == str(seed == 3).lower()
 
 
+@pytest.mark.sweep
 def test_the_sweep_descends_to_a_run(notebook: Notebook) -> None:
     """The sweep shows one outcome for each weight, and clicking an outcome opens it as a fork."""
     view = notebook.play(AFFINE + 'views.scheduler(c, "pick", by="decision").step()')

@@ -41,6 +41,7 @@ def get_lookup(bench, field):
     return bench.python(f"{LAST_LOOKUP}[{field!r}]")
 
 
+@pytest.mark.sweep
 def test_drag_the_requests_until_the_winner_changes_and_nothing_fits(schedule):
     bench = schedule("uneven")
     assert get_node(bench) == "node-1"
@@ -94,6 +95,7 @@ def test_switch_between_spreading_and_bin_packing(schedule):
         assert get_node(bench) == node
 
 
+@pytest.mark.sweep
 def test_raise_the_priority_until_the_pod_preempts_by_keyboard(schedule):
     bench = schedule("full", keyboard=True)
     assert get_node(bench) is None
@@ -116,6 +118,7 @@ def look_up(open_bench):
     return open_lookup
 
 
+@pytest.mark.sweep
 def test_look_up_one_name_from_two_namespaces(look_up):
     bench = look_up("api", objects=True)
     assert bench.python("c.get('service/api')['spec']['clusterIP']") in bench.drawn
@@ -125,6 +128,7 @@ def test_look_up_one_name_from_two_namespaces(look_up):
     assert (get_lookup(bench, "result"), get_lookup(bench, "questions")) == ("NOERROR", 2)
 
 
+@pytest.mark.sweep
 def test_drag_ndots_and_count_the_queries_by_keyboard(look_up):
     bench = look_up("www.example.com", keyboard=True)
     bench.drag("ndots", 3)

@@ -19,6 +19,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.slow]
 SAMPLES = 8
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("screen", ["cell", "phone"])
 @pytest.mark.parametrize("show", [views.scheduler, views.etcd])
 def test_no_text_is_clipped_or_overlaps(stage, show, screen):
@@ -30,6 +31,7 @@ def test_no_text_is_clipped_or_overlaps(stage, show, screen):
         assert stage.layout_problems() == [], view.told
 
 
+@pytest.mark.sweep
 def test_a_group_of_nodes_offers_its_members(stage):
     cluster = Cluster(nodes=20, dns=False)
     cluster.settle()
@@ -45,6 +47,7 @@ def test_a_group_of_nodes_offers_its_members(stage):
     assert stage.layout_problems() == []
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("keyboard", [False, True])
 def test_replicas_are_opened_and_placed_again(stage, keyboard):
     cluster = Cluster(nodes=3, dns=False)

@@ -64,6 +64,7 @@ def wait_for_update(bench):
     bench.page.wait_for_selector(f'.kl:not([data-time="{bench.root.get_attribute("data-time")}"])')
 
 
+@pytest.mark.sweep
 def test_add_an_app_scale_it_and_expose_it(bench, server):
     bench.use("add-deployment", name="shop", replicas=2).press("Increase Replicas").press("Expose")
     assert server.cluster.run_until("deployment/shop jsonpath={.status.readyReplicas}=3")
@@ -76,6 +77,7 @@ def test_add_an_app_scale_it_and_expose_it(bench, server):
     bench.page.wait_for_selector("text=Not connected")
 
 
+@pytest.mark.sweep
 def test_a_question_runs_beside_the_served_cluster(bench, server):
     bench.press("What if a pod fits on no node?").press(
         "It waits, and the other pods stay."
@@ -87,6 +89,7 @@ def test_a_question_runs_beside_the_served_cluster(bench, server):
     assert not server.cluster.moment().list("Pod", "default")
 
 
+@pytest.mark.sweep
 def test_a_fork_has_undo_and_redo(bench):
     bench.use("add-configmap").press("Undo").press("Go back in a fork")
     bench.use("add-configmap", name="mine")

@@ -20,6 +20,7 @@ PLACE = """() => {
 }"""
 
 
+@pytest.mark.sweep
 def test_the_clicker_reaches_every_chapter_in_both_directions(browser, tmp_path):
     slides.write_decks(ROOT / "notebooks/5-scheduler.ipynb", tmp_path)
     with browser.new_context(viewport={"width": 1280, "height": 720}, offline=True) as context:

@@ -22,6 +22,7 @@ FIND_MISNAMED = """root => [...root.querySelectorAll("g[role=button], .kl-track 
   }).map(one => one.ariaLabel)"""
 
 
+@pytest.mark.sweep
 def test_the_frame_stands_still_in_jupyterlab(open_bench):
     bench = open_bench("from kubelab import Cluster, learn\nCluster().show()")
     bench.root.scroll_into_view_if_needed()
@@ -39,6 +40,7 @@ def test_the_frame_stands_still_in_jupyterlab(open_bench):
     assert is_seen(task.press("Back to the task").root, ".kl-goals li")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("screen", ["phone", "projector"])
 def test_the_frame_stands_still_on_other_screens(stage, screen):
     root = stage.show(learn.what_if("tour/deploy", tabs=False), screen).root

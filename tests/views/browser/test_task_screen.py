@@ -31,6 +31,7 @@ def assert_one_screen(tab):
     assert tab.field.bounding_box()["height"] > 180
 
 
+@pytest.mark.sweep
 def test_a_mistake_is_found_and_fixed_on_one_screen(tab, task):
     right, failure = task.item.solution_files[POD], tab.page.locator("li[data-state=failed]")
     assert_one_screen(tab)
@@ -116,6 +117,7 @@ def test_a_save_that_was_lost_does_not_overwrite_later_changes(tab, task, monkey
     assert not tab.page.get_by_text("changed elsewhere").count()
 
 
+@pytest.mark.sweep
 def test_a_forgotten_apply_a_mistake_in_another_tab_and_a_fork_are_pointed_out(tab, task):
     right, reminder = task.item.solution_files[POD], tab.page.get_by_text("not applied yet")
     tab.field.fill(right.replace("image:", "imag:"))

@@ -3,15 +3,13 @@
 import pytest
 
 from kubelab import Cluster
-from tests.support.tiers import mark_others
 from tests.views.browser.bench import Bench
 
 pytestmark = pytest.mark.browser
 
 
-@pytest.mark.parametrize(
-    "keyboard", mark_others([False, True], "sweep", keep=1), ids=["mouse", "keyboard"]
-)
+@pytest.mark.sweep
+@pytest.mark.parametrize("keyboard", [False, True], ids=["mouse", "keyboard"])
 def test_one_click_leads_to_a_prediction_a_story_and_a_verdict(stage, keyboard):
     c = Cluster()
     bench = Bench(stage.show(c.show(), "bench").root, keyboard=keyboard)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 
 from kubelab import Cluster, views
-from tests.support.tiers import mark_others
 from tests.views.browser.bench import Bench
 from tests.views.browser.stage import find_layout_problems
 
@@ -31,7 +30,8 @@ def list_endpoints(bench):
     return {row["targetRef"]["name"]: row["nodeName"] for row in ready}
 
 
-@pytest.mark.parametrize("keyboard", mark_others([False, True], "sweep", keep=[True]))
+@pytest.mark.sweep
+@pytest.mark.parametrize("keyboard", [False, True])
 def test_add_an_app_scale_it_and_expose_it(open_bench, keyboard):
     bench = open_bench(SANDBOX, keyboard=keyboard)
     height = bench.root.bounding_box()["height"]
@@ -135,6 +135,7 @@ def test_other_widgets_drive_a_view_and_follow_its_selection(open_bench, noteboo
     bench.root.locator("g[data-key^='pod/default/web']").nth(1).wait_for()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "source",
     [
@@ -185,6 +186,7 @@ def test_look_up_uses_a_name_that_was_typed_without_enter(stage):
     assert "example.com" in bench.wait().press("Look up").sentence
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("keyboard", [False, True])
 def test_an_objects_menu_opens_beside_it_and_gives_the_focus_back(stage, keyboard):
     c = Cluster()

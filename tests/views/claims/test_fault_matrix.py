@@ -17,7 +17,6 @@ from kubelab.sim.kernel import SECOND
 from kubelab.sim.links import get_role
 from kubelab.tools.kubectl.errors import KubectlError
 from tests.explain.hold_checker import check_story
-from tests.support.tiers import mark_others
 from tests.views.truth import find_problems
 
 EVERY = bool(os.environ.get("KUBELAB_EVERY"))
@@ -197,18 +196,15 @@ def test_every_type_of_ordinary_event_can_be_drawn(kind):
     draw_events(build_cluster(kind).fork(), numbers)
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "fault", "repair"),
-    mark_others(
-        [
-            pytest.param(kind, fault, repair, id=f"{kind}: {fault}")
-            for usual, fault, repair in FAULTS
-            for kind in (CLUSTERS if EVERY and usual in CLUSTERS else [usual.rstrip("!")])
-        ],
-        "sweep",
-        keep=3,
-    ),
+    [
+        pytest.param(kind, fault, repair, id=f"{kind}: {fault}")
+        for usual, fault, repair in FAULTS
+        for kind in (CLUSTERS if EVERY and usual in CLUSTERS else [usual.rstrip("!")])
+    ],
 )
 def test_views_are_true_during_and_after_a_fault(kind, fault, repair):
     c = build_cluster(kind).fork()

@@ -141,6 +141,7 @@ def test_a_group_of_kubelets_says_which_of_them_saw_a_write():
     assert "kubelet on node-2" in view.picture().piece("watchers").label
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_progress_postpones_the_countdown_to_the_deadline():
     cluster = start(nodes=2)

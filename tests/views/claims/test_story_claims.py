@@ -419,6 +419,7 @@ def test_a_watcher_that_has_exited_is_not_just_behind():
     assert "Behind: CoreDNS ×2 (stopped)" in repr(views.etcd(c))
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_a_fast_rollout_does_not_seem_to_exceed_its_surge():
     c = Cluster(nodes=3)

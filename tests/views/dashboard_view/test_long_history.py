@@ -24,6 +24,7 @@ def read_all(view):
     return view.stops.ids, log.actions, journal.entries, progress, index.ids, colors.tones
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_going_back_reads_only_the_latest_events(monkeypatch):
     cluster = cases.build_cluster("clean", 0).fork()

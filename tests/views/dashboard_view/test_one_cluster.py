@@ -48,6 +48,7 @@ def test_a_new_cluster_is_shown_by_name_until_kubectl_switches_back(c, start, co
     assert page.live.view.cluster is c and read_tab(page) == "Map" and not count_drawn_pods(page)
 
 
+@pytest.mark.sweep
 def test_controls_undo_and_redo_act_on_the_shown_cluster(c):
     page = Page(c.show())
     enter(page, "minikube start", WEB, LOOK)
@@ -62,6 +63,7 @@ def test_controls_undo_and_redo_act_on_the_shown_cluster(c):
         assert (read_tab(page) == "Map") == (c.terminal_session.cluster is c)
 
 
+@pytest.mark.sweep
 def test_a_copied_cell_repeats_the_steps_in_the_other_cluster(c):
     page, copied = Page(c.show()), {}
     enter(page, "minikube start", WEB)

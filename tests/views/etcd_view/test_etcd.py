@@ -326,6 +326,7 @@ def notifications(cluster):
     return result
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_every_frame_of_random_worlds_agrees_with_the_trace():
     audit = Audit(classify)

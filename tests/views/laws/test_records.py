@@ -6,7 +6,6 @@ import pytest
 
 from kubelab.network.dns import wire
 from kubelab.views.core.drawing.picture import HEIGHT
-from tests.support.tiers import mark_others
 from tests.views.browser.cast import deployment, service
 from tests.views.core.controls.test_controls import Page
 from tests.views.core.stepping.test_position import press, type_line
@@ -57,7 +56,8 @@ def check_records(view):
     return len(pods)
 
 
-@pytest.mark.parametrize("number", mark_others(range(6), "sweep", keep=2))
+@pytest.mark.sweep
+@pytest.mark.parametrize("number", range(6))
 def test_drawn_records_are_what_that_pod_answers(number):
     chance, cluster, checked = Random(number), build_scene().fork(), 0
     database = deployment("db", 2) | {"kind": "StatefulSet"}

@@ -33,6 +33,7 @@ def pieces(view, prefix):
     return [piece for piece in view.picture().pieces if piece.key.startswith(prefix)]
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_every_number_comes_from_the_trace(spike, quiet):
     audit = Audit()

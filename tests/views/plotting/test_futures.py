@@ -26,6 +26,7 @@ def scaled(cluster: Any, replicas: int) -> None:
     cluster.kubectl(f"scale deployment web --replicas={replicas}")
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_each_value_has_a_future(c: Cluster) -> None:
     """Each row matches a fork with the same change, and the original cluster does not advance."""

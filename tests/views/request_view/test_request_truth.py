@@ -79,6 +79,7 @@ def check_meaning(view, frame, picture):
             yield f"{len(sent)} queries are drawn, but {event.detail['questions']} were sent"
 
 
+@pytest.mark.sweep
 def test_random_worlds():
     dns, traffic = Audit(classify), Audit(classify)
     for seed in seeds():

@@ -407,6 +407,7 @@ def check_decision(view, frame, picture):
             yield "the victims are wrong"
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_every_frame_of_random_worlds_agrees_with_the_trace():
     audit = Audit(classify)

@@ -93,6 +93,7 @@ def test_a_new_app_is_selected_and_its_story_is_not_given_away():
     assert page.head["console"]["output"] == "deployment.apps/web created"
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", ["", "Deployment", "Pod", "Service", "Node", "component"])
 def test_every_control_works_with_its_defaults(c, kind):
@@ -164,8 +165,9 @@ def act_at_random(page, chance):
     page.use(control.name, str(chance.choice(values.get(control.type) or [control.value])))
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", mark_others(seeds(3), "sweep", keep=1))
+@pytest.mark.parametrize("seed", seeds(3))
 def test_undo_and_the_copied_cell_are_exact(seed):
     chance, c = random.Random(seed), Cluster(seed=seed)
     page, journal, before = Page(c.show()), get_journal(c), []
@@ -263,6 +265,7 @@ def test_the_past_is_changed_only_in_a_fork_which_all_tabs_show(c, page):
     assert page.head["mode"] == "past" and read_state(c) == before
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 @pytest.mark.native
 def test_a_served_cluster_goes_back_only_in_a_fork_and_its_follower_changes_a_copy(c, tmp_path):

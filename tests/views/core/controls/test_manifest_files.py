@@ -20,6 +20,7 @@ def folder(tmp_path, monkeypatch):
     monkeypatch.delenv("KUBELAB_STILL", raising=False)
 
 
+@pytest.mark.sweep
 def test_the_command_that_is_shown_can_be_typed():
     page = Page(Cluster(1).show())
     for name in ("deploy-web", "add-job", "add-statefulset", "add-daemonset"):

@@ -4,6 +4,7 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.api.objects import key_of
+from tests.support.tiers import mark_others
 from tests.views.core.controls.test_controls import Page, deploy_web
 
 TABS = ("map", "scheduler", "etcd", "dns", "node")
@@ -33,7 +34,7 @@ def scene():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("kind", mark_others(KINDS, "sweep", keep=3))
 def test_every_tab_offers_the_same_menu(scene, kind):
     c = scene.fork()
     page, name = Page(c.show()), key_of(c.moment().list(kind)[0])

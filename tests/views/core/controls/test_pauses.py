@@ -197,6 +197,7 @@ def test_undo_takes_back_the_pause_and_a_look_keeps_redo(page, c, job):
     assert read_state(c) == after
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_a_copied_cell_and_a_replay_repeat_the_pauses(booted):
     c = Cluster(nodes=3)

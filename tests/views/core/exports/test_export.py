@@ -87,6 +87,7 @@ def test_a_played_question_ends_in_a_verdict_for_each_prediction(id: str) -> Non
         play_question(view)
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 @pytest.mark.browser
 def test_every_view_steps_in_a_browser_without_a_kernel(chromium: str, tmp_path: Path) -> None:

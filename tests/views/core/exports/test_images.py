@@ -73,6 +73,7 @@ def test_invalid_arguments_write_nothing(cluster, tmp_path, name, options, messa
     assert not list(tmp_path.iterdir())
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_the_readme_animation_tells_the_whole_story(tmp_path):
     readme_animation.main(tmp_path / "readme.svg")

@@ -108,8 +108,9 @@ def repeat(c, booted):
     return twin
 
 
-@pytest.mark.parametrize("seed", mark_others(range(3), "sweep", keep=1))
-@pytest.mark.parametrize("workload", mark_others(ENDLESS, "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("workload", ENDLESS)
 def test_every_press_is_bounded(booted, c, small_budget, handled, workload, seed):
     page, chance = Page(c.show()), random.Random(f"{workload} {seed}")
     enter(page, *ENDLESS[workload])
@@ -158,7 +159,8 @@ def test_many_pods_that_are_evicted_twice_are_no_cycle(c):
 CAUSES = {"request loop": "Pod rush sends", "long wait": "tick", "many requests": "the loop, and"}
 
 
-@pytest.mark.parametrize("workload", mark_others(CAUSES, "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("workload", CAUSES)
 def test_end_names_what_is_busy_and_can_go_on(c, small_budget, workload):
     page = Page(c.show())
     enter(page, *ENDLESS[workload])
@@ -169,6 +171,7 @@ def test_end_names_what_is_busy_and_can_go_on(c, small_budget, workload):
         assert c.world.now > before and page.live.view.is_present
 
 
+@pytest.mark.sweep
 def test_play_stops_at_the_bound_and_can_go_on(c, small_budget):
     page = Page(c.show())
     enter(page, *LOOP, LOOK, "stop kubelet/node-3")
@@ -179,6 +182,7 @@ def test_play_stops_at_the_bound_and_can_go_on(c, small_budget):
         assert "Pod rush sends" in page.head["alert"]
 
 
+@pytest.mark.sweep
 def test_end_reaches_the_ending_in_several_presses_and_python_in_one(c, small_budget):
     c.kubectl("create deployment web --image=nginx --replicas=60")
     whole = views.architecture(c.fork(), by="chapter").end().chapters[-1].title
@@ -190,8 +194,9 @@ def test_end_reaches_the_ending_in_several_presses_and_python_in_one(c, small_bu
     assert page.head["is_over"] and page.live.view.chapters[-1].title == whole
 
 
-@pytest.mark.parametrize("nodes", mark_others([3, 50], "sweep", keep=1))
-@pytest.mark.parametrize("job", mark_others(JOBS, "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("nodes", [3, 50])
+@pytest.mark.parametrize("job", JOBS)
 def test_a_request_loop_shortens_pauses_and_watches_and_they_repeat_exactly(nodes, job):
     c = Cluster(nodes=nodes)
     start, page = c.fork(), Page(c.show())
@@ -207,6 +212,7 @@ def test_a_request_loop_shortens_pauses_and_watches_and_they_repeat_exactly(node
     assert read_state(repeat(c, start)) == read_state(c)
 
 
+@pytest.mark.sweep
 def test_a_request_loop_in_the_foreground_is_interrupted_and_repeats_exactly(monkeypatch):
     monkeypatch.setattr(budgets, "MAX_EVENTS", 1000)
     c, copied = Cluster(nodes=1), {}
@@ -247,6 +253,7 @@ def test_the_advice_ends_the_loop(c):
     assert c.world.now - before >= 5 * SECOND and c.load.stats().seconds >= 4
 
 
+@pytest.mark.sweep
 def test_a_recorded_pause_and_a_typed_wait_keep_their_length(c):
     enter(Page(c.show()), *LOOP, LOOK)
     page, before = Page(c.show()), c.world.now
@@ -267,6 +274,7 @@ def task(tmp_path, monkeypatch):
     return "week/one"
 
 
+@pytest.mark.sweep
 def test_the_ending_after_a_passed_check_is_bounded(task, monkeypatch):
     monkeypatch.setattr(budgets, "MAX_EVENTS", 500)
     challenge = learn.challenge(task)
@@ -280,7 +288,8 @@ def test_the_ending_after_a_passed_check_is_bounded(task, monkeypatch):
     assert "Paused after" in challenge.view.innermost.alert
 
 
-@pytest.mark.parametrize("in_workbench", mark_others([True, False], "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("in_workbench", [True, False])
 def test_a_task_with_a_short_watch_is_replayed_exactly(task, in_workbench):
     session = (learn.challenge if in_workbench else learn.practice)(task).session
     type_line = session.journal.type if in_workbench else session.journal.enter

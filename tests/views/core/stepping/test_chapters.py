@@ -180,6 +180,7 @@ def test_a_view_opens_on_the_present_and_replays_the_action(name):
     assert "You set the image" in get_sentence(view.climb("chapter").replay())
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_an_opened_cluster_knows_its_waits(tmp_path):
     view = begin("power cut").run(100)
@@ -287,6 +288,7 @@ def test_a_damaged_object_in_etcd_does_not_break_the_story(value):
     assert "stopped" in get_sentence(view)
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_a_playground_link_replays_a_step_across_a_long_wait(monkeypatch):
     page = Playground(worker.create_cluster())

@@ -130,6 +130,7 @@ def test_a_decision_stays_with_its_pod_and_the_other_tabs_follow(page):
     assert (page.live.view.frame["pod"], get_label(page)) == (pods[-1], "Scheduled")
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_the_etcd_tab_folds_status_reports_and_reaches_the_ending(page):
     press(page, "finish")
@@ -158,6 +159,7 @@ def test_a_tab_says_first_that_its_component_is_broken(page, tab, fault, headlin
     assert page.head["sentence"]["what"].startswith(headline)
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_a_lookup_and_a_write_wait_for_step(page):
     press(page, "finish")
@@ -182,6 +184,7 @@ def test_a_button_does_what_its_method_does(command, method):
     assert press(page, command)[1] == getattr(view, method)().state()["head"]["sentence"]["text"]
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_ctrl_c_ends_a_long_step_and_the_next_one_continues(page, monkeypatch, request):
     # Ctrl-C is ignored if the tests run in the background.

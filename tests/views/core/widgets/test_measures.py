@@ -150,6 +150,7 @@ def test_a_long_way_is_read_at_its_ends(monkeypatch: pytest.MonkeyPatch) -> None
     assert counted.reads < 1000
 
 
+@pytest.mark.sweep
 def test_steps_leave_little_behind(built: Any) -> None:
     """Each step in a live view retains at most 50 kB."""
     view = views.cluster(built.fork(), by="message")

@@ -84,7 +84,7 @@ jobs:
           - {tier: default, tests: tests}
     runs-on: ubuntu-latest
     container: debian:12
-    timeout-minutes: 120
+    timeout-minutes: 180
     if: github.event_name != 'pull_request'
     steps:
       # Without git, the checkout action downloads an archive instead of cloning.

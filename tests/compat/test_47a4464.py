@@ -19,7 +19,6 @@ from kubelab.learn.workspace import student
 from kubelab.node.programs.pyapp import compiler
 from tests.learn.grading.hand_ins import read_grades
 from tests.project.site.test_lab import Browser
-from tests.support.tiers import mark_others
 from tests.views.core.controls.test_controls import Page
 
 RECORDED = Path(__file__).parent / "47a4464"
@@ -95,7 +94,7 @@ def describe_cluster(cluster):
 
 @pytest.mark.native
 @pytest.mark.slow
-@pytest.mark.parametrize("name", mark_others(HAND_INS, "sweep", keep=1))
+@pytest.mark.parametrize("name", HAND_INS)
 def test_a_hand_in_keeps_its_marks(folder, name):
     (folder / "hand-ins").mkdir()
     shutil.copy(HAND_INS[name], "hand-ins")

@@ -87,9 +87,10 @@ def scene():
     return c
 
 
-@pytest.mark.parametrize(
-    "command", mark_others([*LOOKS, *ATTEMPTS, *CHANGES, *WAITS], "sweep", keep=14)
-)
+COMMANDS = [*LOOKS, *ATTEMPTS, *CHANGES, *WAITS]
+
+
+@pytest.mark.parametrize("command", mark_others(COMMANDS, "sweep", keep=COMMANDS[::3]))
 def test_the_effect_decides(scene, command):
     c = scene.fork()
     page = Page(c.show())

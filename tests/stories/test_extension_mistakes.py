@@ -9,7 +9,6 @@ import pytest
 
 from kubelab import Cluster, diy
 from kubelab.sim.guard import ENDLESS_LOOP, SLEEPING_LOOP
-from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -133,11 +132,7 @@ def run_pod(c, name):
 
 @pytest.mark.parametrize(
     ("install", "act", "message"),
-    mark_others(
-        [(install, act, message) for act, message, points in MISTAKES for install in points],
-        "sweep",
-        keep=9,
-    ),
+    [(install, act, message) for act, message, points in MISTAKES for install in points],
 )
 def test_a_mistake_is_reported_and_the_cluster_keeps_running(
     booted, install, act, message, capsys, recwarn

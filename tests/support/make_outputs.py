@@ -142,7 +142,7 @@ def clean(notebook: Any) -> None:
 
 
 def main(arguments: list[str]) -> int:
-    """Run the named notebooks, or run all of them and draw the README's animation."""
+    """Run the named notebooks, or run all of them and draw the manual's animation."""
     parser = argparse.ArgumentParser(prog="python -m tests.support.make_outputs")
     parser.add_argument("names", nargs="*", help="lesson IDs or paths below notebooks/")
     parser.add_argument("--show", action="store_true", help="print every output, stored or not")

@@ -23,7 +23,6 @@ from kubelab.learn.teacher import teaching
 from kubelab.learn.whatif.cell import open_cell
 from tests.project.public_api.declared import find_names_in_code, join_cells, read_declared_names
 from tests.support.tidy import ROOT
-from tests.support.tiers import mark_others
 
 SOLUTION = "max(0, min(replicas, limit - used))"
 
@@ -256,7 +255,7 @@ def describe_items(unit):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("number", mark_others(course.NOTEBOOK_FILES, "sweep", keep=12))
+@pytest.mark.parametrize("number", course.NOTEBOOK_FILES)
 def test_a_copy_of_a_built_in_lesson_has_its_own_ids_code_and_files(tmp_path, number):
     folder = tmp_path / "mine"
     scaffold.create_lesson(folder, number)

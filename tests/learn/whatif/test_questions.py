@@ -73,7 +73,7 @@ def test_the_story_ends_in_the_verdict_and_the_suggestion_runs(id):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("id", mark_others(list_cases(QUESTIONS), "sweep", keep=27))
+@pytest.mark.parametrize("id", list_cases(QUESTIONS))
 def test_the_evidence_the_ending_and_the_last_picture_share_their_moment(id):
     item, played = load(id), play(id)
     cluster = played.cluster

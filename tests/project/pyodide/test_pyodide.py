@@ -3,7 +3,7 @@
 Pyodide is twice as slow, and every test already runs on native Python. A fixed ninth of the test
 files therefore runs in Pyodide, and fewer of the files that run long cluster simulations. A
 cluster behaves the same on every Python, which `test_trace_hash.py` verifies. `.ci/sweep` runs
-all files.
+all files. Tests in the tier `sweep` run only on native Python.
 """
 
 from __future__ import annotations

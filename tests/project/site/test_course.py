@@ -135,7 +135,6 @@ def run_all(page):
     return outputs
 
 
-@pytest.mark.sweep
 @pytest.mark.parametrize(
     "lesson",
     [

@@ -46,7 +46,6 @@ def test_a_page_has_its_notebooks_contents_and_is_small(site, lesson):
     assert count(html) <= ALL_BYTES
 
 
-@pytest.mark.sweep
 @pytest.mark.parametrize("lesson", LESSONS)
 def test_a_lesson_is_completed_by_keyboard_at_a_phones_size(visit, lesson):
     Files.sent.clear()
@@ -92,7 +91,6 @@ def test_a_manifest_unfolds_and_a_failed_download_is_tried_again(visit):
     player.locator(".kl-option").first.wait_for()
 
 
-@pytest.mark.sweep
 @pytest.mark.parametrize("lesson", LESSONS)
 def test_the_live_cluster_shows_the_recorded_step(site, lesson):
     browser = Browser()

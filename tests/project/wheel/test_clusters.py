@@ -65,7 +65,6 @@ def test_an_old_cluster_is_whole_after_an_upgrade_and_after_a_restart(user, fold
     assert "Menu été" in user.python(code).stdout
 
 
-@pytest.mark.sweep
 def test_a_private_file_from_c517777_keeps_the_token_and_the_consent(user, folder):
     shutil.copytree(ROOT / "tests/compat/c517777/background", folder)
     token = json.loads((folder / "clusters/kubelab.private.json").read_text())["secrets"]["token"]
@@ -122,7 +121,6 @@ for name in ("first", "second"):
     assert "first" in user.python(code).stdout
 
 
-@pytest.mark.sweep
 def test_a_kill_during_any_write_of_the_migration_loses_nothing(user, folder):
     shutil.copytree(ROOT / "tests/compat/9db6b6d/background", folder)
     (folder / "clusters/minikube.zip").unlink()

@@ -107,7 +107,6 @@ def test_an_unedited_copy_of_a_release_becomes_the_current_course(user, folder, 
     assert read_files(folder) == course
 
 
-@pytest.mark.sweep
 def test_an_edited_lesson_keeps_its_name_and_its_manifest(folder, course):
     unpack_release("b8b38ae", folder)
     mine = add_cell(folder / OLD_LESSON, "%kubectl apply -f fill.yaml")

@@ -21,7 +21,6 @@ def real() -> Cluster:
     return Cluster.from_dump(DATA)
 
 
-@pytest.mark.sweep
 def test_scheduling_failures_match_the_real_scheduler(real):
     found = real.imported.agreement
     assert str(found) == "agrees on 29 of 29"

@@ -58,7 +58,6 @@ def masked(text: str) -> str:
     return text
 
 
-@pytest.mark.sweep
 def test_output_matches_recordings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Compare the exit code, stdout and stderr of about 300 commands, except those in UNEQUAL."""
     entries: list[Any] = json.loads((DATA / "kubectl.json").read_text(encoding="utf-8"))

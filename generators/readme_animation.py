@@ -1,4 +1,4 @@
-"""Draw the README's animation of the map, and the pictures of the README and the gallery.
+"""Draw the manual's animation of the map, and the pictures of the README and the gallery.
 
 Run `python -m generators.readme_animation` after changing a view.
 """

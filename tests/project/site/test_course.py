@@ -15,7 +15,7 @@ from tests.support.tidy import ROOT
 from tests.views.browser.bench import Bench
 from tests.views.browser.lab import POLL_MS
 
-pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
+pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow, pytest.mark.sweep]
 
 READY = """name => {
   const open = globalThis.jupyterapp?.shell.currentWidget?.context;
@@ -80,7 +80,6 @@ def save_by_keyboard(page):
     pytest.fail("Ctrl+S did not save the notebook")
 
 
-@pytest.mark.sweep
 def test_the_site_links_to_a_working_sandbox(visit):
     visitor = visit(reduced_motion="reduce")
     page = visitor.page
@@ -94,7 +93,6 @@ def test_the_site_links_to_a_working_sandbox(visit):
     assert "node-4" in page.evaluate(ASK, "print(c.machines)")
 
 
-@pytest.mark.sweep
 def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any) -> None:
     """The first view steps, and the prediction and still images survive an offline reload."""
     for path in (ROOT / "notebooks").glob("**/[0-9a-z]*.ipynb"):
@@ -135,13 +133,7 @@ def run_all(page):
     return outputs
 
 
-@pytest.mark.parametrize(
-    "lesson",
-    [
-        pytest.param(one, marks=() if one == "scheduler" else pytest.mark.sweep)
-        for one in (*MAIN_LESSONS, "project")
-    ],
-)
+@pytest.mark.parametrize("lesson", [*MAIN_LESSONS, "project"])
 def test_run_all_ends_without_an_error(visit, lesson):
     """The notebook is opened from a lesson's page, at the heading that the link names."""
     visitor, name = visit(reduced_motion="reduce"), NOTEBOOK_FILES[lesson]
@@ -169,7 +161,6 @@ def test_run_all_ends_without_an_error(visit, lesson):
         assert f"]({visitor.served}manual/{target})" in str(model)
 
 
-@pytest.mark.sweep
 def test_without_https_the_page_says_so_before_jupyter_loads(visit):
     visitor = visit()
     address = visitor.served.replace("127.0.0.1", CLASSROOM)
@@ -187,7 +178,6 @@ def test_without_https_the_page_says_so_before_jupyter_loads(visit):
     page.wait_for_selector(".kl-option")
 
 
-@pytest.mark.sweep
 def test_a_lesson_with_a_graph_and_a_challenge_runs_to_its_end(visit):
     visitor, name = visit(reduced_motion="reduce"), "more/architecture.ipynb"
     page = visitor.page
@@ -206,7 +196,6 @@ print(task.check().plain(), predict("07.a").plain())
     assert "Solved" in result and "3 CPUs" in result
 
 
-@pytest.mark.sweep
 def test_work_moves_to_another_browser(visit: Any) -> None:
     def show_buttons(code: str) -> Any:
         visitor = visit(reduced_motion="reduce")
@@ -234,7 +223,6 @@ def test_work_moves_to_another_browser(visit: Any) -> None:
     assert "write_text('mine')" in page.evaluate(OPEN, "0-start.restored.ipynb")
 
 
-@pytest.mark.sweep
 def test_a_report_restores_the_answers_and_the_task_of_a_lessons_page(visit):
     visitor = visit(reduced_motion="reduce")
     lesson, page = visitor.page, visitor.context.new_page()
@@ -260,7 +248,6 @@ def test_a_report_restores_the_answers_and_the_task_of_a_lessons_page(visit):
     assert page.evaluate(OPEN, "my-tasks/tour_spread/files/notes.txt") == "mine\n"
 
 
-@pytest.mark.sweep
 def test_a_task_writes_a_file_that_the_file_browser_has_deleted(visit: Any) -> None:
     visitor = visit(reduced_motion="reduce")
     page, path = visitor.page, "my-tasks/project_pod/files/shop/pod.yaml"
@@ -276,7 +263,6 @@ def test_a_task_writes_a_file_that_the_file_browser_has_deleted(visit: Any) -> N
     assert page.evaluate(OPEN, path) == "two\n"
 
 
-@pytest.mark.sweep
 def test_an_old_address_opens_the_renamed_lesson(visit: Any) -> None:
     """Its figures load, and a cell from an old copy still finds its manifest."""
     visitor = visit(reduced_motion="reduce")

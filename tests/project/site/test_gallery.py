@@ -22,7 +22,7 @@ from tests.project.site.conftest import (
     is_in_sight,
 )
 
-pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
+pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow, pytest.mark.sweep]
 
 VERDICT = "[data-shows=verdict]:visible"
 SMALLEST_TEXT = """texts => Math.min(...texts.map(
@@ -40,7 +40,6 @@ def predict(page, option):
     return page.locator(VERDICT).inner_text()
 
 
-@pytest.mark.sweep
 def test_the_front_page_opens_on_the_map_in_motion(visit):
     visitor = visit(viewport=LAPTOP)
     page = visitor.page
@@ -124,7 +123,6 @@ def test_the_pictures_of_earlier_releases_keep_their_addresses(site):
         assert "<svg" in (site / BELOW / f"views/{name}.svg").read_text("utf-8")
 
 
-@pytest.mark.sweep
 def test_a_question_steps_to_its_verdict_and_opens_live(visit):
     name = "scheduler/too-big"
     item, visitor = load(name), visit(viewport=LAPTOP, reduced_motion="reduce")
@@ -161,7 +159,6 @@ def test_a_question_steps_to_its_verdict_and_opens_live(visit):
     page.locator(".kl-console", has_text="pod/big-pod").wait_for()
 
 
-@pytest.mark.sweep
 @pytest.mark.parametrize("width", [900, 680, 360])
 def test_the_snippet_plays_in_a_page_of_another_origin(visit, site, width):
     name = "tour/power-cut"

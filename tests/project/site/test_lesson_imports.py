@@ -9,7 +9,7 @@ import pytest
 from kubelab.learn.packs.course import MAIN_LESSONS
 from tests.project.site.conftest import BELOW
 
-pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
+pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow, pytest.mark.sweep]
 
 HERE = Path(__file__).parent
 # This prints each module that would start a download. The snapshot's Python skips assertions.
@@ -31,7 +31,6 @@ Reader().{call}
 """
 
 
-@pytest.mark.sweep
 @pytest.mark.parametrize("lesson", MAIN_LESSONS)
 def test_a_lesson_imports_nothing_beyond_the_snapshot(site, node, lesson):
     html = (site / BELOW / f"lessons/{lesson}/index.html").read_text("utf-8")
@@ -41,7 +40,6 @@ def test_a_lesson_imports_nothing_beyond_the_snapshot(site, node, lesson):
     assert_no_download(site, node, f"finish({experiments!r}, {tasks!r})")
 
 
-@pytest.mark.sweep
 def test_ordinary_commands_and_tabs_import_nothing_beyond_the_snapshot(site, node):
     assert_no_download(site, node, "explore('scheduler/gpu')")
 

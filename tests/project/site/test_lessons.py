@@ -11,13 +11,9 @@ from tests.project.site.conftest import BELOW, LAPTOP, PHONE, Files, count_bytes
 from tests.project.site.test_gallery import load
 from tests.project.site.test_lab import Browser, worker_environment  # noqa: F401
 
-pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
+pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow, pytest.mark.sweep]
 
 FIRST_BYTES, ALL_BYTES = 300e3, 1.5e6
-# Only the sweep plays every lesson.
-LESSONS = [
-    pytest.param(one, marks=() if one == "scheduler" else pytest.mark.sweep) for one in MAIN_LESSONS
-]
 WATCH_PROGRESS = """window.amounts = new Set();
 new MutationObserver(() => amounts.add(document.getElementById("loaded")?.textContent))
   .observe(document, {subtree: true, childList: true});"""
@@ -46,7 +42,7 @@ def test_a_page_has_its_notebooks_contents_and_is_small(site, lesson):
     assert count(html) <= ALL_BYTES
 
 
-@pytest.mark.parametrize("lesson", LESSONS)
+@pytest.mark.parametrize("lesson", MAIN_LESSONS)
 def test_a_lesson_is_completed_by_keyboard_at_a_phones_size(visit, lesson):
     Files.sent.clear()
     visitor = visit(viewport=PHONE, reduced_motion="reduce")
@@ -91,7 +87,7 @@ def test_a_manifest_unfolds_and_a_failed_download_is_tried_again(visit):
     player.locator(".kl-option").first.wait_for()
 
 
-@pytest.mark.parametrize("lesson", LESSONS)
+@pytest.mark.parametrize("lesson", MAIN_LESSONS)
 def test_the_live_cluster_shows_the_recorded_step(site, lesson):
     browser = Browser()
     files = sorted((site / BELOW / "gallery" / lesson).glob("*/steps.json"))
@@ -109,7 +105,6 @@ def test_the_live_cluster_shows_the_recorded_step(site, lesson):
         assert live["experiment"] == heads[-1]["verdicts"]["b"] | suggestion
 
 
-@pytest.mark.sweep
 def test_the_link_to_the_playground_continues_from_the_readers_step(visit):
     visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
     page = visitor.page

@@ -22,7 +22,7 @@ from tests.views.browser.bench import Bench
 from tests.views.browser.still_frame import fail_check, print_outputs, reach_verdict
 from website.frame import compute_digest
 
-pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
+pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow, pytest.mark.sweep]
 
 WAIT_FOR_CACHE = """async () => {
   const { scriptURL } = (await navigator.serviceWorker.ready).active;
@@ -187,7 +187,6 @@ def test_a_lesson_is_finished_on_its_page_with_a_reload_and_a_second_tab(visit):
     page.get_by_role("button", name="Restore this copy").wait_for()
 
 
-@pytest.mark.sweep
 @pytest.mark.parametrize("viewport", [LAPTOP, PHONE], ids=["laptop", "phone"])
 def test_the_frame_stands_still_on_a_lessons_page(visit, viewport):
     visitor = visit(viewport=viewport, reduced_motion="reduce")
@@ -205,7 +204,6 @@ def test_the_frame_stands_still_on_a_lessons_page(visit, viewport):
     print_outputs(task, ".kl-task-text", ".kl-goals li")
 
 
-@pytest.mark.sweep
 def test_python_starts_while_the_reader_reads_only_if_it_is_cached(visit):
     visitor = visit(viewport=LAPTOP)
     page = visitor.page
@@ -240,7 +238,6 @@ def test_a_reload_and_the_back_button_return_to_the_readers_place(visit):
     page.wait_for_function(is_at_task)
 
 
-@pytest.mark.sweep
 def test_a_damaged_copy_is_replaced_by_the_work_in_the_tab(visit):
     visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
     page = visitor.page
@@ -277,7 +274,6 @@ def test_a_task_is_no_longer_marked_as_solved_once_its_work_is_gone(visit):
     assert entries == {"tour/spread": {}}
 
 
-@pytest.mark.sweep
 def test_a_returning_visitor_never_gets_the_python_of_an_earlier_release(site, browser):
     script = (site / BELOW / "sw.js").read_bytes()
     workers = (site / BELOW / "worker.mjs").read_bytes(), b"postMessage({ ready: [] });"
@@ -324,7 +320,6 @@ def test_a_returning_visitor_never_gets_the_python_of_an_earlier_release(site, b
     assert not visitor.wrong
 
 
-@pytest.mark.sweep
 def test_a_failed_download_is_tried_again_and_full_storage_loses_no_answer(site, browser):
     failing = ["live.mjs", "pyodide.asm.wasm"]
 
@@ -356,7 +351,6 @@ def test_a_failed_download_is_tried_again_and_full_storage_loses_no_answer(site,
     assert not visitor.wrong
 
 
-@pytest.mark.sweep
 def test_a_task_starts_on_a_host_that_refuses_the_snapshot(site, browser):
     class Refusing(Files):
         def do_GET(self):

@@ -4,10 +4,9 @@ import pytest
 
 from tests.project.site.conftest import BELOW, built
 
-pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
+pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow, pytest.mark.sweep]
 
 
-@pytest.mark.sweep
 def test_search_and_earlier_addresses_work_offline(visit, site):
     built(site / BELOW, "pages")
     visitor = visit()

@@ -9,7 +9,7 @@ from tests.project.site.conftest import BELOW, LAPTOP, Files, serve
 from tests.project.site.test_live_lessons import enter, hand_in, start_task, wait_for_cache
 from website.service_workers import write_service_worker
 
-pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
+pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow, pytest.mark.sweep]
 
 LIST_UNCACHED = """async () => {
   const steps = [...document.querySelectorAll("[data-steps]")].map(one => one.dataset.steps);
@@ -33,7 +33,6 @@ def answer(player):
     return player.get_attribute("id")
 
 
-@pytest.mark.sweep
 def test_a_lesson_reloads_and_saves_without_a_server_or_python(site, visit):
     Files.sent.clear()
     visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
@@ -52,7 +51,6 @@ def test_a_lesson_reloads_and_saves_without_a_server_or_python(site, visit):
     assert not list_large_downloads()
 
 
-@pytest.mark.sweep
 def test_work_outlives_an_update_and_moves_to_another_browser(site, visit, tmp_path):
     folder = shutil.copytree(site / BELOW, tmp_path / "site")
     school, home = (visit(viewport=LAPTOP, reduced_motion="reduce") for _ in range(2))

@@ -14,7 +14,7 @@ from tests.project.site.conftest import BELOW, LAPTOP, Files, find_outside_windo
 from tests.project.site.test_lab import OLD_LINKS
 from website.service_workers import format_worker
 
-pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
+pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow, pytest.mark.sweep]
 
 TASK = """\
 kind: Task
@@ -116,7 +116,6 @@ def copy_link(page):
     return page.evaluate("location.search + location.hash")
 
 
-@pytest.mark.sweep
 def test_a_url_leads_to_the_paste_box(visit, served):
     page = visit(viewport=LAPTOP).live("play/")
     enter(page, f"k apply -f {served}note.yaml", "was not downloaded")
@@ -128,7 +127,6 @@ def test_a_url_leads_to_the_paste_box(visit, served):
     assert page.is_hidden("#paste-offer")
 
 
-@pytest.mark.sweep
 def test_an_image_is_built_deployed_and_shown_without_a_server(visit):
     visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
     page = visitor.live("play/")
@@ -165,7 +163,6 @@ def test_an_image_is_built_deployed_and_shown_without_a_server(visit):
     assert page.get_attribute("#page", "sandbox") == ""
 
 
-@pytest.mark.sweep
 def test_a_flask_app_runs_and_a_link_to_it_asks_first(visit):
     page = visit(reduced_motion="reduce").live("play/")
     paste(page, FLASK_APP)
@@ -179,7 +176,6 @@ def test_a_flask_app_runs_and_a_link_to_it_asks_first(visit):
     assert page.frame_locator("#page").locator("h1").inner_text() == "42"
 
 
-@pytest.mark.sweep
 def test_the_terminal_the_editor_and_a_link_to_a_past_step(visit):
     page = visit(viewport=LAPTOP, reduced_motion="reduce").live("play/")
     enter(page, "k get nodes -o jsonpath='{.items[*].metadata.name}'", f"node-3\n{PROMPT}")
@@ -236,7 +232,6 @@ def test_the_terminal_the_editor_and_a_link_to_a_past_step(visit):
     assert other.locator("#editor img").count() == 0
 
 
-@pytest.mark.sweep
 def test_links_from_b8b38ae_open(visit):
     page = visit(reduced_motion="reduce").live("play/" + OLD_LINKS["deployment"])
     assert page.inner_text(".kl-tabs [aria-pressed=true]") == "Scheduler"
@@ -248,7 +243,6 @@ def test_links_from_b8b38ae_open(visit):
     page.wait_for_selector("text=This link cannot be read: it is truncated or damaged.")
 
 
-@pytest.mark.sweep
 def test_checks_tick_off_and_progress_is_kept(visit, site):
     with zipfile.ZipFile(site / BELOW / "week3.zip", "w") as archive:
         archive.writestr("week3/more.yaml", TASK)
@@ -270,7 +264,6 @@ def test_checks_tick_off_and_progress_is_kept(visit, site):
     visit(reduced_motion="reduce").live("play/" + link).wait_for_selector("#solved")
 
 
-@pytest.mark.sweep
 def test_a_tasks_files_outlast_another_task_and_a_reload(visit, site):
     from playwright.sync_api import expect
 
@@ -304,7 +297,6 @@ def test_a_tasks_files_outlast_another_task_and_a_reload(visit, site):
     expect(field).to_have_value("first\n", timeout=120_000)
 
 
-@pytest.mark.sweep
 def test_an_exam_survives_a_reload_and_ends_when_its_time_is_up(visit):
     visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
     with zipfile.ZipFile(archive := io.BytesIO(), "w") as files:
@@ -334,7 +326,6 @@ def test_an_exam_survives_a_reload_and_ends_when_its_time_is_up(visit):
     assert page.inner_text("#total").startswith("1/")
 
 
-@pytest.mark.sweep
 def test_a_pack_stays_in_the_browser(visit, site):
     visitor = visit(reduced_motion="reduce")
     page = visitor.live("play/")
@@ -358,7 +349,6 @@ def test_a_pack_stays_in_the_browser(visit, site):
         page.wait_for_selector("text=does not allow cross-origin requests (CORS)")
 
 
-@pytest.mark.sweep
 def test_the_second_visit_needs_no_network_and_offers_the_last_ones_work(visit):
     """The service worker caches the files as they load, so nothing is downloaded twice."""
     Files.sent.clear()
@@ -419,7 +409,6 @@ def test_a_new_version_does_not_take_old_files_from_the_http_cache(visit, tmp_pa
             assert visitor.page.evaluate(UPDATE_AND_READ) == version
 
 
-@pytest.mark.sweep
 def test_the_editor_keeps_unsaved_and_saved_text_through_a_reload(visit):
     from playwright.sync_api import expect
 

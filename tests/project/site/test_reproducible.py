@@ -7,12 +7,11 @@ import pytest
 from tests.project.site.conftest import BELOW
 from website.frame import compute_digest
 
-pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
+pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow, pytest.mark.sweep]
 
 MODULE = "import os, random, time\nVALUES = {time.time(), time.monotonic(), os.stat(__file__), 'a'}"
 
 
-@pytest.mark.sweep
 def test_archives_and_snapshots_do_not_depend_on_when_they_are_built(site, tmp_path):
     from website import memory
     from website.__main__ import write_archive

@@ -10,7 +10,7 @@ from tests.project.site.test_play import SCREEN, VIEW, copy_link, enter
 from tests.views.browser.bench import Bench
 from tests.views.scheduler_scenes import type_uneven_loads
 
-pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
+pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow, pytest.mark.sweep]
 
 
 @pytest.fixture
@@ -27,7 +27,6 @@ def read(page, command):
     return page.evaluate(SCREEN).partition("got-42")[2].partition("\n")[0].strip()
 
 
-@pytest.mark.sweep
 def test_a_question_leads_to_its_verdict(bench):
     for question in ("What if a pod fits on no node?", "What if the etcd leader dies?"):
         bench.press(question).press("Skip").finish()
@@ -35,7 +34,6 @@ def test_a_question_leads_to_its_verdict(bench):
         bench.press("Leave the question")
 
 
-@pytest.mark.sweep
 def test_scale_an_app_undo_and_share_it(bench, visit):
     bench.use("add-deployment", name="shop", replicas=2).press("Increase Replicas")
     assert bench.press("Expose").finish().command.startswith("kubectl expose")
@@ -52,7 +50,6 @@ def test_scale_an_app_undo_and_share_it(bench, visit):
     assert len(cluster.list("Service", "default")) == 1
 
 
-@pytest.mark.sweep
 def test_drag_a_request_until_another_node_wins(bench):
     def type_line(line):
         # The playground has a terminal of its own, in place of the view's command line.
@@ -66,7 +63,6 @@ def test_drag_a_request_until_another_node_wins(bench):
     assert read(bench.page, "k get pod report -o jsonpath={.spec.nodeName}") == "node-2"
 
 
-@pytest.mark.sweep
 def test_race_two_writers(bench):
     bench.tab("etcd").use("put").use("race").press("Step")
     assert "Stored only if the key is still at" in bench.drawn
@@ -74,7 +70,6 @@ def test_race_two_writers(bench):
     assert read(bench.page, "etcdctl get /demo/color") == "/demo/color bob"
 
 
-@pytest.mark.sweep
 def test_drag_ndots_and_count_the_queries(bench):
     assert (
         "4 queries sent" in bench.tab("DNS").use("name", "www.example.com").drag("ndots", 3).drawn

@@ -182,6 +182,9 @@ def build(site: Path, work: Path, root: Path) -> None:
     shutil.copytree(root / "notebooks", contents, ignore=list_local)
     for path in contents.rglob("*.ipynb"):
         path.write_text(adapt_notebook(path.read_text("utf-8")), "utf-8")
+    # JupyterLite embeds an SVG file with `btoa`, which rejects or corrupts anything but ASCII.
+    for path in contents.rglob("*.svg"):
+        path.write_bytes(path.read_text("utf-8").encode("ascii", "xmlcharrefreplace"))
     for path in contents.rglob("*"):
         os.utime(path, (WEBSITE_FILE_TIME, WEBSITE_FILE_TIME))
     # By default, JupyterLite leaves out any folder named `build`, which is where the labs are.

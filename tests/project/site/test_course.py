@@ -37,6 +37,21 @@ OPEN = """async path => {
   return context.model.toString();
 }"""
 READ = "path => jupyterapp.serviceManager.contents.get(path, {content: true})"
+# Load pictures as a Markdown cell does, and return those that fail.
+FIND_BROKEN_PICTURES = """async paths => {
+  const {resolver} = jupyterapp.shell.currentWidget.content.rendermime, broken = [];
+  for (const path of paths) {
+    try {
+      const image = new Image();
+      const url = await resolver.resolveUrl(path, {attribute: 'src', tag: 'img'});
+      image.src = await resolver.getDownloadUrl(url);
+      await image.decode();
+    } catch {
+      broken.push(path);
+    }
+  }
+  return broken;
+}"""
 CELL_STATE = """() => {
   const {content, context} = jupyterapp.shell.currentWidget, {model} = content.activeCell;
   const outputs = model.toJSON().outputs?.map(one => one.evalue ?? Object.keys(one.data ?? one));
@@ -146,11 +161,13 @@ def test_run_all_ends_without_an_error(visit, lesson):
     assert is_in_sight(page.locator(".jp-Cell.jp-mod-active h2", has_text=heading))
     assert not page.is_visible("#kubelab-warning")
     assert "\n," not in "".join(page.locator(".jp-RenderedHTML").all_text_contents())
+    source = (ROOT / "notebooks" / name).read_text("utf-8")
+    assert page.evaluate(FIND_BROKEN_PICTURES, re.findall(r"\]\(([\w./-]+\.svg)\)", source)) == []
     assert not [one for one in run_all(page) if one.get("name") == "stderr"]
     if lesson == "scheduler":
         page.wait_for_selector(".kl-task-bar", state="attached")
         assert page.locator(".kl-task-bar label:not([hidden])").count() == 0
-    if "import matplotlib" in (ROOT / "notebooks" / name).read_text("utf-8"):
+    if "import matplotlib" in source:
         figure = page.locator(".jp-MarkdownOutput", has_text="needs matplotlib").locator("img")
         assert figure.evaluate("image => image.decode().then(() => image.naturalWidth)")
     for path, target in {

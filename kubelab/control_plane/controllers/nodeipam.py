@@ -102,7 +102,7 @@ class NodeIPAMController(Controller):
             return
         self.taken[cidr] = key
         self.note(desired=1, current=0, cidr=cidr)
-        self.decide("assign-cidr")
+        self.decide("assign-cidr", cidr=cidr)
         cidrs = [cidr, get_ipv6_block(self.lowest)] if has_ipv6(node) else [cidr]
         patch = {"spec": {"podCIDR": cidr, "podCIDRs": cidrs}}
         self.patch("v1/Node", "", key, patch)

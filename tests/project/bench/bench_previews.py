@@ -44,7 +44,7 @@ def open_dns(nodes):
 @sizes("nodes", small=3, usual=(3, 50))
 def bench_scheduler_step(nodes: int) -> Result:
     """Step through the decisions about new pods."""
-    view = open_scheduler(nodes)
+    view = views.scheduler(uneven(nodes), by="message")
     view.cluster.kubectl("create deployment web --image=nginx --replicas=3")
     return send(view, STEPS)
 
@@ -67,7 +67,9 @@ def bench_replicas_preview(nodes: int) -> Result:
     cluster.settle()
     view = views.scheduler(cluster, by="chapter")
     result = send(view, drag("cpu", range(100, 100 * COUNT + 1, 100)))
-    assert [pod["requests"]["cpu"] for pod in view.frame["replicas"]] == [100 * COUNT] * 12
+    # On a small cluster, the rollout gets stuck before it has created every pod.
+    assert len(view.frame["replicas"]) + view.frame["uncreated"] == 12
+    assert {pod["requests"]["cpu"] for pod in view.frame["replicas"]} == {100 * COUNT}
     return result
 
 

@@ -1,13 +1,14 @@
 """Find the rolling updates that get stuck, because a new pod fits on no node beside the old ones.
 
 A preview cannot wait for a whole cluster at each position of a slider. It therefore alternates
-between the real scheduler and the Deployment's limits, and assumes that a pod becomes Ready as soon
-as it has a node.
+between the real scheduler and the Deployment's limits, and assumes that the pods with a node become
+Ready one after another.
 """
 
 from __future__ import annotations
 
 from copy import copy
+from math import ceil
 from typing import NamedTuple, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
@@ -19,10 +20,14 @@ from kubelab.control_plane.scheduler.narration import describe_requests
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.control_plane.scheduler.whatif.decide import preview_pod
 from kubelab.explain.inference import is_ready
+from kubelab.sim.kernel import format_timestamp
 from kubelab.sim.reasons import Subject
 from kubelab.views.core.controls.pod_edits import find_workload
 from kubelab.views.scheduler_view.record import build_full_detail
 from kubelab.views.scheduler_view.replicas import get_owner, is_active
+
+# In a Deployment with more replicas than this, several pods become Ready in each round.
+MAX_ROUNDS = 12
 
 
 class Stall(TypedDict):
@@ -83,9 +88,7 @@ class Rollout:
     def __init__(self, scheduler: Scheduler, deployment: Obj, old: list[Obj]) -> None:
         self.scheduler, self.deployment = scheduler, deployment
         self.chance = copy(scheduler.chance)
-        # The draft keeps the hash of its ReplicaSet, so the old pods need another one.
-        path = "metadata", "labels", rolling.HASH_LABEL
-        self.old: list[Obj] = [with_(pod, path, "old") for pod in old]
+        self.old = list(old)
         self.placed: list[Obj] = []
 
     def run(self, new: list[Obj]) -> Outcome | None:
@@ -94,6 +97,7 @@ class Rollout:
             for pod in filter(_has_node, self.old):
                 self.scheduler.cache.assume_pod(parse_pod(pod))
             self._scale(len(new))
+            self._relabel_old()
             return self._replace(new)
         finally:
             for pod in (*self.old, *self.placed):
@@ -101,7 +105,10 @@ class Rollout:
 
     def _scale(self, count: int) -> None:
         """Give the old ReplicaSet the new number of replicas, as Apply does first."""
-        template = self.old[-1]
+        # The added pods are the youngest, so they are the first to go.
+        now = format_timestamp(self.scheduler.now)
+        condition = {"type": "Ready", "status": "True", "lastTransitionTime": now}
+        template = with_(self.old[-1], ("status", "conditions"), [condition])
         for index in range(len(self.old), count):
             pod = with_(template, ("metadata", "name"), f"{name_of(template)}-{index}")
             pod = with_(pod, ("spec", "nodeName"), "")
@@ -110,29 +117,43 @@ class Rollout:
         if count < rolling.get_desired_replicas(self.deployment):
             self._remove_old(max(len(self.old) - count, 0))
 
+    def _relabel_old(self) -> None:
+        """Give the old pods another hash, because the draft keeps that of their ReplicaSet."""
+        path = "metadata", "labels", rolling.HASH_LABEL
+        self.old = [with_(pod, path, "old") for pod in self.old]
+        for pod in filter(_has_node, self.old):
+            self.scheduler.cache.forget_pod(key_of(pod))
+            self.scheduler.cache.assume_pod(parse_pod(pod))
+
     def _replace(self, new: list[Obj]) -> Outcome | None:
         scheduler, count = self.scheduler, len(new)
         resized = with_(self.deployment, ("spec", "replicas"), count)
         surge, unavailable = rolling.resolve_fenceposts(resized)
         minimum = count - unavailable
+        ready = 0
         while True:
             created = min(count, count + surge - len(self.old))
-            detail: dict[str, object] = {}
+            is_blocked = False
             for pod in new[len(self.placed) : max(created, 0)]:
                 info = parse_pod(pod)
                 decision = preview_pod(scheduler, info, self.chance)
                 if decision.victims:
                     return None
                 if not decision.node:
-                    detail = build_full_detail(decision)
-                    detail |= describe_requests(info, scheduler.cache, detail)
+                    is_blocked = True
                     break
                 self.placed.append(self._bind(pod, decision.node))
-            spare = len(self.old) + len(self.placed) - minimum
-            if spare <= 0 or not self.old:
-                old = list(filter(_has_node, self.old))
-                return Outcome(old, self.placed, created, minimum, detail)
-            self._remove_old(spare)
+            if len(self.old) + len(self.placed) <= minimum or not self.old:
+                break
+            # The controller ranks the old pods again each time that a new one becomes Ready.
+            if len(self.old) + ready <= minimum:
+                ready = min(ready + ceil(count / MAX_ROUNDS), len(self.placed))
+            self._remove_old(max(len(self.old) + ready - minimum, 0))
+        detail: dict[str, object] = {}
+        if is_blocked:
+            detail = build_full_detail(decision)
+            detail |= describe_requests(info, scheduler.cache, detail)
+        return Outcome(list(filter(_has_node, self.old)), self.placed, created, minimum, detail)
 
     def _bind(self, pod: Obj, node: str) -> Obj:
         bound: Obj = with_(pod, ("spec", "nodeName"), node)
@@ -143,4 +164,6 @@ class Rollout:
         pods = sort_for_deletion(self.old, [*self.old, *self.placed], self.scheduler.now)
         for pod in pods[:count]:
             self.scheduler.cache.forget_pod(key_of(pod))
-        self.old = pods[count:]
+        # The order of the others stays, because it breaks ties.
+        kept = set(map(key_of, pods[count:]))
+        self.old = [pod for pod in self.old if key_of(pod) in kept]

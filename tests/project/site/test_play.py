@@ -253,7 +253,7 @@ def test_checks_tick_off_and_progress_is_kept(visit, site):
     enter(page, "k scale deployment web --replicas=3")
     page.wait_for_selector("text=1 of 2 pass")
     page.click("#check")
-    assert "not found" in page.inner_text("#goals [data-state=failed]")
+    assert "no configmap note" in page.inner_text("#goals [data-state=failed]")
     paste(page, textwrap.dedent(TASK.partition("replicas=3\n")[2]))
     page.wait_for_selector("#solved")
     assert find_outside_window(page, f"#task, #terminal, {VIEW}") == []

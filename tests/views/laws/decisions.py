@@ -85,14 +85,15 @@ class Decision:
             true = {node for node in self.rejected if self.rejected[node] == plugin}
             for (shown,) in claims.find(text, nodes + fault):
                 assert set(re.findall(r"node-\d+", shown)) == true, text
-        for shown, size, resource in claims.find(
-            text, nodes + "ha(?:s|ve) no room for the requested # @"
+        for shown, size, resource, memory in claims.find(
+            text, nodes + "ha(?:s|ve) no room for the requested # @(?: and # memory)?"
         ):
-            assert size == self.asks[resource.lower()], text
+            short = {resource.lower(): size} | ({"memory": memory} if memory else {})
+            assert short.items() <= self.asks.items(), text
             true = {
                 node
                 for node, plugin in self.rejected.items()
-                if plugin == "NodeResourcesFit" and self.list_short(node) == [resource.lower()]
+                if plugin == "NodeResourcesFit" and self.list_short(node) == list(short)
             }
             assert shown == f"{len(true)} nodes" or set(re.findall(r"node-\d+", shown)) == true
 

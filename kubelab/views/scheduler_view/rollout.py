@@ -27,7 +27,7 @@ from kubelab.views.scheduler_view.record import build_full_detail
 from kubelab.views.scheduler_view.replicas import get_owner, is_active
 
 # In a Deployment with more replicas than this, several pods become Ready in each round.
-MAX_ROUNDS = 12
+MAX_ONE_BY_ONE = 12
 
 
 class Stall(TypedDict):
@@ -105,7 +105,7 @@ class Rollout:
 
     def _scale(self, count: int) -> None:
         """Give the old ReplicaSet the new number of replicas, as Apply does first."""
-        # The added pods are the youngest, so they are the first to go.
+        # The added pods are the youngest, so they go first if their nodes are equally crowded.
         now = format_timestamp(self.scheduler.now)
         condition = {"type": "Ready", "status": "True", "lastTransitionTime": now}
         template = with_(self.old[-1], ("status", "conditions"), [condition])
@@ -147,7 +147,7 @@ class Rollout:
                 break
             # The controller ranks the old pods again each time that a new one becomes Ready.
             if len(self.old) + ready <= minimum:
-                ready = min(ready + ceil(count / MAX_ROUNDS), len(self.placed))
+                ready = min(ready + ceil(count / MAX_ONE_BY_ONE), len(self.placed))
             self._remove_old(max(len(self.old) + ready - minimum, 0))
         detail: dict[str, object] = {}
         if is_blocked:

@@ -294,7 +294,7 @@ def read_peak_megabytes():
     status = Path("/proc/self/status")
     if status.exists():
         # On Linux, `ru_maxrss` can be that of the parent process.
-        return int(re.search(r"VmHWM:\s*(\d+)", status.read_text("utf-8"))[1]) / 1e3
+        return int(re.search(r"VmHWM:\s*(\d+)", status.read_text("utf-8"))[1]) * 1024 / 1e6
     return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1e6
 
 

@@ -55,11 +55,10 @@ def is_alive(notebook, reference):
 )
 def test_the_number_of_clusters_does_not_grow(notebook, code):
     counts = []
-    for _ in range(4):
+    for _ in range(3):
         notebook.run(code, code)
-        counts.append(int(notebook.evaluate(COUNT)))
-    # What the first run left can take two more runs to go.
-    assert counts[1] >= counts[2] == counts[3]
+        counts.append(notebook.evaluate(COUNT))
+    assert counts[1] == counts[2]
 
 
 def test_a_cluster_is_kept_as_long_as_a_variable_refers_to_it(notebook):

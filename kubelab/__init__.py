@@ -18,7 +18,7 @@ from kubelab._compat import importer as _importer
 _importer.install()
 
 from kubelab.api.errors import ApiError  # noqa: E402
-from kubelab.sim.lazy import export_lazily as _export_lazily  # noqa: E402
+from kubelab.sim.host.lazy import export_lazily as _export_lazily  # noqa: E402
 
 if TYPE_CHECKING:
     from IPython.core.interactiveshell import InteractiveShell

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from kubelab.learn.decks.markup import render_code_spans
 from kubelab.learn.whatif import menu
 from kubelab.learn.whatif.files import read_script_files
-from kubelab.sim.gc_pause import pause_gc
+from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.views.core.drawing.palette import DARK, LIGHT
 from kubelab.views.core.drawing.picture import Picture
 from kubelab.views.core.exports import export

@@ -16,7 +16,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 
 MANIFESTS = Path(__file__).with_name("course_manifests")
 QUOTED_FILE_NAME = re.compile(r"""["']([a-z]+\.yaml)["']""")

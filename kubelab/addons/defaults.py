@@ -18,7 +18,7 @@ from kubelab.api.rest import Response, build_url
 from kubelab.network.dns.corefile import DEFAULT_COREFILE as COREFILE
 from kubelab.network.resolvconf import DNS_IMAGE
 from kubelab.node.proxy.config import render as proxy_configuration
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 DNS_ADDRESS = "10.96.0.10"
 LABELS = {"k8s-app": "kube-dns"}

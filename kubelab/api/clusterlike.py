@@ -15,8 +15,8 @@ from typing import Any, Protocol, TypeVar
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj
 from kubelab.api.rest import Response
-from kubelab.sim.history import History
 from kubelab.sim.kernel import Event, World
+from kubelab.sim.running.history import History
 from kubelab.sim.trace import Trace
 
 Self = TypeVar("Self")

@@ -12,7 +12,7 @@ from functools import wraps
 from numbers import Integral
 from typing import Any, Protocol, TypeVar, cast
 
-from kubelab.sim import arguments, notices
+from kubelab.sim.interface import arguments, notices
 from kubelab.sim.kernel import Event
 
 _Method = TypeVar("_Method")

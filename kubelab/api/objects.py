@@ -14,7 +14,7 @@ from collections.abc import Callable
 from functools import wraps
 from typing import Any, TypeVar
 
-from kubelab.sim.cache import clear_if_full, create_memo
+from kubelab.sim.host.cache import clear_if_full, create_memo
 from kubelab.sim.tree import (
     EMPTY,
     NOTHING,

@@ -14,7 +14,7 @@ import re
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from kubelab.sim.cache import clear_if_full, create_memo
+from kubelab.sim.host.cache import clear_if_full, create_memo
 from kubelab.sim.tree import Obj, memoize_by_identity
 
 # Admission names the service account token volume with this prefix and five characters.

@@ -18,7 +18,7 @@ from kubelab.api.errors import ApiError
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
 from kubelab.api.status_conditions import is_ready
-from kubelab.sim import arguments
+from kubelab.sim.interface import arguments
 
 if TYPE_CHECKING:
     from kubelab.api.clusterlike import SnapshotLike

@@ -14,8 +14,8 @@ from urllib.parse import quote
 from kubelab.api import errors, kinds
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import EMPTY, Obj
-from kubelab.sim import arguments
-from kubelab.sim.results import display_briefly
+from kubelab.sim.interface import arguments
+from kubelab.sim.interface.results import display_briefly
 
 JSON_PATCH = "application/json-patch+json"
 MERGE_PATCH = "application/merge-patch+json"

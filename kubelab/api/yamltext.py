@@ -21,7 +21,7 @@ from yaml.reader import Reader
 from yaml.representer import Representer, SafeRepresenter
 
 from kubelab.api.objects import Arr, Obj
-from kubelab.sim.results import RecordTuple, ResultList, Text
+from kubelab.sim.interface.results import RecordTuple, ResultList, Text
 
 
 def _represent_plainly(writer: SafeRepresenter, value: Iterable[object]) -> Node:

@@ -18,7 +18,7 @@ from kubelab.cli.clone import SAVED_BY_JUPYTER, find_work
 from kubelab.learn.packs.course import START_PAGE
 from kubelab.learn.workspace import course_files
 from kubelab.learn.workspace.course_copy import list_forwarding_notebooks, update_copy
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 
 DEFAULT_FOLDER = Path("kubelab-notebooks")
 # Its settings turn off Jupyter's news prompt, which would cover the notebook.

@@ -115,7 +115,7 @@ def _create(arguments: argparse.Namespace) -> int:
 
 def _test(arguments: argparse.Namespace) -> int:
     from kubelab.learn.grading.rehearsal import Rehearsal
-    from kubelab.sim.plurals import format_count
+    from kubelab.sim.interface.plurals import format_count
 
     if not 1 <= arguments.seeds <= MAX_SEEDS:
         raise ValueError(f"--seeds must be from 1 to {MAX_SEEDS}, got {arguments.seeds}")
@@ -143,7 +143,7 @@ def _write_handout(arguments: argparse.Namespace) -> int:
 
 def _write_page(arguments: argparse.Namespace) -> int:
     from kubelab.learn.decks import slides
-    from kubelab.sim import storage
+    from kubelab.sim.host import storage
 
     notebook, lesson = _find_notebook(arguments.lesson)
     default = Path(f"{Path(arguments.lesson).stem}-{arguments.action}.html")

@@ -33,8 +33,8 @@ from kubelab.cluster.cluster import Cluster
 from kubelab.learn.predictions import experiments
 from kubelab.learn.workspace import course_copy, errors, latest
 from kubelab.node.programs.shell.language.lexer import Lexer, ShellSyntaxError
-from kubelab.sim import storage
-from kubelab.sim.tables import Printer, format_printable
+from kubelab.sim.host import storage
+from kubelab.sim.interface.tables import Printer, format_printable
 from kubelab.tools.kubectl import commands, completion
 from kubelab.tools.kubectl.errors import KubectlError
 from kubelab.tools.kubectl.printers import output

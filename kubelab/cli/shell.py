@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from kubelab.cli.background.home import Home, build_python_command
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 from kubelab.tools.kubeconfig.home_folder import HOME_VARIABLE
 
 STANDINS = ("minikube", "kind", "k3d", "docker")

@@ -31,8 +31,8 @@ from kubelab.control_plane.etcd.member import Member
 from kubelab.control_plane.etcd.mirror import MirrorMember
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.control_plane.scheduler.whatif.observer import Observer
-from kubelab.sim import time_skip
 from kubelab.sim.kernel import World
+from kubelab.sim.running import time_skip
 
 if TYPE_CHECKING:
     from kubelab.tools.imported.state import InitialState

@@ -11,8 +11,8 @@ from kubelab.api.origins import find_write_event
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.etcd.records import KeyValue
 from kubelab.explain.writers import get_author
-from kubelab.sim.results import ResultList, display_briefly
-from kubelab.sim.tables import Table, Tabular
+from kubelab.sim.interface.results import ResultList, display_briefly
+from kubelab.sim.interface.tables import Table, Tabular
 from kubelab.sim.trace import format_time_of_day
 
 if TYPE_CHECKING:

@@ -57,14 +57,14 @@ from kubelab.node.kubelet.hollow.hollow_nodes import HollowNodes
 from kubelab.node.kubelet.hollow.on_demand import OnDemandNodes
 from kubelab.node.runtime import images
 from kubelab.node.runtime.custom_images import store
-from kubelab.sim import arguments, notices
-from kubelab.sim.gc_pause import pause_gc
-from kubelab.sim.history import History
+from kubelab.sim.host.gc_pause import pause_gc
+from kubelab.sim.interface import arguments, notices
+from kubelab.sim.interface.public import PublicApi
+from kubelab.sim.interface.results import Text
+from kubelab.sim.interface.usage import suggest_usage
 from kubelab.sim.kernel import EPOCH_NS, SECOND, Event, World, from_datetime
 from kubelab.sim.links import OUTSIDE
-from kubelab.sim.public import PublicApi
-from kubelab.sim.results import Text
-from kubelab.sim.usage import suggest_usage
+from kubelab.sim.running.history import History
 from kubelab.tools.kubectl import results
 from kubelab.tools.kubectl.cmd.apply import patcher
 

@@ -13,7 +13,7 @@ from kubelab.api.podstatus import is_true
 from kubelab.explain.holds import describe_hold, find_subject, list_holds
 from kubelab.explain.outages import Outages
 from kubelab.explain.transitions import PRESSURES
-from kubelab.sim.reasons import Hold
+from kubelab.sim.records.reasons import Hold
 
 if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster

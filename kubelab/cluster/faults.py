@@ -15,11 +15,12 @@ from kubelab.api.references import NameOrObject, to_text
 from kubelab.control_plane.etcd.member import Member
 from kubelab.control_plane.etcd.status import is_announced
 from kubelab.node.kubelet.hollow.imported_nodes import ImportedNodes
-from kubelab.sim import arguments, faults
+from kubelab.sim import faults
 from kubelab.sim.faults import LinkFaultInjector, LinkFaults
+from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import World, to_datetime
 from kubelab.sim.links import OUTSIDE, get_role
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster

@@ -22,12 +22,12 @@ from kubelab.control_plane.apiserver.storage.snapshot import Moment
 from kubelab.control_plane.etcd.timeline import Timeline
 from kubelab.explain.narration import describe_event
 from kubelab.node.kubelet.hollow.on_demand import OnDemandNodes
-from kubelab.sim import arguments, notices
+from kubelab.sim.interface import arguments, notices
+from kubelab.sim.interface.results import Text
+from kubelab.sim.interface.usage import suggest_usage
 from kubelab.sim.kernel import Event
-from kubelab.sim.results import Text
 from kubelab.sim.trace import Events
 from kubelab.sim.trace import describe_event as describe
-from kubelab.sim.usage import suggest_usage
 
 # An event that is displayed on its own uses the same sentence as `tell`.
 describe.register(Event, describe_event)

@@ -10,8 +10,8 @@ from kubelab.control_plane.apiserver.storage.snapshot import Moment
 from kubelab.control_plane.apiserver.tables.tables import convert_to_table
 from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.records import KeyValue
-from kubelab.sim.results import RecordTuple, ResultList, tabulate
-from kubelab.sim.tables import Table, TableDisplay
+from kubelab.sim.interface.results import RecordTuple, ResultList, tabulate
+from kubelab.sim.interface.tables import Table, TableDisplay
 from kubelab.tools.kubectl.results import ListResult
 
 

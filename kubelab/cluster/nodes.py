@@ -43,8 +43,8 @@ from kubelab.node.proxy.proxy import KubeProxy
 from kubelab.node.runtime.cri.runtime_service import Runtime
 from kubelab.node.runtime.cri.runtimes import RUNTIME_CLASSES
 from kubelab.node.runtime.pod_clients import PodClients
-from kubelab.sim import time_skip
 from kubelab.sim.kernel import SECOND, World, to_datetime
+from kubelab.sim.running import time_skip
 
 FIRST_ADDRESS = ipaddress.ip_address("192.168.0.10")
 FIRST_IPV6 = ipaddress.ip_address("fd00:192:168::10")

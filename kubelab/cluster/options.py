@@ -6,7 +6,7 @@ from typing import Any
 
 from kubelab.control_plane.scheduler.config import configuration
 from kubelab.node.runtime.cri.runtimes import RUNTIME_CLASSES
-from kubelab.sim import arguments
+from kubelab.sim.interface import arguments
 
 STORE = "etcd://127.0.0.1:2379"
 # The most API servers, controller managers or schedulers that a cluster can have.

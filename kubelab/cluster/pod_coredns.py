@@ -13,7 +13,13 @@ from kubelab.network.resolvconf import DNS_IMAGE, NODE_CONF
 from kubelab.node.runtime.arguments import list_arguments
 from kubelab.node.runtime.cri.errors import CannotStart
 from kubelab.node.runtime.process import ANONYMOUS, TOKEN_PATH, Process
-from kubelab.sim.differences import ALL_NODES, Difference, blame, compare_settings, list_notices
+from kubelab.sim.records.differences import (
+    ALL_NODES,
+    Difference,
+    blame,
+    compare_settings,
+    list_notices,
+)
 
 PROGRAM, SOURCE = "/coredns", "Deployment coredns"
 VALUE_FLAGS, SWITCHES = ("-conf", "-dns.port", "-p", "-pidfile"), ("-plugins", "-quiet", "-version")

@@ -22,7 +22,8 @@ from kubelab.node.proxy.proxy import KubeProxy
 from kubelab.node.runtime.arguments import list_arguments
 from kubelab.node.runtime.cri.errors import CannotStart
 from kubelab.node.runtime.process import TOKEN_PATH, Process
-from kubelab.sim.differences import (
+from kubelab.sim.kernel import to_datetime
+from kubelab.sim.records.differences import (
     ALL_NODES,
     CONTENTS,
     Difference,
@@ -31,8 +32,7 @@ from kubelab.sim.differences import (
     list_notices,
     name_flags,
 )
-from kubelab.sim.kernel import to_datetime
-from kubelab.sim.logbook import format_klog
+from kubelab.sim.records.logbook import format_klog
 
 PROGRAM, SOURCE = "/usr/local/bin/kube-proxy", "DaemonSet kube-proxy"
 

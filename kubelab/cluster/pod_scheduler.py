@@ -24,10 +24,10 @@ from kubelab.node.kubeadm.processes import SCHEDULER_NOT_READY, format_klog_line
 from kubelab.node.kubeadm.review import compare_scheduler_configuration
 from kubelab.node.runtime.hosted import HostedProgram
 from kubelab.node.runtime.process import ANONYMOUS, Process, Refuse
-from kubelab.sim.differences import compare_settings, list_notices, name_flags
 from kubelab.sim.kernel import to_datetime
-from kubelab.sim.logbook import format_klog
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.differences import compare_settings, list_notices, name_flags
+from kubelab.sim.records.logbook import format_klog
+from kubelab.sim.records.reasons import Subject
 
 PROGRAM, PORT = "kube-scheduler", 10259
 ELECTION_FLAGS = {

@@ -18,7 +18,7 @@ from kubelab.control_plane.apiserver.admission.plugins import is_forbidden_label
 from kubelab.node.kubelet.kubelet import Kubelet
 from kubelab.node.runtime import images
 from kubelab.node.runtime.custom_images import store
-from kubelab.sim import arguments, notices
+from kubelab.sim.interface import arguments, notices
 
 if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster

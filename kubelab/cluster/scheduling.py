@@ -21,11 +21,11 @@ from kubelab.control_plane.scheduler.whatif.decide import (
     reconfigure,
 )
 from kubelab.control_plane.scheduler.whatif.rejections import find_all_rejections
-from kubelab.sim import arguments
+from kubelab.sim.interface import arguments
+from kubelab.sim.interface.public import PublicApi
+from kubelab.sim.interface.results import RecordList
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.links import get_role
-from kubelab.sim.public import PublicApi
-from kubelab.sim.results import RecordList
 
 if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster

@@ -19,9 +19,9 @@ from kubelab.api.podstatus import is_true
 from kubelab.api.rest import Request
 from kubelab.control_plane.apiserver import routes
 from kubelab.control_plane.apiserver.storage import etcd_keys
-from kubelab.sim import notices
+from kubelab.sim.interface import notices
 from kubelab.sim.kernel import SECOND, World
-from kubelab.sim.settling import next_work_time
+from kubelab.sim.running.settling import next_work_time
 
 if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from difflib import get_close_matches
 
-from kubelab.sim import arguments, fork
+from kubelab.sim import fork
+from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import Component, Event, World
-from kubelab.sim.logbook import format_entries, get_log_filter
-from kubelab.sim.metrics import format_metrics
+from kubelab.sim.records.logbook import format_entries, get_log_filter
+from kubelab.sim.records.metrics import format_metrics
 
 PROGRAM_NAMES = {
     "apiserver": "apiserver-1",

@@ -15,10 +15,10 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.etcd_events import changes_keys
 from kubelab.explain.index import MAX_SCANNED_EVENTS, get_readings
 from kubelab.explain.writers import find_request_start, iter_causes
-from kubelab.sim import time_skip
 from kubelab.sim.kernel import ATTEMPT_KEY, EFFECT_KEY, SECOND, Event
 from kubelab.sim.links import OUTSIDE
-from kubelab.sim.scans import Scan, resume_scan
+from kubelab.sim.running import time_skip
+from kubelab.sim.running.scans import Scan, resume_scan
 from kubelab.sim.trace import Trace
 
 # The status codes of requests that the API server rejects by policy. Other failures, such as 404

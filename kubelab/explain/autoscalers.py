@@ -11,7 +11,7 @@ from kubelab.control_plane.controllers.podautoscaler.reading import READING_KEY,
 from kubelab.explain.index import index_of
 from kubelab.explain.inference import get_subject
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 AUTOSCALER = "HorizontalPodAutoscaler"
 

@@ -27,7 +27,7 @@ from kubelab.explain.past import split_name
 from kubelab.explain.transitions import STARTING_REASONS, list_container_statuses
 from kubelab.explain.waits import Wait
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.reasons import Hold, Subject
+from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.sim.times import parse_timestamp
 
 # The habits of a pod that cannot start, of one that keeps crashing, and of a CronJob.

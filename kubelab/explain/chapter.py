@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, NamedTuple
 from kubelab.explain.milestone_kinds import ESSENTIAL
 from kubelab.explain.milestones import Milestone
 from kubelab.explain.waits import Wait
-from kubelab.sim.extended_tuple import ExtendedTuple
-from kubelab.sim.reasons import Subject
-from kubelab.sim.results import ResultList, display_briefly
-from kubelab.sim.tables import Table, Tabular
+from kubelab.sim.interface.extended_tuple import ExtendedTuple
+from kubelab.sim.interface.results import ResultList, display_briefly
+from kubelab.sim.interface.tables import Table, Tabular
+from kubelab.sim.records.reasons import Subject
 from kubelab.sim.times import to_datetime
 from kubelab.sim.trace import format_time_of_day
 

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from kubelab.api.objects import Obj, get, namespace_of
 from kubelab.node.kubelet import config_copies
 from kubelab.node.kubelet.pod import env
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 
 class Way(Enum):

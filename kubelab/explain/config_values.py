@@ -21,7 +21,7 @@ from kubelab.explain.config_places import (
 )
 from kubelab.explain.state_log import get_log
 from kubelab.node.kubelet.config_copies import summarize_data
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 # No single value stands for a new ConfigMap with more keys than this.
 MAX_NEW_KEYS = 2

@@ -10,7 +10,7 @@ from kubelab.explain.milestones import NEW, Milestone, strip_schedule_time
 from kubelab.explain.past import split_name
 from kubelab.explain.problems import Problems
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.reasons import Hold, Subject
+from kubelab.sim.records.reasons import Hold, Subject
 
 # The same thing happens to the same object this often, with nothing new in between.
 MAX_ROUNDS = 6

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from kubelab.api.client.reasons import REASONS, fill_decision
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.control_plane.controllers.narrator import format_controller_subject
-from kubelab.sim.reasons import Decision
+from kubelab.sim.records.reasons import Decision
 from kubelab.sim.templates import format_subject
 
 

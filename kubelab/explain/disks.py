@@ -26,10 +26,10 @@ from kubelab.node.runtime.filesystem.disk import (
     get_place,
     normalize_path,
 )
+from kubelab.sim.interface.plurals import format_count, join_names
+from kubelab.sim.interface.tables import format_printable
 from kubelab.sim.kernel import Event
-from kubelab.sim.plurals import format_count, join_names
-from kubelab.sim.reasons import Subject
-from kubelab.sim.tables import format_printable
+from kubelab.sim.records.reasons import Subject
 
 MAX_NAMES_LENGTH = 44
 # Returns the stored objects of a kind at one moment.

@@ -16,7 +16,7 @@ from kubelab.explain.outages import Outages
 from kubelab.explain.permissions import read_access
 from kubelab.explain.writers import find_request_start, get_decision, iter_causes
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import DECISION_KEY, Decision, Subject
+from kubelab.sim.records.reasons import DECISION_KEY, Decision, Subject
 
 # The user's actions that are told by what they write, if they write anything.
 WRITING_VERBS = ("act", "ask", "call", "relay")

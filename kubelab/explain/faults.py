@@ -13,10 +13,10 @@ from kubelab.explain.inference import Stored
 from kubelab.explain.outages import Outages
 from kubelab.explain.past import inspect_at
 from kubelab.explain.sentences import to_lower
+from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.kernel import SECOND, Event, World, to_datetime
 from kubelab.sim.links import Links, get_role
-from kubelab.sim.plurals import format_count, join_names
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.sim.templates import format_subject
 
 # The kind of a subject that is a process, such as `etcd-1`, and not a stored object.

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from typing import NamedTuple, TypeGuard
 
 from kubelab.api.objects import Obj, get
-from kubelab.sim.plurals import join_names
+from kubelab.sim.interface.plurals import join_names
 
 SET, ADDED, REMOVED = "set", "added", "removed"
 # A new block with more values than this is named as a whole, because most of them are defaults.

@@ -8,9 +8,9 @@ from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.control_plane.controllers.narrator import format_controller_subject
 from kubelab.explain.hold_reasons import HOLD_REASONS, HoldReason
 from kubelab.explain.past import find_object
-from kubelab.sim.hold_log import HoldChange
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.reasons import Hold, Subject
+from kubelab.sim.records.hold_log import HoldChange
+from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.sim.templates import fill_template, format_subject
 
 # The holds about a node that are recorded before it has registered.

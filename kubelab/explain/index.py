@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
-from kubelab.sim.scans import MAX_SCANNED_EVENTS as MAX_SCANNED_EVENTS
-from kubelab.sim.scans import Index as Index
+from kubelab.sim.running.scans import MAX_SCANNED_EVENTS as MAX_SCANNED_EVENTS
+from kubelab.sim.running.scans import Index as Index
 from kubelab.sim.trace import Trace
 
 if TYPE_CHECKING:

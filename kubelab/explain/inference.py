@@ -32,7 +32,7 @@ from kubelab.explain import transitions
 from kubelab.explain.holds import find_subject
 from kubelab.explain.milestones import is_well_formed
 from kubelab.sim.kernel import SECOND, parse_timestamp
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 # The reasons of the Events that say why a pod's containers cannot be created.
 SETUP_FAILURES = (

@@ -8,9 +8,10 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.endings import forks
 from kubelab.explain.endings.comparison import State
 from kubelab.explain.endings.traffic import measure_traffic
-from kubelab.sim import fork, idle
-from kubelab.sim.gc_pause import pause_gc
+from kubelab.sim import fork
+from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.running import idle
 
 if TYPE_CHECKING:
     from kubelab.explain.story import Story

@@ -16,9 +16,9 @@ from kubelab.explain.writers import iter_causes
 from kubelab.network.dns.narration import NO_RESPONSE, explain_missing_name
 from kubelab.network.dns.resolver import PORT
 from kubelab.network.resolvconf import CLUSTER_DNS, CLUSTER_DOMAIN, parse
+from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.kernel import Event
-from kubelab.sim.plurals import format_count, join_names
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 # Why a pod does not use the cluster's DNS, by what its kubelet recorded.
 NAME_SERVER_REASONS = {

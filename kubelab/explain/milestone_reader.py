@@ -18,7 +18,7 @@ from kubelab.explain.past import find_object, split_name
 from kubelab.explain.waits import MIN_WAIT_NS
 from kubelab.explain.write_reader import HEARTBEAT_KEYS, WriteReader
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import Hold, Subject
+from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import EMPTY
 

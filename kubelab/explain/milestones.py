@@ -9,7 +9,7 @@ from kubelab.api.objects import Obj, get
 from kubelab.explain.milestone_kinds import USER, MilestoneKind, Row, choose_case
 from kubelab.explain.past import split_name
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.reasons import Decision, Hold, Subject
+from kubelab.sim.records.reasons import Decision, Hold, Subject
 from kubelab.sim.tree import EMPTY
 
 # A cycle does not produce these, so a change to one never repeats the change to another.

@@ -9,7 +9,7 @@ from kubelab.explain.decisions import describe_actor
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import NEW, Milestone
 from kubelab.explain.sentences import name_object
-from kubelab.sim.plurals import format_count, get_natural_sort_key, join_names
+from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
 from kubelab.sim.templates import describe_component
 
 COMMON_NOUNS = {

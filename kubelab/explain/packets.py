@@ -12,9 +12,9 @@ from kubelab.explain.past import find_object
 from kubelab.explain.policies import explain_drop, name_policies
 from kubelab.explain.problems import Problem, Problems, build_problem
 from kubelab.node.runtime.pod_clients import get_depth_change
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
-from kubelab.sim.plurals import join_names
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 
 def list_consequences(cluster: ClusterLike, root: Event, until: int) -> list[Event]:

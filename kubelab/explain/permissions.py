@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from kubelab.api.objects import EMPTY, Obj
 from kubelab.api.users import SERVICE_ACCOUNT
 from kubelab.explain.past import split_name
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
-from kubelab.sim.plurals import join_names
 
 
 def name_user(user: str) -> str:

@@ -9,8 +9,8 @@ from collections.abc import Iterable, Sequence
 
 from kubelab.api.objects import Obj
 from kubelab.explain.past import split_name
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
-from kubelab.sim.plurals import join_names
 
 NAME_LABEL = "kubernetes.io/metadata.name"
 MISSES = {

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Milestone
 from kubelab.explain.past import split_name
-from kubelab.sim.plurals import format_count, join_names
+from kubelab.sim.interface.plurals import format_count, join_names
 
 MAX_NAMED_APPS = 2
 

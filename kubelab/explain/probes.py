@@ -21,7 +21,7 @@ from kubelab.network.payloads import Exchange, Resolution
 from kubelab.network.podclient import OUTSIDE
 from kubelab.network.resolvconf import CLUSTER_DNS, CLUSTER_DOMAIN
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 DNS_SERVICE = Subject("Service", "kube-system/kube-dns")
 # This allows for a resolver that retries each of several name servers.

@@ -32,9 +32,9 @@ from kubelab.explain.milestones import is_well_formed
 from kubelab.explain.outages import Outages
 from kubelab.explain.sentences import shorten_message
 from kubelab.explain.settings import SETTING, Settings
-from kubelab.sim.differences import Difference
 from kubelab.sim.links import get_role
-from kubelab.sim.reasons import Hold, Subject
+from kubelab.sim.records.differences import Difference
+from kubelab.sim.records.reasons import Hold, Subject
 
 WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "ReplicationController", "Job")
 # The states that are no component's hold. The texts are templates, as in `hold_reasons.py`.

@@ -22,8 +22,8 @@ from kubelab.explain.outline import MAX_CHAPTERS
 from kubelab.explain.past import read_key_at
 from kubelab.explain.story import Story, get_story
 from kubelab.explain.titles import write_label
+from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.plurals import format_count
 
 USER_CLIENT = "you/etcd"
 CALLS = {"put": "write", "txn": "write", "delete_range": "write", "range": "read"}

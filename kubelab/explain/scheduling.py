@@ -7,7 +7,7 @@ from functools import lru_cache
 from typing import Any
 
 from kubelab.explain.captions import Caption, join_sentences
-from kubelab.sim.plurals import format_count, get_natural_sort_key, join_names
+from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
 
 # The detail of a `schedule_one` event, or one of the rejections in it.
 Record = Mapping[str, Any]

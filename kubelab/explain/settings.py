@@ -14,9 +14,9 @@ from kubelab.explain.sentences import shorten_note
 from kubelab.network import cni
 from kubelab.network.load_balancer import is_manual
 from kubelab.node.kubelet.static_pods import VALID_POD
-from kubelab.sim.differences import ALL_NODES, CONTENTS, DATA, EMPTY_DATA, Difference
 from kubelab.sim.kernel import World
 from kubelab.sim.links import get_role
+from kubelab.sim.records.differences import ALL_NODES, CONTENTS, DATA, EMPTY_DATA, Difference
 
 # The reason of a problem that is a changed setting.
 SETTING = "setting"

@@ -11,7 +11,7 @@ from typing import TypeVar, cast
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.index import get_readings
 from kubelab.sim.kernel import Event
-from kubelab.sim.scans import MAX_SCANNED_EVENTS, Scan, resume_scan
+from kubelab.sim.running.scans import MAX_SCANNED_EVENTS, Scan, resume_scan
 
 
 class StateLog(Scan):

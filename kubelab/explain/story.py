@@ -37,10 +37,10 @@ from kubelab.explain.outline import (
     build_wait_chapter,
 )
 from kubelab.explain.waits import MIN_WAIT_NS, Wait
-from kubelab.sim import idle
-from kubelab.sim.hold_log import HoldChange
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.reasons import Hold
+from kubelab.sim.records.hold_log import HoldChange
+from kubelab.sim.records.reasons import Hold
+from kubelab.sim.running import idle
 from kubelab.sim.trace import Trace
 
 # The user has waited if more than this passes between two commands. Otherwise, they share a story.

@@ -13,7 +13,7 @@ from kubelab.explain import transitions
 from kubelab.explain.inference import get_subject, is_deleted, is_ready
 from kubelab.explain.milestones import get_workload
 from kubelab.explain.problems import WORKLOADS, Problem, Problems
-from kubelab.sim.plurals import format_count
+from kubelab.sim.interface.plurals import format_count
 
 MAX_PROBLEMS = 2
 

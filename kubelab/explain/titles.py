@@ -31,8 +31,8 @@ from kubelab.explain.sentences import (
     to_lower,
     to_upper,
 )
-from kubelab.sim.plurals import format_count, get_natural_sort_key, join_names
-from kubelab.sim.reasons import Hold
+from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
+from kubelab.sim.records.reasons import Hold
 from kubelab.sim.templates import ROLE_NAMES, fill_template, get_placeholders
 from kubelab.sim.tree import Obj
 

@@ -22,7 +22,7 @@ from kubelab.explain.field_changes import (
 )
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Transition
-from kubelab.sim.plurals import format_count
+from kubelab.sim.interface.plurals import format_count
 
 PRESSURES = ("MemoryPressure", "DiskPressure", "PIDPressure")
 STARTING_REASONS = ("ContainerCreating", "PodInitializing")

@@ -17,7 +17,7 @@ from kubelab.explain.holds import (
 from kubelab.explain.holds import format_duration as format_duration
 from kubelab.explain.writers import iter_causes
 from kubelab.sim.kernel import SECOND, Event, World
-from kubelab.sim.reasons import Hold
+from kubelab.sim.records.reasons import Hold
 
 # A shorter pause is not worth a chapter.
 MIN_WAIT_NS = 7 * SECOND

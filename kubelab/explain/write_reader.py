@@ -30,7 +30,7 @@ from kubelab.explain.settings import is_static
 from kubelab.explain.user_transitions import find_server_effects, find_user_transition
 from kubelab.explain.writers import get_author, get_decision, list_messages
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.reasons import Decision, Subject, get_reason
+from kubelab.sim.records.reasons import Decision, Subject, get_reason
 from kubelab.sim.tree import EMPTY
 
 HEARTBEAT_KEYS = ("/registry/leases/", "/registry/events/", "/registry/masterleases/", "compact_")

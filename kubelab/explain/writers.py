@@ -7,7 +7,7 @@ from itertools import islice
 
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import DECISION_KEY, Decision
+from kubelab.sim.records.reasons import DECISION_KEY, Decision
 from kubelab.sim.trace import Trace
 
 MAX_CAUSES = 60

@@ -13,9 +13,9 @@ from kubelab.explain.milestones import is_well_formed
 from kubelab.explain.sentences import to_upper
 from kubelab.explain.transitions import summarize_update
 from kubelab.explain.writers import get_author, get_decision
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
-from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import describe_component
 
 GRACE_PERIOD = ("metadata", "deletionGracePeriodSeconds")

@@ -24,7 +24,7 @@ follows a typed command to its mark. This package may import anything but `cli`.
 
 from typing import TYPE_CHECKING
 
-from kubelab.sim.lazy import export_lazily
+from kubelab.sim.host.lazy import export_lazily
 
 if TYPE_CHECKING:
     from kubelab.learn.exercises.concepts import inventory

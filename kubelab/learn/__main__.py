@@ -11,7 +11,7 @@ from kubelab.learn.decks import slides
 from kubelab.learn.packs.lesson_choice import choose_lesson
 from kubelab.learn.packs.packs import NotFoundError
 from kubelab.learn.teacher import guide, teaching
-from kubelab.sim.plurals import format_count
+from kubelab.sim.interface.plurals import format_count
 
 
 def main(args: list[str] | None = None) -> int:

@@ -22,7 +22,7 @@ from kubelab.learn.packs.rendering import format_html_table as format_html_table
 from kubelab.learn.packs.rendering import format_table as format_table
 from kubelab.learn.packs.rendering import is_static as is_static
 from kubelab.learn.packs.rendering import pluralize as pluralize
-from kubelab.sim import plurals
+from kubelab.sim.interface import plurals
 from kubelab.sim.templates import describe_component as describe_component
 
 PROJECTED_FONT_SIZE = 26

@@ -20,9 +20,9 @@ from kubelab.control_plane.etcd.member import Member as Member
 from kubelab.learn.checks import is_ready_and_active
 from kubelab.learn.packs.verdicts import fork_cluster as fork_cluster
 from kubelab.network.load_balancer import is_manual as is_manual
-from kubelab.sim import time_skip
-from kubelab.sim.mistakes import hide_mistakes as hide_mistakes
 from kubelab.sim.rng import Rng
+from kubelab.sim.running import time_skip
+from kubelab.sim.user_code.mistakes import hide_mistakes as hide_mistakes
 from kubelab.tools.kubectl.errors import KubectlError as KubectlError
 
 Make = TypeVar("Make", bound=Callable[..., Any])

@@ -11,8 +11,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from kubelab.sim.results import display_briefly
-from kubelab.sim.tables import Printer, Table, to_dataframe
+from kubelab.sim.interface.results import display_briefly
+from kubelab.sim.interface.tables import Printer, Table, to_dataframe
 
 if TYPE_CHECKING:
     import pandas

@@ -13,8 +13,8 @@ from kubelab.api.errors import ApiError
 from kubelab.api.objects import EMPTY, Obj
 from kubelab.api.references import CLIENT, NameOrObject, choose_client
 from kubelab.network.payloads import Exchange, Resolution
-from kubelab.sim import arguments, notices
-from kubelab.sim.public import PublicApi
+from kubelab.sim.interface import arguments, notices
+from kubelab.sim.interface.public import PublicApi
 
 TYPES = ("A", "AAAA", "SRV", "PTR", "CNAME", "TXT", "SOA", "NS", "MX", "HINFO", "ANY")
 DNS_ADDRESS = "10.96.0.10"

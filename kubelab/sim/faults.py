@@ -11,9 +11,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from kubelab.sim import arguments
+from kubelab.sim.interface import arguments
+from kubelab.sim.interface.public import PublicApi
 from kubelab.sim.kernel import SECOND, Component
-from kubelab.sim.public import PublicApi
 
 
 class LinkFaultInjector(Component):

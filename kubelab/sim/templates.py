@@ -22,10 +22,10 @@ from functools import cache
 from string import Formatter
 from typing import Any
 
+from kubelab.sim.interface.plurals import format_count as format_count
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
-from kubelab.sim.plurals import format_count as format_count
-from kubelab.sim.plurals import join_names
 
 Outcomes = Mapping[str, str]
 Table = Mapping[str, Outcomes]

@@ -17,10 +17,10 @@ from functools import partial, singledispatch
 from typing import NamedTuple, overload
 from weakref import ref
 
+from kubelab.sim.interface.results import ResultList
+from kubelab.sim.interface.tables import Convertible, Printer, Table, Tabular, format_printable
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.packing import pack_value, unpack_value
-from kubelab.sim.results import ResultList
-from kubelab.sim.tables import Convertible, Printer, Table, Tabular, format_printable
 from kubelab.sim.times import to_datetime
 from kubelab.sim.tree import EMPTY, Obj
 

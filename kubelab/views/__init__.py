@@ -10,7 +10,7 @@ cluster and its terminal through protocols, because `cluster` and `tools` are ab
 
 from typing import TYPE_CHECKING
 
-from kubelab.sim.lazy import export_lazily
+from kubelab.sim.host.lazy import export_lazily
 
 if TYPE_CHECKING:
     from kubelab.views.architecture_view.cluster import cluster

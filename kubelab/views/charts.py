@@ -19,9 +19,10 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, controller_of, get, name_of, namespace_of
 from kubelab.api.podstatus import PodSummary, is_true
-from kubelab.sim import arguments, optional
+from kubelab.sim.host import optional
+from kubelab.sim.interface import arguments
+from kubelab.sim.interface.tables import Table, Tabular, format_printable
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.tables import Table, Tabular, format_printable
 from kubelab.views.architecture_view.pod_rows import get_pod_state
 from kubelab.views.capacity import get_node_allocations
 from kubelab.views.core.arguments import Misuse, require_cluster

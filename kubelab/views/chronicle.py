@@ -11,8 +11,8 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.moments import resolve_moment
 from kubelab.explain.actions import is_user_action
+from kubelab.sim.interface.results import Text
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.results import Text
 from kubelab.views.core.frames.words import plural
 from kubelab.views.core.inspection.causes import format_elapsed
 from kubelab.views.core.inspection.decisions import is_decision

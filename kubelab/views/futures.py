@@ -18,10 +18,10 @@ from kubelab.addons.load.client import get_loads
 from kubelab.addons.load.statistics import LoadStats
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.node.runtime.work import STAND_IN_NOTE, describe_sampling
-from kubelab.sim import arguments
+from kubelab.sim.interface import arguments
+from kubelab.sim.interface.results import ResultList
+from kubelab.sim.interface.tables import Table, Tabular, format_printable
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.results import ResultList
-from kubelab.sim.tables import Table, Tabular, format_printable
 from kubelab.views import charts
 from kubelab.views.plotting import sweep_charts
 

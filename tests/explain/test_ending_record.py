@@ -13,7 +13,7 @@ from kubelab.explain.hold_reasons import HOLD_REASONS
 from kubelab.explain.problems import REMEDIES
 from kubelab.explain.story import get_story
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from tests.views.core.stepping.test_chapters import step_until
 from tests.views.stories import manifest, resource
 
@@ -195,7 +195,9 @@ def test_probes_run_no_code_of_the_user(c, monkeypatch):
     c.apply(deny("Ingress"))
     c.run(10)
     calls = []
-    monkeypatch.setattr("kubelab.sim.extension.Extension.call", lambda *args: calls.append(args))
+    monkeypatch.setattr(
+        "kubelab.sim.user_code.extension.Extension.call", lambda *args: calls.append(args)
+    )
     ending = get_story(c, len(c.trace)).list_chapters(c)[-1].ending
     assert ending.root_cause.reason == "denied" and not calls
 

@@ -7,7 +7,7 @@ from kubelab.explain.index import get_readings
 from kubelab.explain.problems import Problems
 from kubelab.explain.story import get_story
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.tools.kubectl.errors import KubectlError
 from tests.explain.hold_checker import check_story
 from tests.views.core.stepping.test_chapters import assert_tells, step_until

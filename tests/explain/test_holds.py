@@ -7,7 +7,7 @@ from kubelab.explain.hold_reasons import HOLD_REASONS
 from kubelab.explain.holds import describe_hold, list_holds
 from kubelab.explain.waits import list_pending_waits
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from tests.explain.hold_checker import PREDICATES, check_story, find_false_holds
 from tests.views.stories import CLAIM, build_cluster, idle_scale_down, manifest, resource
 

@@ -4,7 +4,7 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.explain.problems import Problems
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from tests.views.stories import manifest
 
 pytestmark = pytest.mark.slow

@@ -5,7 +5,8 @@ import sys
 
 import pytest
 
-from kubelab.sim import optional, tables
+from kubelab.sim.host import optional
+from kubelab.sim.interface import tables
 from kubelab.views.core.exports import images
 from kubelab.views.core.widgets import widget
 from kubelab.views.plotting import graphs

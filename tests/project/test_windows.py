@@ -12,7 +12,7 @@ import pytest
 from kubelab import Cluster
 from kubelab.cli import magics
 from kubelab.learn.packs import packs
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 from kubelab.tools.kubectl import commands
 from tests.learn.packs.test_sitting import TASK
 from tests.support.tidy import ROOT

@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from kubelab.sim.gc_pause import pause_gc
+from kubelab.sim.host.gc_pause import pause_gc
 
 pytestmark = pytest.mark.slow
 

@@ -9,8 +9,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from kubelab.sim import fork
-from kubelab.sim.history import History
 from kubelab.sim.log import AppendOnlyLog
+from kubelab.sim.running.history import History
 from tests.sim.worlds import pair, state
 
 Moves = st.lists(

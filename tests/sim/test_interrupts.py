@@ -11,9 +11,9 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster
-from kubelab.sim.history import History
 from kubelab.sim.kernel import Component, World
 from kubelab.sim.rng import Rng
+from kubelab.sim.running.history import History
 from tests.sim.worlds import pair, state
 
 pytestmark = [

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from itertools import pairwise
 
-from kubelab.sim import time_skip
 from kubelab.sim.kernel import SECOND, format_micro_timestamp, format_timestamp, parse_timestamp
+from kubelab.sim.running import time_skip
 from tests.sim.worlds import pair
 
 

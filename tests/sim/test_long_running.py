@@ -13,10 +13,10 @@ from kubelab.addons.load import statistics
 from kubelab.api import cron
 from kubelab.explain.outages import list_stopped_components
 from kubelab.node.runtime import process
-from kubelab.sim import memory
-from kubelab.sim.cache import clear_memos
-from kubelab.sim.history import History
+from kubelab.sim.host import memory
+from kubelab.sim.host.cache import clear_memos
 from kubelab.sim.kernel import Component, World
+from kubelab.sim.running.history import History
 from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow

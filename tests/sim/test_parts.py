@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 
-from kubelab.sim.history import SNAPSHOT_EVENTS, History
 from kubelab.sim.kernel import World
+from kubelab.sim.running.history import SNAPSHOT_EVENTS, History
 from tests.sim.test_history import Moves, changeable, play
 from tests.sim.worlds import Counter, pair, state
 

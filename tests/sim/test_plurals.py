@@ -2,7 +2,7 @@
 
 import pytest
 
-from kubelab.sim.plurals import format_count
+from kubelab.sim.interface.plurals import format_count
 
 pytestmark = pytest.mark.slow
 

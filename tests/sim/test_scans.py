@@ -1,7 +1,7 @@
 """An index agrees with its trace, also after a rewind."""
 
 from kubelab import Cluster
-from kubelab.sim.scans import Index
+from kubelab.sim.running.scans import Index
 
 
 def test_the_latest_events_are_those_of_the_present_trace():

@@ -5,7 +5,7 @@ from concurrent import futures
 
 import pytest
 
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 
 pytestmark = [pytest.mark.slow, pytest.mark.native]
 

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from kubelab import Cluster
-from kubelab.sim.scans import MAX_SCANNED_EVENTS
+from kubelab.sim.running.scans import MAX_SCANNED_EVENTS
 from kubelab.sim.trace import (
     _UNPACKED,
     MAX_CACHED_CHUNKS,

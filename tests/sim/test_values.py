@@ -12,7 +12,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from kubelab.sim.cache import MAX_ENTRIES
+from kubelab.sim.host.cache import MAX_ENTRIES
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.rng import Rng
 from kubelab.sim.tree import (

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.sim.history import History
 from kubelab.sim.kernel import Component, World
+from kubelab.sim.running.history import History
 from kubelab.sim.tree import Obj
 
 

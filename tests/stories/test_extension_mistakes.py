@@ -8,7 +8,7 @@ from collections import Counter, defaultdict
 import pytest
 
 from kubelab import Cluster, diy
-from kubelab.sim.guard import ENDLESS_LOOP, SLEEPING_LOOP
+from kubelab.sim.user_code.guard import ENDLESS_LOOP, SLEEPING_LOOP
 
 pytestmark = pytest.mark.slow
 

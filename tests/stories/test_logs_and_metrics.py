@@ -6,7 +6,7 @@ import re
 import pytest
 
 from kubelab import ApiError, Cluster
-from kubelab.sim.logbook import get_log_filter
+from kubelab.sim.records.logbook import get_log_filter
 
 pytestmark = pytest.mark.slow
 

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster
-from kubelab.sim import time_skip
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.running import time_skip
 
 pytestmark = pytest.mark.slow
 

@@ -53,14 +53,14 @@ TOUCHES_ALL = (
     "kubelab/tools/serve/",
     "kubelab/cli/magics.py",
     "kubelab/control_plane/etcd/connection.py",
-    "kubelab/sim/reruns.py",
+    "kubelab/sim/host/reruns.py",
     "kubelab/views/",
     "kubelab/learn/predictions/page.py",
 )
 BY_IDENTITY = (
     "kubelab/api/regexp/backtracking.py",
     "kubelab/sim/fork.py",
-    "kubelab/sim/guard.py",
+    "kubelab/sim/user_code/guard.py",
     "kubelab/sim/tree.py",
     "kubelab/api/apply.py",
     "kubelab/api/podspecs.py",
@@ -76,7 +76,7 @@ TOUCHES_SOME = {
     "kubelab/node/programs/pyapp/library/servers.py": {"time"},
     "kubelab/node/programs/pyapp/library/system.py": {"random", "time", "uuid"},
     # Seeds the generator that a student's code may use.
-    "kubelab/sim/guard.py": {"random"},
+    "kubelab/sim/user_code/guard.py": {"random"},
     "kubelab/cli/builtin_kubectl.py": {"threading"},
     "kubelab/cli/ssh.py": {"threading"},
     # A download has a deadline, and happens before the input that records its text.
@@ -93,7 +93,7 @@ TOUCHES_SOME = {
     # Names the states of saved work, which no simulation reads.
     "kubelab/learn/packs/ancestry.py": {"secrets"},
     # Waits for file locks.
-    "kubelab/sim/storage.py": {"time"},
+    "kubelab/sim/host/storage.py": {"time"},
     "kubelab/cluster/cluster.py": {"threading"},
     "kubelab/tools/imported/server.py": {"time"},
     "kubelab/tools/imported/watcher.py": {"time", "random", "socket", "threading"},
@@ -118,8 +118,8 @@ THIRD_PARTY = {
     "pandas": "kubelab/",
     "dns": "kubelab/network/dns/",
     # These are part of Pyodide, and are imported only there.
-    "pyodide": "kubelab/sim/storage.py",
-    "pyodide_js": "kubelab/sim/storage.py",
+    "pyodide": "kubelab/sim/host/storage.py",
+    "pyodide_js": "kubelab/sim/host/storage.py",
     "fontTools": "generators/regexp.py",
     "hatchling": "generators/",
     "jupytext": "generators/notebook_text.py",
@@ -145,7 +145,7 @@ INSIDE_FUNCTIONS = {"matplotlib", "networkx", "numpy", "PIL", "resvg_py"}
 STARTERS = "kubelab/learn/diy/starters/"
 MAY_PRINT = ("kubelab/cli/main.py", "kubelab/cli/magics.py", STARTERS)
 # A student's class may hold any Python object, which `sim/fork.py` cannot copy.
-COPIES_STUDENT_STATE = "kubelab/sim/guard.py"
+COPIES_STUDENT_STATE = "kubelab/sim/user_code/guard.py"
 
 CLOCKS = {"now", "utcnow", "today"}
 LEFTOVERS = re.compile(r"\b(" + "FIX" + "ME|TO" + "DO|XX" + r"X)\b")

@@ -16,11 +16,11 @@ from kubelab.api.podresources import get_pod_requests
 from kubelab.control_plane.scheduler.decision import Decision, PluginScores
 from kubelab.control_plane.scheduler.framework.interface import Status
 from kubelab.control_plane.scheduler.narration import build_event_detail
-from kubelab.sim.differences import DifferenceLog
-from kubelab.sim.hold_log import HoldLog
 from kubelab.sim.kernel import EPOCH_NS, SECOND, Event
 from kubelab.sim.links import Links
-from kubelab.sim.reasons import Origin
+from kubelab.sim.records.differences import DifferenceLog
+from kubelab.sim.records.hold_log import HoldLog
+from kubelab.sim.records.reasons import Origin
 from kubelab.sim.trace import Trace
 
 

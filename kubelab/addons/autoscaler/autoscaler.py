@@ -46,7 +46,7 @@ from kubelab.control_plane.scheduler.whatif.changes import clone_node, is_daemon
 from kubelab.control_plane.scheduler.whatif.observer import is_marked_unschedulable
 from kubelab.control_plane.scheduler.whatif.trial import NewNode
 from kubelab.sim.kernel import SECOND, Event, RoutineTimer, parse_timestamp, round_up_to_tick
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 NAME = "cluster-autoscaler"
 SCAN_SECONDS = 10

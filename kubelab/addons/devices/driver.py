@@ -25,7 +25,7 @@ from kubelab.api.objects import EMPTY, Obj, freeze, get, uid_of
 from kubelab.api.rest import Response
 from kubelab.node.runtime.hosted import HostedProgram
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.node.runtime.process import Process

@@ -38,7 +38,7 @@ from kubelab.api.objects import (
 from kubelab.network.payloads import HttpRequest, HttpResponse
 from kubelab.node.runtime.arguments import get_option
 from kubelab.sim.kernel import SECOND, RoutineTimer, World
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.node.runtime.process import Process

@@ -14,10 +14,10 @@ from kubelab.addons.load.statistics import LoadStats, TracedRequest, summarize
 from kubelab.api.references import NameOrObject, to_text
 from kubelab.network.podclient import OUTSIDE
 from kubelab.node.runtime.work import MAX_CONNECTIONS, MAX_RPS, MAX_TIMEOUT_SECONDS, check_url
-from kubelab.sim import arguments
+from kubelab.sim.interface import arguments
+from kubelab.sim.interface.public import PublicApi
+from kubelab.sim.interface.results import RecordList
 from kubelab.sim.kernel import SECOND, World
-from kubelab.sim.public import PublicApi
-from kubelab.sim.results import RecordList
 
 if TYPE_CHECKING:
     from kubelab.api.clusterlike import ClusterLike

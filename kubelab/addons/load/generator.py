@@ -58,11 +58,11 @@ from kubelab.node.runtime.work import (
     FinishedCall,
     iter_live_programs,
 )
-from kubelab.sim import arguments
-from kubelab.sim.guard import call_function
+from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import SECOND, Component, Event, World
-from kubelab.sim.mistakes import Mistake
 from kubelab.sim.tree import freeze
+from kubelab.sim.user_code.guard import call_function
+from kubelab.sim.user_code.mistakes import Mistake
 
 NAME = "load"
 MAX_RUNNING_LOADS = 16

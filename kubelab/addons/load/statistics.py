@@ -17,8 +17,8 @@ from typing import TYPE_CHECKING, NamedTuple
 from kubelab.addons.load.routing import get_hops_to
 from kubelab.network.payloads import Exchange
 from kubelab.node.runtime.work import STAND_IN_NOTE, describe_sampling
+from kubelab.sim.interface.tables import Table, Tabular
 from kubelab.sim.log import AppendOnlyLog
-from kubelab.sim.tables import Table, Tabular
 
 if TYPE_CHECKING:
     from kubelab.addons.load.steps import RequestResult

@@ -26,12 +26,12 @@ from kubelab.api.users import (
     SERVICE_ACCOUNT,
     get_effective_groups,
 )
-from kubelab.sim import time_skip
 from kubelab.sim.kernel import Component, Event
 from kubelab.sim.links import get_role
-from kubelab.sim.logbook import format_klog
-from kubelab.sim.metrics import Family, counter
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.logbook import format_klog
+from kubelab.sim.records.metrics import Family, counter
+from kubelab.sim.records.reasons import Subject
+from kubelab.sim.running import time_skip
 
 if TYPE_CHECKING:
     from kubelab.api.clientcmd import ClientConfig

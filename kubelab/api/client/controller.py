@@ -28,8 +28,8 @@ from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, get, key_of
 from kubelab.api.rest import Response
 from kubelab.sim.kernel import SECOND, RoutineTimer
-from kubelab.sim.metrics import Family, counter, gauge
-from kubelab.sim.reasons import DECISION_KEY, Subject
+from kubelab.sim.records.metrics import Family, counter, gauge
+from kubelab.sim.records.reasons import DECISION_KEY, Subject
 from kubelab.sim.templates import get_placeholders
 
 # The statuses with which validation, RBAC, a quota or an admission rule refuses a request.
@@ -222,11 +222,11 @@ class Controller:
         raise NotImplementedError
 
     def routine(self, key: str) -> RoutineTimer | None:
-        """Return the schedule of a periodic key, or None (see `kubelab/sim/time_skip.py`)."""
+        """Return the schedule of a periodic key, or None (see `kubelab/sim/running/time_skip.py`)."""
         return None
 
     def awaits(self, key: str) -> bool:
-        """Check whether a delayed key is one-time work to wait for (see `sim/settling.py`)."""
+        """Check whether a delayed key is one-time work to wait for (see `sim/running/settling.py`)."""
         return False
 
     def passed(self, key: str, due: int) -> None:

@@ -17,7 +17,7 @@ from zlib import crc32
 
 from kubelab.api.objects import EMPTY, Obj, freeze
 from kubelab.api.rest import Response
-from kubelab.sim.cache import MAX_ENTRIES, evict_oldest
+from kubelab.sim.host.cache import MAX_ENTRIES, evict_oldest
 from kubelab.sim.kernel import SECOND, format_micro_timestamp, format_timestamp
 
 if TYPE_CHECKING:

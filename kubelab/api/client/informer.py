@@ -22,7 +22,7 @@ from kubelab.api.kinds import Kind
 from kubelab.api.objects import EMPTY, Obj, controller_of, key_of, namespace_of
 from kubelab.api.origins import find_root_cause, find_write_after, has_writes
 from kubelab.api.rest import Response, build_url
-from kubelab.sim.gc_pause import pause_gc
+from kubelab.sim.host.gc_pause import pause_gc
 
 if TYPE_CHECKING:
     from kubelab.api.client.client import Client

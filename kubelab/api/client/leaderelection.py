@@ -21,9 +21,9 @@ from kubelab.api.objects import Obj, freeze, get, merge_fields
 from kubelab.api.origins import find_silencing_fault
 from kubelab.api.rest import Response
 from kubelab.sim.kernel import SECOND, RoutineTimer, format_micro_timestamp, round_up_to_tick
-from kubelab.sim.logbook import format_klog
-from kubelab.sim.metrics import Family, gauge
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.logbook import format_klog
+from kubelab.sim.records.metrics import Family, gauge
+from kubelab.sim.records.reasons import Subject
 
 LEASE, NAMESPACE = "coordination.k8s.io/v1/Lease", "kube-system"
 LEASE_SECONDS, RENEW_DEADLINE_SECONDS, RETRY_SECONDS = 15, 10, 2

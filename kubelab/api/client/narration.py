@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import get_reason
+from kubelab.sim.records.reasons import get_reason
 from kubelab.sim.templates import Table, default_sentence
 from kubelab.sim.templates import tell as from_table
 

@@ -36,10 +36,10 @@ from kubelab.api.client.reconcile import Api, QueuedWrite, summarize_writes
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import EMPTY, Obj, controller_of, key_of, namespace_of
 from kubelab.api.rest import MERGE_PATCH, Response, build_url, resolve_kind
-from kubelab.sim.extension import Extension, is_built_in
-from kubelab.sim.guard import call_function
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.mistakes import Mistake, report_mistake
+from kubelab.sim.user_code.extension import Extension, is_built_in
+from kubelab.sim.user_code.guard import call_function
+from kubelab.sim.user_code.mistakes import Mistake, report_mistake
 
 # The client-side rate limit: requests per second, and the burst size.
 QPS, BURST = 20, 30

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from kubelab.sim.reasons import Decision
+from kubelab.sim.records.reasons import Decision
 from kubelab.sim.templates import fill_template
 
 # The `act` of a sync in which a controller finds nothing to do.

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.api.client.workqueue import RetryPolicy
 from kubelab.api.objects import Obj, freeze, name_of, namespace_of, uid_of, with_
-from kubelab.sim.plurals import pluralize
+from kubelab.sim.interface.plurals import pluralize
 
 if TYPE_CHECKING:
     from kubelab.api.client.operator import OperatorController

@@ -17,9 +17,9 @@ from kubelab.api.client.client import Client
 from kubelab.api.client.operator import Operator
 from kubelab.api.objects import EMPTY, Obj, freeze, get
 from kubelab.api.rest import ADMIN, Request, Response
-from kubelab.sim import arguments
+from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import Component, World
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 # Default headers for `Cluster.request`.
 DEFAULT_HEADERS = {"User-Agent": "kubelab", "Accept": "application/json"}

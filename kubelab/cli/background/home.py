@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 from typing import BinaryIO
 
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 from kubelab.tools.kubeconfig import home_folder
 
 

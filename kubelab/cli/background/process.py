@@ -25,8 +25,8 @@ from kubelab.cli.background import commands, served
 from kubelab.cli.background.client import VERSION
 from kubelab.cli.background.home import Home
 from kubelab.cli.background.workstation import HostWorkstation
-from kubelab.sim import storage
-from kubelab.sim.interrupts import Canceled, cancel_when
+from kubelab.sim.host import storage
+from kubelab.sim.running.interrupts import Canceled, cancel_when
 from kubelab.tools import standins
 from kubelab.tools.serve import clock, signals
 from kubelab.tools.serve.control import ControlServer

@@ -20,7 +20,7 @@ from kubelab.cluster.saving import file, workstation
 from kubelab.cluster.saving.capture import WorldReader
 from kubelab.cluster.saving.clusters import restore_cluster
 from kubelab.cluster.saving.schema import SavedCluster, SavedDocker, SavedProfile, SavedWorld
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 from kubelab.tools.serve.credentials import ServerSecrets
 from kubelab.tools.standins.invocation import CommandError
 from kubelab.tools.standins.local_cluster import (

@@ -18,8 +18,8 @@ from kubelab.cli.background.state import PrivateState, StateFolder
 from kubelab.cluster.cluster import Cluster
 from kubelab.cluster.dashboard import create_dashboard
 from kubelab.network.payloads import Exchange, HttpRequest
-from kubelab.sim import storage
-from kubelab.sim.interrupts import raise_if_canceled
+from kubelab.sim.host import storage
+from kubelab.sim.running.interrupts import raise_if_canceled
 from kubelab.tools.kubeconfig import contexts, loader
 from kubelab.tools.kubeconfig.registry import SERVED_NAME, Registry
 from kubelab.tools.serve import clock

@@ -28,10 +28,10 @@ from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.network.fabric import FABRIC
 from kubelab.node.kubelet.hollow.hollow_nodes import HollowNodes
 from kubelab.node.programs.launcher import ProgramLauncher
-from kubelab.sim import time_skip
 from kubelab.sim.kernel import World
 from kubelab.sim.links import get_role
 from kubelab.sim.log import AppendOnlyLog
+from kubelab.sim.running import time_skip
 from kubelab.sim.times import to_datetime
 from kubelab.tools.imported.state import InitialState
 

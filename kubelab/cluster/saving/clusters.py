@@ -20,10 +20,11 @@ from kubelab.cluster.saving.restore import WorldRestorer
 from kubelab.cluster.saving.schema import SavedCluster, SavedFaults, SavedTerminal, SavedWorld
 from kubelab.control_plane.apiserver.schemas import strict
 from kubelab.node.runtime.cri import checkpoint
-from kubelab.sim import arguments, storage
-from kubelab.sim.gc_pause import pause_gc
-from kubelab.sim.history import History
+from kubelab.sim.host import storage
+from kubelab.sim.host.gc_pause import pause_gc
+from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import EFFECT_KEY
+from kubelab.sim.running.history import History
 from kubelab.sim.times import SECOND
 from kubelab.tools.imported.report import ImportReport
 from kubelab.tools.standins.workstation import MAX_CLUSTERS

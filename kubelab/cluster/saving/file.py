@@ -16,7 +16,7 @@ from typing import TypeVar
 
 from kubelab.cluster.saving.codec import Decoder, Encoder
 from kubelab.cluster.saving.schema import SavedCluster, SavedDocker
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 
 FORMAT = 2
 KINDS = {SavedCluster: "kubelab cluster", SavedDocker: "kubelab images"}

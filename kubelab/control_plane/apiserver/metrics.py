@@ -16,7 +16,7 @@ from kubelab.api.objects import Obj
 from kubelab.api.rest import Response
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 from kubelab.control_plane.apiserver.routes import Route
-from kubelab.sim.metrics import (
+from kubelab.sim.records.metrics import (
     CONTENT_TYPE,
     Family,
     Sample,

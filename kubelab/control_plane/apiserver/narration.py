@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from kubelab.sim.interface.plurals import pluralize
 from kubelab.sim.kernel import Event
-from kubelab.sim.plurals import pluralize
 from kubelab.sim.templates import Table, default_sentence, describe_component
 from kubelab.sim.templates import tell as from_table
 

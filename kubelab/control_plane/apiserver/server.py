@@ -49,8 +49,8 @@ from kubelab.control_plane.apiserver.streaming.streams import KUBELET_PATHS
 from kubelab.control_plane.etcd import records
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import is_user_client
-from kubelab.sim.metrics import Family, Histogram
-from kubelab.sim.reasons import Origin
+from kubelab.sim.records.metrics import Family, Histogram
+from kubelab.sim.records.reasons import Origin
 from kubelab.sim.tree import intern_array, intern_object
 
 logger = logging.getLogger(__name__)

@@ -37,7 +37,7 @@ from kubelab.control_plane.controllers.deployment.rolling import (
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.pods import is_terminal, is_terminating
 from kubelab.sim.kernel import SECOND, parse_timestamp
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 # How long to wait for a pod's deletion after an eviction or a DisruptionTarget condition.
 DELETION_TIMEOUT_SECONDS = 120

@@ -35,8 +35,8 @@ from kubelab.api.objects import (
 )
 from kubelab.api.rest import MERGE_PATCH, Response, build_url
 from kubelab.control_plane.controllers.util.pods import is_terminating
-from kubelab.sim.cache import evict_oldest
-from kubelab.sim.reasons import Subject
+from kubelab.sim.host.cache import evict_oldest
+from kubelab.sim.records.reasons import Subject
 
 FOREGROUND, ORPHAN = "foregroundDeletion", "orphan"
 

@@ -24,7 +24,7 @@ from kubelab.control_plane.controllers.garbagecollector import get_graph_kinds
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.conditions import update_condition
 from kubelab.control_plane.controllers.util.pods import is_terminal, is_terminating
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 GRACE_SECONDS = 5
 FINALIZER_ESTIMATE_SECONDS = 15

@@ -10,7 +10,7 @@ from kubelab.api.client.reasons import IDLE, REASONS, fill_decision
 from kubelab.control_plane.controllers.disruption import STALE_KEY_PREFIX
 from kubelab.control_plane.controllers.narration import ACTORS, IDLE_SENTENCES
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import DECISION_KEY, Decision
+from kubelab.sim.records.reasons import DECISION_KEY, Decision
 from kubelab.sim.templates import choose_sentence
 
 UID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")

@@ -25,7 +25,7 @@ from kubelab.control_plane.controllers.nodelifecycle.condition_taints import (
 )
 from kubelab.control_plane.controllers.util.pods import is_terminal, is_terminating
 from kubelab.sim.kernel import SECOND, RoutineTimer, round_up_to_tick
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 GC_PERIOD_SECONDS = 20
 QUARANTINE_SECONDS = 40

@@ -37,8 +37,8 @@ from kubelab.api.objects import (
 from kubelab.api.rest import Response
 from kubelab.control_plane.controllers.util.pods import is_active, is_terminal, is_terminating
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS
-from kubelab.sim.cache import evict_oldest
-from kubelab.sim.reasons import Subject
+from kubelab.sim.host.cache import evict_oldest
+from kubelab.sim.records.reasons import Subject
 
 POD_KEY_PREFIX, CLAIM_KEY_PREFIX = "pod:", "claim:"
 # The annotation that records a generated claim's name in the pod spec.

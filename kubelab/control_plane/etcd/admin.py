@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kubelab.control_plane.etcd.records import EtcdMember, ResponseHeader
-from kubelab.sim.results import display_briefly
+from kubelab.sim.interface.results import display_briefly
 
 ALARM_ACTIONS = ("GET", "ACTIVATE", "DEACTIVATE")
 ALARMS = ("NONE", "NOSPACE", "CORRUPT")

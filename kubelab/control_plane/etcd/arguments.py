@@ -16,8 +16,8 @@ from typing import Any, TypeVar, get_type_hints
 
 from kubelab.control_plane.etcd import admin, records
 from kubelab.control_plane.etcd.records import KeyValue, RequestOp, TxnRequest, encode
-from kubelab.sim import arguments
-from kubelab.sim.results import RecordTuple
+from kubelab.sim.interface import arguments
+from kubelab.sim.interface.results import RecordTuple
 from kubelab.sim.tree import Obj
 
 T = TypeVar("T")

@@ -35,12 +35,12 @@ from kubelab.control_plane.etcd.status import (
     list_statuses,
 )
 from kubelab.control_plane.etcd.timeline import Timeline
-from kubelab.sim import arguments, notices
-from kubelab.sim.history import History
+from kubelab.sim.interface import arguments, notices
+from kubelab.sim.interface.public import PublicApi
+from kubelab.sim.interface.results import RecordList
+from kubelab.sim.interface.usage import suggest_usage
 from kubelab.sim.kernel import SECOND, Component, Event, World
-from kubelab.sim.public import PublicApi
-from kubelab.sim.results import RecordList
-from kubelab.sim.usage import suggest_usage
+from kubelab.sim.running.history import History
 
 # How long a call waits for its response.
 CALL_TIMEOUT_NS = 15 * SECOND

@@ -19,7 +19,7 @@ from kubelab.control_plane.etcd.sizes import (
     compute_size_bound,
     request_size,
 )
-from kubelab.sim.reasons import Origin
+from kubelab.sim.records.reasons import Origin
 
 
 class Entry(NamedTuple):

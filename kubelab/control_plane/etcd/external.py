@@ -41,7 +41,7 @@ from kubelab.control_plane.etcd.records import Failure
 from kubelab.control_plane.etcd.versions import RecordVersion
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.log import AppendOnlyLog
-from kubelab.sim.metrics import Family
+from kubelab.sim.records.metrics import Family
 
 POLL_SECONDS = 1
 # This is shorter than the API server's write timeout of 34 seconds.

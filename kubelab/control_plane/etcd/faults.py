@@ -14,8 +14,9 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.control_plane.etcd.member import Member
 from kubelab.control_plane.etcd.status import is_announced
-from kubelab.sim import arguments, faults, narration
+from kubelab.sim import faults, narration
 from kubelab.sim.faults import LinkFaultInjector, LinkFaults
+from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import Event
 
 if TYPE_CHECKING:

@@ -16,10 +16,10 @@ from kubelab.control_plane.etcd.member import Member
 from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.status import find_freshest_member
 from kubelab.control_plane.etcd.timeline import Timeline
+from kubelab.sim.interface.results import RecordTuple
+from kubelab.sim.interface.usage import suggest_usage
 from kubelab.sim.kernel import Event
-from kubelab.sim.results import RecordTuple
 from kubelab.sim.trace import Events
-from kubelab.sim.usage import suggest_usage
 
 
 class KeySnapshot:

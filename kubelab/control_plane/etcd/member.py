@@ -30,8 +30,8 @@ from kubelab.control_plane.etcd.records import EtcdError, Failure, KeyValue, Res
 from kubelab.control_plane.etcd.watch_server import WatchServer
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.log import AppendOnlyLog
-from kubelab.sim.metrics import Family
-from kubelab.sim.reasons import Origin, Subject
+from kubelab.sim.records.metrics import Family
+from kubelab.sim.records.reasons import Origin, Subject
 from kubelab.sim.tree import Obj
 
 EXPIRY_SECONDS = 0.5

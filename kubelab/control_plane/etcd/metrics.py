@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from kubelab.control_plane.etcd.snapshot import estimate_size
-from kubelab.sim.metrics import Family, counter, gauge
+from kubelab.sim.records.metrics import Family, counter, gauge
 
 if TYPE_CHECKING:
     from kubelab.control_plane.etcd.member import Member

@@ -27,7 +27,7 @@ from kubelab.control_plane.etcd.pending_calls import PendingCalls
 from kubelab.control_plane.etcd.raft import LEADER, Raft
 from kubelab.control_plane.etcd.raftlog import ConfChange, LogEntry, Message, Snapshot
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.metrics import Histogram
+from kubelab.sim.records.metrics import Histogram
 
 # The number of applied entries that triggers log compaction, and the number retained for slow
 # followers. The real etcd uses 10,000 and 5,000.

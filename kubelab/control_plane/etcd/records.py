@@ -16,8 +16,8 @@ import json
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
-from kubelab.sim.results import display_briefly, tabulate
-from kubelab.sim.tables import Table, TableDisplay
+from kubelab.sim.interface.results import display_briefly, tabulate
+from kubelab.sim.interface.tables import Table, TableDisplay
 from kubelab.sim.tree import Obj
 
 Value = bytes | Obj

@@ -11,9 +11,9 @@ from typing import NamedTuple
 
 from kubelab.control_plane.etcd.member import Member
 from kubelab.control_plane.etcd.raftlog import LogEntry
+from kubelab.sim.interface.results import display_briefly
 from kubelab.sim.kernel import World
 from kubelab.sim.links import get_role
-from kubelab.sim.results import display_briefly
 
 
 @display_briefly

@@ -11,11 +11,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from kubelab.api.moments import resolve_moment
 from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.status import is_election_due
-from kubelab.sim import arguments, notices
-from kubelab.sim.history import History
+from kubelab.sim.interface import arguments, notices
+from kubelab.sim.interface.public import PublicApi
 from kubelab.sim.kernel import SECOND, Event, World, to_datetime
 from kubelab.sim.log import AppendOnlyLog
-from kubelab.sim.public import PublicApi
+from kubelab.sim.running.history import History
 from kubelab.sim.trace import DISCARDED, Events, Trace
 
 MEMBER_NAMES = tuple(f"etcd-{number}" for number in range(1, 8))

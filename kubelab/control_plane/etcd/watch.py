@@ -38,7 +38,7 @@ from kubelab.control_plane.etcd.records import (
     get_prefix_end,
 )
 from kubelab.control_plane.etcd.sizes import FRAGMENT_BYTES, compute_event_size
-from kubelab.sim.cache import clear_if_full
+from kubelab.sim.host.cache import clear_if_full
 from kubelab.sim.kernel import new_tuple
 
 # The maximum number of past revisions in one response.

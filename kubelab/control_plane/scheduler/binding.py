@@ -34,7 +34,7 @@ from kubelab.control_plane.scheduler.framework.plugin_errors import (
     warn_plugin_error,
 )
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.control_plane.scheduler.scheduler import Scheduler

@@ -17,7 +17,7 @@ from itertools import accumulate
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.control_plane.scheduler.framework.interface import Status
-from kubelab.sim import tables
+from kubelab.sim.interface import tables
 from kubelab.sim.times import to_datetime
 from kubelab.sim.tree import Obj
 

@@ -22,7 +22,7 @@ from kubelab.control_plane.scheduler.backend.cluster_events import (
 )
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.control_plane.scheduler.plugins.dynamicresources import DynamicResources
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.control_plane.scheduler.scheduler import Scheduler

@@ -8,7 +8,7 @@ from kubelab.control_plane.scheduler.backend.scheduling_queue import (
     UNSCHEDULABLE,
     SchedulingQueue,
 )
-from kubelab.sim.metrics import Family, counter, gauge
+from kubelab.sim.records.metrics import Family, counter, gauge
 
 
 def collect(queue: SchedulingQueue, results: dict[tuple[str, str], int]) -> list[Family]:

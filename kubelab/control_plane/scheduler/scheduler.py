@@ -47,8 +47,8 @@ from kubelab.control_plane.scheduler.schedule_one import (
     select_host,
 )
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.metrics import Family
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.metrics import Family
+from kubelab.sim.records.reasons import Subject
 
 REASON_UNSCHEDULABLE = "Unschedulable"
 REASON_ERROR = "SchedulerError"

@@ -20,7 +20,7 @@ from kubelab.explain.endings.record import Fact
 from kubelab.explain.permissions import name_object, name_user
 from kubelab.node.kubelet.pod import env
 from kubelab.node.kubelet.volume import contents
-from kubelab.sim.plurals import join_names
+from kubelab.sim.interface.plurals import join_names
 
 # A user or a group, and the namespace in which it has a role. That is empty for the whole cluster.
 Holder = tuple[tuple[str, str], str]

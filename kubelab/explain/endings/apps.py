@@ -17,7 +17,7 @@ from kubelab.explain.problems import Problem
 from kubelab.explain.sentences import shorten_note
 from kubelab.explain.settings import get_pod_component
 from kubelab.explain.transitions import describe_memory_limit, get_container, list_images
-from kubelab.sim.plurals import get_natural_sort_key
+from kubelab.sim.interface.plurals import get_natural_sort_key
 
 MAX_NAMED_NODES = 2
 

@@ -11,7 +11,7 @@ from kubelab.explain.index import index_of
 from kubelab.explain.probes import DNS_SERVICE
 from kubelab.network.addresses import is_address
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 
 class Callers:

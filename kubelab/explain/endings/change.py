@@ -25,10 +25,10 @@ from kubelab.explain.problems import Problem
 from kubelab.explain.requests import describe_request
 from kubelab.explain.settings import describe_setting, name_setting
 from kubelab.explain.transitions import list_ready_endpoints
-from kubelab.sim.differences import DATA, EMPTY_DATA
+from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.plurals import format_count
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.differences import DATA, EMPTY_DATA
+from kubelab.sim.records.reasons import Subject
 
 SETTINGS = ("ConfigMap", "Secret")
 RBAC = ("Role", "ClusterRole", "RoleBinding", "ClusterRoleBinding")

@@ -18,7 +18,7 @@ from kubelab.explain.milestones import BOOT_NS, Milestone, is_well_formed
 from kubelab.explain.problems import WORKLOADS, Problem, Problems
 from kubelab.explain.summary import list_troubles
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 OWNERS = (*WORKLOADS, "CronJob")
 

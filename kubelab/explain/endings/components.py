@@ -14,7 +14,7 @@ from kubelab.explain.problems import Problem
 from kubelab.explain.settings import is_manifest_removed
 from kubelab.explain.summary import describe_counts
 from kubelab.sim.kernel import EFFECT_KEY, Event
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 ROLES = ("apiserver", "controller-manager", "scheduler")
 PODS_SPARED = Fact("pods spared")

@@ -10,7 +10,7 @@ from kubelab.explain.endings.record import Fact
 from kubelab.explain.inference import get_subject
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import get_workload
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 OUTDATED = {Way.VARIABLE: "old variable", Way.SUB_PATH: "old subPath", Way.FILE: "old file"}
 

@@ -34,7 +34,7 @@ from kubelab.explain.problems import Problem
 from kubelab.explain.transitions import list_images
 from kubelab.network.dns.resolver import PORT
 from kubelab.network.payloads import Exchange
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 MAX_CLIENTS, MAX_ROUTES = 4, 12
 # A rule picks an endpoint at random, so the routes share this many more connections.

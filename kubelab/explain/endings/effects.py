@@ -18,7 +18,7 @@ from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.problems import IN_PROGRAM
 from kubelab.explain.settings import get_pod_component, is_static
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 
 def list_effects(story: Comparison) -> list[Effect]:

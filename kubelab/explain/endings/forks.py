@@ -13,7 +13,7 @@ from kubelab.explain.endings.record import Fact
 from kubelab.explain.index import get_readings
 from kubelab.network.dns.resolver import PORT
 from kubelab.node.runtime.custom_images.store import added_images
-from kubelab.sim.extension import is_built_in
+from kubelab.sim.user_code.extension import is_built_in
 
 # The most events to simulate on one fork. A default cluster boots in about 1,700.
 MAX_EVENTS = 1200

@@ -10,7 +10,7 @@ from kubelab.explain.endings.record import Fact
 from kubelab.explain.inference import is_active
 from kubelab.explain.requests import explain_backend
 from kubelab.network.policy import parse_policy
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 # With these annotations, a rule's requests do not simply go to its Service.
 DIVERSIONS = ("canary", "permanent-redirect", "temporal-redirect")

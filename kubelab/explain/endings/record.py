@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from kubelab.api.objects import Obj
 from kubelab.explain.preemptions import Preemption
 from kubelab.explain.problems import Problem, RootCause
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.addons.load.statistics import FailureOrigin

@@ -10,7 +10,7 @@ from kubelab.api.rest import build_url
 from kubelab.explain.endings import forks
 from kubelab.explain.holds import find_subject
 from kubelab.explain.problems import Problem, Problems
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 # The fork is checked after each of these times. Together they outlast a Lease and a resync.
 CHECK_SECONDS = (2, 4, 12, 12)

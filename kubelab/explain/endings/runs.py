@@ -15,7 +15,7 @@ from kubelab.explain.endings.record import Fact
 from kubelab.explain.index import MAX_SCANNED_EVENTS
 from kubelab.explain.inference import get_subject, is_deleted
 from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.sim.reasons import Decision
+from kubelab.sim.records.reasons import Decision
 
 
 def list_attempt_facts(job: Obj) -> list[Fact]:

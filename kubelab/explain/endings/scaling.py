@@ -9,7 +9,7 @@ from kubelab.explain.endings.comparison import Comparison
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
 from kubelab.explain.inference import count_wanted_pods
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 BOUNDS = {"TooManyReplicas": "maximum", "TooFewReplicas": "minimum"}
 

@@ -20,8 +20,8 @@ from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
 from kubelab.explain.inference import count_restarts, get_subject, is_deleted
 from kubelab.node.runtime.filesystem.disk import Listing
-from kubelab.sim.plurals import get_natural_sort_key, join_names
-from kubelab.sim.reasons import Subject
+from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
+from kubelab.sim.records.reasons import Subject
 
 # No rule lies behind these, so one disk cannot stand for the others.
 WRITES = ("disk holds", "disk emptied")

@@ -17,7 +17,7 @@ from kubelab.explain.packets import find_service
 from kubelab.explain.probes import DNS_SERVICE
 from kubelab.explain.transitions import list_ready_endpoints
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.addons.load.statistics import FailureOrigin

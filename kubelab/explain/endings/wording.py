@@ -41,8 +41,8 @@ from kubelab.explain.sentences import (
 )
 from kubelab.explain.summary import explain
 from kubelab.explain.titles import MAX_REASON_LENGTH, describe_reason, write_title
-from kubelab.sim.plurals import format_count, join_names
-from kubelab.sim.reasons import Subject
+from kubelab.sim.interface.plurals import format_count, join_names
+from kubelab.sim.records.reasons import Subject
 from kubelab.sim.templates import describe_component, fill_template, truncate_words
 
 DONE, SETTLED, STUCK, FAILING, FAILED = "Done", "Settled", "Stuck", "Failing", "Failed"

@@ -14,7 +14,7 @@ from kubelab.learn.exercises.manifest_display import ManifestListing
 from kubelab.learn.predictions import page
 from kubelab.learn.rendering import Note, Renderable, Verdict
 from kubelab.learn.tasks.challenge_widget import Challenge
-from kubelab.sim.tables import Tabular
+from kubelab.sim.interface.tables import Tabular
 from kubelab.sim.trace import Event
 from kubelab.views.core.view import View
 

@@ -22,7 +22,7 @@ from kubelab.learn.packs import course, packs
 from kubelab.learn.packs.items import QUESTION
 from kubelab.learn.packs.labels import SLIDE_LABELS
 from kubelab.learn.packs.lesson_file import LessonFile
-from kubelab.sim import optional, storage
+from kubelab.sim.host import optional, storage
 
 
 def build_slides(notebook: Path, labels: Mapping[str, str] = SLIDE_LABELS) -> list[Slide]:

@@ -13,7 +13,7 @@ from kubelab.learn.diy.labs.raft import stages as raft
 from kubelab.learn.diy.labs.replicaset import stages as replicaset
 from kubelab.learn.diy.labs.scheduler import stages as scheduler
 from kubelab.learn.diy.labs.store import stages as store
-from kubelab.sim.mistakes import Mistake, check_no_real_clock
+from kubelab.sim.user_code.mistakes import Mistake, check_no_real_clock
 
 # The labs in the order of the course.
 LABS: tuple[Lab, ...] = (

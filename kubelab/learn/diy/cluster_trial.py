@@ -15,11 +15,11 @@ from kubelab.cluster import Cluster
 from kubelab.learn.diy.hosting import Host
 from kubelab.learn.diy.log import read_log
 from kubelab.learn.diy.search import Belief, Step, Trial, Violation
-from kubelab.sim.gc_pause import pause_gc
+from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.links import DEFAULT_NS
-from kubelab.sim.mistakes import Mistake
 from kubelab.sim.rng import Rng
+from kubelab.sim.user_code.mistakes import Mistake
 
 API_SERVER = "apiserver-1"
 # A component that needs more events than this for one story is caught in a feedback loop.

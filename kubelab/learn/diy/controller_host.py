@@ -28,7 +28,7 @@ class ControllerHost(Host, ControllerManager):
         return self.controllers[self.agent]
 
     def is_impaired(self) -> bool:
-        # Long runs normally skip heartbeats (`sim/time_skip.py`), which this prevents.
+        # Long runs normally skip heartbeats (`sim/running/time_skip.py`), which this prevents.
         return super().is_impaired() or getattr(self.kinds[0], "needs_heartbeats", False)
 
 

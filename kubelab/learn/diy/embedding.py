@@ -15,9 +15,9 @@ from kubelab.learn.diy.cluster_trial import ClusterTrial
 from kubelab.learn.diy.hosting import Host
 from kubelab.learn.diy.log import read_log
 from kubelab.learn.diy.search import Belief, Violation
-from kubelab.sim.guard import Guard
 from kubelab.sim.kernel import Event
-from kubelab.sim.mistakes import Mistake
+from kubelab.sim.user_code.guard import Guard
+from kubelab.sim.user_code.mistakes import Mistake
 
 
 class EmbeddingHost(Host):

@@ -22,7 +22,7 @@ from typing import cast
 
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn.diy.statements import Statement, split_cell
-from kubelab.sim.mistakes import is_student_file
+from kubelab.sim.user_code.mistakes import is_student_file
 
 Namespace = dict[str, object]
 

@@ -16,10 +16,10 @@ from kubelab.api.client.client import Client
 from kubelab.api.client.leaderelection import Candidate
 from kubelab.api.objects import with_
 from kubelab.learn.diy.objects import describe_value
-from kubelab.sim import arguments
-from kubelab.sim.guard import Guard, get_host
+from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import SECOND, Component, World, parse_timestamp
-from kubelab.sim.mistakes import Mistake, report_mistake
+from kubelab.sim.user_code.guard import Guard, get_host
+from kubelab.sim.user_code.mistakes import Mistake, report_mistake
 
 # What `Host.call_program` returns when the student's code has made a mistake.
 FAILED: Any = type("Failed", (), {})

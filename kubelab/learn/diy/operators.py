@@ -13,10 +13,10 @@ from kubelab.learn.diy.cluster_trial import ClusterTrial, Lister, draw_steps, ha
 from kubelab.learn.diy.result import Result
 from kubelab.learn.diy.search import Belief, Stage, Step, Violation
 from kubelab.learn.diy.tester import run_stages
-from kubelab.sim import arguments
+from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import Event
-from kubelab.sim.mistakes import hide_mistakes
 from kubelab.sim.rng import Rng
+from kubelab.sim.user_code.mistakes import hide_mistakes
 from kubelab.tools.kubectl.errors import KubectlError
 
 Action = str | Callable[[Cluster], object]

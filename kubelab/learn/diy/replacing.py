@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from kubelab.learn.diy.catalog import check_program, find_lab, get_lab
 from kubelab.learn.diy.hosting import install_program
-from kubelab.sim.mistakes import Mistake
+from kubelab.sim.user_code.mistakes import Mistake
 
 if TYPE_CHECKING:
     from kubelab.cluster import Cluster

@@ -7,7 +7,7 @@ from html import escape
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.learn.diy.search import Belief, Failure, Violation
-from kubelab.sim.plurals import format_count
+from kubelab.sim.interface.plurals import format_count
 
 if TYPE_CHECKING:
     from kubelab.cluster import Cluster

@@ -17,7 +17,7 @@ from kubelab.learn.diy.catalog import LABS, find_lab
 from kubelab.learn.diy.extraction import extract_source
 from kubelab.learn.diy.lab import Lab
 from kubelab.learn.diy.tester import submit_class, test
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 from kubelab.tools.kubectl.results import CommandOutput
 
 FOLDER = "my-kubernetes"

@@ -15,8 +15,8 @@ from dataclasses import dataclass
 from itertools import combinations
 from typing import Any, NamedTuple, TypeVar
 
-from kubelab.sim.mistakes import Mistake
 from kubelab.sim.rng import Rng
+from kubelab.sim.user_code.mistakes import Mistake
 
 # The most stories that are played to shrink one failure.
 MAX_SHRINK_RUNS = 100

@@ -19,8 +19,8 @@ from kubelab.learn.diy.search import (
     play_story,
     shrink_failure,
 )
-from kubelab.sim import arguments
-from kubelab.sim.mistakes import Mistake, explain_misspelled_method, reports_mistakes
+from kubelab.sim.interface import arguments
+from kubelab.sim.user_code.mistakes import Mistake, explain_misspelled_method, reports_mistakes
 
 MAX_RUNS = 100_000
 NOT_REPEATABLE = (

@@ -28,8 +28,8 @@ from kubelab.learn.grading.results import StudentResult
 from kubelab.learn.grading.roster import ROSTER_NAME, Roster, strip_copy_marks
 from kubelab.learn.grading.students import Student, match_students
 from kubelab.learn.packs.rendering import escape_controls
-from kubelab.sim import storage
-from kubelab.sim.plurals import format_count
+from kubelab.sim.host import storage
+from kubelab.sim.interface.plurals import format_count
 
 WARNING = (
     "Notebooks, Python files and links contain code, which grading runs with your permissions. "

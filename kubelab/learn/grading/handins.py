@@ -22,7 +22,7 @@ from kubelab.learn.packs.progress_entries import Entries
 from kubelab.learn.tasks import attempts
 from kubelab.learn.tasks.attempts import Attempt
 from kubelab.learn.workspace import course_files
-from kubelab.sim.storage import NewerVersionError
+from kubelab.sim.host.storage import NewerVersionError
 
 MAX_HAND_INS = 200
 COURSE = course_files.SOURCE / "notebooks"

@@ -32,7 +32,7 @@ from kubelab.learn.grading.results import Outcome, StudentResult, choose_best_ma
 from kubelab.learn.grading.students import Student
 from kubelab.learn.grading.submissions import Files, add_without_replacing, encode_file_name
 from kubelab.learn.workspace.student import SEED_VARIABLE
-from kubelab.sim.storage import TASKS_FOLDER
+from kubelab.sim.host.storage import TASKS_FOLDER
 
 PACKAGE = Path(__file__).resolve().parents[2]
 # A whole hand-in may take this many times as long as one of its cells or checks.

@@ -13,7 +13,7 @@ from kubelab.learn.grading.assignment import Assignment, GradedItem
 from kubelab.learn.grading.predictions import MissedQuestion, list_missed
 from kubelab.learn.grading.results import NEEDS_REVIEW, Mark, StudentResult, group_by_reason
 from kubelab.learn.packs.rendering import escape_controls, escape_csv_cell
-from kubelab.sim.plurals import format_count
+from kubelab.sim.interface.plurals import format_count
 
 MAX_QUESTIONS = 10
 STYLE = """

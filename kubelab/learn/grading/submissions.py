@@ -20,7 +20,7 @@ from kubelab.learn.saved_work import work_file
 from kubelab.learn.saved_work.grader_limits import ARCHIVE_LIMITS, Quota
 from kubelab.learn.tasks.marker import find_task_files
 from kubelab.learn.workspace import course_files
-from kubelab.sim.storage import NewerVersionError
+from kubelab.sim.host.storage import NewerVersionError
 
 MAX_EXPORT_BYTES, MAX_EXPORT_FILES = 500_000_000, 50_000
 CLUTTER = ("__MACOSX", "__pycache__", "Thumbs.db", "desktop.ini")

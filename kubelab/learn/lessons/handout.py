@@ -17,7 +17,7 @@ import yaml
 from kubelab.api.manifests import decode_text
 from kubelab.learn.lessons.sources import read_sources
 from kubelab.learn.packs import lesson_file, packs
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 
 # The lessons in apps/ and more/ reach the course's files through their parent folder.
 SHARED_FOLDERS = ("manifests", "figures")

@@ -45,9 +45,9 @@ from kubelab.learn.packs.verdicts import (
     truncate_value,
 )
 from kubelab.network.podclient import OUTSIDE
-from kubelab.sim.history import EventLimitReached
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import is_user_client
+from kubelab.sim.running.history import EventLimitReached
 from kubelab.views.core.controls.pauses import TYPING_SECONDS
 
 if TYPE_CHECKING:

@@ -23,7 +23,7 @@ from kubelab.learn.packs.items import Report
 from kubelab.learn.packs.runner import CommandFailedError, Runner
 from kubelab.learn.packs.verdicts import Finding, truncate_value
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 # The part of a JSONPath that a reader does not need to recognize the field.
 _PATH_START = re.compile(r".*(?:\]|\.spec|\.status|\.metadata)\.+|\.")

@@ -18,7 +18,7 @@ from kubelab.api import manifests
 from kubelab.learn.packs import course
 from kubelab.learn.packs.progress_entries import Entries, Entry, clean_entry, combine, merge
 from kubelab.learn.packs.rendering import is_static
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 
 FILE = "kubelab-progress.json"
 # Every release keeps the entries and fields that it does not know, so new ones need no new version.

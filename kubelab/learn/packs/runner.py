@@ -21,7 +21,7 @@ from kubelab.learn.packs.items import Evidence, Item, Script, ScriptCommand
 from kubelab.learn.packs.parser import substitute_variables
 from kubelab.learn.packs.verdicts import fork_cluster, truncate_value
 from kubelab.network import podclient
-from kubelab.sim.history import EventLimitReached
+from kubelab.sim.running.history import EventLimitReached
 from kubelab.tools.kubectl import commands, filesystem
 from kubelab.views.etcd_members import Members
 

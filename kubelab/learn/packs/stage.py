@@ -28,8 +28,8 @@ from kubelab.learn.packs.items import INCIDENT, QUESTION, InitialCluster, Item, 
 from kubelab.learn.packs.parser import INSTALLS, substitute_variables
 from kubelab.learn.packs.runner import CommandFailedError, Runner
 from kubelab.learn.packs.scripts import parse_duration
-from kubelab.sim import storage
-from kubelab.sim.history import EventLimitReached
+from kubelab.sim.host import storage
+from kubelab.sim.running.history import EventLimitReached
 
 # The default age of an incident when the learner receives it.
 UNNOTICED_SECONDS = 300

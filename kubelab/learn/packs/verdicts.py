@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from kubelab.sim import time_skip
+from kubelab.sim.running import time_skip
 
 if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster

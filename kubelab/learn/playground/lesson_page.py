@@ -18,7 +18,7 @@ from kubelab.learn.packs.progress_entries import Entries, clean_entry
 from kubelab.learn.playground import worker
 from kubelab.learn.saved_work import work, work_file
 from kubelab.learn.tasks.challenge_widget import Challenge, challenge
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 from kubelab.views.core.widgets.widget import LiveView
 from kubelab.views.dashboard_view.questions import open_question
 

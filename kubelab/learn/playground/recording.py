@@ -14,8 +14,8 @@ from kubelab.api.errors import ApiError
 from kubelab.cluster import Cluster
 from kubelab.learn.playground.old_links import MAX_SECONDS, LinkRefusedError
 from kubelab.learn.tasks.actions import step_to
-from kubelab.sim import time_skip
 from kubelab.sim.kernel import EPOCH_NS, SECOND
+from kubelab.sim.running import time_skip
 from kubelab.tools.terminal.computer import HOME
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core.controls import manifest_files

@@ -38,8 +38,8 @@ from kubelab.learn.tasks.journal import format_task_key
 from kubelab.learn.tasks.live import LiveSession
 from kubelab.node.programs.pyapp import compiler
 from kubelab.node.runtime.custom_images.store import SHOP_MANIFEST
-from kubelab.sim.history import EventLimitReached
 from kubelab.sim.kernel import EPOCH_NS, SECOND
+from kubelab.sim.running.history import EventLimitReached
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core.controls.dispatch import find_control
 from kubelab.views.core.controls.journal import get_journal

@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from kubelab.cluster import Cluster
-from kubelab.sim.gc_pause import pause_gc
+from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.views.core.exports.export import MAX_QUESTION_STEPS
 from kubelab.views.core.view import View
 from kubelab.views.core.widgets import widget as live

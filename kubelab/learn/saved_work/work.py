@@ -19,7 +19,7 @@ from kubelab.learn.saved_work.work_file import Work
 from kubelab.learn.tasks import practice_widget
 from kubelab.learn.tasks.transfer import Outcome
 from kubelab.learn.workspace import student
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 from kubelab.views.core.widgets.editing import identify_launch
 from kubelab.views.core.widgets.saved_output import Still
 

@@ -27,7 +27,7 @@ from kubelab.learn.tasks import marker, saved_notebooks, transfer
 from kubelab.learn.tasks.disk import INVALID_NAME
 from kubelab.learn.tasks.folder import find_base
 from kubelab.learn.workspace import course_copy, course_files, student
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 
 MANIFEST = "kubelab-work.json"
 # Since version 2, the tasks' markers and attempts have an ancestry.

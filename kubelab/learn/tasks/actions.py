@@ -25,10 +25,10 @@ from contextlib import contextmanager
 
 from kubelab.api.objects import EMPTY
 from kubelab.cluster.cluster import Cluster
-from kubelab.sim import time_skip
-from kubelab.sim.budget import Budget
-from kubelab.sim.history import EventLimitReached, ExternalInput
 from kubelab.sim.kernel import EPOCH_NS
+from kubelab.sim.running import time_skip
+from kubelab.sim.running.budget import Budget
+from kubelab.sim.running.history import EventLimitReached, ExternalInput
 from kubelab.tools.terminal.commands import STAND_INS
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core.controls.journal import CONTINUED, Entry, Journal, Mark

@@ -27,8 +27,8 @@ from kubelab.learn.tasks.marker import (
     is_visible_name,
     parse_marker,
 )
-from kubelab.sim import storage
-from kubelab.sim.storage import TASK_MARKER
+from kubelab.sim.host import storage
+from kubelab.sim.host.storage import TASK_MARKER
 
 MAX_FILE_BYTES = 1_000_000
 MAX_FILES, MAX_BYTES = 500, 5_000_000

@@ -18,7 +18,7 @@ from kubelab.learn.packs.rendering import is_static
 from kubelab.learn.tasks import snapshots
 from kubelab.learn.tasks.disk import DiskFolder, RefusedError, open_folder
 from kubelab.learn.tasks.marker import FILES, Version, choose_versions, compute_digest
-from kubelab.sim.storage import TASKS_FOLDER, forget_if_deleted
+from kubelab.sim.host.storage import TASKS_FOLDER, forget_if_deleted
 from kubelab.tools.terminal.files import decode_file
 
 MAX_LISTED = 3

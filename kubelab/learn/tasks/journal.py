@@ -21,7 +21,7 @@ from kubelab.learn.tasks.folder_journal import FolderJournal
 from kubelab.learn.tasks.old_records import rules as old_rules
 from kubelab.learn.tasks.old_records.attempts import OLD_CHALLENGE, OLD_PAUSE_SECONDS, OLD_PRACTICE
 from kubelab.learn.tasks.replies import SILENCE, Replies, Reply, parse_replies
-from kubelab.sim.history import EventLimitReached
+from kubelab.sim.running.history import EventLimitReached
 from kubelab.tools.terminal.preview import Page
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core.controls.control import Refused

@@ -15,8 +15,8 @@ from dataclasses import asdict, dataclass, field
 
 from kubelab.api import manifests
 from kubelab.learn.packs import paths
-from kubelab.sim import storage
-from kubelab.sim.storage import TASK_MARKER
+from kubelab.sim.host import storage
+from kubelab.sim.host.storage import TASK_MARKER
 
 # Version 2 added `ancestry`, `edits` and `absent`.
 VERSION = 2

@@ -21,7 +21,7 @@ from kubelab.learn.packs.source import PackError
 from kubelab.learn.packs.stage import SetupError, Stage
 from kubelab.learn.packs.verdicts import fork_cluster, truncate_value
 from kubelab.learn.tasks.session import TaskSession
-from kubelab.sim.history import EventLimitReached
+from kubelab.sim.running.history import EventLimitReached
 from kubelab.tools.terminal.command_text import split_commands
 
 # The simulation speed while a pasted solution runs.

@@ -20,7 +20,7 @@ from kubelab.learn.lessons.handout import PARENT_FOLDER
 from kubelab.learn.lessons.solutions import CHECK_CALL, Solution
 from kubelab.learn.packs import packs
 from kubelab.learn.rendering import format_table
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 
 SCHEMA = 3
 

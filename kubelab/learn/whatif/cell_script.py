@@ -17,7 +17,7 @@ from kubelab.learn.packs.runner import MAX_EVENTS, ROLE, Runner
 from kubelab.learn.packs.verdicts import truncate_value
 from kubelab.learn.whatif.cell_text import CellCommand
 from kubelab.learn.workspace.errors import CellError
-from kubelab.sim.history import EventLimitReached
+from kubelab.sim.running.history import EventLimitReached
 from kubelab.tools.terminal.command_text import tokenize
 from kubelab.tools.terminal.notebook_folder import is_hidden
 from kubelab.tools.terminal.session import INTERRUPTED

@@ -34,8 +34,8 @@ from kubelab.learn.whatif.cell_text import CellCommand
 from kubelab.learn.whatif.files import is_question, read_files, read_script_files
 from kubelab.learn.whatif.subject import Options, choose_subject, rehearse_pod
 from kubelab.learn.workspace import latest
-from kubelab.sim.history import EventLimitReached
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.running.history import EventLimitReached
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core.arguments import Misuse, require_one_of
 from kubelab.views.core.controls.cell import Passage

@@ -18,7 +18,7 @@ from kubelab._compat.course import build_forwarding_notebook
 from kubelab._compat.manual import add_forwarding_notes
 from kubelab.learn.packs.course import NOTEBOOK_FILES, NOTEBOOKS, START_PAGE
 from kubelab.learn.workspace import course_files
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 
 # Replaced files are kept here, because the originals in a clone may have held a learner's work.
 BACKUP_FOLDER = ".kubelab-replaced"

@@ -16,8 +16,8 @@ from contextlib import suppress
 from fnmatch import fnmatch
 from pathlib import Path
 
-from kubelab.sim import storage
-from kubelab.sim.storage import TASK_MARKER, TASKS_FOLDER
+from kubelab.sim.host import storage
+from kubelab.sim.host.storage import TASK_MARKER, TASKS_FOLDER
 
 PACKAGE = Path(__file__).resolve().parents[2]
 # The folder that contains `notebooks` and `docs`: the package in a wheel, and otherwise the clone.

@@ -20,7 +20,7 @@ from kubelab.api.regexp.machine import RegexpError, compile_regexp
 from kubelab.network.addresses import is_address
 from kubelab.network.dns import templates
 from kubelab.network.dns.names import KubernetesPluginOptions, to_fqdn
-from kubelab.sim.differences import ALL_NODES, CONTENTS, Difference, compare_settings
+from kubelab.sim.records.differences import ALL_NODES, CONTENTS, Difference, compare_settings
 
 NAME, PATH = "coredns", "/etc/coredns/Corefile"
 # The plugins that serve HTTP, and their default ports.

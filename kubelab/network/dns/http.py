@@ -14,7 +14,7 @@ from kubelab.network.dns.cache import CachedResponse
 from kubelab.network.dns.corefile import HTTP_PLUGINS
 from kubelab.network.dns.names import PluginReply
 from kubelab.network.payloads import HttpResponse
-from kubelab.sim.metrics import HEADERS, Family, Sample, counter, format_metrics, gauge
+from kubelab.sim.records.metrics import HEADERS, Family, Sample, counter, format_metrics, gauge
 
 HEALTH_PORT, READY_PORT, METRICS_PORT = HTTP_PLUGINS.values()
 # The metrics that never change.

@@ -41,9 +41,9 @@ from kubelab.network.dns.sources import describe_source
 from kubelab.network.dns.zone import build_entry, find_override, update_zone
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import MAX_TRACED_ANSWERS, HttpRequest, ResourceRecord
-from kubelab.sim.differences import ALL_NODES, list_notices
 from kubelab.sim.kernel import SECOND, Event, RoutineTimer
-from kubelab.sim.metrics import Family
+from kubelab.sim.records.differences import ALL_NODES, list_notices
+from kubelab.sim.records.metrics import Family
 
 RELOAD_SECONDS = 30.0
 # The trace lists at most this many records of a response.

@@ -15,7 +15,7 @@ from kubelab.node.kubeadm import review
 from kubelab.node.runtime.filesystem import modes
 from kubelab.node.runtime.filesystem.disk import normalize_path
 from kubelab.node.runtime.process import Process
-from kubelab.sim.differences import DATA, EMPTY_DATA, Difference, list_notices
+from kubelab.sim.records.differences import DATA, EMPTY_DATA, Difference, list_notices
 
 # The path of etcd's database within its data directory.
 DATABASE = "member/snap/db"

@@ -15,7 +15,7 @@ from kubelab.api.objects import EMPTY, Obj
 from kubelab.node.kubeadm import flags, manifests, packages, startup
 from kubelab.node.runtime.filesystem.disk import Disk, normalize_path
 from kubelab.node.runtime.host_shell import MANIFESTS
-from kubelab.sim.differences import name_flags
+from kubelab.sim.records.differences import name_flags
 
 if TYPE_CHECKING:
     from kubelab.node.runtime.cri.runtime_service import Runtime

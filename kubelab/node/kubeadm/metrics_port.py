@@ -13,7 +13,7 @@ from __future__ import annotations
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
 from kubelab.node.runtime.process import Process
 from kubelab.sim.kernel import Component
-from kubelab.sim.metrics import HEADERS, format_metrics
+from kubelab.sim.records.metrics import HEADERS, format_metrics
 
 PATH = "/metrics"
 TIMEOUT_SECONDS = 10.0

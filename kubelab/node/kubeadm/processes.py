@@ -25,9 +25,9 @@ from kubelab.node.kubeadm.startup import PORTS, Failure, Invocation
 from kubelab.node.runtime.cri.errors import CannotStart
 from kubelab.node.runtime.hosted import StatefulHostedProgram
 from kubelab.node.runtime.process import Deferred, Process, Refuse
-from kubelab.sim.differences import DATA, EMPTY_DATA
 from kubelab.sim.kernel import World, from_datetime, to_datetime
-from kubelab.sim.logbook import format_klog
+from kubelab.sim.records.differences import DATA, EMPTY_DATA
+from kubelab.sim.records.logbook import format_klog
 
 # The component that each program runs. Components on additional nodes are numbered.
 COMPONENTS = {

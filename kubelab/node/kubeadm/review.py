@@ -17,7 +17,14 @@ from kubelab.node.kubeadm.manifest_reader import MOUNTS, Manifest
 from kubelab.node.kubeadm.manifests import BUILDERS, KUBERNETES_DIR, PKI
 from kubelab.node.kubeadm.startup import Failure, Invocation
 from kubelab.node.runtime import images
-from kubelab.sim.differences import CONTENTS, DATA, EMPTY_DATA, Difference, blame, compare_settings
+from kubelab.sim.records.differences import (
+    CONTENTS,
+    DATA,
+    EMPTY_DATA,
+    Difference,
+    blame,
+    compare_settings,
+)
 
 if TYPE_CHECKING:
     from kubelab.node.runtime.cri.runtime_service import Runtime

@@ -1,4 +1,4 @@
-"""How a kubelet's configuration file differs from the generated one (see `sim/differences.py`)."""
+"""How a kubelet's configuration file differs from the generated one (see `sim/records/differences.py`)."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from kubelab.api import manifests
 from kubelab.api.objects import Obj
 from kubelab.node.kubelet import config
-from kubelab.sim.differences import CONTENTS, Difference, compare_settings
+from kubelab.sim.records.differences import CONTENTS, Difference, compare_settings
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.kubelet import Kubelet

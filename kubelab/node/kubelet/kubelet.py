@@ -53,7 +53,7 @@ from kubelab.node.runtime.cri.api import DEADLINE_EXCEEDED, CallResult
 from kubelab.node.runtime.cri.runtime_service import Runtime
 from kubelab.node.runtime.filesystem.disk import MachineResources
 from kubelab.sim.kernel import SECOND, Event, RoutineTimer
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 # The details of an event that say what the kubelet did about one pod.
 POD_DETAILS = (
@@ -547,7 +547,7 @@ class Kubelet(PortForwarder):
         return self.node.routine(verb)
 
     def awaits(self, verb: str, args: tuple[Any, ...]) -> bool:
-        """Make settling wait for probes, however late they run (see `sim/settling.py`)."""
+        """Make settling wait for probes, however late they run (see `sim/running/settling.py`)."""
         return verb == "probe"
 
     def passed(self, verb: str, args: tuple[Any, ...], turns: int, due: int) -> None:

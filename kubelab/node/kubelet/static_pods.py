@@ -29,8 +29,8 @@ from kubelab.node.kubelet import config, static_pod_defaults
 from kubelab.node.kubelet.pod.pod_worker import PodWorker
 from kubelab.node.kubelet.static_pod_defaults import SOURCE, is_static
 from kubelab.node.runtime.filesystem.disk import normalize_path
-from kubelab.sim.differences import CONTENTS, Difference
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.differences import CONTENTS, Difference
+from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.kubelet import Kubelet

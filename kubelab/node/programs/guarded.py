@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from kubelab.node.runtime.process import Process, Refuse
-from kubelab.sim.extension import Extension
-from kubelab.sim.guard import ENDLESS_LOOP
-from kubelab.sim.mistakes import Mistake
+from kubelab.sim.user_code.extension import Extension
+from kubelab.sim.user_code.guard import ENDLESS_LOOP
+from kubelab.sim.user_code.mistakes import Mistake
 
 
 class GuardedProgram(Extension):

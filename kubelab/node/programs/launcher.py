@@ -32,8 +32,8 @@ from kubelab.node.runtime.filesystem.modes import EXECUTE
 from kubelab.node.runtime.hosted import Maker, find_hosted_program
 from kubelab.node.runtime.process import Process, Program, Server
 from kubelab.node.runtime.sessions import Login, Session, Stream
-from kubelab.sim.extension import is_built_in
 from kubelab.sim.tree import EMPTY
+from kubelab.sim.user_code.extension import is_built_in
 
 SIMPLE_SERVERS = (WebServer, Server, GenericProgram)
 

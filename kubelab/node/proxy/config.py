@@ -16,7 +16,7 @@ from typing import NamedTuple
 from kubelab.api import manifests
 from kubelab.api.objects import Obj, get
 from kubelab.network.addresses import is_address
-from kubelab.sim.differences import ALL_NODES, CONTENTS, Difference, compare_settings
+from kubelab.sim.records.differences import ALL_NODES, CONTENTS, Difference, compare_settings
 
 NAMESPACE, NAME, FILE = "kube-system", "kube-proxy", "config.conf"
 PATH, KUBECONFIG_PATH = f"/var/lib/kube-proxy/{FILE}", "/var/lib/kube-proxy/kubeconfig.conf"

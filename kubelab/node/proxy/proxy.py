@@ -28,10 +28,10 @@ from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import HttpRequest, HttpResponse
 from kubelab.node.proxy import config, endpoints, health, iptables, ipvs, narration, nftables, ports
 from kubelab.node.proxy.ports import Endpoint, RuleContext, ServicePort
-from kubelab.sim.differences import ALL_NODES
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.logbook import format_klog
-from kubelab.sim.metrics import HEADERS, Family, Histogram, counter, format_metrics, gauge
+from kubelab.sim.records.differences import ALL_NODES
+from kubelab.sim.records.logbook import format_klog
+from kubelab.sim.records.metrics import HEADERS, Family, Histogram, counter, format_metrics, gauge
 
 MODES: dict[str, Any] = {"iptables": iptables, "ipvs": ipvs, "nftables": nftables}
 FAMILIES = (4, 6)

@@ -1,6 +1,6 @@
 """How the files of a node's runtime and operating system differ from the generated ones.
 
-Only the CNI file takes effect. Edits to the others are named (see `sim/differences.py`).
+Only the CNI file takes effect. Edits to the others are named (see `sim/records/differences.py`).
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from kubelab.network import cni
 from kubelab.network.load_balancer import is_manual
 from kubelab.node.runtime.filesystem import modes
 from kubelab.node.runtime.filesystem.disk import Disk
-from kubelab.sim.differences import CONTENTS, Difference, compare_settings
+from kubelab.sim.records.differences import CONTENTS, Difference, compare_settings
 
 if TYPE_CHECKING:
     from kubelab.node.runtime.cri.runtime_service import Runtime

@@ -26,7 +26,7 @@ from kubelab.node.runtime.filesystem.accounts import PASSWD, find_account
 from kubelab.node.runtime.filesystem.files import FileSystem
 from kubelab.node.runtime.resource_usage import busy_threads
 from kubelab.sim.log import AppendOnlyLog
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.sim.tree import Obj
 
 if TYPE_CHECKING:

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 from kubelab.api import quantity
 from kubelab.node.runtime.cri.api import ContainerConfig
 from kubelab.node.runtime.work import RequestWork
-from kubelab.sim.extension import Extension
+from kubelab.sim.user_code.extension import Extension
 
 if TYPE_CHECKING:
     from kubelab.node.runtime.cri.container import Container

@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping
 from kubelab.api.command_line import REFUSED, NotSimulated
 from kubelab.api.etcdctl_lines import NEW_LEASE, STOP_WATCHES
 from kubelab.node.kubeadm.etcd_listener import Credentials, Route
-from kubelab.sim.history import History
+from kubelab.sim.running.history import History
 from kubelab.tools.etcdctl import commands, endpoints
 from kubelab.tools.etcdctl.host import CLIENT, Host, Message
 

@@ -19,9 +19,9 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.errors import read_only_cluster
 from kubelab.api.objects import Obj, with_
-from kubelab.sim import arguments
-from kubelab.sim.history import History
+from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import SECOND, Event, World, from_datetime, to_datetime
+from kubelab.sim.running.history import History
 from kubelab.tools.imported.changes import convert_watch_event
 from kubelab.tools.imported.dump import Dump
 from kubelab.tools.imported.watcher import WatchEvent, WatchRunner

@@ -12,7 +12,7 @@ import os
 import tempfile
 from pathlib import Path
 
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 from kubelab.tools.imported.dump import Dump
 from kubelab.tools.imported.files import to_document
 

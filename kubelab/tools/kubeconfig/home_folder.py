@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 
 HOME_VARIABLE = "KUBELAB_HOME"
 

@@ -17,7 +17,7 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import BinaryIO
 
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 from kubelab.tools.kubeconfig import contexts, home_folder, loader, writer
 from kubelab.tools.kubeconfig.contexts import CURRENT, Config, Endpoint, Owner
 from kubelab.tools.kubeconfig.loader import LIST_FIELDS, ConfigError

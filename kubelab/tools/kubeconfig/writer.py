@@ -20,7 +20,7 @@ from typing import Any
 import yaml
 
 from kubelab.api import manifests
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 from kubelab.tools.kubeconfig import splicing
 from kubelab.tools.kubeconfig.loader import (
     LIST_FIELDS,

@@ -18,7 +18,7 @@ from importlib import import_module
 from typing import Any
 
 from kubelab.api.errors import ApiError
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 from kubelab.tools.kubectl import help, options
 from kubelab.tools.kubectl.errors import (
     CommandError,

@@ -12,9 +12,9 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING
 
 from kubelab.api.objects import Obj, name_of, namespace_of
-from kubelab.sim import results
-from kubelab.sim.results import ResultList
-from kubelab.sim.tables import MAX_ROWS, Convertible, Printer
+from kubelab.sim.interface import results
+from kubelab.sim.interface.results import ResultList
+from kubelab.sim.interface.tables import MAX_ROWS, Convertible, Printer
 from kubelab.tools.kubectl.flags import Flags
 from kubelab.tools.kubectl.printers import table as printers
 

@@ -1,4 +1,4 @@
-"""How a kubelet's unit, flags and files differ from kubeadm's (see `sim/differences.py`)."""
+"""How a kubelet's unit, flags and files differ from kubeadm's (see `sim/records/differences.py`)."""
 
 from __future__ import annotations
 
@@ -11,7 +11,13 @@ from kubelab.node.kubeadm.manifests import PKI
 from kubelab.node.kubelet import config, config_changes
 from kubelab.node.kubelet.kubelet import Kubelet
 from kubelab.node.runtime.machine_files import check_executable
-from kubelab.sim.differences import CONTENTS, Difference, blame, compare_settings, name_flags
+from kubelab.sim.records.differences import (
+    CONTENTS,
+    Difference,
+    blame,
+    compare_settings,
+    name_flags,
+)
 from kubelab.tools.nodetools import kubelet_startup
 from kubelab.tools.nodetools.kubelet_startup import PROGRAM, StartupError
 

@@ -20,8 +20,8 @@ from kubelab.node.programs.shell.commands.processes import get_process_title
 from kubelab.node.programs.shell.language.script import Script
 from kubelab.node.runtime.host_shell import HOST
 from kubelab.node.runtime.pid_namespace import SERVICE_PIDS, get_host_pid
-from kubelab.sim import logbook
 from kubelab.sim.kernel import SECOND, Component, to_datetime
+from kubelab.sim.records import logbook
 from kubelab.tools.nodetools import kubelet_startup
 from kubelab.tools.nodetools.journal import format_lines
 

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from kubelab.sim.extended_tuple import ExtendedTuple
+from kubelab.sim.interface.extended_tuple import ExtendedTuple
+from kubelab.sim.interface.plurals import format_count as format_count
 from kubelab.sim.kernel import SECOND, parse_timestamp
-from kubelab.sim.plurals import format_count as format_count
 
 if TYPE_CHECKING:
     from kubelab.explain.problems import RootCause

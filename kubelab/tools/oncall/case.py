@@ -12,7 +12,7 @@ from kubelab.control_plane.scheduler.whatif.decide import is_running
 from kubelab.explain.holds import describe_hold, find_subject
 from kubelab.explain.inference import get_subject
 from kubelab.explain.problems import Problem, Problems
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, NO_ANSWER, UNKNOWN, Answer
 from kubelab.tools.oncall.evidence import list_evidence

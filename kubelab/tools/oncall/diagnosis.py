@@ -15,7 +15,7 @@ from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.control_plane.scheduler.whatif.decide import is_running
 from kubelab.explain.inference import is_deleted, is_ready
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.tools.imported.agreement import get_unschedulable_message
 from kubelab.tools.oncall import (
     coverage,

@@ -18,7 +18,7 @@ from kubelab.control_plane.scheduler.framework.resources import Resources
 from kubelab.control_plane.scheduler.schedule_one import build_decision, schedule_pod, select_host
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.control_plane.scheduler.whatif.decide import reconfigure
-from kubelab.sim.plurals import join_names
+from kubelab.sim.interface.plurals import join_names
 from kubelab.tools.oncall.answer import format_count
 
 # The sample size for comparing weights.

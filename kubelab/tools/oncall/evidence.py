@@ -19,8 +19,8 @@ from kubelab.explain.transitions import (
 from kubelab.node.programs.fileserver import FileServer
 from kubelab.node.runtime.resource_usage import own_program
 from kubelab.node.runtime.work import LiveProgram
-from kubelab.sim.differences import CONTENTS, DATA, EMPTY_DATA
-from kubelab.sim.plurals import join_names
+from kubelab.sim.interface.plurals import join_names
+from kubelab.sim.records.differences import CONTENTS, DATA, EMPTY_DATA
 
 MAX_LOG_LINES = 3
 MAX_LINE_LENGTH = 300

@@ -14,7 +14,7 @@ from kubelab.explain.probes import (
 )
 from kubelab.network.payloads import Exchange
 from kubelab.network.podclient import OUTSIDE
-from kubelab.sim.plurals import join_names
+from kubelab.sim.interface.plurals import join_names
 from kubelab.tools.oncall.answer import LIKELY, UNKNOWN, Answer
 from kubelab.tools.oncall.case import Case, format_about, format_name
 from kubelab.tools.oncall.services import SYNC_SECONDS

@@ -5,7 +5,7 @@ from __future__ import annotations
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.api.status_conditions import get_condition
 from kubelab.explain.inference import is_ready
-from kubelab.sim.plurals import join_names
+from kubelab.sim.interface.plurals import join_names
 from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import UNKNOWN, Answer, format_age, format_count
 from kubelab.tools.oncall.case import Case, format_about, format_name

@@ -15,10 +15,10 @@ from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_
 from kubelab.api.podstatus import TERMINAL_PHASES, PodSummary, is_true
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.control_plane.scheduler.whatif.decide import is_running, preview_decision
-from kubelab.sim import time_skip
-from kubelab.sim.gc_pause import pause_gc
+from kubelab.sim.host.gc_pause import pause_gc
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import SECOND, parse_timestamp
-from kubelab.sim.plurals import join_names
+from kubelab.sim.running import time_skip
 from kubelab.tools.kubectl.errors import KubectlError
 from kubelab.tools.oncall import coverage, unknowns
 from kubelab.tools.oncall.answer import NO_ANSWER, format_count, format_duration

@@ -11,7 +11,7 @@ from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.explain import inference
 from kubelab.explain.inference import get_subject
 from kubelab.explain.problems import Problem
-from kubelab.sim.plurals import join_names
+from kubelab.sim.interface.plurals import join_names
 from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import LIKELY, Answer, format_age, format_count
 from kubelab.tools.oncall.case import Case, format_about, format_name

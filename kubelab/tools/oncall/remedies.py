@@ -27,7 +27,7 @@ from kubelab.control_plane.scheduler.whatif.minimal_changes import (
     generate_solution_rounds,
 )
 from kubelab.control_plane.scheduler.whatif.trial import Change, Trial
-from kubelab.sim.results import display_briefly
+from kubelab.sim.interface.results import display_briefly
 from kubelab.tools.oncall.coverage import explain_why_unschedulable_is_unknown, get_import_facts
 from kubelab.tools.oncall.steps import (
     DRY,

@@ -17,8 +17,8 @@ from kubelab.control_plane.controllers.nodelifecycle.taint_eviction import (
     get_min_toleration_seconds,
 )
 from kubelab.control_plane.controllers.util.pods import is_terminating
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import SECOND, parse_timestamp
-from kubelab.sim.plurals import join_names
 from kubelab.tools.oncall.answer import format_duration
 from kubelab.tools.oncall.owners import KINDS
 from kubelab.tools.oncall.rejected import format_rejection_message

@@ -27,7 +27,7 @@ from kubelab.network.addresses import join_host_port
 from kubelab.network.payloads import Exchange, get_note
 from kubelab.network.podclient import OUTSIDE
 from kubelab.network.policy import parse_policy
-from kubelab.sim.plurals import join_names
+from kubelab.sim.interface.plurals import join_names
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, UNKNOWN, Answer, format_count
 from kubelab.tools.oncall.case import Case, format_about, format_name
 from kubelab.tools.oncall.clients import DNS_SERVICE, follow_dns, has_dns

@@ -22,7 +22,7 @@ from pathlib import Path
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.sim.cache import clear_memos
+from kubelab.sim.host.cache import clear_memos
 
 TICK_SECONDS = 0.02
 # The speed of a cluster that is waiting for the real time to catch up with it.
@@ -128,7 +128,7 @@ def follow_wall_clock(cluster: ClusterLike, passed: float) -> None:
 def _trim_history(cluster: ClusterLike, keep: int) -> None:
     if cluster.history.trim(keep):
         clear_memos()
-        # Snapshots contain cycles, and the collector rarely runs by itself (`sim/gc_pause.py`).
+        # Snapshots contain cycles, and the collector rarely runs by itself (`sim/host/gc_pause.py`).
         gc.collect()
 
 

@@ -20,7 +20,7 @@ from typing import Any, NamedTuple
 
 from kubelab.api import signing
 from kubelab.api import x509 as pki
-from kubelab.sim import optional
+from kubelab.sim.host import optional
 
 # The name of the cluster, user and context in the kubeconfig.
 CONTEXT = "kubelab"

@@ -20,7 +20,7 @@ from kubelab.api import bodies, errors
 from kubelab.api.client.user import make_request
 from kubelab.api.rest import ADMIN, Response
 from kubelab.network import httpwire
-from kubelab.sim.interrupts import Canceled, cancel_when
+from kubelab.sim.running.interrupts import Canceled, cancel_when
 from kubelab.tools.serve import origins, scraping, streams
 
 # The virtual time allowed for a watch's initial events while the clock is paused.

@@ -17,8 +17,8 @@ from kubelab.api.objects import Obj, freeze
 from kubelab.api.rest import Response
 from kubelab.sim.kernel import Component
 from kubelab.sim.links import get_role
-from kubelab.sim.logbook import get_log_filter
-from kubelab.sim.metrics import HEADERS
+from kubelab.sim.records.logbook import get_log_filter
+from kubelab.sim.records.metrics import HEADERS
 
 TARGETS_PATH, METRICS_PATH = "/kubelab/targets", "/kubelab/metrics/"
 PATHS = (TARGETS_PATH, METRICS_PATH)

@@ -32,7 +32,7 @@ from kubelab.api.objects import freeze
 from kubelab.api.rest import ADMIN, Response
 from kubelab.api.users import EXPIRED_CERTIFICATE_USER
 from kubelab.network import podclient
-from kubelab.sim import arguments
+from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import to_datetime
 from kubelab.tools.kubeconfig.contexts import Endpoint
 from kubelab.tools.serve import credentials, logins, registration

@@ -18,7 +18,7 @@ from kubelab.network import podclient
 from kubelab.node.kubeadm import flags, objects, packages
 from kubelab.node.kubelet import config as kubelet_config
 from kubelab.node.proxy import config as proxy_config
-from kubelab.sim.differences import compare_settings
+from kubelab.sim.records.differences import compare_settings
 from kubelab.tools.standins.invocation import CommandError
 from kubelab.tools.standins.local_cluster import LocalCluster
 from kubelab.tools.standins.nodes import run_checked, write_node_file

@@ -26,11 +26,11 @@ from kubelab.node.runtime.cri.api import ContainerConfig, Sandbox, SandboxConfig
 from kubelab.node.runtime.filesystem.disk import Disk
 from kubelab.node.runtime.login import NodeLogin
 from kubelab.node.runtime.process import Process
-from kubelab.sim.budget import Budget, BudgetSpent
-from kubelab.sim.interrupts import raise_if_canceled
 from kubelab.sim.kernel import SECOND, World
 from kubelab.sim.rng import Rng
-from kubelab.sim.time_skip import stop_skipping
+from kubelab.sim.running.budget import Budget, BudgetSpent
+from kubelab.sim.running.interrupts import raise_if_canceled
+from kubelab.sim.running.time_skip import stop_skipping
 
 if TYPE_CHECKING:
     from kubelab.tools.standins import Workstation

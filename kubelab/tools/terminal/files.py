@@ -19,7 +19,7 @@ from kubelab.node.programs.shell.language.script import Script
 from kubelab.node.runtime.filesystem import modes
 from kubelab.node.runtime.filesystem import tar as archives
 from kubelab.node.runtime.filesystem.disk import normalize_path
-from kubelab.sim.storage import holds_task_files
+from kubelab.sim.host.storage import holds_task_files
 from kubelab.tools.terminal.computer import HOME, UID, get_computer
 from kubelab.tools.terminal.downloads import read_download
 

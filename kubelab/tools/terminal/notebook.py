@@ -17,7 +17,7 @@ from kubelab.node.programs.shell.language.script import Script
 from kubelab.node.programs.shell.language.streams import MAX_TEXT_LENGTH, OutOfMemory
 from kubelab.node.runtime.filesystem.disk import Disk
 from kubelab.node.runtime.filesystem.files import DiskFull, FileSystem, ReadOnly
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 from kubelab.tools.kubectl import commands as kubectl_commands
 from kubelab.tools.nodetools.kubectl_host import KubectlCall, run_kubectl
 from kubelab.tools.nodetools.requests import ProgramRun

@@ -21,7 +21,7 @@ from kubelab.api import manifests
 from kubelab.api.links import is_url
 from kubelab.node.runtime.filesystem.disk import normalize_path
 from kubelab.node.runtime.filesystem.files import DiskFull
-from kubelab.sim.storage import holds_task_files
+from kubelab.sim.host.storage import holds_task_files
 from kubelab.tools.terminal import command_text as uses
 from kubelab.tools.terminal.computer import HOME, Computer
 from kubelab.tools.terminal.downloads import Downloader

@@ -21,9 +21,10 @@ from kubelab.node.programs.shell.language import jobs
 from kubelab.node.programs.shell.language.parser import CommandBuffer
 from kubelab.node.programs.shell.language.streams import OutOfMemory
 from kubelab.node.runtime.filesystem.files import DiskFull
-from kubelab.sim import arguments, fork
+from kubelab.sim import fork
+from kubelab.sim.interface import arguments
+from kubelab.sim.interface.results import Text
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.results import Text
 from kubelab.tools.terminal import (
     commands,
     completion,

@@ -8,9 +8,9 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.actions import is_user_action
 from kubelab.explain.cut import Cut, build_cut
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
-from kubelab.sim.plurals import join_names
 from kubelab.sim.trace import Trace
 from kubelab.views.architecture_view import frame, view
 from kubelab.views.architecture_view.frame import Frame

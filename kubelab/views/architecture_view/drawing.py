@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from functools import lru_cache
 
+from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.links import get_role
-from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.views.architecture_view import control_plane, network, path_drawing
 from kubelab.views.architecture_view.disks import draw_disks, list_disks_on
 from kubelab.views.architecture_view.fleet import draw_fleet

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from math import ceil
 
-from kubelab.sim.plurals import get_natural_sort_key
+from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box, fit_grid, split_row
 from kubelab.views.architecture_view.nodes import label_node

@@ -15,10 +15,10 @@ from kubelab.explain.outages import Outages
 from kubelab.explain.past import find_object, split_name
 from kubelab.explain.transitions import PRESSURES
 from kubelab.network.load_balancer import is_manual
+from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import get_role
-from kubelab.sim.plurals import get_natural_sort_key
-from kubelab.sim.reasons import Subject, get_reason
+from kubelab.sim.records.reasons import Subject, get_reason
 from kubelab.views.architecture_view import obstacles, steps, store, traffic
 from kubelab.views.architecture_view.cards import Cards
 from kubelab.views.architecture_view.control_loop import describe_control_loop

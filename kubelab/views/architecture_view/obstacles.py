@@ -16,9 +16,9 @@ from kubelab.explain.problems import IN_PROGRAM
 from kubelab.explain.settings import Settings, describe_setting, name_setting
 from kubelab.explain.titles import describe_reason
 from kubelab.explain.writers import get_request
-from kubelab.sim.differences import CONTENTS, DATA, EMPTY_DATA, Difference
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.differences import CONTENTS, DATA, EMPTY_DATA, Difference
+from kubelab.sim.records.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.views.architecture_view.story_state import StoryState, read_subject
 

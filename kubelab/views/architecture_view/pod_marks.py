@@ -11,7 +11,7 @@ from kubelab.api.objects import (
     uid_of,
 )
 from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.views.architecture_view.pod_notes import add_notes
 from kubelab.views.architecture_view.pod_rows import PodRow, Relevance, build_pod_row, name_pods
 from kubelab.views.architecture_view.store import ObjectTree

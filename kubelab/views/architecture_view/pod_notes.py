@@ -10,7 +10,7 @@ from kubelab.control_plane.controllers.job.completion import get_completion_inde
 from kubelab.explain.config_places import Way, list_sources
 from kubelab.explain.config_values import ConfigReader, PodValue
 from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.views.architecture_view.pod_rows import PodRow
 from kubelab.views.architecture_view.story_state import StoryState, read_subject
 from kubelab.views.architecture_view.versions import Version, get_revision

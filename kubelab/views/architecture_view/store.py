@@ -12,8 +12,8 @@ from kubelab.api.status_conditions import get_condition
 from kubelab.explain.milestones import read_object
 from kubelab.explain.past import find_object
 from kubelab.explain.writers import iter_causes
+from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import Event
-from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.architecture_view.pod_rows import get_pod_state

@@ -18,7 +18,7 @@ from kubelab.explain.inference import get_subject, is_deleted
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Milestone, is_well_formed
 from kubelab.explain.story import Story, get_story
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.links import get_role
-from kubelab.sim.plurals import join_names
 from kubelab.views.architecture_view import controls
 from kubelab.views.architecture_view.drawing import build_layout, draw
 from kubelab.views.architecture_view.fleet import place_tiles

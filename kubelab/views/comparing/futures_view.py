@@ -16,8 +16,8 @@ from kubelab.api.objects import Obj
 from kubelab.api.status_conditions import get_condition
 from kubelab.explain.outages import list_stopped_components
 from kubelab.explain.transitions import PRESSURES
+from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.views.architecture_view import steps, store
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box

@@ -12,7 +12,7 @@ from kubelab.api import references
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.errors import ApiError
 from kubelab.api.moments import resolve_moment
-from kubelab.sim.plurals import join_names
+from kubelab.sim.interface.plurals import join_names
 
 # The views that support a standalone etcd cluster.
 ETCD_VIEWS = ("raft", "etcd", "timeline")

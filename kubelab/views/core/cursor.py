@@ -17,9 +17,9 @@ from kubelab.explain.chapter import ENDING, STEP, Chapter
 from kubelab.explain.cut import Cut
 from kubelab.explain.index import MAX_SCANNED_EVENTS
 from kubelab.explain.problems import Problems
-from kubelab.sim.gc_pause import pause_gc
+from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.sim.kernel import Event
-from kubelab.sim.scans import Scan, resume_scan
+from kubelab.sim.running.scans import Scan, resume_scan
 from kubelab.sim.trace import Trace
 
 if TYPE_CHECKING:

@@ -16,7 +16,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.index import get_readings
 from kubelab.explain.story import find_latest_start
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.stepping.position import Position
 
 if TYPE_CHECKING:

@@ -16,11 +16,11 @@ from kubelab.api.moments import warn_about_revisions
 from kubelab.explain.chapter import STEP, Chapters
 from kubelab.explain.past import find_object
 from kubelab.network.podclient import OUTSIDE
-from kubelab.sim import notices
-from kubelab.sim.arguments import validate_number
+from kubelab.sim.interface import notices
+from kubelab.sim.interface.arguments import validate_number
+from kubelab.sim.interface.public import PublicApi
+from kubelab.sim.interface.results import Text
 from kubelab.sim.kernel import Event
-from kubelab.sim.public import PublicApi
-from kubelab.sim.results import Text
 from kubelab.views.core.arguments import (
     Misuse,
     require_cluster,

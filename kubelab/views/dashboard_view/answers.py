@@ -20,7 +20,7 @@ from kubelab.explain.inference import Stored, is_ready
 from kubelab.explain.outages import list_stopped_components
 from kubelab.explain.past import find_object, split_name
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.views.controllers_view.view import KIND as CONTROLLERS
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk

@@ -11,8 +11,8 @@ from kubelab.api.status_conditions import get_condition
 from kubelab.explain.holds import find_subject
 from kubelab.explain.problems import Problem, Problems
 from kubelab.explain.summary import list_troubles
-from kubelab.sim.idle import is_settled
 from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.running.idle import is_settled
 from kubelab.views.core.cursor import Cursor
 
 STUCK_AFTER_NS = 10 * SECOND

@@ -9,7 +9,7 @@ from kubelab.api.objects import get
 from kubelab.explain.inference import is_ready
 from kubelab.explain.past import find_object
 from kubelab.sim.links import get_role
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.controls import objects, workloads
 from kubelab.views.core.controls.control import Control, make_menu
 from kubelab.views.core.view import View

@@ -15,8 +15,8 @@ from weakref import WeakKeyDictionary
 
 from kubelab.api.clusterlike import ClusterLike, TerminalLike
 from kubelab.explain.story import get_story
-from kubelab.sim.interrupts import cancel_when
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.running.interrupts import cancel_when
 from kubelab.views.core.controls.journal import OPEN_REMOTE_TERMINAL
 from kubelab.views.core.desk import PRIVATE_DESKS
 from kubelab.views.core.drawing.palette import DARK, LIGHT

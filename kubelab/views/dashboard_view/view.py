@@ -17,7 +17,7 @@ from kubelab.explain.chapter import STATE
 from kubelab.explain.problems import Problems
 from kubelab.explain.sentences import to_upper
 from kubelab.explain.summary import describe_counts
-from kubelab.sim.gc_pause import pause_gc
+from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.views.architecture_view.drawing import draw
 from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter
 from kubelab.views.architecture_view.view import KIND as ARCHITECTURE

@@ -11,7 +11,7 @@ from kubelab.explain.cut import Cut
 from kubelab.explain.decisions import describe_actor
 from kubelab.explain.endings.record import Fate
 from kubelab.explain.endings.wording import describe_etcd
-from kubelab.sim.plurals import format_count, join_names
+from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.views.core.inspection.etcd_journal import Entry, Journal, get_journal, is_visible
 from kubelab.views.etcd_view.conflicts import Conflict, find_conflict
 from kubelab.views.etcd_view.ownership import narrow_options

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
-from kubelab.sim.plurals import pluralize
+from kubelab.sim.interface.plurals import pluralize
 from kubelab.views.core.drawing.marks import GONE, NEW
 from kubelab.views.core.inspection.etcd_journal import Journal
 

@@ -12,7 +12,7 @@ from typing import TypedDict
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.cut import Cut
 from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.sim.plurals import format_count
+from kubelab.sim.interface.plurals import format_count
 from kubelab.views.core.drawing import scrolling
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
 from kubelab.views.core.drawing.palette import get_actor

@@ -10,8 +10,8 @@ from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.milestones import is_well_formed
 from kubelab.explain.past import read_key_at
 from kubelab.explain.writers import get_author, get_decision
+from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.links import get_role
-from kubelab.sim.plurals import format_count
 from kubelab.views.core.drawing.evidence import OPERATIONS, read_field
 from kubelab.views.core.drawing.palette import get_label
 from kubelab.views.core.inspection.changes import Change, diff_fields

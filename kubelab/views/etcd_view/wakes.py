@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TypedDict
 
 from kubelab.control_plane.controllers.narration import ACTORS
-from kubelab.sim.plurals import format_count, join_names
+from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.views.core.drawing.diagram import (
     Point,
     add_arrow,

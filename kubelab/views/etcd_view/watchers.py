@@ -25,7 +25,7 @@ from kubelab.api.selectors import (
 )
 from kubelab.explain.outages import list_stopped_components
 from kubelab.explain.past import find_object, read_key_at
-from kubelab.sim.plurals import join_names
+from kubelab.sim.interface.plurals import join_names
 from kubelab.views.core.drawing.evidence import Fact, cite, compute, constant
 from kubelab.views.core.drawing.palette import get_actor, get_label
 from kubelab.views.core.inspection.etcd_journal import (

@@ -22,7 +22,7 @@ from kubelab.explain.problems import Problem, Problems
 from kubelab.explain.sentences import join_sentences, shorten_message, to_upper
 from kubelab.explain.story import Story, get_story
 from kubelab.explain.summary import explain
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.views.kubelet_view.life import get_pod
 

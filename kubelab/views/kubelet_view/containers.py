@@ -8,7 +8,7 @@ from typing import TypedDict
 from kubelab.api import quantity
 from kubelab.api.objects import Obj, get
 from kubelab.node.kubelet.pod.container_actions import is_sidecar
-from kubelab.sim.reasons import Hold
+from kubelab.sim.records.reasons import Hold
 from kubelab.sim.tree import EMPTY
 from kubelab.views.core.drawing.evidence import Fact, constant
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW

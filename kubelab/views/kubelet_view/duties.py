@@ -19,9 +19,9 @@ from kubelab.explain.story import Story
 from kubelab.explain.subjects import find_followed_pod
 from kubelab.explain.titles import write_label, write_reason, write_title
 from kubelab.explain.writers import iter_causes
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
-from kubelab.sim.plurals import join_names
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.views.kubelet_view.events import list_pod_events
 from kubelab.views.kubelet_view.volumes import name_volumes
 

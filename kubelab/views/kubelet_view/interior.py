@@ -12,7 +12,7 @@ from kubelab.api.clusterlike import SnapshotLike
 from kubelab.api.objects import Obj, get
 from kubelab.explain.holds import describe_hold, get_reason, name_subject
 from kubelab.explain.sentences import to_upper
-from kubelab.sim.reasons import Hold
+from kubelab.sim.records.reasons import Hold
 from kubelab.views.core.drawing.marks import GONE, NEW, REFUSED
 from kubelab.views.kubelet_view.containers import Container, iter_containers
 from kubelab.views.kubelet_view.life import PodLifecycle

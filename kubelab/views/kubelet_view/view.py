@@ -26,7 +26,7 @@ from kubelab.explain.past import find_object
 from kubelab.explain.story import Story, get_story
 from kubelab.explain.transitions import explain_unschedulable
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import EMPTY
 from kubelab.views.architecture_view.pod_rows import get_pod_state

@@ -11,7 +11,7 @@ from kubelab.explain.past import find_object
 from kubelab.node.kubelet.object_cache import hash_contents
 from kubelab.node.kubelet.pod import env
 from kubelab.node.kubelet.volume.contents import get_volume_type, get_volumes
-from kubelab.sim.reasons import Hold, Subject
+from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.views.core.drawing.marks import CHANGED
 from kubelab.views.kubelet_view.containers import list_specs
 from kubelab.views.kubelet_view.life import Copy, PodLifecycle

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from kubelab.api.client.reasons import IDLE
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.reasons import DECISION_KEY, Decision, get_reason
+from kubelab.sim.records.reasons import DECISION_KEY, Decision, get_reason
 from kubelab.views.core.drawing.palette import get_actor
 
 # When markers are too close together, the one whose label comes first here is drawn.

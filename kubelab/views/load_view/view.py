@@ -8,7 +8,7 @@ from typing import Any
 from kubelab.addons.load.client import get_loads
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.node.runtime.work import MAX_RPS
-from kubelab.sim import arguments
+from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import Event
 from kubelab.views.core.arguments import Misuse, require_cluster, require_one_of
 from kubelab.views.core.controls.control import Control, join_command

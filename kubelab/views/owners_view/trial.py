@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.explain.past import find_object, split_name
-from kubelab.sim.plurals import join_names
+from kubelab.sim.interface.plurals import join_names
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.control import Control, parse_labels
 from kubelab.views.core.controls.journal import get_journal

@@ -19,9 +19,9 @@ from kubelab.explain.actions import is_user_action
 from kubelab.explain.cut import Cut
 from kubelab.explain.outages import Outages
 from kubelab.explain.past import find_object, split_name
+from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import Event
-from kubelab.sim.plurals import get_natural_sort_key
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.sim.templates import format_subject
 from kubelab.sim.tree import EMPTY, memoize_by_identity
 from kubelab.views.architecture_view.pod_rows import describe_names, get_pod_state

@@ -8,7 +8,7 @@ from kubelab.api.etcd_events import changes_keys
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.writers import get_author, get_decision, get_request
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import DECISION_KEY
+from kubelab.sim.records.reasons import DECISION_KEY
 from kubelab.sim.trace import Trace
 from kubelab.views.core.drawing.evidence import Fact, cite
 from kubelab.views.core.drawing.palette import get_actor, get_label

@@ -12,7 +12,7 @@ from typing import Any
 from kubelab.api import references
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
-from kubelab.sim import optional
+from kubelab.sim.host import optional
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.arguments import Misuse
 

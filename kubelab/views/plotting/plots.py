@@ -10,8 +10,8 @@ from collections.abc import Hashable, Mapping
 from numbers import Real
 from typing import TYPE_CHECKING, TypeVar
 
-from kubelab.sim import optional
-from kubelab.sim.tables import Table, Tabular
+from kubelab.sim.host import optional
+from kubelab.sim.interface.tables import Table, Tabular
 from kubelab.views.charts import (
     DASHES,
     OTHERS,

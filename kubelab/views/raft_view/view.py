@@ -16,8 +16,8 @@ from kubelab.explain import raft as story
 from kubelab.explain.captions import Caption
 from kubelab.explain.chapter import STATE, STEP
 from kubelab.explain.past import inspect_at
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
-from kubelab.sim.plurals import join_names
 from kubelab.views.comparing import sweeps
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.controls.dispatch import show_action

@@ -18,9 +18,9 @@ from kubelab.explain.waits import format_duration
 from kubelab.network.addresses import is_address
 from kubelab.network.dns.names import index_by_service
 from kubelab.network.dns.zone import HEADLESS, describe_target, format_record
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.plurals import join_names
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.drawing.evidence import Fact, cite
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW

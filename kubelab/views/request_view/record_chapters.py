@@ -12,9 +12,9 @@ from kubelab.explain.chapter import CHANGE, ENDING, WAIT, Chapter
 from kubelab.explain.story import Story
 from kubelab.network.addresses import is_address
 from kubelab.network.dns.zone import HEADLESS
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.plurals import join_names
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.frames.words import plural
 from kubelab.views.request_view.records import get_hostname, get_short_name
 from kubelab.views.request_view.zones import list_zone_events

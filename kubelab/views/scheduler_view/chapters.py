@@ -17,7 +17,7 @@ from kubelab.explain.outline import WAVE_GAP_NS
 from kubelab.explain.past import find_object
 from kubelab.explain.story import find_story_span, get_story
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.workload_colors import get_workload_colors

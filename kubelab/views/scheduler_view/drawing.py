@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from kubelab.sim.plurals import join_names
+from kubelab.sim.interface.plurals import join_names
 from kubelab.views.core.drawing.diagram import (
     draw_heptagon,
     draw_label,

@@ -26,9 +26,9 @@ from kubelab.explain.scheduling import (
 )
 from kubelab.explain.story import find_story_span
 from kubelab.explain.subjects import list_pods
+from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import Event
-from kubelab.sim.plurals import get_natural_sort_key
-from kubelab.sim.reasons import get_reason
+from kubelab.sim.records.reasons import get_reason
 from kubelab.sim.templates import format_subject
 from kubelab.views.core.arguments import find_similar_pods
 from kubelab.views.core.controls.journal import get_journal

@@ -12,8 +12,8 @@ from kubelab.control_plane.scheduler.framework.interface import Status
 from kubelab.control_plane.scheduler.framework.profile import REGISTRY
 from kubelab.control_plane.scheduler.whatif.closest_miss import describe_closest_miss
 from kubelab.explain.past import find_object
+from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.sim.kernel import Event
-from kubelab.sim.plurals import get_natural_sort_key, join_names
 
 MAX_CLOSEST_NODES = 3
 # In a larger cluster, the search for the smallest change would make a step too slow.

@@ -17,7 +17,7 @@ from kubelab.control_plane.scheduler.whatif.rejections import build_snapshot_cyc
 from kubelab.explain.cut import Cut
 from kubelab.explain.past import find_object
 from kubelab.explain.scheduling import describe_fault, format_amount, format_resource, shorten_key
-from kubelab.sim.plurals import get_natural_sort_key
+from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute, constant, read_field
 from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view.record import DecisionRecord, find_attempt

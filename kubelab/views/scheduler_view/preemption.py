@@ -14,8 +14,8 @@ from kubelab.control_plane.scheduler.preemption.select_victims import (
 )
 from kubelab.explain.preemptions import find_preemption
 from kubelab.explain.story import get_story
+from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.sim.kernel import Event
-from kubelab.sim.plurals import get_natural_sort_key, join_names
 from kubelab.views.core.drawing.evidence import cite, compute, constant
 from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view.nodes import (

@@ -21,7 +21,7 @@ from kubelab.explain.index import index_of
 from kubelab.explain.outages import Outages
 from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import get_reason
+from kubelab.sim.records.reasons import get_reason
 from kubelab.views.core.arguments import format_missing_pod
 from kubelab.views.scheduler_view.record import find_attempt
 

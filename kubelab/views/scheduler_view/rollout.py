@@ -21,7 +21,7 @@ from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.control_plane.scheduler.whatif.decide import preview_pod
 from kubelab.explain.inference import is_ready
 from kubelab.sim.kernel import format_timestamp
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.controls.pod_edits import find_workload
 from kubelab.views.scheduler_view.record import build_full_detail
 from kubelab.views.scheduler_view.replicas import get_owner, is_active

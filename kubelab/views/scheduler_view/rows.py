@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 
 from kubelab.control_plane.scheduler.decision import NOMINATED
 from kubelab.explain.scheduling import describe_fault
-from kubelab.sim.plurals import get_natural_sort_key
+from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute
 from kubelab.views.scheduler_view.nodes import Scene, format_reasons
 from kubelab.views.scheduler_view.record import DecisionRecord

@@ -15,7 +15,7 @@ from kubelab.explain.scheduling import (
     format_resource,
 )
 from kubelab.explain.sentences import to_lower
-from kubelab.sim.plurals import join_names
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.templates import format_subject
 from kubelab.views.comparing import sweeps
 from kubelab.views.core.arguments import Misuse, require_cluster, resolve_pod_name

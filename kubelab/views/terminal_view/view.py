@@ -15,7 +15,8 @@ from pathlib import Path
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.sim import arguments, reruns
+from kubelab.sim.host import reruns
+from kubelab.sim.interface import arguments
 from kubelab.views.core.controls.journal import CONTINUED, FILES, Journal, Mark, get_journal
 from kubelab.views.core.drawing.palette import build_theme_css
 from kubelab.views.core.widgets import widget

@@ -21,8 +21,8 @@ from kubelab.control_plane.apiserver import routes
 from kubelab.control_plane.apiserver.server import APIServer
 from kubelab.control_plane.controllers.manager import CONTROLLERS, ControllerManager
 from kubelab.control_plane.etcd.member import Member
-from kubelab.sim.history import History
 from kubelab.sim.kernel import World
+from kubelab.sim.running.history import History
 from kubelab.sim.tree import thaw
 
 DATA = Path(__file__).parents[2] / "support" / "golden_data"

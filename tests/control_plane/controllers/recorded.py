@@ -23,9 +23,9 @@ from kubelab.control_plane.apiserver.server import APIServer
 from kubelab.control_plane.controllers.manager import create_controller_manager
 from kubelab.control_plane.etcd.member import Member
 from kubelab.control_plane.scheduler.scheduler import Scheduler
-from kubelab.sim.history import History
 from kubelab.sim.kernel import World
 from kubelab.sim.rng import ALPHABET
+from kubelab.sim.running.history import History
 from kubelab.sim.tree import thaw
 from tests.control_plane.apiserver.replay import Mask, Server, dig, fill, load
 

@@ -4,8 +4,8 @@ import pytest
 
 from kubelab.explain import story
 from kubelab.explain.lookahead import MAX_EVENTS, Outlook
-from kubelab.sim.idle import QuietRun
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.running.idle import QuietRun
 from tests.explain.laws import cases, histories
 from tests.support.tiers import mark_others
 from tests.views.core.controls.test_controls import Page

@@ -7,8 +7,8 @@ import pytest
 
 from kubelab import Cluster, diy
 from kubelab.sim import fork
-from kubelab.sim.guard import Guard
-from kubelab.sim.mistakes import Mistake
+from kubelab.sim.user_code.guard import Guard
+from kubelab.sim.user_code.mistakes import Mistake
 from tests.learn.diy.sweep import define
 
 pytestmark = pytest.mark.slow

@@ -11,7 +11,7 @@ import pytest
 
 from kubelab.learn.tasks import disk, marker
 from kubelab.learn.tasks.folder import TaskFolder, choose_folder_name
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 
 POD = "shop/pod.yaml"
 STARTING = {POD: "image: ___\n"}

@@ -11,7 +11,7 @@ from kubelab.learn.packs import progress
 from kubelab.learn.saved_work import work_file
 from kubelab.learn.tasks.folder import TaskFolder
 from kubelab.learn.workspace import course_files, student
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 from kubelab.tools.terminal.files import read_host_files
 from tests.learn.tasks.test_folder import POD, STARTING, TOP, list_texts, open_task, read_tree
 

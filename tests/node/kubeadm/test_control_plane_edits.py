@@ -8,8 +8,8 @@ import pytest
 from kubelab import Cluster
 from kubelab.node.kubeadm import certificates, manifests
 from kubelab.node.kubeadm.manifests import KUBERNETES_DIR, PKI
-from kubelab.sim.differences import EMPTY_DATA
 from kubelab.sim.kernel import EPOCH_NS, to_datetime
+from kubelab.sim.records.differences import EMPTY_DATA
 from tests.node.kubeadm.clusters import FIRST, create_cluster, run
 from tests.node.kubeadm.edits import (
     NOTICE,

@@ -79,7 +79,7 @@ def measure(code: str, runs: int, cell: str) -> list[float]:
     """Return the resident megabytes after the first runs and after all of them."""
     sizes = []
     with open_notebook() as notebook:
-        notebook.run(f"from kubelab.sim.memory import read_resident_bytes{SETUP}", "setup")
+        notebook.run(f"from kubelab.sim.host.memory import read_resident_bytes{SETUP}", "setup")
         for count in range(1, runs + 1):
             notebook.run(code, cell)
             if count in (FIRST_RUNS, runs):

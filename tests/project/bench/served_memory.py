@@ -13,7 +13,7 @@ import sys
 import urllib.request
 
 from kubelab import Cluster
-from kubelab.sim.memory import read_resident_bytes
+from kubelab.sim.host.memory import read_resident_bytes
 from kubelab.tools.serve.clock import KEEP_EVENTS
 
 MAX_RATIO = 1.25

@@ -8,7 +8,7 @@ import re
 
 import yaml
 
-from kubelab.sim.tables import MAX_CELL_LENGTH
+from kubelab.sim.interface.tables import MAX_CELL_LENGTH
 from kubelab.sim.tree import Obj
 
 MAX_LINES, MAX_WIDTH = 150, 2 * MAX_CELL_LENGTH

@@ -18,7 +18,7 @@ from kubelab.control_plane.etcd.cluster import Call, Etcd, EtcdCluster
 from kubelab.control_plane.etcd.cluster import Watch as EtcdWatch
 from kubelab.network.payloads import Exchange, Resolution
 from kubelab.network.podclient import DnsClient
-from kubelab.sim.tables import Tabular
+from kubelab.sim.interface.tables import Tabular
 from kubelab.sim.trace import Event, Events
 from kubelab.views.charts import Series
 from kubelab.views.core.view import View

@@ -8,7 +8,7 @@ import pytest
 
 from kubelab import ApiError, Cluster, views
 from kubelab.cli.background import client
-from kubelab.sim.tables import Table
+from kubelab.sim.interface.tables import Table
 
 pytestmark = pytest.mark.slow
 

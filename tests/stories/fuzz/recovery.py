@@ -24,7 +24,7 @@ from typing import Any
 from kubelab import Cluster
 from kubelab.api.objects import get, key_of, labels_of, name_of
 from kubelab.node.kubelet.volume import contents
-from kubelab.sim import time_skip
+from kubelab.sim.running import time_skip
 from tests.stories.fuzz.saving import check_round_trip, list_stopped
 from tests.stories.fuzz.scenarios import Scenario, generate_steps, kind_of
 from tests.stories.fuzz.world import is_over, is_ready

@@ -6,7 +6,7 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.api.objects import name_of
-from kubelab.sim import time_skip
+from kubelab.sim.running import time_skip
 from tests.stories.fuzz import recovery
 from tests.stories.fuzz.scenarios import boot, settings, web
 from tests.support.tiers import mark_others

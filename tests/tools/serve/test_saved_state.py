@@ -10,7 +10,7 @@ from kubelab import Cluster
 from kubelab.cli.background import old_pickles
 from kubelab.cli.background.home import Home
 from kubelab.cli.background.state import StateFolder
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 from kubelab.tools.standins import Workstation
 from kubelab.tools.standins.invocation import CommandError
 from tests.support.tidy import ROOT

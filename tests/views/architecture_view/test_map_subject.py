@@ -8,7 +8,7 @@ import pytest
 
 import kubelab
 from kubelab import Cluster, views
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.views.architecture_view.folding import are_alike, fold_pods
 from kubelab.views.architecture_view.pod_rows import Relevance, name_pods
 from kubelab.views.architecture_view.pods import identify_pod

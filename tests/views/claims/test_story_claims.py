@@ -8,7 +8,7 @@ from kubelab import Cluster, views
 from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Milestone
 from kubelab.explain.outline import Outline, Wave
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.views.architecture_view.frame import build_frame
 from kubelab.views.core.drawing.fonts import clip_text
 from tests.views.claims.test_fault_claims import break_cluster, find_last, list_faults

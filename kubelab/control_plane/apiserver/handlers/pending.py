@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from kubelab.api.objects import Obj
 from kubelab.api.rest import SHARED, Request
 from kubelab.control_plane.apiserver.routes import Route
-from kubelab.sim.reasons import Origin
+from kubelab.sim.records.reasons import Origin
 
 
 class ConditionalWrite(NamedTuple):

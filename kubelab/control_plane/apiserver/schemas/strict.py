@@ -28,7 +28,7 @@ from kubelab.api.protobuf import wire
 from kubelab.api.schema import openapi
 from kubelab.api.schema.openapi import Schema
 from kubelab.control_plane.apiserver.schemas import decoder_errors, structural
-from kubelab.sim.cache import clear_if_full, create_memo
+from kubelab.sim.host.cache import clear_if_full, create_memo
 from kubelab.sim.tree import EMPTY, Arr, Obj, memoize_by_identity
 
 Check = Callable[..., Any]

@@ -23,7 +23,7 @@ from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.apiserver.storage.watch_cache import WatchCache
 from kubelab.control_plane.etcd import records
 from kubelab.sim.kernel import Component
-from kubelab.sim.metrics import Histogram
+from kubelab.sim.records.metrics import Histogram
 
 RETRY_SECONDS = 1
 # A read that tests whether a member can serve requests. The key never exists.

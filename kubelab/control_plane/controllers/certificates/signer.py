@@ -11,7 +11,7 @@ from __future__ import annotations
 from datetime import timedelta
 
 from kubelab.api import signing, x509
-from kubelab.sim import optional
+from kubelab.sim.host import optional
 from kubelab.sim.kernel import to_datetime
 
 CLIENT, KUBELET = "kube-apiserver-client", "kube-apiserver-client-kubelet"

@@ -23,7 +23,7 @@ from kubelab.api.status_conditions import is_condition_true
 from kubelab.control_plane.controllers.job.completion import is_finished
 from kubelab.control_plane.controllers.util.pods import is_terminating, new_controller_ref
 from kubelab.sim.kernel import SECOND, UNIX, format_timestamp, parse_timestamp, to_datetime
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 SCHEDULED_AT = "batch.kubernetes.io/cronjob-scheduled-timestamp"
 # Requeue slightly after the scheduled time, so that rounding never causes an early sync.

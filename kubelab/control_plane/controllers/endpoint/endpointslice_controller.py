@@ -46,7 +46,7 @@ from kubelab.control_plane.controllers.endpoint.service_pods import (
     resolve_pod_ports,
 )
 from kubelab.control_plane.controllers.util.pods import is_terminating, new_controller_ref
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 MANAGER = "endpointslice-controller.k8s.io"
 MANAGED_BY = "endpointslice.kubernetes.io/managed-by"

@@ -46,7 +46,7 @@ from kubelab.control_plane.controllers.nodelifecycle.condition_taints import (
 )
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.sim.kernel import SECOND, RoutineTimer, round_up_to_tick
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 MONITOR_PERIOD_SECONDS = 5
 GRACE_SECONDS = 50
@@ -217,7 +217,7 @@ class NodeLifecycleController(Controller):
         now, world = self.process.now, self.process.world
         self._record_membership_events()
         if now < world.free_until:
-            # Heartbeats are being skipped (`sim/time_skip.py`), so assume them for all healthy
+            # Heartbeats are being skipped (`sim/running/time_skip.py`), so assume them for all healthy
             # nodes.
             self.heard |= dict.fromkeys(name for name in self.seen if name not in world.silent)
         for name in self.heard:

@@ -21,7 +21,7 @@ from kubelab.api.tolerations import NO_EXECUTE, parse_taints, parse_tolerations,
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import get_node_taints
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.sim.kernel import SECOND, parse_timestamp
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 REASON = "TaintManagerEviction"
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from kubelab.sim.plurals import format_count
+from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.tree import EMPTY
 
 READING_KEY = "autoscaler_reading"

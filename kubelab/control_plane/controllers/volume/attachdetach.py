@@ -24,7 +24,7 @@ from kubelab.api.status_conditions import is_ready
 from kubelab.control_plane.controllers.util.pods import is_terminal
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 ATTACHMENT, DRIVER = "storage.k8s.io/v1/VolumeAttachment", "storage.k8s.io/v1/CSIDriver"
 OUT_OF_SERVICE = "node.kubernetes.io/out-of-service"

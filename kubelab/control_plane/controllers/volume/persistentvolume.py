@@ -36,7 +36,7 @@ from kubelab.api.rest import Response
 from kubelab.api.volumes import CLAIM, CLASS, VOLUME
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 RESYNC_SECONDS = 15.0
 

@@ -14,7 +14,7 @@ from kubelab.api.client.controller import Controller
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get, key_of, with_
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 CLAIM_FINALIZER = "kubernetes.io/pvc-protection"
 VOLUME_FINALIZER = "kubernetes.io/pv-protection"

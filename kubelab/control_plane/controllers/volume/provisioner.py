@@ -18,7 +18,7 @@ from kubelab.api.client.controller import Controller
 from kubelab.api.objects import NOTHING, Obj, annotations_of, freeze, get, key_of, name_of, uid_of
 from kubelab.api.rest import Response
 from kubelab.control_plane.controllers.util.pods import is_terminating
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 PROVISIONER = "kubelab.dev/directory"
 # The provisioners of other local clusters are served too, so that their manifests work here.

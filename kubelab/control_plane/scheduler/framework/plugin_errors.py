@@ -1,6 +1,6 @@
 """Call plugins safely, so that a bug in a user's plugin fails only one pod's cycle.
 
-Built-in plugins are called directly, and all others run under `sim/guard.py`. A mistake becomes a
+Built-in plugins are called directly, and all others run under `sim/user_code/guard.py`. A mistake becomes a
 `PluginError` that names the plugin and the extension point, and the author gets a warning.
 
 Upstream: framework/runtime wraps errors with the same messages, but trusts plugins to return in
@@ -15,8 +15,8 @@ from collections.abc import Callable
 from typing import Any, cast
 
 from kubelab.control_plane.scheduler.framework.interface import Plugin
-from kubelab.sim.extension import Extension
-from kubelab.sim.mistakes import Mistake
+from kubelab.sim.user_code.extension import Extension
+from kubelab.sim.user_code.mistakes import Mistake
 
 # The error message prefix for each plugin method.
 ERROR_PREFIXES = {

@@ -35,7 +35,7 @@ from kubelab.control_plane.scheduler.framework.selectors import (
     parse_label_selector,
     parse_weighted_terms,
 )
-from kubelab.sim.cache import clear_if_full, create_memo
+from kubelab.sim.host.cache import clear_if_full, create_memo
 
 # A host IP, protocol and port.
 HostPort = tuple[str, str, int]

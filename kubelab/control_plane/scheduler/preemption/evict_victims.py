@@ -17,7 +17,7 @@ from kubelab.api.objects import Obj, get
 from kubelab.api.rest import Response
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
 from kubelab.control_plane.scheduler.preemption.select_victims import BY_SCHEDULER
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.control_plane.scheduler.scheduler import Scheduler

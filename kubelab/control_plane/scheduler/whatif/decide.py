@@ -28,7 +28,7 @@ from kubelab.control_plane.scheduler.schedule_one import (
     select_host,
 )
 from kubelab.control_plane.scheduler.scheduler import Scheduler
-from kubelab.sim import tables
+from kubelab.sim.interface import tables
 from kubelab.sim.rng import Rng
 
 if TYPE_CHECKING:

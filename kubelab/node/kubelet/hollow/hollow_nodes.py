@@ -51,7 +51,6 @@ from kubelab.node.runtime.cri.api import ImageStatus
 from kubelab.node.runtime.custom_images import store
 from kubelab.node.runtime.images import ImageStore, parse
 from kubelab.node.runtime.launcher import Launcher
-from kubelab.sim import time_skip
 from kubelab.sim.kernel import (
     SECOND,
     RoutineTimer,
@@ -59,7 +58,8 @@ from kubelab.sim.kernel import (
     format_timestamp,
     new_tuple,
 )
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
+from kubelab.sim.running import time_skip
 
 # How long after cluster startup a kubelet registers its node, and reports it as ready.
 REGISTERED_NS, READY_NS = 7_000_000, 19_000_000

@@ -37,7 +37,7 @@ from kubelab.node.kubelet.hollow.on_demand import Factory, OnDemandNodes
 from kubelab.node.kubelet.hollow.sibling_status import PodOutcome
 from kubelab.node.kubelet.node.node_status import NO_PRESSURE_CONDITIONS, get_internal_ips
 from kubelab.sim.kernel import SECOND, RoutineTimer, format_micro_timestamp, parse_timestamp
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 TICK_SECONDS = 10
 # A Lease is renewed every fourth tick, within the 50-second grace period. Node status is written

@@ -25,9 +25,9 @@ from kubelab.node.kubelet.images.image_gc import PERIOD_NS
 from kubelab.node.kubelet.node import node_status
 from kubelab.node.kubelet.status.inherited import merge_with_imported
 from kubelab.node.runtime import machine_files
-from kubelab.sim import time_skip
 from kubelab.sim.kernel import SECOND, RoutineTimer, format_micro_timestamp
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
+from kubelab.sim.running import time_skip
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.kubelet import Kubelet

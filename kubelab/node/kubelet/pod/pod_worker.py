@@ -39,7 +39,7 @@ from kubelab.node.kubelet.status.status_manager import StatusWriter
 from kubelab.node.kubelet.volume.volume_manager import VolumeManager
 from kubelab.node.runtime.cri.api import EXITED, RUNNING, CallResult, ContainerStatus, Sandbox
 from kubelab.sim.kernel import SECOND, parse_timestamp
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.kubelet import Kubelet

@@ -20,7 +20,7 @@ from kubelab.node.kubelet import config, usage
 from kubelab.node.runtime.cri.container import Container
 from kubelab.node.runtime.resource_usage import SYSTEM_BYTES, SYSTEM_CPU
 from kubelab.sim.kernel import SECOND, format_timestamp
-from kubelab.sim.metrics import format_metrics
+from kubelab.sim.records.metrics import format_metrics
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.kubelet import Kubelet

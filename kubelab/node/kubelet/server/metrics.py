@@ -13,7 +13,7 @@ from kubelab.node.kubelet import usage
 from kubelab.node.runtime.cri.container import Container
 from kubelab.node.runtime.resource_usage import SYSTEM_BYTES
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.metrics import Family, counter, gauge
+from kubelab.sim.records.metrics import Family, counter, gauge
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.kubelet import Kubelet

@@ -27,7 +27,7 @@ from kubelab.node.kubelet import usage
 from kubelab.node.kubelet.server import endpoints
 from kubelab.node.runtime.cri.api import EXITED, RUNNING, CallResult, ContainerStatus, ExecResult
 from kubelab.sim.kernel import SECOND, format_micro_timestamp, parse_timestamp
-from kubelab.sim.metrics import Family
+from kubelab.sim.records.metrics import Family
 
 if TYPE_CHECKING:
     from kubelab.network.kernel import Kernel

@@ -13,7 +13,7 @@ from kubelab.api.origins import find_recovery_event, find_write_after
 from kubelab.api.rest import Response
 from kubelab.node.kubelet.pod.resize import CONDITION_TYPES
 from kubelab.node.kubelet.status.inherited import merge_with_imported
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.pod.pod_worker import PodWorker

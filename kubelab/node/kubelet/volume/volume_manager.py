@@ -23,7 +23,7 @@ from kubelab.node.kubelet.pod import downward_api
 from kubelab.node.kubelet.volume import claims, contents
 from kubelab.node.runtime.filesystem.disk import is_system_directory
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.pod.pod_worker import PodWorker

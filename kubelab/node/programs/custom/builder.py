@@ -23,7 +23,7 @@ from kubelab.node.runtime import images
 from kubelab.node.runtime.custom_images import store
 from kubelab.node.runtime.custom_images.image import CustomImage, ImageError
 from kubelab.node.runtime.filesystem import base_images, modes
-from kubelab.sim.tables import Printer
+from kubelab.sim.interface.tables import Printer
 
 MAX_STAGES = 20
 MAX_PORTS = 100

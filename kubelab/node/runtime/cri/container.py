@@ -23,7 +23,7 @@ from kubelab.node.runtime.process import Process
 from kubelab.node.runtime.sessions import Session
 from kubelab.sim.links import get_role
 from kubelab.sim.log import AppendOnlyLog
-from kubelab.sim.logbook import format_entries
+from kubelab.sim.records.logbook import format_entries
 
 # The components whose logs come from the trace. The others write their own lines.
 NARRATED_ROLES = ("etcd", "apiserver", "controller-manager", "scheduler", "kube-proxy")

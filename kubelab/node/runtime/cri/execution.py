@@ -31,9 +31,9 @@ from kubelab.node.runtime.launcher import Launcher
 from kubelab.node.runtime.process import PROGRAM_KEY_PREFIX, Process, Refuse
 from kubelab.node.runtime.sessions import NOT_SIMULATED, Job, ScriptProgram
 from kubelab.node.runtime.work import LiveProgram
-from kubelab.sim.extension import Extension
 from kubelab.sim.kernel import Component
-from kubelab.sim.mistakes import Mistake
+from kubelab.sim.user_code.extension import Extension
+from kubelab.sim.user_code.mistakes import Mistake
 
 if TYPE_CHECKING:
     from kubelab.node.runtime.filesystem.disk import Disk

@@ -40,7 +40,7 @@ from kubelab.node.runtime.filesystem.disk import Disk
 from kubelab.node.runtime.host_shell import Command, HostShellMixin
 from kubelab.node.runtime.launcher import Launcher
 from kubelab.sim.kernel import SECOND, Component, Event
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.sim.tree import Obj
 
 SANDBOX_SECONDS = 0.3

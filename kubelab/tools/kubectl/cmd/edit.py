@@ -19,7 +19,7 @@ from kubelab.api import kinds, manifests, strategic
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import Arr, Obj, annotations_of, freeze, get, name_of, with_
 from kubelab.api.rest import MERGE_PATCH, STRATEGIC_PATCH
-from kubelab.sim import storage
+from kubelab.sim.host import storage
 from kubelab.tools.kubectl import filesystem
 from kubelab.tools.kubectl.cmd.apply.patcher import LAST_APPLIED
 from kubelab.tools.kubectl.errors import CommandError, format_server_error, make_command_error

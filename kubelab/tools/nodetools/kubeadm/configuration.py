@@ -16,7 +16,7 @@ from kubelab.api.objects import EMPTY, Obj, freeze, get
 from kubelab.network import load_balancer
 from kubelab.node.kubeadm import objects
 from kubelab.node.kubeadm.manifests import PKI, ControlPlaneNode
-from kubelab.sim.differences import compare_settings, list_notices
+from kubelab.sim.records.differences import compare_settings, list_notices
 from kubelab.tools.nodetools.api_client import NodeEnvironment
 from kubelab.tools.nodetools.kubeadm import common, tokens
 from kubelab.tools.nodetools.kubeadm.common import build_exit_error

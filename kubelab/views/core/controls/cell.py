@@ -8,8 +8,8 @@ from heapq import merge
 from typing import NamedTuple
 
 from kubelab.api.links import is_url
-from kubelab.sim import time_skip
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.running import time_skip
 from kubelab.views.core.controls.journal import (
     FILES,
     KEYBOARD_INPUTS,

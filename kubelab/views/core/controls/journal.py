@@ -22,9 +22,9 @@ from kubelab.api.client import verbs
 from kubelab.api.clusterlike import ClusterLike, TerminalLike
 from kubelab.explain.actions import has_actions, has_changes
 from kubelab.explain.index import get_readings
-from kubelab.sim import time_skip
-from kubelab.sim.history import ExternalInput
 from kubelab.sim.kernel import Event
+from kubelab.sim.running import time_skip
+from kubelab.sim.running.history import ExternalInput
 from kubelab.views.core.controls import manifest_files
 from kubelab.views.core.controls.control import Refused, join_command
 from kubelab.views.core.controls.pauses import PAUSE, format_seconds, pace_line, parse_seconds

@@ -7,8 +7,8 @@ command. Until then the journal has an empty wait, after which time passes as it
 from __future__ import annotations
 
 from kubelab.api.client.verbs import parse_duration
-from kubelab.sim import time_skip
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.running import time_skip
 from kubelab.views.core.controls.journal import Journal, RestoreView
 
 EMPTY_WAIT = "skip 0s"

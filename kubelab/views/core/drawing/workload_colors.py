@@ -17,7 +17,7 @@ from kubelab.explain.index import MAX_SCANNED_EVENTS
 from kubelab.explain.milestones import get_workload, is_well_formed
 from kubelab.explain.writers import get_author
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.views.core.drawing.palette import SYSTEM_TONE, WORKLOAD_TONES
 

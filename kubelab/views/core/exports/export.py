@@ -14,9 +14,9 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
-from kubelab.sim import storage
-from kubelab.sim.results import Text
-from kubelab.sim.tables import Printer
+from kubelab.sim.host import storage
+from kubelab.sim.interface.results import Text
+from kubelab.sim.interface.tables import Printer
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.plain import PLAIN_CONTROL
 from kubelab.views.core.desk import lock_of

@@ -16,7 +16,7 @@ from typing import Any
 
 from kubelab.explain.actions import is_user_action
 from kubelab.explain.story import SAME_STORY_NS
-from kubelab.sim import optional, storage
+from kubelab.sim.host import optional, storage
 from kubelab.views.core.arguments import Misuse, require_one_of
 from kubelab.views.core.desk import lock_of
 from kubelab.views.core.drawing import diagram

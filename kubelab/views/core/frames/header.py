@@ -11,7 +11,7 @@ from kubelab.explain.decisions import describe_actor
 from kubelab.explain.endings.wording import describe_traffic
 from kubelab.explain.story import find_latest_start, get_story
 from kubelab.explain.writers import get_decision
-from kubelab.sim.settling import next_work_time
+from kubelab.sim.running.settling import next_work_time
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.frames import headline
 from kubelab.views.core.frames.words import Words

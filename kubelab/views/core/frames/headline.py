@@ -28,7 +28,7 @@ from kubelab.explain.summary import Summary, summarize
 from kubelab.explain.titles import MAX_REASON_LENGTH
 from kubelab.explain.waits import DEADLINES, Wait, format_duration, list_pending_waits
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.controls.pauses import TYPING_SECONDS
 from kubelab.views.core.cursor import get_time_ns
 from kubelab.views.core.drawing.palette import get_actor

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from kubelab.explain.captions import Caption
-from kubelab.sim.plurals import format_count
+from kubelab.sim.interface.plurals import format_count
 
 
 @dataclass(frozen=True)

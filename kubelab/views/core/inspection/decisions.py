@@ -11,7 +11,7 @@ from kubelab.explain.actions import REJECTION_CODES
 from kubelab.explain.writers import get_decision
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
-from kubelab.sim.reasons import get_reason
+from kubelab.sim.records.reasons import get_reason
 
 # The actions of a container runtime and of a program in a pod. Their other verbs are replies.
 RUNTIME_CALLS = ("run_pod_sandbox", "pull_image", "start_container", "stop_container", "kill")

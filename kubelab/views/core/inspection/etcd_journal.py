@@ -22,7 +22,7 @@ from kubelab.api.etcd_events import changes_keys
 from kubelab.explain.index import MAX_SCANNED_EVENTS
 from kubelab.explain.writers import get_decision
 from kubelab.sim.kernel import Event
-from kubelab.sim.scans import Scan, resume_scan
+from kubelab.sim.running.scans import Scan, resume_scan
 from kubelab.views.core.inspection.changes import Change
 
 # The keys of heartbeats and Events, which are hidden by default.

@@ -16,7 +16,7 @@ from kubelab.explain.inference import Stored, is_active
 from kubelab.explain.milestones import Milestone, get_workload, is_well_formed, strip_schedule_time
 from kubelab.explain.past import find_object, split_name
 from kubelab.explain.story import get_story
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.stepping.position import get_subject

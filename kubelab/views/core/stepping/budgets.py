@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.busy import SAMPLE_EVENTS, describe_busy, find_request_loop
-from kubelab.sim.budget import Budget
+from kubelab.sim.running.budget import Budget
 
 # This covers the failure of a node in a cluster with three etcd members.
 MAX_EVENTS = 30_000

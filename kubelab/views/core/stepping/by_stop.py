@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from kubelab.explain.chapter import CHAPTER, STATE
-from kubelab.sim import idle
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.running import idle
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.kind import SWEEP
 from kubelab.views.core.stepping import by_story, cursors, notices, search

@@ -14,7 +14,7 @@ from kubelab.api.etcd_events import changes_keys
 from kubelab.explain.chapter import Chapter
 from kubelab.explain.writers import get_decision, get_request
 from kubelab.sim.kernel import Event
-from kubelab.sim.reasons import get_reason
+from kubelab.sim.records.reasons import get_reason
 from kubelab.sim.trace import Trace
 from kubelab.views.core.inspection.decisions import is_decision
 

@@ -8,8 +8,8 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.index import MAX_SCANNED_EVENTS
 from kubelab.explain.problems import Problems
 from kubelab.explain.waits import list_pending_waits
-from kubelab.sim import idle
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.running import idle
 from kubelab.views.core.kind import SWEEP
 
 if TYPE_CHECKING:

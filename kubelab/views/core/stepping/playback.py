@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 
 from kubelab.explain.chapter import ENDING, STATE, STEP, WAIT
 from kubelab.explain.story import find_event_at, get_story
-from kubelab.sim.budget import BudgetSpent
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.running.budget import BudgetSpent
 from kubelab.views.core.cursor import get_time_ns
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.stepping import budgets, by_stop, by_story, cursors, projection, search

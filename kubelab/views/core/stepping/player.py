@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.explain.chapter import STATE, STEP
 from kubelab.explain.story import find_latest_start
-from kubelab.sim import time_skip
-from kubelab.sim.budget import Budget, BudgetSpent
-from kubelab.sim.history import History
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.running import time_skip
+from kubelab.sim.running.budget import Budget, BudgetSpent
+from kubelab.sim.running.history import History
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.desk import lock_of
 from kubelab.views.core.kind import BY_CHAPTER

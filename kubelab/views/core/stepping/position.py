@@ -19,7 +19,7 @@ from kubelab.explain.cut import Cut, find_cut
 from kubelab.explain.story import Story, find_story_span, get_story
 from kubelab.explain.subjects import find_followed_pod, list_pods
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.reasons import Subject
+from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.cursor import Cursor
 
 # A cell that runs the cluster for longer than this has waited.

@@ -14,8 +14,8 @@ from kubelab.explain.chapter import CHAPTER, ENDING, REPEAT, WAIT, Chapter, Posi
 from kubelab.explain.outline import MAX_CHAPTERS, WAVE_GAP_NS
 from kubelab.explain.story import Story, get_story
 from kubelab.explain.waits import DEADLINE, EVICTION, MIN_WAIT_NS, list_pending_waits
-from kubelab.sim import idle, time_skip
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.running import idle, time_skip
 
 Search = Iterator[None]
 

@@ -18,7 +18,7 @@ from html import escape
 from typing import TYPE_CHECKING, Any
 from zlib import crc32
 
-from kubelab.sim import optional
+from kubelab.sim.host import optional
 from kubelab.views.core.widgets import page
 from kubelab.views.core.widgets.editing import identify_launch
 

@@ -16,8 +16,8 @@ from copy import copy as shallow_copy
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
-from kubelab.sim import optional, reruns
-from kubelab.sim.gc_pause import pause_gc
+from kubelab.sim.host import optional, reruns
+from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.control import Refused
 from kubelab.views.core.controls.dispatch import describe_console

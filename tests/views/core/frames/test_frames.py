@@ -12,7 +12,7 @@ import pytest
 from kubelab import views
 from kubelab.api.objects import freeze
 from kubelab.control_plane.etcd import EtcdCluster
-from kubelab.sim.reasons import DECISION_KEY, Decision, Subject
+from kubelab.sim.records.reasons import DECISION_KEY, Decision, Subject
 from tests.views.stand_in import StandIn, node, pod
 
 GOLDEN = Path(__file__).parents[2] / "golden"

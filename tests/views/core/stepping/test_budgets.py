@@ -8,8 +8,8 @@ import pytest
 from kubelab import Cluster, learn, views
 from kubelab.learn.packs import packs
 from kubelab.learn.tasks import actions, attempts
-from kubelab.sim.history import SNAPSHOT_EVENTS
 from kubelab.sim.kernel import SECOND, World
+from kubelab.sim.running.history import SNAPSHOT_EVENTS
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.stepping import budgets
 from tests.support.tiers import mark_others

@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from kubelab.sim import reruns
+from kubelab.sim.host import reruns
 from kubelab.views.core.widgets.saved_output import WIDGET_MIME_TYPE
 from tests.project.bench.rerun_memory import CELLS, SETUP, open_notebook
 from tests.support.tiers import mark_others

@@ -39,7 +39,7 @@ from kubelab.learn.diy.hosting import Program
 from kubelab.learn.diy.labs.apiserver import audit
 from kubelab.learn.diy.labs.apiserver.audit import Operation, StoreCall
 from kubelab.sim.kernel import SECOND, VERB, Component, World, format_timestamp
-from kubelab.sim.mistakes import Mistake
+from kubelab.sim.user_code.mistakes import Mistake
 
 # The most calls to the store in one request, and the most attempts at one request.
 MAX_STORE_CALLS, MAX_ATTEMPTS = 100, 40

@@ -24,7 +24,7 @@ from kubelab.learn.diy.labs.manifests import (
     split_key,
 )
 from kubelab.learn.diy.search import Stage, Step, draw_subset
-from kubelab.sim.plurals import format_count
+from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.rng import Rng
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"

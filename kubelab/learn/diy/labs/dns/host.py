@@ -20,7 +20,7 @@ from kubelab.network.dns import records
 from kubelab.network.dns.names import KubernetesPluginOptions, PluginReply, find_zone, to_fqdn
 from kubelab.network.dns.server import CoreDNS
 from kubelab.network.payloads import ResourceRecord
-from kubelab.sim.mistakes import Mistake
+from kubelab.sim.user_code.mistakes import Mistake
 
 ANSWERS = "answers"
 OWN_SERVER = "your DNS server"

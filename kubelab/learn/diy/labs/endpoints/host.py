@@ -16,7 +16,7 @@ from kubelab.control_plane.controllers.endpoint.service_pods import resolve_pod_
 from kubelab.learn.diy.controller_host import HostedController
 from kubelab.learn.diy.hosting import FAILED, Program
 from kubelab.learn.diy.objects import Manifest, describe_value, require_object
-from kubelab.sim.plurals import format_count
+from kubelab.sim.interface.plurals import format_count
 
 CONDITIONS = ("ready", "serving", "terminating")
 

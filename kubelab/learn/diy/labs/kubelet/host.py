@@ -22,8 +22,8 @@ from kubelab.node.kubelet.prober.results import ProbeResult
 from kubelab.node.kubelet.prober.worker import Probe
 from kubelab.node.kubelet.status.pod_status import generate_pod_status
 from kubelab.node.runtime.cri.api import EXITED, RUNNING, ContainerStatus
-from kubelab.sim.guard import get_host
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.user_code.guard import get_host
 
 PHASES = ("Pending", "Running", *TERMINAL_PHASES)
 # How often a pod is synced if nothing happens, and how soon after a container starts or stops.

@@ -17,8 +17,8 @@ from kubelab.learn.diy.search import Belief, Stage, Step, Violation, draw_subset
 from kubelab.node.kubelet import kubelet as built_in
 from kubelab.node.kubelet.pod.container_actions import should_restart
 from kubelab.node.runtime.cri.api import EXITED, RUNNING, ContainerStatus
+from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.plurals import format_count
 from kubelab.sim.rng import Rng
 
 RUNTIME = "runtime/node-1"

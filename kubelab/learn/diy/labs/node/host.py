@@ -18,9 +18,9 @@ from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.learn.diy.controller_host import HostedController
 from kubelab.learn.diy.hosting import FAILED, Program
 from kubelab.learn.diy.objects import Manifest, require_object
-from kubelab.sim.guard import get_host
 from kubelab.sim.kernel import RoutineTimer
 from kubelab.sim.templates import join_object_names
+from kubelab.sim.user_code.guard import get_host
 
 PHRASES = {
     "mark": "marks {} as unreachable",

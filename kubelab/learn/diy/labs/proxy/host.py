@@ -24,7 +24,7 @@ from kubelab.network.nat import Rule, Rules
 from kubelab.node.proxy import iptables
 from kubelab.node.proxy.ports import Endpoint, ServicePort
 from kubelab.node.proxy.proxy import MAX_LISTED_SERVICES, KubeProxy
-from kubelab.sim.mistakes import Mistake
+from kubelab.sim.user_code.mistakes import Mistake
 
 ATOMIC = "atomic"
 # How long one iptables command takes, and the most commands in one sync.

@@ -27,10 +27,10 @@ from kubelab.learn.diy.embedding import EmbeddingHost
 from kubelab.learn.diy.hosting import Program
 from kubelab.learn.diy.labs.raft import audit, hints
 from kubelab.learn.diy.labs.raft.audit import CONFLICTS, ELECTION, LOG, TERMS
-from kubelab.sim.guard import get_host
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.mistakes import Mistake
 from kubelab.sim.tree import Obj, freeze
+from kubelab.sim.user_code.guard import get_host
+from kubelab.sim.user_code.mistakes import Mistake
 
 MESSAGE_TYPES = (kinds.VOTE, kinds.VOTE_RESULT, kinds.APPEND, kinds.APPEND_RESULT)
 ATTRIBUTES = ("term", "role", "leader", "voted_for", "commit_index", "log")

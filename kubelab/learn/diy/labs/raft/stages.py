@@ -21,7 +21,7 @@ from kubelab.learn.diy.labs.raft import hints
 from kubelab.learn.diy.labs.raft.audit import CONFLICTS, ELECTION, LOG, SUSPICION, TERMS
 from kubelab.learn.diy.labs.raft.host import Raft, RaftMember
 from kubelab.learn.diy.search import Belief, Failure, Stage, Step, Violation
-from kubelab.sim.plurals import join_names
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.rng import Rng
 from kubelab.sim.templates import format_count
 

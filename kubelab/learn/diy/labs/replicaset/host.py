@@ -23,9 +23,9 @@ from kubelab.control_plane.controllers.util.pods import (
 from kubelab.learn.diy.controller_host import HostedController
 from kubelab.learn.diy.hosting import FAILED, Program, validate_delay
 from kubelab.learn.diy.objects import Manifest, require_object
-from kubelab.sim.guard import get_host
-from kubelab.sim.plurals import format_count
+from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.templates import join_object_names
+from kubelab.sim.user_code.guard import get_host
 
 # Changes that arrive within this time are handled by one call.
 BATCH_SECONDS = 0.05

@@ -27,7 +27,7 @@ from kubelab.learn.diy.labs.replicaset import hints
 from kubelab.learn.diy.labs.replicaset.host import ReplicaSetController, ReplicaSetLoop
 from kubelab.learn.diy.objects import matches
 from kubelab.learn.diy.search import Failure, Stage, Step, Violation, draw_subset
-from kubelab.sim.plurals import format_count
+from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.rng import Rng
 
 REPLICASETS = "/apis/apps/v1/namespaces/default/replicasets"

@@ -15,7 +15,7 @@ from kubelab.control_plane.controllers.util.pods import is_active
 from kubelab.control_plane.scheduler import scheduler as built_in
 from kubelab.learn.diy.hosting import FAILED, Host, Program, validate_delay
 from kubelab.learn.diy.objects import Manifest, describe_value
-from kubelab.sim.guard import get_host
+from kubelab.sim.user_code.guard import get_host
 
 # The delay before a pod is tried again after a mistake, and before a failed binding is resent.
 MISTAKE_RETRY_SECONDS, BINDING_RETRY_SECONDS = 10, 1

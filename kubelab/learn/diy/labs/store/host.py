@@ -24,9 +24,9 @@ from kubelab.control_plane.etcd.watch import Delivery, Watch, Watchers
 from kubelab.learn.diy.embedding import EmbeddingHost, is_defined
 from kubelab.learn.diy.hosting import Program
 from kubelab.learn.diy.labs.store import hints
-from kubelab.sim.guard import Guard
-from kubelab.sim.mistakes import Mistake
 from kubelab.sim.tree import freeze
+from kubelab.sim.user_code.guard import Guard
+from kubelab.sim.user_code.mistakes import Mistake
 
 # The gRPC code of an internal error.
 INTERNAL = 13

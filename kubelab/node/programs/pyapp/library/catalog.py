@@ -19,7 +19,7 @@ from kubelab.node.programs.pyapp.library import (
     threads,
 )
 from kubelab.node.programs.pyapp.tasks import NotSimulated
-from kubelab.sim import optional
+from kubelab.sim.host import optional
 
 if TYPE_CHECKING:
     from kubelab.node.programs.pyapp.interpreter import Interpreter

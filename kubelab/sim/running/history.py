@@ -14,13 +14,15 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any, NamedTuple
 
-from kubelab.sim import arguments, memory, reruns, time_skip
-from kubelab.sim.budget import Budget, BudgetSpent
-from kubelab.sim.gc_pause import pause_gc
-from kubelab.sim.interrupts import SignalShield, raise_if_canceled
+from kubelab.sim.host import memory, reruns
+from kubelab.sim.host.gc_pause import pause_gc
+from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import SECOND, Event, World
 from kubelab.sim.log import AppendOnlyLog
-from kubelab.sim.settling import QUIET_NS, next_work_time
+from kubelab.sim.running import time_skip
+from kubelab.sim.running.budget import Budget, BudgetSpent
+from kubelab.sim.running.interrupts import SignalShield, raise_if_canceled
+from kubelab.sim.running.settling import QUIET_NS, next_work_time
 from kubelab.sim.trace import Trace
 
 # The maximum number of snapshots. Large worlds keep fewer, because each one uses more memory.

@@ -1,7 +1,7 @@
 """The guard that runs a student's class, so that a mistake in it cannot harm the simulation.
 
 Replaced components call `Guard.call`. Operators, scheduler plugins and image classes reach it
-through `sim/extension.py`, and rate functions use `call_function`. The guard:
+through `sim/user_code/extension.py`, and rate functions use `call_function`. The guard:
 
     - turns an exception or a wrong return value into a `Mistake` that names the line,
     - stops an endless loop by counting lines, so that it stops at the same point in every run,
@@ -27,7 +27,9 @@ from types import CodeType, FrameType, FunctionType, MethodType
 from typing import Any
 
 from kubelab.sim import fork
-from kubelab.sim.mistakes import (
+from kubelab.sim.interface.public import PublicApi
+from kubelab.sim.tree import Arr, Obj
+from kubelab.sim.user_code.mistakes import (
     Location,
     Mistake,
     describe_exception,
@@ -36,8 +38,6 @@ from kubelab.sim.mistakes import (
     locate_error,
     walk_instructions,
 )
-from kubelab.sim.public import PublicApi
-from kubelab.sim.tree import Arr, Obj
 
 # The most lines of the student's code that one call may execute.
 MAX_LINES = 500_000

@@ -12,7 +12,8 @@ from collections.abc import Iterator
 from itertools import takewhile
 from types import FrameType
 
-from kubelab.sim import reruns, usage
+from kubelab.sim.host import reruns
+from kubelab.sim.interface import usage
 
 # For each topic, the execution of a cell in which it last came up.
 _last_runs: dict[str, str] = {}

@@ -12,8 +12,8 @@ import sys
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Protocol
 
-from kubelab.sim import memory
-from kubelab.sim.cache import clear_memos
+from kubelab.sim.host import memory
+from kubelab.sim.host.cache import clear_memos
 
 if TYPE_CHECKING:
     from IPython.core.interactiveshell import ExecutionResult, InteractiveShell

@@ -11,7 +11,7 @@ from itertools import takewhile
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.sim.log import AppendOnlyLog
-from kubelab.sim.reasons import Hold, Subject
+from kubelab.sim.records.reasons import Hold, Subject
 
 if TYPE_CHECKING:
     from kubelab.sim.kernel import World

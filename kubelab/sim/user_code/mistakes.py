@@ -14,7 +14,7 @@ from contextvars import ContextVar
 from functools import lru_cache
 from types import CodeType, FunctionType
 
-_PACKAGE = os.path.dirname(os.path.dirname(__file__))
+_PACKAGE = os.path.dirname(os.path.dirname(os.path.dirname(__file__)))
 _DIY = os.path.join(_PACKAGE, "learn", "diy")
 # Code in these folders is not the student's, except for the starters and reference solutions.
 _LIBRARY_FOLDERS = (_PACKAGE + os.sep, os.path.dirname(os.__file__), "<frozen")

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from html import escape
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
-from kubelab.sim import optional
+from kubelab.sim.host import optional
 
 if TYPE_CHECKING:
     import pandas

@@ -13,8 +13,8 @@ import json
 from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
 
+from kubelab.sim.interface.tables import format_printable
 from kubelab.sim.links import get_role
-from kubelab.sim.tables import format_printable
 from kubelab.sim.times import format_micro_timestamp, to_datetime
 from kubelab.sim.trace import Event, Trace, describe_event
 

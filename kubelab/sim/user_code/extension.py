@@ -9,8 +9,8 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
-from kubelab.sim.guard import Guard
 from kubelab.sim.kernel import SECOND, Component
+from kubelab.sim.user_code.guard import Guard
 
 
 def is_built_in(program: type) -> bool:

@@ -1,7 +1,7 @@
 """Tell the routine of a settled cluster from the work that may change it.
 
 In a settled cluster only periodic timers are due, such as heartbeats and probes. Their components
-declare which of them are routine (see sim/time_skip.py). Step advances the cluster only if a timer
+declare which of them are routine (see sim/running/time_skip.py). Step advances the cluster only if a timer
 might change something, or if the view shows routine events.
 """
 
@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from kubelab.sim.kernel import SECOND, SEQ, VERB, Event, World
-from kubelab.sim.time_skip import is_degraded
+from kubelab.sim.running.time_skip import is_degraded
 
 # How long to run an idle cluster, and how long to continue after a timer that may change something.
 QUIET_NS, AFTER_TIMER_NS = 60 * SECOND, SECOND

@@ -32,7 +32,7 @@ from typing import TYPE_CHECKING, Any
 from kubelab.sim.kernel import SECOND, SEQ, Component, Event, RoutineTimer, World, format_timestamp
 
 if TYPE_CHECKING:
-    from kubelab.sim.history import History
+    from kubelab.sim.running.history import History
 
 NAME = "clock"
 # The final part of a run that is always simulated in full.

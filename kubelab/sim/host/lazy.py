@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from types import ModuleType
 
-from kubelab.sim.gc_pause import import_without_gc
+from kubelab.sim.host.gc_pause import import_without_gc
 
 
 def export_lazily(package: str, locations: dict[str, str], advice: str = "") -> None:

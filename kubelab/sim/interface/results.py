@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple, SupportsIndex, TypeVar, cast, overload
 
-from kubelab.sim.tables import Printer, Table, TableDisplay, format_printable
+from kubelab.sim.interface.tables import Printer, Table, TableDisplay, format_printable
 
 T = TypeVar("T")
 _List = TypeVar("_List")

@@ -1,0 +1,1 @@
+"""What all of the Python API shares: argument checks, notices and the display of results."""

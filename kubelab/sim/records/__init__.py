@@ -1,0 +1,1 @@
+"""What components record beside the trace: reasons, holds, logs and metrics."""

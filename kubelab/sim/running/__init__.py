@@ -1,0 +1,1 @@
+"""Advances, settles and rewinds a simulation. Start with `history.py`."""

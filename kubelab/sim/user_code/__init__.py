@@ -1,0 +1,1 @@
+"""Runs code that a user has added to the simulation, and reports its mistakes."""

@@ -35,7 +35,7 @@ LESSON_MODULES = (
     "_strptime",
     "encodings.cp437",
     "kubelab.addons.pod_network",
-    "kubelab.api.primes",
+    "kubelab.api.credentials.primes",
     "kubelab.cluster.controlplane",
     "kubelab.cluster.pod_proxy",
     "kubelab.cluster.pod_scheduler",

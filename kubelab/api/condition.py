@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import NamedTuple
 
-from kubelab.api import jsonpath
+from kubelab.api.formats import jsonpath
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, get
 from kubelab.api.rest import resolve_kind

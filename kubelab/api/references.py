@@ -15,9 +15,9 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.api import selectors
 from kubelab.api.errors import ApiError
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
-from kubelab.api.status_conditions import is_ready
 from kubelab.sim.interface import arguments
 
 if TYPE_CHECKING:

@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator
 from datetime import datetime
 from typing import TYPE_CHECKING, NamedTuple
 
+from kubelab.api.helpers.origins import find_write_event
 from kubelab.api.objects import Obj, name_of, namespace_of
-from kubelab.api.origins import find_write_event
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.etcd.records import KeyValue
 from kubelab.explain.writers import get_author

@@ -13,9 +13,9 @@ from ipaddress import ip_address
 from typing import cast
 
 from kubelab.addons import defaults
-from kubelab.api.manifests import load_configuration
+from kubelab.api.formats.manifests import load_configuration
+from kubelab.api.formats.yamltext import to_yaml
 from kubelab.api.objects import Obj, freeze, labels_of, name_of, with_, without
-from kubelab.api.yamltext import to_yaml
 from kubelab.cluster import nodes
 from kubelab.network import load_balancer
 from kubelab.network.apiserver_endpoint import ApiServerEndpoint

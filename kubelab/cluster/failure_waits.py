@@ -8,8 +8,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from kubelab.api.client.leaderelection import Candidate
+from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.objects import get
-from kubelab.api.podstatus import is_true
 from kubelab.explain.holds import describe_hold, find_subject, list_holds
 from kubelab.explain.outages import Outages
 from kubelab.explain.transitions import PRESSURES

@@ -11,9 +11,9 @@ from typing import Any
 from kubelab.api import references
 from kubelab.api.client.events import BUFFER_COMPONENT as SHARED
 from kubelab.api.errors import not_found, read_only_cluster
+from kubelab.api.helpers.origins import find_write_event
 from kubelab.api.kinds import Kind
 from kubelab.api.moments import warn_about_revisions
-from kubelab.api.origins import find_write_event
 from kubelab.api.references import NameOrObject
 from kubelab.cluster.changes import NOISY_PREFIXES, Changes, is_noise, read_changes
 from kubelab.cluster.listing import DisplayedMoment

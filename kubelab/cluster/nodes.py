@@ -15,9 +15,9 @@ from collections.abc import Container, Iterable
 from itertools import count
 from typing import Any
 
-from kubelab.api import manifests
 from kubelab.api.client.events import BUFFER_COMPONENT as SHARED
 from kubelab.api.client.sharedinformers import SharedInformers, get_shared_informers
+from kubelab.api.formats import manifests
 from kubelab.api.objects import Obj, freeze, get, labels_of, name_of, with_, without
 from kubelab.cluster.faults import NODE_ROLES
 from kubelab.cluster.pod_components import (

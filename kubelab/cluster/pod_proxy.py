@@ -8,9 +8,9 @@ from __future__ import annotations
 import json
 import re
 
-from kubelab.api import clientcmd
+from kubelab.api.credentials import clientcmd
+from kubelab.api.credentials.users import get_effective_groups
 from kubelab.api.objects import Obj, get
-from kubelab.api.users import get_effective_groups
 from kubelab.control_plane.controllers.manager import ROOT_CA
 from kubelab.network import load_balancer
 from kubelab.node.kubeadm import certificates, flags, packages

@@ -11,11 +11,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from kubelab.api import manifests, signing, x509
-from kubelab.api.clientcmd import NO_CONFIGURATION, NO_SUCH_FILE, load_client_config
+from kubelab.api.credentials import signing, x509
+from kubelab.api.credentials.clientcmd import NO_CONFIGURATION, NO_SUCH_FILE, load_client_config
+from kubelab.api.credentials.users import get_effective_groups
+from kubelab.api.formats import manifests
 from kubelab.api.objects import EMPTY, Obj, freeze
 from kubelab.api.rest import Response
-from kubelab.api.users import get_effective_groups
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.network.load_balancer import resolve_api_servers
 from kubelab.network.payloads import HttpRequest, HttpResponse

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from kubelab.api import apply, fieldsets, kinds
+from kubelab.api import kinds
 from kubelab.api.objects import (
     EMPTY,
     Arr,
@@ -24,6 +24,7 @@ from kubelab.api.objects import (
     with_,
     without,
 )
+from kubelab.api.patching import apply, fieldsets
 from kubelab.cluster import nodes as machines
 from kubelab.cluster.options import ClusterOptions
 from kubelab.control_plane.controllers import nodeipam, nodettl

@@ -7,8 +7,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from kubelab.api import references
+from kubelab.api.helpers.origins import was_bound_before_history
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of
-from kubelab.api.origins import was_bound_before_history
 from kubelab.api.references import NameOrObject
 from kubelab.control_plane.apiserver.storage.snapshot import Moment
 from kubelab.control_plane.scheduler.config.configuration import load_settings, read_configuration

@@ -14,8 +14,8 @@ from functools import wraps
 from typing import TYPE_CHECKING, TypeVar, cast
 
 from kubelab.api.client.user import asks_to_store
+from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.objects import get
-from kubelab.api.podstatus import is_true
 from kubelab.api.rest import Request
 from kubelab.control_plane.apiserver import routes
 from kubelab.control_plane.apiserver.storage import etcd_keys

@@ -10,8 +10,8 @@ from functools import cached_property
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.volumes import PROVISIONED_BY
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
-from kubelab.api.volumes import PROVISIONED_BY
 from kubelab.explain.event_reader import find_target_pod
 from kubelab.explain.milestones import get_workload
 from kubelab.explain.sentences import shorten_note

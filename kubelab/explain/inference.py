@@ -12,6 +12,10 @@ from functools import cached_property
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import SnapshotLike
+from kubelab.api.helpers.podstatus import is_true
+from kubelab.api.helpers.status_conditions import get_condition
+from kubelab.api.helpers.status_conditions import is_ready as is_ready
+from kubelab.api.helpers.volumes import explain_mismatches
 from kubelab.api.objects import (
     Obj,
     controller_of,
@@ -22,11 +26,7 @@ from kubelab.api.objects import (
     namespace_of,
     uid_of,
 )
-from kubelab.api.podstatus import is_true
 from kubelab.api.selectors import selector_from_set
-from kubelab.api.status_conditions import get_condition
-from kubelab.api.status_conditions import is_ready as is_ready
-from kubelab.api.volumes import explain_mismatches
 from kubelab.control_plane.controllers.util.pods import is_active as is_active
 from kubelab.explain import transitions
 from kubelab.explain.holds import find_subject

@@ -7,8 +7,8 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import get, labels_of, name_of, namespace_of
-from kubelab.api.status_conditions import is_ready
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.packets import Failure, list_consequences, name_root_cause, shorten
 from kubelab.explain.problems import Problem, Problems, blame_setting

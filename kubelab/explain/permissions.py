@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from kubelab.api.credentials.users import SERVICE_ACCOUNT
 from kubelab.api.objects import EMPTY, Obj
-from kubelab.api.users import SERVICE_ACCOUNT
 from kubelab.explain.past import split_name
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event

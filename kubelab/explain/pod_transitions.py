@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from kubelab.api.helpers.podresources import get_pod_requests, to_node_units
+from kubelab.api.helpers.podstatus import is_true
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get
-from kubelab.api.podresources import get_pod_requests, to_node_units
-from kubelab.api.podstatus import is_true
-from kubelab.api.status_conditions import get_condition
 from kubelab.explain.field_changes import has_changed
 from kubelab.explain.logs import ERROR_LINE
 from kubelab.explain.milestone_kinds import MilestoneKind

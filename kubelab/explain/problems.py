@@ -19,10 +19,10 @@ from typing import NamedTuple
 
 from kubelab.api import quantity
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.helpers.podstatus import is_true
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, controller_of, get, labels_of, name_of, uid_of
-from kubelab.api.podstatus import is_true
 from kubelab.api.selectors import compile_selector
-from kubelab.api.status_conditions import get_condition
 from kubelab.explain import faults, inference, settings, transitions
 from kubelab.explain.faults import COMPONENT, Fault
 from kubelab.explain.hold_reasons import HOLD_REASONS

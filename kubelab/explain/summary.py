@@ -7,8 +7,8 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.podstatus import PodSummary
 from kubelab.api.objects import Obj, get, name_of, namespace_of
-from kubelab.api.podstatus import PodSummary
 from kubelab.explain import transitions
 from kubelab.explain.inference import get_subject, is_deleted, is_ready
 from kubelab.explain.milestones import get_workload

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from kubelab.api.helpers.podstatus import PodSummary, is_true
+from kubelab.api.helpers.status_conditions import get_condition
+from kubelab.api.helpers.volumes import BIND_COMPLETED
 from kubelab.api.objects import Obj, get
-from kubelab.api.podstatus import PodSummary, is_true
-from kubelab.api.status_conditions import get_condition
-from kubelab.api.volumes import BIND_COMPLETED
 from kubelab.control_plane.controllers.deployment.rolling import REVISION
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.explain.field_changes import (

@@ -21,9 +21,9 @@ from typing import Any
 
 from kubelab.api.client.user import Stream
 from kubelab.api.errors import ApiError
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import get, name_of
 from kubelab.api.rest import Response
-from kubelab.api.status_conditions import is_ready
 from kubelab.cluster.cluster import Cluster, Watch
 from kubelab.control_plane.etcd.cluster import EtcdCluster
 from kubelab.control_plane.etcd.records import EtcdError

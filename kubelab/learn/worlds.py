@@ -11,10 +11,10 @@ from functools import lru_cache, wraps
 from typing import Any, TypeVar, cast
 
 from kubelab.api.client.operator import validate_controller as validate_controller
+from kubelab.api.helpers.podstatus import PodSummary
+from kubelab.api.helpers.status_conditions import is_ready as is_ready
 from kubelab.api.objects import Obj, name_of
-from kubelab.api.podstatus import PodSummary
 from kubelab.api.rest import resolve_kind as resolve_kind
-from kubelab.api.status_conditions import is_ready as is_ready
 from kubelab.cluster.cluster import Cluster
 from kubelab.control_plane.etcd.member import Member as Member
 from kubelab.learn.checks import is_ready_and_active

@@ -16,9 +16,10 @@ import json
 from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
-from kubelab.api import errors, signing, x509
+from kubelab.api import errors
+from kubelab.api.credentials import signing, x509
+from kubelab.api.credentials.users import get_effective_groups
 from kubelab.api.rest import Request, Response
-from kubelab.api.users import get_effective_groups
 from kubelab.network import narration
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import HttpRequest, HttpResponse, RequestOutcome

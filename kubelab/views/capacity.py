@@ -14,8 +14,8 @@ from functools import lru_cache
 from typing import Any, NamedTuple
 
 from kubelab.api import quantity
+from kubelab.api.helpers.podresources import get_pod_requests, parse_amounts, to_node_units
 from kubelab.api.objects import get
-from kubelab.api.podresources import get_pod_requests, parse_amounts, to_node_units
 from kubelab.node.kubelet import usage
 from kubelab.node.kubelet.kubelet import Kubelet
 from kubelab.sim.kernel import World

@@ -17,8 +17,8 @@ from textwrap import fill
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.podstatus import PodSummary, is_true
 from kubelab.api.objects import Obj, controller_of, get, name_of, namespace_of
-from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.sim.host import optional
 from kubelab.sim.interface import arguments
 from kubelab.sim.interface.tables import Table, Tabular, format_printable

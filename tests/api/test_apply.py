@@ -6,8 +6,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from kubelab.api import apply, errors, fieldsets, kinds
+from kubelab.api import errors, kinds
 from kubelab.api.objects import EMPTY, freeze, get
+from kubelab.api.patching import apply, fieldsets
 
 KIND = kinds.get_by_qualified_name("v1/ConfigMap")
 TYPE = fieldsets.get_kind_type(KIND)

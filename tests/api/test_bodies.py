@@ -8,7 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from kubelab.api import bodies, errors
+from kubelab.api import errors
+from kubelab.api.formats import bodies
 from kubelab.api.rest import JSON_PATCH, MERGE_PATCH, Request
 from kubelab.control_plane.apiserver.handlers.patch import parse_patch
 

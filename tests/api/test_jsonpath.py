@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from kubelab.api import jsonpath
+from kubelab.api.formats import jsonpath
 
 OBJ = {
     "items": [

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 
 LIST = """
 apiVersion: v1

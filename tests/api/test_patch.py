@@ -9,8 +9,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from kubelab.api import errors, kinds, patch
+from kubelab.api import errors, kinds
 from kubelab.api.kinds import Kind
+from kubelab.api.patching import patch
 from kubelab.control_plane.apiserver.defaults import defaults
 from kubelab.control_plane.apiserver.schemas import strict
 from kubelab.sim.tree import Obj, freeze, thaw

@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster
-from kubelab.api import nodeaffinity, qos
-from kubelab.api.podresources import get_pod_limits, get_pod_requests, to_node_units
-from kubelab.api.tolerations import find_untolerated_taint, parse_taints, parse_tolerations
+from kubelab.api.helpers import nodeaffinity, qos
+from kubelab.api.helpers.podresources import get_pod_limits, get_pod_requests, to_node_units
+from kubelab.api.helpers.tolerations import find_untolerated_taint, parse_taints, parse_tolerations
 
 
 def rows(*resources: dict[str, Any], **fields: Any) -> list[dict[str, Any]]:

@@ -8,8 +8,9 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster
-from kubelab.api import objects, podspecs
-from kubelab.api.podspecs import get_representative_spec
+from kubelab.api import objects
+from kubelab.api.helpers import podspecs
+from kubelab.api.helpers.podspecs import get_representative_spec
 from kubelab.control_plane.apiserver.admission.admission import TOKEN_FILES
 from kubelab.control_plane.apiserver.schemas import strict
 from kubelab.control_plane.apiserver.validation import pods

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from kubelab.api import bodies, manifests, yamlreader, yamltext
+from kubelab.api.formats import bodies, manifests, yamlreader, yamltext
 
 TABLE = json.loads((Path(__file__).parent / "yaml_answers.json").read_text("utf-8"))
 HEAD = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  k: "

@@ -1,7 +1,7 @@
 """Checks a story's ending against the stored pods and the loads, without the code that wrote it."""
 
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import get, name_of, namespace_of
-from kubelab.api.status_conditions import is_ready
 from kubelab.explain.endings.wording import list_details
 from kubelab.explain.story import get_story
 from tests.explain.laws.length import check_length

@@ -6,9 +6,9 @@ must be true in the middle of every hold that lasts, and a hold with an end must
 
 from bisect import bisect_right
 
+from kubelab.api.helpers.status_conditions import get_condition, is_ready
 from kubelab.api.objects import get, labels_of, name_of, namespace_of
 from kubelab.api.selectors import compile_selector
-from kubelab.api.status_conditions import get_condition, is_ready
 from kubelab.explain.hold_reasons import HOLD_REASONS
 from kubelab.explain.holds import (
     describe_hold,

@@ -7,8 +7,8 @@ import base64
 import pytest
 
 from kubelab import Cluster
-from kubelab.api import signing
-from kubelab.api import x509 as own_x509
+from kubelab.api.credentials import signing
+from kubelab.api.credentials import x509 as own_x509
 from kubelab.control_plane.controllers.certificates import signer
 
 pytestmark = pytest.mark.slow

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import get
-from kubelab.api.status_conditions import is_ready
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.controllers.deployment.rolling import resolve_fenceposts
 from kubelab.control_plane.controllers.util.pods import is_active

@@ -7,8 +7,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from kubelab import Cluster
-from kubelab.api import jsonpath
 from kubelab.api.cel import cel
+from kubelab.api.formats import jsonpath
 from kubelab.api.regexp.backtracking import BoundedPattern, MatchLimitError
 from kubelab.tools.kubectl.errors import CommandError
 from kubelab.tools.kubectl.printers import go_template
@@ -19,7 +19,7 @@ pytestmark = pytest.mark.slow
 @pytest.fixture(autouse=True)
 def lower_limits(monkeypatch):
     monkeypatch.setattr("kubelab.tools.kubectl.printers.go_template.MAX_STEPS", 10_000)
-    monkeypatch.setattr("kubelab.api.jsonpath.MAX_STEPS", 10_000)
+    monkeypatch.setattr("kubelab.api.formats.jsonpath.MAX_STEPS", 10_000)
     monkeypatch.setattr("kubelab.api.cel.evaluation.MAX_COST", 10_000)
     monkeypatch.setattr("kubelab.api.regexp.backtracking.MAX_STEPS", 20_000)
 

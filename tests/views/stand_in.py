@@ -11,8 +11,8 @@ from contextlib import nullcontext
 from types import SimpleNamespace
 from typing import Any, NamedTuple
 
+from kubelab.api.helpers.podresources import get_pod_requests
 from kubelab.api.objects import Obj, freeze, get
-from kubelab.api.podresources import get_pod_requests
 from kubelab.control_plane.scheduler.decision import Decision, PluginScores
 from kubelab.control_plane.scheduler.framework.interface import Status
 from kubelab.control_plane.scheduler.narration import build_event_detail

@@ -21,6 +21,8 @@ from kubelab.addons.autoscaler.node_groups import NodeGroup
 from kubelab.addons.autoscaler.scale_down import RemovalVerdict
 from kubelab.addons.autoscaler.status import NodeCounts
 from kubelab.api.client.events import EventRecorder
+from kubelab.api.formats.yamltext import to_yaml
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import (
     NOTHING,
     Obj,
@@ -30,8 +32,6 @@ from kubelab.api.objects import (
     with_,
 )
 from kubelab.api.rest import MERGE_PATCH, Response
-from kubelab.api.status_conditions import is_ready
-from kubelab.api.yamltext import to_yaml
 from kubelab.control_plane.controllers.daemon.node_predicates import (
     node_should_run_daemon_pod,
     pin_to_node,

@@ -9,8 +9,8 @@ from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
 from kubelab.api import names, quantity
+from kubelab.api.helpers.podresources import parse_amounts
 from kubelab.api.objects import Obj, freeze, with_
-from kubelab.api.podresources import parse_amounts
 from kubelab.control_plane.scheduler.framework.resources import Resources, resources_from_milli
 from kubelab.node.kubelet.node.node_status import get_platform_labels
 

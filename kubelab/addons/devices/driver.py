@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.addons.devices import narration, sharing
 from kubelab.api.client.client import Client
-from kubelab.api.devices import SLICE
+from kubelab.api.helpers.devices import SLICE
 from kubelab.api.objects import EMPTY, Obj, freeze, get, uid_of
 from kubelab.api.rest import Response
 from kubelab.node.runtime.hosted import HostedProgram

@@ -28,7 +28,7 @@ from kubelab.api.cel.evaluation import (
     is_equal,
     is_number,
 )
-from kubelab.api.durations import parse_time
+from kubelab.api.formats.durations import parse_time
 from kubelab.api.regexp.machine import compile_regexp
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)

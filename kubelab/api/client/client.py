@@ -14,18 +14,19 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from kubelab.api import kinds, x509
+from kubelab.api import kinds
 from kubelab.api.client import narration, reasons
 from kubelab.api.client.informer import Informer
-from kubelab.api.objects import EMPTY, Obj, freeze, get, namespace_of
-from kubelab.api.rest import MERGE_PATCH, SHARED, STRATEGIC_PATCH, Request, Response, build_url
-from kubelab.api.users import (
+from kubelab.api.credentials import x509
+from kubelab.api.credentials.users import (
     EXPIRED_CERTIFICATE_USER,
     MASTERS,
     NODES,
     SERVICE_ACCOUNT,
     get_effective_groups,
 )
+from kubelab.api.objects import EMPTY, Obj, freeze, get, namespace_of
+from kubelab.api.rest import MERGE_PATCH, SHARED, STRATEGIC_PATCH, Request, Response, build_url
 from kubelab.sim.kernel import Component, Event
 from kubelab.sim.links import get_role
 from kubelab.sim.records.logbook import format_klog
@@ -34,7 +35,7 @@ from kubelab.sim.records.reasons import Subject
 from kubelab.sim.running import time_skip
 
 if TYPE_CHECKING:
-    from kubelab.api.clientcmd import ClientConfig
+    from kubelab.api.credentials.clientcmd import ClientConfig
 
 
 class InFlightRequest(NamedTuple):

@@ -18,9 +18,9 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import nullcontext
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from kubelab.api.helpers.origins import find_root_cause, find_write_after, has_writes
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import EMPTY, Obj, controller_of, key_of, namespace_of
-from kubelab.api.origins import find_root_cause, find_write_after, has_writes
 from kubelab.api.rest import Response, build_url
 from kubelab.sim.host.gc_pause import pause_gc
 

@@ -17,8 +17,8 @@ from typing import Any
 from kubelab.api.client.client import Client
 from kubelab.api.client.controller import ControllerManager
 from kubelab.api.client.events import EventRecorder
+from kubelab.api.helpers.origins import find_silencing_fault
 from kubelab.api.objects import Obj, freeze, get, merge_fields
-from kubelab.api.origins import find_silencing_fault
 from kubelab.api.rest import Response
 from kubelab.sim.kernel import SECOND, RoutineTimer, format_micro_timestamp, round_up_to_tick
 from kubelab.sim.records.logbook import format_klog

@@ -13,13 +13,13 @@ import re
 from contextlib import suppress
 from typing import NamedTuple
 
-from kubelab.api import token_stamps
 from kubelab.api.client.user import UserClient
+from kubelab.api.credentials import token_stamps
+from kubelab.api.credentials.users import EXPIRED_CERTIFICATE_USER, SERVICE_ACCOUNT
+from kubelab.api.helpers.origins import find_root_cause, find_write_event
 from kubelab.api.objects import EMPTY, Obj, freeze, get
-from kubelab.api.origins import find_root_cause, find_write_event
 from kubelab.api.protobuf import wire
 from kubelab.api.rest import ADMIN, Request, Response
-from kubelab.api.users import EXPIRED_CERTIFICATE_USER, SERVICE_ACCOUNT
 from kubelab.sim.kernel import SECOND, World
 from kubelab.sim.links import OUTSIDE
 

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from kubelab.api.origins import find_root_cause
+from kubelab.api.helpers.origins import find_root_cause
 
 if TYPE_CHECKING:
     from kubelab.api.client.controller import ControllerManager

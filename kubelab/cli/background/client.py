@@ -53,7 +53,7 @@ def run_command(home: Home, argv: Sequence[str], kubeconfig: str = "") -> Json:
         data = sys.stdin.buffer.read(MAX_STDIN_BYTES + 1) if sys.stdin else b""
         if len(data) > MAX_STDIN_BYTES:
             raise BackgroundError(f"standard input is limited to {MAX_STDIN_BYTES // 1000} KB")
-        from kubelab.api.manifests import decode_text
+        from kubelab.api.formats.manifests import decode_text
 
         try:
             text = decode_text(data)

@@ -20,7 +20,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.cli.background import commands, served
 from kubelab.cli.background.client import VERSION
 from kubelab.cli.background.home import Home

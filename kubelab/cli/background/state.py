@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
-from kubelab.api import token_stamps
+from kubelab.api.credentials import token_stamps
 from kubelab.api.objects import name_of
 from kubelab.cli.background.home import Home
 from kubelab.cluster.saving import file, workstation

@@ -11,8 +11,8 @@ import time
 from collections.abc import Callable
 from datetime import timedelta
 
-from kubelab.api import yamltext
 from kubelab.api.client.user import UserClient
+from kubelab.api.formats import yamltext
 from kubelab.cli.background.home import Home
 from kubelab.cli.background.state import PrivateState, StateFolder
 from kubelab.cluster.cluster import Cluster

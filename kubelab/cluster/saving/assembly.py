@@ -5,8 +5,8 @@ from __future__ import annotations
 from ipaddress import ip_address
 
 from kubelab.addons.metrics.adapter import PrometheusAdapter
+from kubelab.api.credentials.signing import LegacySeed
 from kubelab.api.objects import Obj, name_of, with_
-from kubelab.api.signing import LegacySeed
 from kubelab.cluster import builder, nodes
 from kubelab.cluster.cloud_provider import SimulatedCloudAutoscaler
 from kubelab.cluster.options import ClusterOptions

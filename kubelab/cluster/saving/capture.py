@@ -16,8 +16,8 @@ from kubelab.api.client.leaderelection import Candidate
 from kubelab.api.client.operator import Operator
 from kubelab.api.client.sharedinformers import SharedInformers
 from kubelab.api.client.user import UserClient
+from kubelab.api.credentials.signing import LegacySeed
 from kubelab.api.objects import Obj, merge_fields, name_of, namespace_of
-from kubelab.api.signing import LegacySeed
 from kubelab.cluster.faults import SHARED, FaultInjector
 from kubelab.cluster.nodes import SERVICE_CIDRS
 from kubelab.cluster.saving import schema

@@ -10,7 +10,7 @@ from difflib import get_close_matches
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from kubelab.api import token_stamps
+from kubelab.api.credentials import token_stamps
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import Obj, freeze, thaw
 from kubelab.cluster.cluster import Cluster

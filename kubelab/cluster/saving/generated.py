@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from kubelab.api.manifests import load_configuration
+from kubelab.api.formats.manifests import load_configuration
 from kubelab.api.objects import name_of
 from kubelab.control_plane.apiserver.storage.snapshot import Moment
 from kubelab.node.kubeadm import manifest_reader, manifests

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from kubelab.api.helpers.podspecs import make_empty_check
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.api.objects import EMPTY, NOTHING, Obj, annotations_of, controller_of, get
-from kubelab.api.podspecs import make_empty_check
 
 # The Ingress controllers that kubelab simulates once they are installed.
 SIMULATED_INGRESS_CONTROLLERS = ("k8s.io/ingress-nginx", "traefik.io/ingress-controller")

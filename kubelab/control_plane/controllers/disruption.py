@@ -16,6 +16,7 @@ from typing import Any
 
 from kubelab.api import kinds
 from kubelab.api.client.controller import Controller, subject_of
+from kubelab.api.helpers.status_conditions import get_condition, is_ready
 from kubelab.api.objects import (
     EMPTY,
     Obj,
@@ -29,7 +30,6 @@ from kubelab.api.objects import (
     with_,
 )
 from kubelab.api.selectors import compile_selector
-from kubelab.api.status_conditions import get_condition, is_ready
 from kubelab.control_plane.controllers.deployment.rolling import (
     get_desired_replicas,
     resolve_int_or_percent,

@@ -15,6 +15,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.client.informer import index_by_owner
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import (
     NOTHING,
     Obj,
@@ -26,7 +27,6 @@ from kubelab.api.objects import (
     uid_of,
     with_,
 )
-from kubelab.api.status_conditions import get_condition
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.controller_ref_manager import (
     claim_objects,

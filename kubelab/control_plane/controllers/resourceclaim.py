@@ -14,10 +14,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api import devices
 from kubelab.api.client.controller import Controller
 from kubelab.api.client.informer import index_by_owner
-from kubelab.api.devices import CLAIM, FINALIZER, TEMPLATE, ClaimError
+from kubelab.api.helpers import devices
+from kubelab.api.helpers.devices import CLAIM, FINALIZER, TEMPLATE, ClaimError
 from kubelab.api.objects import (
     NOTHING,
     Arr,

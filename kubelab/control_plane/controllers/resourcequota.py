@@ -16,14 +16,14 @@ from fractions import Fraction
 from kubelab.api import quantity
 from kubelab.api.client.controller import Controller
 from kubelab.api.client.informer import Informer
-from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of, namespace_of, with_
-from kubelab.api.quotas import (
+from kubelab.api.helpers.quotas import (
     get_kind_for_resource,
     get_object_usage,
     get_pod_usage,
     get_usage_suffix_family,
     matches_scopes,
 )
+from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of, namespace_of, with_
 from kubelab.control_plane.controllers.util.pods import is_terminal
 from kubelab.sim.kernel import SECOND, parse_timestamp
 

@@ -14,6 +14,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.client.controller import Controller
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import (
     NOTHING,
     Obj,
@@ -26,7 +27,6 @@ from kubelab.api.objects import (
     without,
 )
 from kubelab.api.rest import Response
-from kubelab.api.status_conditions import is_ready
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.sim.kernel import SECOND
 

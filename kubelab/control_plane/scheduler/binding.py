@@ -13,7 +13,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.api import durations, kinds
+from kubelab.api import kinds
+from kubelab.api.formats import durations
 from kubelab.api.objects import Obj, get
 from kubelab.api.rest import Response, build_url
 from kubelab.control_plane.scheduler.backend import cluster_events

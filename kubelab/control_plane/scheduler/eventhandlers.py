@@ -12,7 +12,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.client.informer import Informer
-from kubelab.api.devices import CLAIM, CLASS, SLICE
+from kubelab.api.helpers.devices import CLAIM, CLASS, SLICE
 from kubelab.api.objects import EMPTY, Obj, get, key_of, name_of
 from kubelab.control_plane.scheduler.backend import cluster_events
 from kubelab.control_plane.scheduler.backend.cluster_events import (

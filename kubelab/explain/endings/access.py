@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kubelab.api import kinds
+from kubelab.api.credentials.users import AUTHENTICATED, get_effective_groups
 from kubelab.api.objects import Obj, key_of, labels_of, namespace_of
 from kubelab.api.rbac.rule_resolver import (
     PREFIXES,
@@ -14,7 +15,6 @@ from kubelab.api.rbac.rule_resolver import (
     identify,
 )
 from kubelab.api.rbac.rules import AccessAttributes, iter_uncovered_actions
-from kubelab.api.users import AUTHENTICATED, get_effective_groups
 from kubelab.explain.endings.comparison import Comparison, State
 from kubelab.explain.endings.record import Fact
 from kubelab.explain.permissions import name_object, name_user

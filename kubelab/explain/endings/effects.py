@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.objects import Obj, get, uid_of
-from kubelab.api.podstatus import is_true
 from kubelab.explain.endings import apps
 from kubelab.explain.endings.comparison import OWNERS, App, Comparison, is_system
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank

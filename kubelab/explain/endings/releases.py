@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get, without
-from kubelab.api.status_conditions import get_condition
 from kubelab.control_plane.controllers.deployment.progress import TIMED_OUT
 from kubelab.explain.config_places import list_sources, name_source
 from kubelab.explain.endings import configuration

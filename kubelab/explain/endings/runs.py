@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from kubelab.api.helpers.status_conditions import get_condition, is_condition_true
 from kubelab.api.objects import Obj, get
-from kubelab.api.status_conditions import get_condition, is_condition_true
 from kubelab.control_plane.controllers.job.completion import is_finished
 from kubelab.explain.endings.comparison import App, Comparison
 from kubelab.explain.endings.record import Fact

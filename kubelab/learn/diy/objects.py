@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from kubelab.api import podresources, selectors, tolerations
+from kubelab.api import selectors
+from kubelab.api.helpers import podresources, tolerations
 from kubelab.api.objects import Obj, freeze, get, labels_of
 
 Manifest = Mapping[str, Any]

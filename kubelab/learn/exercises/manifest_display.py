@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml
 
-from kubelab.api.manifests import read_file
+from kubelab.api.formats.manifests import read_file
 from kubelab.api.objects import get
 from kubelab.learn.rendering import Note, Renderable
 

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Literal, NamedTuple
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.learn import catalog, diy
 from kubelab.learn.exercises import lab, lookup
 from kubelab.learn.grading.lessons import import_lesson

@@ -12,7 +12,7 @@ from contextlib import suppress
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
-from kubelab.api.manifests import decode_text
+from kubelab.api.formats.manifests import decode_text
 from kubelab.learn import diy
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.checks import USED_SOLUTION

@@ -10,7 +10,7 @@ from functools import cache
 from pathlib import Path, PurePosixPath
 from typing import Literal, NamedTuple
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.learn.exercises import lab
 from kubelab.learn.grading import view_work
 from kubelab.learn.grading.assignment import GradedItem, is_mentioned

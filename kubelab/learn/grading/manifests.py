@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from functools import partial
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.learn.grading import checks
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.handins import is_named_after

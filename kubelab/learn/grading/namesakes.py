@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from kubelab.api.manifests import decode_text
+from kubelab.api.formats.manifests import decode_text
 from kubelab.learn import diy
 from kubelab.learn.grading import handins
 from kubelab.learn.grading.assignment import LAB_PREFIX, GradingError

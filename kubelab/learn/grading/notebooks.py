@@ -15,7 +15,7 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import NamedTuple
 
-from kubelab.api.manifests import decode_text
+from kubelab.api.formats.manifests import decode_text
 from kubelab.learn import diy
 from kubelab.learn.decks.records import EXPERIMENT_CELL
 from kubelab.learn.diy.catalog import find_lab

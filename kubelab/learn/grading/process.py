@@ -13,7 +13,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from kubelab.api.manifests import decode_text
+from kubelab.api.formats.manifests import decode_text
 from kubelab.learn.grading import lessons, seeds
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.claims import flag_lower_marks

@@ -14,7 +14,7 @@ from contextvars import copy_context
 from pathlib import Path
 from urllib.parse import unquote
 
-from kubelab.api.manifests import decode_text
+from kubelab.api.formats.manifests import decode_text
 from kubelab.learn import catalog
 from kubelab.learn.catalog import Exercise, PredictionQuestion
 from kubelab.learn.decks.execution import read_cells

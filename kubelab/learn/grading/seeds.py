@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 
-from kubelab.api.manifests import decode_text
+from kubelab.api.formats.manifests import decode_text
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.results import Mark, flag_item
 from kubelab.learn.grading.students import Student

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.learn.grading.assignment import GradingError
 
 MAX_BYTES = 20_000_000

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from pathlib import Path
 
-from kubelab.api.manifests import decode_text
+from kubelab.api.formats.manifests import decode_text
 from kubelab.learn.grading import lessons, links, manifests, notebooks, widgets
 from kubelab.learn.grading.job import Job
 from kubelab.learn.grading.limits import limit_resources

@@ -14,7 +14,7 @@ from urllib.parse import unquote
 
 import yaml
 
-from kubelab.api.manifests import decode_text
+from kubelab.api.formats.manifests import decode_text
 from kubelab.learn.lessons.sources import read_sources
 from kubelab.learn.packs import lesson_file, packs
 from kubelab.sim.host import storage

@@ -6,7 +6,7 @@ import json
 from pathlib import Path
 from typing import NamedTuple
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 
 
 class CellSource(NamedTuple):

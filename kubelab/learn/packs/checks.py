@@ -16,11 +16,12 @@ from functools import cached_property
 from itertools import takewhile
 from typing import TYPE_CHECKING, Any
 
-from kubelab.api import jsonpath, references
+from kubelab.api import references
 from kubelab.api.errors import ApiError
+from kubelab.api.formats import jsonpath
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import get, name_of, uid_of
 from kubelab.api.regexp.machine import compile_regexp
-from kubelab.api.status_conditions import is_ready
 from kubelab.cluster.cluster import Cluster
 from kubelab.explain.probes import Client, Probe
 from kubelab.explain.problems import Problems

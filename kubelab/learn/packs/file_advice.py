@@ -8,7 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from contextlib import suppress
 
-from kubelab.api import kinds, manifests
+from kubelab.api import kinds
+from kubelab.api.formats import manifests
 from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn.packs import observations

@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from itertools import chain
 
-from kubelab.api.manifests import ManifestError, expand_list, iter_documents
+from kubelab.api.formats.manifests import ManifestError, expand_list, iter_documents
 from kubelab.api.objects import get
 from kubelab.learn.packs.items import ScriptCommand
 from kubelab.learn.packs.runner import CommandFailedError, CommandResult, Runner

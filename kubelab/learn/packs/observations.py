@@ -12,7 +12,8 @@ from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 
 from kubelab.addons.load.statistics import FailureKind
-from kubelab.api import jsonpath, kinds
+from kubelab.api import kinds
+from kubelab.api.formats import jsonpath
 from kubelab.api.objects import Obj, freeze, get, labels_of, name_of, namespace_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.explain.holds import find_subject

@@ -17,8 +17,8 @@ from importlib.metadata import entry_points
 from importlib.util import find_spec
 from pathlib import Path
 
+from kubelab.api.formats.manifests import decode_text
 from kubelab.api.links import DownloadError
-from kubelab.api.manifests import decode_text
 from kubelab.learn.packs import archives, course, parser, paths, scripts, source, sources
 from kubelab.learn.packs.fields import Fields
 from kubelab.learn.packs.hooks import grading_hook

@@ -11,7 +11,8 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from kubelab.api import jsonpath, quantity
+from kubelab.api import quantity
+from kubelab.api.formats import jsonpath
 from kubelab.api.regexp.machine import RegexpError, compile_regexp
 from kubelab.learn.packs import scripts
 from kubelab.learn.packs.fields import Fields

@@ -14,7 +14,7 @@ import sys
 from contextlib import suppress
 from pathlib import Path
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.learn.packs import course
 from kubelab.learn.packs.progress_entries import Entries, Entry, clean_entry, combine, merge
 from kubelab.learn.packs.rendering import is_static

@@ -16,7 +16,7 @@ from yaml import events
 from yaml.error import MarkedYAMLError
 from yaml.reader import ReaderError
 
-from kubelab.api import manifests, yamlreader, yamlscanner
+from kubelab.api.formats import manifests, yamlreader, yamlscanner
 
 # A 100-line item takes about 5 KB. Large manifests belong in their own files.
 MAX_BYTES = 200_000

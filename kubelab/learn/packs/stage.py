@@ -18,8 +18,8 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any, cast
 
-from kubelab.api import manifests
 from kubelab.api.errors import ApiError
+from kubelab.api.formats import manifests
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn.packs import causes, checks, helm, paths, source
 from kubelab.learn.packs.checks import CheckResult, InitialState

@@ -19,8 +19,8 @@ from dataclasses import dataclass, field
 from functools import lru_cache
 from pathlib import Path
 
+from kubelab.api.formats.manifests import decode_text
 from kubelab.api.links import DownloadError
-from kubelab.api.manifests import decode_text
 from kubelab.learn.packs import archives, course, paths, progress
 from kubelab.learn.packs.progress_entries import Entries, combine
 from kubelab.learn.tasks import marker, saved_notebooks, transfer

@@ -13,7 +13,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.learn.packs import paths
 from kubelab.sim.host import storage
 from kubelab.sim.host.storage import TASK_MARKER

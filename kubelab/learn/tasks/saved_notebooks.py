@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
 
-from kubelab.api.manifests import decode_text
+from kubelab.api.formats.manifests import decode_text
 from kubelab.learn.packs import paths
 from kubelab.learn.packs.hooks import grading_hook
 from kubelab.learn.packs.progress import get_progress_store

@@ -7,7 +7,7 @@ from contextlib import suppress
 from itertools import pairwise
 from posixpath import basename, normpath
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.learn.packs import paths, source
 from kubelab.learn.packs.items import Item, Script
 from kubelab.learn.packs.parser import substitute_variables

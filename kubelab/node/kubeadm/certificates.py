@@ -15,7 +15,8 @@ from datetime import datetime, timedelta
 from functools import lru_cache
 from typing import NamedTuple
 
-from kubelab.api import signing, x509, yamltext
+from kubelab.api.credentials import signing, x509
+from kubelab.api.formats import yamltext
 from kubelab.api.objects import freeze
 from kubelab.network.addresses import get_indexed_ip
 from kubelab.node.kubeadm.manifests import KUBERNETES_DIR, PKI, ControlPlaneNode

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 from urllib.parse import urlsplit
 
-from kubelab.api import x509
+from kubelab.api.credentials import x509
 from kubelab.sim.kernel import World, format_micro_timestamp, to_datetime
 
 if TYPE_CHECKING:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 from typing import NamedTuple
 
-from kubelab.api import x509
+from kubelab.api.credentials import x509
 from kubelab.node.kubeadm import certificates, packages
 from kubelab.node.kubeadm.manifests import KUBERNETES_DIR, PKI, ControlPlaneNode
 from kubelab.node.runtime.filesystem.disk import Disk

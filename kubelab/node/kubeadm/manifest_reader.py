@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from functools import lru_cache, partial
 from typing import TYPE_CHECKING, NamedTuple
 
-from kubelab.api.manifests import load_first_document
+from kubelab.api.formats.manifests import load_first_document
 from kubelab.api.objects import EMPTY, Obj
 from kubelab.node.kubeadm import flags, manifests, packages, startup
 from kubelab.node.runtime.filesystem.disk import Disk, normalize_path

@@ -8,7 +8,7 @@ from __future__ import annotations
 from functools import lru_cache
 from typing import Any, NamedTuple
 
-from kubelab.api import yamltext
+from kubelab.api.formats import yamltext
 from kubelab.api.objects import freeze
 from kubelab.network.addresses import get_indexed_ip
 

@@ -12,7 +12,7 @@ import base64
 import hashlib
 from typing import Any
 
-from kubelab.api import yamltext
+from kubelab.api.formats import yamltext
 from kubelab.api.objects import Obj, freeze, get
 from kubelab.node.kubeadm.manifests import VERSION, ControlPlaneNode
 

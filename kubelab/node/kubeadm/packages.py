@@ -11,7 +11,8 @@ import re
 from collections.abc import Mapping
 from datetime import datetime, timedelta
 
-from kubelab.api import x509, yamltext
+from kubelab.api.credentials import x509
+from kubelab.api.formats import yamltext
 from kubelab.api.objects import freeze
 from kubelab.node.kubeadm import certificates, objects
 from kubelab.node.kubeadm.certificates import KUBELET_CLIENT_CERT

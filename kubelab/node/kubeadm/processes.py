@@ -14,7 +14,7 @@ import json
 from contextlib import suppress
 from datetime import timedelta
 
-from kubelab.api import clientcmd, x509
+from kubelab.api.credentials import clientcmd, x509
 from kubelab.network.load_balancer import resolve_api_servers
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
 from kubelab.node.kubeadm import certificates, etcd_listener, flag_effects, metrics_port, review

@@ -10,8 +10,8 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
-from kubelab.api import clientcmd, signing, x509
-from kubelab.api.manifests import load_configuration
+from kubelab.api.credentials import clientcmd, signing, x509
+from kubelab.api.formats.manifests import load_configuration
 from kubelab.node.kubeadm import certificates, flag_effects, manifest_reader, startup
 from kubelab.node.kubeadm.manifest_reader import MOUNTS, Manifest
 from kubelab.node.kubeadm.manifests import BUILDERS, KUBERNETES_DIR, PKI

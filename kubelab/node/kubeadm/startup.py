@@ -11,9 +11,9 @@ from collections.abc import Iterator, Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
-from kubelab.api import clientcmd, x509
-from kubelab.api.clientcmd import NO_SUCH_FILE, ReadFile
-from kubelab.api.manifests import load_configuration
+from kubelab.api.credentials import clientcmd, x509
+from kubelab.api.credentials.clientcmd import NO_SUCH_FILE, ReadFile
+from kubelab.api.formats.manifests import load_configuration
 from kubelab.network.addresses import is_address
 from kubelab.node.kubeadm import flags
 from kubelab.node.kubeadm.etcd_listener import LOOPBACK, parse_endpoint

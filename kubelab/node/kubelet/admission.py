@@ -11,9 +11,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.api import nodeaffinity, qos, quantity
-from kubelab.api.objects import NOTHING, Obj, get, labels_of, name_of
-from kubelab.api.tolerations import (
+from kubelab.api import quantity
+from kubelab.api.helpers import nodeaffinity, qos
+from kubelab.api.helpers.tolerations import (
     NO_EXECUTE,
     NO_SCHEDULE,
     Taint,
@@ -22,6 +22,7 @@ from kubelab.api.tolerations import (
     parse_taints,
     parse_tolerations,
 )
+from kubelab.api.objects import NOTHING, Obj, get, labels_of, name_of
 from kubelab.node.kubelet import eviction
 from kubelab.node.kubelet.node import node_status, shutdown
 from kubelab.node.kubelet.pod.sandbox import get_host_ports

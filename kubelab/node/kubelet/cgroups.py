@@ -13,8 +13,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+from kubelab.api.helpers.qos import get_qos_class
 from kubelab.api.objects import EMPTY, Obj
-from kubelab.api.qos import get_qos_class
 from kubelab.node.kubelet import usage
 from kubelab.node.runtime.filesystem.disk import CGROUP_ROOT
 from kubelab.node.runtime.host_shell import HOST

@@ -15,7 +15,8 @@ from collections.abc import Mapping
 from fractions import Fraction
 from typing import Any, NamedTuple
 
-from kubelab.api import manifests, quantity
+from kubelab.api import quantity
+from kubelab.api.formats import manifests
 from kubelab.api.objects import EMPTY, Obj, freeze
 from kubelab.network.resolvconf import CLUSTER_DNS, CLUSTER_DOMAIN
 from kubelab.node.runtime.filesystem.disk import Disk

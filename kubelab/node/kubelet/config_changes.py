@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.api.objects import Obj
 from kubelab.node.kubelet import config
 from kubelab.sim.records.differences import CONTENTS, Difference, compare_settings

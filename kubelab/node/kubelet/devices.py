@@ -12,8 +12,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from kubelab.api import devices
-from kubelab.api.devices import SLICE, ClaimError
+from kubelab.api.helpers import devices
+from kubelab.api.helpers.devices import SLICE, ClaimError
 from kubelab.api.kinds import get_by_qualified_name
 from kubelab.api.objects import NOTHING, Obj, get, name_of, namespace_of, uid_of
 from kubelab.api.rest import build_url

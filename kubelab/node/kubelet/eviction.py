@@ -17,8 +17,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.api import quantity
+from kubelab.api.helpers.podresources import get_pod_requests, to_node_units
 from kubelab.api.objects import EMPTY, Obj, get
-from kubelab.api.podresources import get_pod_requests, to_node_units
 from kubelab.node.kubelet import config
 from kubelab.node.kubelet.config import EvictionThreshold
 from kubelab.node.kubelet.node import node_status

@@ -15,8 +15,8 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 from zlib import crc32
 
+from kubelab.api.helpers.origins import find_write_after
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of
-from kubelab.api.origins import find_write_after
 from kubelab.api.rest import Response, build_url, resolve_kind
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.tree import memoize_by_identity

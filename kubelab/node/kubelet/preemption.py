@@ -11,8 +11,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from kubelab.api.helpers.qos import BEST_EFFORT, BURSTABLE, GUARANTEED, get_qos_class
 from kubelab.api.objects import get
-from kubelab.api.qos import BEST_EFFORT, BURSTABLE, GUARANTEED, get_qos_class
 from kubelab.node.kubelet import admission, eviction
 
 if TYPE_CHECKING:

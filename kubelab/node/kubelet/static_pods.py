@@ -20,11 +20,11 @@ import json
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of, merge_fields, name_of, namespace_of
 from kubelab.api.rest import Response
 from kubelab.api.schema import openapi
-from kubelab.api.status_conditions import is_ready
 from kubelab.node.kubelet import config, static_pod_defaults
 from kubelab.node.kubelet.pod.pod_worker import PodWorker
 from kubelab.node.kubelet.static_pod_defaults import SOURCE, is_static

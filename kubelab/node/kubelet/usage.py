@@ -13,7 +13,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.api import durations, quantity
+from kubelab.api import quantity
+from kubelab.api.formats import durations
 from kubelab.api.objects import EMPTY, Obj, get
 from kubelab.node.kubelet.node import node_status
 from kubelab.node.kubelet.pod import container_actions

@@ -13,7 +13,7 @@ from functools import lru_cache
 from ipaddress import ip_network
 from typing import NamedTuple
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.api.objects import Obj, get
 from kubelab.network.addresses import is_address
 from kubelab.sim.records.differences import ALL_NODES, CONTENTS, Difference, compare_settings

@@ -15,8 +15,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kubelab.api.client.sharedinformers import OnDemand
+from kubelab.api.helpers.podstatus import TERMINAL_PHASES
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
-from kubelab.api.podstatus import TERMINAL_PHASES
 from kubelab.network.kernel import Kernel
 from kubelab.network.policy import PolicyStore, get_pod_info, parse_policy
 from kubelab.node.proxy import narration

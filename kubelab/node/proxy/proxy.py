@@ -21,7 +21,7 @@ from typing import Any
 from kubelab.api.client.client import InFlightRequest, get_component_identity
 from kubelab.api.client.informer import Informer
 from kubelab.api.client.sharedinformers import OnDemand
-from kubelab.api.clientcmd import CONNECTION_FIELDS
+from kubelab.api.credentials.clientcmd import CONNECTION_FIELDS
 from kubelab.api.objects import Obj, get, key_of, labels_of, namespace_of
 from kubelab.network.addresses import get_ip_version
 from kubelab.network.kernel import Kernel

@@ -23,7 +23,8 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
-from kubelab.api import bodies, kinds, manifests
+from kubelab.api import kinds
+from kubelab.api.formats import bodies, manifests
 from kubelab.api.objects import Obj, freeze, get, thaw
 from kubelab.tools.imported import lists
 from kubelab.tools.imported.dump import Dump, NamespaceFallback, RefusedResource

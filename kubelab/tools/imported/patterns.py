@@ -18,7 +18,7 @@ from functools import lru_cache
 from itertools import pairwise
 from typing import Any, NamedTuple
 
-from kubelab.api.durations import parse_time
+from kubelab.api.formats.durations import parse_time
 from kubelab.api.objects import Arr, Obj, controller_of, get
 
 STRING = re.compile(r'"([^"\\]*(?:\\.[^"\\]*)*)"')

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.yamltext import to_yaml
+from kubelab.api.formats.yamltext import to_yaml
 from kubelab.tools.imported import resource_list
 
 NAME = "kubelab-reader"

@@ -16,6 +16,7 @@ from ipaddress import ip_network
 from typing import Any, NamedTuple
 
 from kubelab.api import kinds
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import (
     EMPTY,
@@ -29,7 +30,6 @@ from kubelab.api.objects import (
     owners_of,
     uid_of,
 )
-from kubelab.api.status_conditions import get_condition
 from kubelab.sim.kernel import EPOCH_NS, from_datetime, parse_timestamp
 from kubelab.tools.imported import placeholders, templates
 from kubelab.tools.imported.agreement import get_unschedulable_message

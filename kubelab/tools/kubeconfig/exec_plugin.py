@@ -18,7 +18,7 @@ from datetime import datetime, timezone
 from threading import Lock
 from typing import Any
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.tools.kubeconfig.loader import ConfigError
 
 GROUP = "client.authentication.k8s.io"

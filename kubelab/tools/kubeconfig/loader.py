@@ -13,7 +13,8 @@ import os
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
-from kubelab.api import clientcmd, manifests
+from kubelab.api.credentials import clientcmd
+from kubelab.api.formats import manifests
 
 KUBECONFIG_ENV_VAR = "KUBECONFIG"
 DEFAULT_PATH = "~/.kube/config"

@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 import yaml
 
-from kubelab.api import manifests, yamltext
+from kubelab.api.formats import manifests, yamltext
 
 
 class _Edit(NamedTuple):

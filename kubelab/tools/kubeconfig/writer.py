@@ -19,7 +19,7 @@ from typing import Any
 
 import yaml
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.sim.host import storage
 from kubelab.tools.kubeconfig import splicing
 from kubelab.tools.kubeconfig.loader import (

@@ -16,7 +16,8 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Protocol, runtime_checkable
 
-from kubelab.api import links, manifests
+from kubelab.api import links
+from kubelab.api.formats import manifests
 from kubelab.tools.kubectl.errors import CommandError, make_command_error
 
 # Kustomizations that include each other twice would otherwise cause exponentially many reads.

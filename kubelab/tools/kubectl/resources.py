@@ -12,8 +12,9 @@ import json
 import os
 from typing import Any, NamedTuple
 
-from kubelab.api import kinds, manifests, selectors
+from kubelab.api import kinds, selectors
 from kubelab.api.errors import ApiError
+from kubelab.api.formats import manifests
 from kubelab.api.kinds import Kind
 from kubelab.api.links import is_url
 from kubelab.api.objects import Obj, freeze, labels_of, name_of, namespace_of, without

@@ -17,8 +17,9 @@ from functools import lru_cache
 from typing import Any
 from urllib.parse import urlsplit
 
-from kubelab.api import manifests, x509
+from kubelab.api.credentials import x509
 from kubelab.api.errors import ApiError
+from kubelab.api.formats import manifests
 from kubelab.api.objects import Obj, freeze, thaw
 from kubelab.api.rest import Response
 from kubelab.network.payloads import Exchange
@@ -147,7 +148,7 @@ class Server:
 
     def keep_config(self, config: dict[str, Any]) -> None:
         """Save a changed kubeconfig, writing all of it to a single file."""
-        from kubelab.api import yamltext
+        from kubelab.api.formats import yamltext
 
         machine, path = NodeEnvironment(self.run.script), self.config_file
         folder = posixpath.dirname(machine.resolve_path(path))

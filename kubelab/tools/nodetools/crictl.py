@@ -10,8 +10,8 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
-from kubelab.api import yamltext
 from kubelab.api.command_line import NotSimulated, Options, Syntax
+from kubelab.api.formats import yamltext
 from kubelab.api.objects import freeze, labels_of
 from kubelab.api.regexp.backtracking import compile_pattern
 from kubelab.node.kubelet import cgroups, usage

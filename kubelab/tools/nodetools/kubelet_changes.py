@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from kubelab.api import clientcmd, manifests, x509
+from kubelab.api.credentials import clientcmd, x509
+from kubelab.api.formats import manifests
 from kubelab.network import load_balancer
 from kubelab.node.kubeadm import certificates, flags, objects, packages
 from kubelab.node.kubeadm.manifests import PKI

@@ -14,7 +14,8 @@ import shlex
 from datetime import datetime
 from typing import Any, NamedTuple
 
-from kubelab.api import clientcmd, manifests, x509
+from kubelab.api.credentials import clientcmd, x509
+from kubelab.api.formats import manifests
 from kubelab.api.objects import EMPTY, Obj, get
 from kubelab.node.kubeadm import certificates, flags
 from kubelab.node.kubelet import config as kubelet_config

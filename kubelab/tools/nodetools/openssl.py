@@ -16,8 +16,8 @@ from datetime import datetime, timedelta
 from ipaddress import ip_address
 from typing import Any
 
-from kubelab.api import signing, x509
 from kubelab.api.command_line import Options, Syntax
+from kubelab.api.credentials import signing, x509
 from kubelab.node.programs.shell.commands.textcommands import resolve_path
 from kubelab.sim.kernel import to_datetime
 

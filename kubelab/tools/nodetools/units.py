@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, NamedTuple, cast
 
-from kubelab.api import clientcmd, x509
+from kubelab.api.credentials import clientcmd, x509
 from kubelab.network import load_balancer
 from kubelab.network.addresses import get_indexed_ip
 from kubelab.node.kubeadm import certificates, packages

@@ -10,9 +10,10 @@ from __future__ import annotations
 from collections import Counter
 from typing import Any
 
-from kubelab.api import quantity, quotas
+from kubelab.api import quantity
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.errors import ApiError
+from kubelab.api.helpers import quotas
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of, with_
 from kubelab.api.rest import build_url, resolve_kind
 from kubelab.control_plane.scheduler.framework.pod_info import parse_pod

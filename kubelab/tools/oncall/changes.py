@@ -6,8 +6,8 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from kubelab.api import manifests
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.formats import manifests
 from kubelab.api.objects import Obj, name_of, namespace_of, with_
 from kubelab.tools.oncall import capacity, coverage, dry_run, scenarios
 from kubelab.tools.oncall.answer import Answer

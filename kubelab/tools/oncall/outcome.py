@@ -11,8 +11,8 @@ from typing import Any, NamedTuple
 
 from kubelab.api import selectors
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.podstatus import TERMINAL_PHASES, PodSummary, is_true
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of, uid_of
-from kubelab.api.podstatus import TERMINAL_PHASES, PodSummary, is_true
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.control_plane.scheduler.whatif.decide import is_running, preview_decision
 from kubelab.sim.host.gc_pause import pause_gc

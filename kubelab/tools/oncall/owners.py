@@ -6,8 +6,8 @@ Pods with the same problem are reported once, using one of them as an example.
 from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.podstatus import PodSummary, is_true
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of
-from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.explain import inference
 from kubelab.explain.inference import get_subject
 from kubelab.explain.problems import Problem

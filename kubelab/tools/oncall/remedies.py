@@ -14,8 +14,8 @@ from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj, freeze, get, name_of, namespace_of, thaw
+from kubelab.api.patching.strategic import create_three_way_patch
 from kubelab.api.rest import build_url, resolve_kind
-from kubelab.api.strategic import create_three_way_patch
 from kubelab.control_plane.scheduler.whatif.changes import (
     NEW_NODE_SUFFIX,
     recover_node,

@@ -10,8 +10,8 @@ from collections.abc import Collection
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.podstatus import TERMINAL_PHASES, is_true
 from kubelab.api.objects import Obj, controller_of, get, key_of, name_of, namespace_of, uid_of
-from kubelab.api.podstatus import TERMINAL_PHASES, is_true
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import UNREACHABLE
 from kubelab.control_plane.controllers.nodelifecycle.taint_eviction import (
     get_min_toleration_seconds,

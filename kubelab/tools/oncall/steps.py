@@ -12,8 +12,8 @@ from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, namespace_of, thaw, without
+from kubelab.api.patching.strategic import strategic_merge_patch
 from kubelab.api.rest import STRATEGIC_PATCH, build_url, resolve_kind
-from kubelab.api.strategic import strategic_merge_patch
 
 SERVER_FIELDS = ("uid", "resourceVersion", "creationTimestamp", "generation", "managedFields")
 DRY = "?dryRun=All"

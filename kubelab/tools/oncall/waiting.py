@@ -11,10 +11,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from kubelab.api import devices
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers import devices
+from kubelab.api.helpers.podresources import get_pod_requests, to_node_units
 from kubelab.api.objects import Obj, get, name_of, namespace_of
-from kubelab.api.podresources import get_pod_requests, to_node_units
 from kubelab.control_plane.scheduler.framework.interface import Status
 from kubelab.control_plane.scheduler.whatif.closest_miss import format_amount
 from kubelab.control_plane.scheduler.whatif.decide import preview_decision

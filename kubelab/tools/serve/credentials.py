@@ -18,8 +18,8 @@ import tempfile
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from kubelab.api import signing
-from kubelab.api import x509 as pki
+from kubelab.api.credentials import signing
+from kubelab.api.credentials import x509 as pki
 from kubelab.sim.host import optional
 
 # The name of the cluster, user and context in the kubeconfig.

@@ -16,8 +16,9 @@ from http.server import BaseHTTPRequestHandler
 from io import BufferedReader
 from typing import Any
 
-from kubelab.api import bodies, errors
+from kubelab.api import errors
 from kubelab.api.client.user import make_request
+from kubelab.api.formats import bodies
 from kubelab.api.rest import ADMIN, Response
 from kubelab.network import httpwire
 from kubelab.sim.running.interrupts import Canceled, cancel_when

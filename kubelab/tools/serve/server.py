@@ -7,7 +7,7 @@ inside the world at the same time.
 Authentication with real secrets happens here: the server's own bearer token, and client
 certificates signed by its CA. The token never enters the world, so no trace depends on it. A
 service account token, or a certificate from a CertificateSigningRequest, is accepted only if this
-cluster issued it while it was being served (see `api/token_stamps.py`).
+cluster issued it while it was being served (see `api/credentials/token_stamps.py`).
 
 Upstream: k8s.io/apiserver/pkg/server.
 """
@@ -26,11 +26,11 @@ from collections.abc import Callable
 from http.server import ThreadingHTTPServer
 from typing import Any
 
-from kubelab.api import token_stamps
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.credentials import token_stamps
+from kubelab.api.credentials.users import EXPIRED_CERTIFICATE_USER
 from kubelab.api.objects import freeze
 from kubelab.api.rest import ADMIN, Response
-from kubelab.api.users import EXPIRED_CERTIFICATE_USER
 from kubelab.network import podclient
 from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import to_datetime

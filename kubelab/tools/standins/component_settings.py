@@ -11,9 +11,9 @@ import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from kubelab.api import manifests, yamltext
+from kubelab.api.formats import manifests, yamltext
 from kubelab.api.objects import EMPTY, Obj, freeze, get, thaw
-from kubelab.api.patch import merge_patch
+from kubelab.api.patching.patch import merge_patch
 from kubelab.network import podclient
 from kubelab.node.kubeadm import flags, objects, packages
 from kubelab.node.kubelet import config as kubelet_config

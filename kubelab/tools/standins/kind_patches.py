@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.tools.standins.component_settings import ComponentSettings
 from kubelab.tools.standins.invocation import CommandError
 from kubelab.tools.standins.tool import get_field

@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple, Protocol
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import Obj, get, labels_of, name_of
 from kubelab.api.rest import MERGE_PATCH
-from kubelab.api.status_conditions import is_ready
 from kubelab.tools.standins.invocation import CommandError
 
 CONTROL_PLANE_ROLE = "node-role.kubernetes.io/control-plane"

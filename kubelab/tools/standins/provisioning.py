@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.api.names import validate_label_value, validate_qualified_name
 from kubelab.api.objects import Obj, name_of, namespace_of
 from kubelab.node.kubelet.node.node_status import VERSION

@@ -13,8 +13,9 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from kubelab.api import command_line, manifests
+from kubelab.api import command_line
 from kubelab.api.errors import ApiError
+from kubelab.api.formats import manifests
 from kubelab.api.objects import freeze, get
 from kubelab.tools.kubectl.errors import CommandError as TemplateError
 from kubelab.tools.kubectl.errors import KubectlError

@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 import sys
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.api.links import is_url
 from kubelab.network.plugin_manifests import find_manifest
 from kubelab.tools.kubectl import filesystem

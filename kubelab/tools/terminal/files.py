@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.node.programs.shell.language.script import Script
 from kubelab.node.runtime.filesystem import modes
 from kubelab.node.runtime.filesystem import tar as archives

@@ -12,12 +12,12 @@ import contextlib
 from collections.abc import Sequence
 from typing import Any, NamedTuple, cast
 
-from kubelab.api import x509
 from kubelab.api.client.user import make_request
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.credentials import x509
+from kubelab.api.credentials.users import EXPIRED_CERTIFICATE_USER
 from kubelab.api.objects import freeze, thaw
 from kubelab.api.rest import Response
-from kubelab.api.users import EXPIRED_CERTIFICATE_USER
 from kubelab.node.programs.shell.language.script import Script
 from kubelab.node.runtime.filesystem.files import DiskFull
 from kubelab.tools.kubeconfig import loader, writer

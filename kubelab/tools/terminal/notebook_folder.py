@@ -17,7 +17,7 @@ from contextlib import contextmanager, suppress
 from fnmatch import fnmatchcase
 from pathlib import Path
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.api.links import is_url
 from kubelab.node.runtime.filesystem.disk import normalize_path
 from kubelab.node.runtime.filesystem.files import DiskFull

@@ -6,8 +6,8 @@ from itertools import chain
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get, name_of
-from kubelab.api.status_conditions import get_condition
 from kubelab.control_plane.controllers.podautoscaler.horizontal import HorizontalController
 from kubelab.explain.cut import Cut
 from kubelab.explain.index import Index, index_of

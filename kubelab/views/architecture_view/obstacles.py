@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from typing import TypedDict
 
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get
-from kubelab.api.status_conditions import get_condition
 from kubelab.explain.endings.record import Fate
 from kubelab.explain.inference import get_subject
 from kubelab.explain.milestone_kinds import MilestoneKind

@@ -5,9 +5,9 @@ from __future__ import annotations
 from enum import IntEnum, auto
 from typing import Any
 
+from kubelab.api.helpers.podstatus import PodSummary, is_true
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get
-from kubelab.api.podstatus import PodSummary, is_true
-from kubelab.api.status_conditions import get_condition
 from kubelab.explain.outages import Outages
 from kubelab.sim.kernel import World
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity

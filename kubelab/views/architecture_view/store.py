@@ -7,8 +7,8 @@ from itertools import islice
 from typing import TypedDict
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get, labels_of
-from kubelab.api.status_conditions import get_condition
 from kubelab.explain.milestones import read_object
 from kubelab.explain.past import find_object
 from kubelab.explain.writers import iter_causes

@@ -12,8 +12,8 @@ from itertools import accumulate
 from typing import Any, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj
-from kubelab.api.status_conditions import get_condition
 from kubelab.explain.outages import list_stopped_components
 from kubelab.explain.transitions import PRESSURES
 from kubelab.sim.interface.plurals import get_natural_sort_key

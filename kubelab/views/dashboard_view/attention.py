@@ -6,8 +6,8 @@ A normal stage of a pod counts only once it has lasted too long or the cluster h
 from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import get
-from kubelab.api.status_conditions import get_condition
 from kubelab.explain.holds import find_subject
 from kubelab.explain.problems import Problem, Problems
 from kubelab.explain.summary import list_troubles

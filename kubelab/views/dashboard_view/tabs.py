@@ -7,8 +7,8 @@ from functools import partial
 
 from kubelab import views
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.references import list_clients
-from kubelab.api.status_conditions import is_ready
 from kubelab.explain.past import find_object
 from kubelab.views.core.controls.traffic import get_service_url
 from kubelab.views.core.cursor import Cursor

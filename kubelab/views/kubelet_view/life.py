@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
+from kubelab.api.helpers.status_conditions import get_condition, is_ready
 from kubelab.api.objects import Obj, get
-from kubelab.api.status_conditions import get_condition, is_ready
 from kubelab.explain.event_reader import is_kill
 from kubelab.explain.writers import get_decision
 from kubelab.sim.kernel import Event

@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from typing import Any, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import EMPTY, Obj, get, key_of, labels_of
-from kubelab.api.status_conditions import is_ready
 from kubelab.explain.outages import Outages
 from kubelab.explain.packets import find_service
 from kubelab.explain.past import find_object

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from math import exp
 
-from kubelab.api.nodeaffinity import term_matches
+from kubelab.api.helpers.nodeaffinity import term_matches
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.framework.interface import CycleState
 from kubelab.control_plane.scheduler.framework.pod_info import parse_pod

@@ -9,8 +9,8 @@ from itertools import takewhile
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import get, key_of
-from kubelab.api.status_conditions import get_condition
 from kubelab.explain.chapter import CHAPTER, STATE, STEP
 from kubelab.explain.index import index_of
 from kubelab.explain.outline import WAVE_GAP_NS

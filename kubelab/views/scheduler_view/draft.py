@@ -13,10 +13,10 @@ from collections.abc import Mapping
 from typing import Any
 
 from kubelab.api import quantity
+from kubelab.api.helpers.podresources import get_pod_requests, to_node_units
 from kubelab.api.objects import EMPTY, Obj, freeze, get, namespace_of
-from kubelab.api.patch import merge_patch
-from kubelab.api.podresources import get_pod_requests, to_node_units
-from kubelab.api.strategic import create_three_way_merge_patch
+from kubelab.api.patching.patch import merge_patch
+from kubelab.api.patching.strategic import create_three_way_merge_patch
 from kubelab.views.core.controls.pod_edits import build_edit_command, find_workload, format_kubectl
 
 Changes = dict[str, Any]

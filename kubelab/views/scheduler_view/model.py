@@ -13,8 +13,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.helpers.origins import was_bound_before_history
 from kubelab.api.objects import EMPTY, Obj, get, key_of, name_of, namespace_of, uid_of
-from kubelab.api.origins import was_bound_before_history
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.explain.index import MAX_SCANNED_EVENTS, index_of
 from kubelab.explain.past import find_object

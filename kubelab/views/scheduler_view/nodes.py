@@ -8,8 +8,8 @@ from copy import copy
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.helpers.podresources import get_pod_requests, parse_amounts, to_node_units
 from kubelab.api.objects import Obj, get, key_of, name_of
-from kubelab.api.podresources import get_pod_requests, parse_amounts, to_node_units
 from kubelab.control_plane.scheduler.backend.cache import ZONE_LABELS
 from kubelab.control_plane.scheduler.config.configuration import load_settings
 from kubelab.control_plane.scheduler.framework.interface import CycleState

@@ -12,8 +12,8 @@ from __future__ import annotations
 from itertools import islice
 from typing import Any
 
-from kubelab.api import devices
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.helpers import devices
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.control_plane.scheduler.narration import describe_cluster_event
 from kubelab.control_plane.scheduler.scheduler import Scheduler

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from kubelab.api.nodeaffinity import PREFERRED, REQUIRED
+from kubelab.api.helpers.nodeaffinity import PREFERRED, REQUIRED
 from kubelab.api.objects import EMPTY, Obj, freeze, get, labels_of
-from kubelab.api.patch import merge_patch
+from kubelab.api.patching.patch import merge_patch
 from kubelab.control_plane.scheduler.backend.cache import ZONE_LABELS
 from kubelab.views.core.arguments import Misuse, require_one_of
 from kubelab.views.scheduler_view.draft import SPREAD

@@ -6,7 +6,7 @@ import gzip
 import pytest
 
 from kubelab import DEMO_SHOP, Cluster, KubectlError, views
-from kubelab.api import token_stamps
+from kubelab.api.credentials import token_stamps
 from kubelab.learn.diy.solutions import store
 from tests.addons.load import apps
 from tests.stories.fuzz.saving import check_round_trip

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from kubelab.api.helpers.status_conditions import get_condition, is_condition_true
 from kubelab.api.objects import freeze, get
-from kubelab.api.status_conditions import get_condition, is_condition_true
 from kubelab.control_plane.apiserver.crd import lifecycle
 from kubelab.control_plane.apiserver.schemas import structural
 from tests.control_plane.apiserver.replay import Server

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from kubelab.api import kinds, manifests
+from kubelab.api import kinds
+from kubelab.api.formats import manifests
 from kubelab.control_plane.apiserver.defaults import defaults
 from kubelab.control_plane.apiserver.schemas import strict
 from kubelab.control_plane.apiserver.validation import validation

@@ -8,7 +8,8 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster
-from kubelab.api import kinds, manifests
+from kubelab.api import kinds
+from kubelab.api.formats import manifests
 from tests.control_plane.apiserver.asking import SIGNING
 
 DATA = Path(__file__).with_name("refusals.yaml")

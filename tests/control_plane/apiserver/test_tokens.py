@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster
-from kubelab.api import signing
+from kubelab.api.credentials import signing
 from tests.control_plane.apiserver.asking import DEFAULT, get_, post
 
 FILE = "/var/run/secrets/kubernetes.io/serviceaccount/token"

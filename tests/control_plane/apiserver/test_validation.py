@@ -6,7 +6,8 @@ from typing import Any
 
 import pytest
 
-from kubelab.api import cron, kinds
+from kubelab.api import kinds
+from kubelab.api.formats import cron
 from kubelab.api.kinds import Kind
 from kubelab.control_plane.apiserver.defaults import defaults
 from kubelab.control_plane.apiserver.registry import strategy

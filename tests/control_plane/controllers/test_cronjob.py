@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from kubelab.api import cron
+from kubelab.api.formats import cron
 from kubelab.api.objects import get, name_of
 from kubelab.control_plane.controllers.cronjob.cronjob_controller import CronJobController
 from tests.control_plane.controllers.stub import Scene, template

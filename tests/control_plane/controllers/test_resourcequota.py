@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from kubelab.api.helpers.quotas import get_pod_usage
 from kubelab.api.objects import freeze
-from kubelab.api.quotas import get_pod_usage
 from kubelab.control_plane.controllers.resourcequota import ResourceQuotaController
 from tests.control_plane.controllers.stub import Scene
 

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from kubelab import Cluster
-from kubelab.api.bodies import MAX_DEPTH
+from kubelab.api.formats.bodies import MAX_DEPTH
 from kubelab.control_plane.etcd import mvcc, snapshot, versions
 from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.records import CompactionRequest, KeyValue, PutRequest

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from kubelab.api import kinds
-from kubelab.api.devices import CLAIM, SLICE
+from kubelab.api.helpers.devices import CLAIM, SLICE
 from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of, merge_fields, with_
 from kubelab.api.rest import Request, Response
 from kubelab.api.selectors import FieldSelector, parse_fields

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from kubelab.api import durations
+from kubelab.api.formats import durations
 from kubelab.api.objects import with_
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.framework.interface import (

@@ -1,7 +1,7 @@
 """The law that an ending is still true two minutes later, with every heartbeat simulated."""
 
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import get
-from kubelab.api.status_conditions import is_ready
 from kubelab.explain.story import get_story
 from tests.explain.laws.laws import summarize
 

@@ -7,7 +7,8 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 import pytest
 
 from kubelab import Cluster, learn, views
-from kubelab.api import links, manifests
+from kubelab.api import links
+from kubelab.api.formats import manifests
 from kubelab.learn.packs import packs
 from kubelab.learn.playground import old_links
 from kubelab.learn.playground.session import Playground

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from kubelab.api.status_conditions import is_ready
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.cluster import Cluster
 from tests.network.dns.zoo import CLIENT, zoo
 

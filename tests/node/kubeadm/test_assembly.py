@@ -5,8 +5,8 @@ import re
 import pytest
 
 from kubelab import Cluster
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import key_of
-from kubelab.api.status_conditions import is_ready
 from kubelab.learn import worlds
 from kubelab.network import podclient
 from kubelab.network.plugin_manifests import CALICO_URL, FLANNEL_URL

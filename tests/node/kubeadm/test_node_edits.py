@@ -7,7 +7,7 @@ import shlex
 import pytest
 
 from kubelab import Cluster
-from kubelab.api.manifests import load_configuration
+from kubelab.api.formats.manifests import load_configuration
 from kubelab.network.dns.corefile import DEFAULT_COREFILE
 from kubelab.node.kubeadm import objects, packages
 from kubelab.node.kubelet import config_changes

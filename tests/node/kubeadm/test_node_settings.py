@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from kubelab import Cluster
-from kubelab.api import primes, signing, x509
+from kubelab.api.credentials import primes, signing, x509
 from kubelab.cluster.saving.capture import WorldReader
 from kubelab.cluster.saving.clusters import restore_cluster
 from tests.node.kubeadm.test_tool_options import edit_config_map, in_pod

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from kubelab import Cluster
-from kubelab.api import x509
+from kubelab.api.credentials import x509
 from kubelab.node.kubeadm import certificates, manifests
 
 MACHINE = manifests.ControlPlaneNode(

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from kubelab.api import durations
+from kubelab.api.formats import durations
 from kubelab.node.kubelet.pod.backoff import Backoff
 from kubelab.sim.kernel import SECOND
 from tests.node.kubelet.stub import Lab

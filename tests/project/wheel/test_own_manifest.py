@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from tests.project.wheel.test_lessons_in_browser import RUN_CODE, InstalledLab
 from tests.views.browser.bench import Bench
 

@@ -10,8 +10,8 @@ import yaml
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from kubelab.api.durations import format_go, human_duration
-from kubelab.api.manifests import load_documents
+from kubelab.api.formats.durations import format_go, human_duration
+from kubelab.api.formats.manifests import load_documents
 from kubelab.sim.kernel import SECOND
 from kubelab.tools.kubectl.errors import CommandError, KubectlError
 from kubelab.tools.kubectl.flags import Flags, parse_duration

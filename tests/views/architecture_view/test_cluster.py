@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.api.podstatus import PodSummary
+from kubelab.api.helpers.podstatus import PodSummary
 from kubelab.sim.tree import VIEW_CACHE_LIMIT
 from kubelab.views.architecture_view.pod_rows import get_pod_state
 from kubelab.views.core.drawing.picture import HEIGHT

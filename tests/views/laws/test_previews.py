@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from kubelab.api.nodeaffinity import PREFERRED, REQUIRED
+from kubelab.api.helpers.nodeaffinity import PREFERRED, REQUIRED
 from tests.support.tiers import mark_others
 from tests.views.browser import cast
 from tests.views.core.controls.test_controls import Page

@@ -15,17 +15,18 @@ from functools import lru_cache
 from typing import TYPE_CHECKING
 from urllib.parse import unquote
 
-from kubelab.api import bootstraptokens, errors
-from kubelab.api.objects import EMPTY, Arr, Obj, merge_fields
-from kubelab.api.rbac.rules import AccessAttributes
-from kubelab.api.rest import Request
-from kubelab.api.users import (
+from kubelab.api import errors
+from kubelab.api.credentials import bootstraptokens
+from kubelab.api.credentials.users import (
     ANONYMOUS,
     EXPIRED_CERTIFICATE_USER,
     SERVICE_ACCOUNT,
     UNAUTHENTICATED,
     get_effective_groups,
 )
+from kubelab.api.objects import EMPTY, Arr, Obj, merge_fields
+from kubelab.api.rbac.rules import AccessAttributes
+from kubelab.api.rest import Request
 from kubelab.control_plane.apiserver.access import rbac, tokens
 from kubelab.control_plane.apiserver.handlers.decoding import get_header
 from kubelab.sim.links import is_user_client

@@ -11,9 +11,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from kubelab.api.credentials.users import get_effective_groups
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get, name_of, uid_of
 from kubelab.api.rest import Request, Response
-from kubelab.api.users import get_effective_groups
 from kubelab.control_plane.apiserver.routes import VERBS, Route
 
 if TYPE_CHECKING:

@@ -10,10 +10,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.api import clientcmd, x509
+from kubelab.api.credentials import clientcmd, x509
+from kubelab.api.credentials.users import EXPIRED_CERTIFICATE_USER, SERVICE_ACCOUNT
 from kubelab.api.objects import Obj
 from kubelab.api.rest import Request
-from kubelab.api.users import EXPIRED_CERTIFICATE_USER, SERVICE_ACCOUNT
 from kubelab.sim.kernel import to_datetime
 
 if TYPE_CHECKING:

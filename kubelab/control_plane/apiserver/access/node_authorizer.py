@@ -15,8 +15,8 @@ from collections.abc import Callable, Iterator
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
+from kubelab.api.helpers.podspecs import get_representative_spec
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get, name_of, namespace_of, uid_of
-from kubelab.api.podspecs import get_representative_spec
 from kubelab.api.rbac.rules import AccessAttributes, rule_allows
 from kubelab.control_plane.apiserver.access import default_roles
 from kubelab.sim.tree import memoize_by_identity

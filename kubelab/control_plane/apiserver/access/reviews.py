@@ -9,10 +9,10 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api import errors, fielderrors
+from kubelab.api.credentials.users import MASTERS
 from kubelab.api.objects import EMPTY, Arr, Obj, get, merge_fields, without
 from kubelab.api.rbac.rules import AccessAttributes
 from kubelab.api.rest import Response
-from kubelab.api.users import MASTERS
 from kubelab.control_plane.apiserver.access import authentication, rbac, tokens
 from kubelab.control_plane.apiserver.handlers import decoding, field_manager
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest

@@ -13,10 +13,11 @@ import base64
 import json
 from typing import TYPE_CHECKING, Any
 
-from kubelab.api import errors, fielderrors, signing, token_stamps
+from kubelab.api import errors, fielderrors
+from kubelab.api.credentials import signing, token_stamps
+from kubelab.api.credentials.users import get_effective_groups
 from kubelab.api.objects import EMPTY, Arr, Obj, freeze, get, merge_fields, uid_of
 from kubelab.api.rest import Response
-from kubelab.api.users import get_effective_groups
 from kubelab.control_plane.apiserver.bootstrap import PORT
 from kubelab.control_plane.apiserver.handlers import decoding
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest

@@ -16,7 +16,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from kubelab.api import errors, podspecs, quantity
+from kubelab.api import errors, quantity
+from kubelab.api.helpers import podspecs
 from kubelab.api.objects import (
     EMPTY,
     NOTHING,

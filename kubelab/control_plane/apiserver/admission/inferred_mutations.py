@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from kubelab.api.helpers.podspecs import TOKEN_VOLUME_PREFIX
 from kubelab.api.objects import NOTHING, Arr, Obj, controller_of, get, merge_fields, namespace_of
-from kubelab.api.podspecs import TOKEN_VOLUME_PREFIX
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer

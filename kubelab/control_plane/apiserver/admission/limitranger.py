@@ -13,8 +13,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from kubelab.api import quantity
+from kubelab.api.helpers.podresources import (
+    Amounts,
+    format_amount,
+    get_pod_limits,
+    get_pod_requests,
+)
 from kubelab.api.objects import EMPTY, NOTHING, Obj, freeze, get, merge_fields, with_
-from kubelab.api.podresources import Amounts, format_amount, get_pod_limits, get_pod_requests
 
 ANNOTATION = "kubernetes.io/limit-ranger"
 FIELDS = (("containers", "container"), ("initContainers", "init container"))

@@ -17,6 +17,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api import errors
+from kubelab.api.helpers.volumes import get_default_class
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import (
     EMPTY,
@@ -30,7 +31,6 @@ from kubelab.api.objects import (
     with_,
 )
 from kubelab.api.rbac.rules import AccessAttributes
-from kubelab.api.volumes import get_default_class
 from kubelab.control_plane.apiserver.access import rbac
 from kubelab.control_plane.apiserver.admission import resourcequota
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest

@@ -15,13 +15,13 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 from kubelab.api.fielderrors import FieldError, invalid_value
-from kubelab.api.objects import EMPTY, NOTHING, Obj, get, memoize_by_identities
-from kubelab.api.security_profiles import (
+from kubelab.api.helpers.security_profiles import (
     APPARMOR_ANNOTATION,
     SECCOMP_CONTAINER_ANNOTATION,
     SECCOMP_POD_ANNOTATION,
     iter_containers,
 )
+from kubelab.api.objects import EMPTY, NOTHING, Obj, get, memoize_by_identities
 
 PREFIX = "pod-security.kubernetes.io/"
 LEVELS = ("privileged", "baseline", "restricted")

@@ -14,11 +14,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from kubelab.api import apply, errors, fieldsets, kinds, patch, selectors
+from kubelab.api import errors, kinds, selectors
 from kubelab.api.cel import cel, evaluation
 from kubelab.api.cel.evaluation import CelError
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import EMPTY, NOTHING, Arr, Obj, freeze, get, labels_of, name_of
+from kubelab.api.patching import apply, fieldsets, patch
 from kubelab.api.rbac.rules import AccessAttributes
 from kubelab.control_plane.apiserver.access import rbac
 from kubelab.control_plane.apiserver.admission import matching

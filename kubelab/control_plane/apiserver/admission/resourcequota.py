@@ -13,7 +13,8 @@ from __future__ import annotations
 from fractions import Fraction
 from typing import TYPE_CHECKING
 
-from kubelab.api import quantity, quotas
+from kubelab.api import quantity
+from kubelab.api.helpers import quotas
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get, key_of, name_of
 from kubelab.sim.kernel import SECOND
 

@@ -18,9 +18,10 @@ import json
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
-from kubelab.api import errors, patch
+from kubelab.api import errors
 from kubelab.api.cel.evaluation import CelError
 from kubelab.api.objects import EMPTY, NOTHING, Obj, freeze, get, labels_of
+from kubelab.api.patching import patch
 from kubelab.control_plane.apiserver.admission import inferred_mutations, matching, policies
 from kubelab.control_plane.apiserver.admission.matching import Attributes
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest

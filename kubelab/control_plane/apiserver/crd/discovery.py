@@ -14,9 +14,9 @@ from __future__ import annotations
 import re
 
 from kubelab.api import kinds
+from kubelab.api.helpers.status_conditions import is_condition_true
 from kubelab.api.kinds import CustomKind
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get, merge_fields, with_
-from kubelab.api.status_conditions import is_condition_true
 from kubelab.control_plane.apiserver.schemas import structural
 
 DEFINITIONS = "/registry/apiextensions.k8s.io/customresourcedefinitions/"

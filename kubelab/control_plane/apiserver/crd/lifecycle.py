@@ -13,6 +13,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api import kinds
+from kubelab.api.helpers.status_conditions import get_condition, is_condition_true
 from kubelab.api.kinds import CustomKind
 from kubelab.api.objects import (
     EMPTY,
@@ -26,7 +27,6 @@ from kubelab.api.objects import (
     with_,
 )
 from kubelab.api.rest import Request, build_url
-from kubelab.api.status_conditions import get_condition, is_condition_true
 from kubelab.control_plane.apiserver import bootstrap, default_objects
 from kubelab.control_plane.apiserver.crd import discovery
 from kubelab.control_plane.apiserver.crd.discovery import DEFINITIONS

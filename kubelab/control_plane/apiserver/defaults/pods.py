@@ -10,8 +10,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.podresources import format_amount, get_pod_requests
-from kubelab.api.podspecs import get_representative_spec
+from kubelab.api.helpers.podresources import format_amount, get_pod_requests
+from kubelab.api.helpers.podspecs import get_representative_spec
 from kubelab.control_plane.apiserver.defaults.helpers import (
     fill_unset,
     fill_zero,

@@ -8,8 +8,7 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any
 
-from kubelab.api import apply as fields
-from kubelab.api import errors, fieldsets, kinds
+from kubelab.api import errors, kinds
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import (
     EMPTY,
@@ -21,6 +20,8 @@ from kubelab.api.objects import (
     namespace_of,
     with_,
 )
+from kubelab.api.patching import apply as fields
+from kubelab.api.patching import fieldsets
 from kubelab.api.rest import Response
 from kubelab.control_plane.apiserver import routes
 from kubelab.control_plane.apiserver.handlers import decoding, versioning

@@ -10,7 +10,8 @@ import json
 from collections.abc import Sequence
 from typing import Any
 
-from kubelab.api import bodies, errors, fielderrors, kinds, yamlreader
+from kubelab.api import errors, fielderrors, kinds
+from kubelab.api.formats import bodies, yamlreader
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.api.objects import (
     EMPTY,

@@ -1,7 +1,7 @@
 """Field ownership tracking: which manager last wrote each field.
 
 The manager of a write is its `fieldManager` parameter, or else the part of the User-Agent before
-the slash. `kubelab/api/apply.py` computes the resulting managedFields.
+the slash. `kubelab/api/patching/apply.py` computes the resulting managedFields.
 
 Upstream: k8s.io/apiserver/pkg/endpoints/handlers/fieldmanager.
 """
@@ -11,8 +11,6 @@ from __future__ import annotations
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
-from kubelab.api import apply as fields
-from kubelab.api import fieldsets
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import (
     NOTHING,
@@ -21,6 +19,8 @@ from kubelab.api.objects import (
     get,
     merge_fields,
 )
+from kubelab.api.patching import apply as fields
+from kubelab.api.patching import fieldsets
 from kubelab.control_plane.apiserver.handlers import decoding
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 from kubelab.control_plane.apiserver.registry import strategy

@@ -13,9 +13,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api import errors, selectors
+from kubelab.api.helpers.origins import find_write_event
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.api.objects import EMPTY, Arr, Obj, labels_of
-from kubelab.api.origins import find_write_event
 from kubelab.api.rest import SHARED, Request, Response
 from kubelab.control_plane.apiserver import aggregation, discovery, metrics, routes
 from kubelab.control_plane.apiserver.access import tokens

@@ -15,8 +15,9 @@ import binascii
 import json
 from functools import lru_cache
 
-from kubelab.api import bodies, errors, fielderrors, selectors
+from kubelab.api import errors, fielderrors, selectors
 from kubelab.api.fielderrors import FieldError
+from kubelab.api.formats import bodies
 from kubelab.api.objects import Obj
 from kubelab.control_plane.apiserver.validation import formats
 

@@ -9,9 +9,11 @@ import json
 import re
 from typing import TYPE_CHECKING, Any
 
-from kubelab.api import bodies, errors, fielderrors, patch, strategic
+from kubelab.api import errors, fielderrors
+from kubelab.api.formats import bodies
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.api.objects import EMPTY, Obj, freeze, merge_fields
+from kubelab.api.patching import patch, strategic
 from kubelab.api.protobuf import wire
 from kubelab.api.rest import (
     APPLY_PATCH,

@@ -11,7 +11,8 @@ from __future__ import annotations
 from functools import lru_cache
 from typing import Any, NamedTuple
 
-from kubelab.api import errors, kinds, yamltext
+from kubelab.api import errors, kinds
+from kubelab.api.formats import yamltext
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.api.objects import Arr, Obj
 from kubelab.api.protobuf import wire, writing

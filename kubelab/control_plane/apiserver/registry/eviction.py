@@ -14,6 +14,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api import errors, kinds, selectors
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import (
     EMPTY,
     NOTHING,
@@ -27,7 +28,6 @@ from kubelab.api.objects import (
     with_,
 )
 from kubelab.api.rest import Response
-from kubelab.api.status_conditions import is_ready
 from kubelab.control_plane.apiserver.handlers import decoding
 from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite, PendingRequest
 from kubelab.control_plane.apiserver.registry import deletion, store

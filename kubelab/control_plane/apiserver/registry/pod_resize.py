@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from kubelab.api import qos
 from kubelab.api.fielderrors import FieldError, invalid_value, not_allowed
+from kubelab.api.helpers import qos
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get, merge_fields, with_
 from kubelab.control_plane.apiserver.validation.pods import validate_pod_metadata_and_spec
 

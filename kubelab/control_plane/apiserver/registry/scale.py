@@ -10,9 +10,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from kubelab.api import errors, fielderrors, patch, selectors
+from kubelab.api import errors, fielderrors, selectors
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.api.objects import EMPTY, Obj, freeze, get, name_of, with_
+from kubelab.api.patching import patch
 from kubelab.api.rest import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH, Response
 from kubelab.control_plane.apiserver.crd import discovery
 from kubelab.control_plane.apiserver.handlers import decoding, response_forms

@@ -13,7 +13,8 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from kubelab.api import errors, fielderrors, security_profiles
+from kubelab.api import errors, fielderrors
+from kubelab.api.helpers import security_profiles
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.api.objects import (
     EMPTY,

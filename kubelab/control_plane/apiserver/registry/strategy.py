@@ -13,7 +13,7 @@ from collections.abc import Callable
 from functools import cache
 from typing import Any
 
-from kubelab.api import qos
+from kubelab.api.helpers import qos
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.api.objects import (
     EMPTY,

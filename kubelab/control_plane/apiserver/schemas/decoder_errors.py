@@ -13,7 +13,7 @@ import re
 from typing import Any
 
 from kubelab.api import quantity
-from kubelab.api.durations import parse_time
+from kubelab.api.formats.durations import parse_time
 from kubelab.api.schema import openapi
 from kubelab.api.schema.openapi import Schema
 from kubelab.sim.tree import Arr, Obj

@@ -22,7 +22,7 @@ from functools import cache, lru_cache
 from typing import Any
 
 from kubelab.api import quantity
-from kubelab.api.durations import parse_time
+from kubelab.api.formats.durations import parse_time
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.api.protobuf import wire
 from kubelab.api.schema import openapi

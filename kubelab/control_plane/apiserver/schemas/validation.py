@@ -18,8 +18,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from kubelab.api import fielderrors, quantity
-from kubelab.api.durations import parse_time
 from kubelab.api.fielderrors import FieldError
+from kubelab.api.formats.durations import parse_time
 from kubelab.api.kinds import CustomKind
 from kubelab.api.regexp.machine import RegexpError, compile_regexp
 from kubelab.control_plane.apiserver.schemas import cel_rules

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.durations import human_duration
+from kubelab.api.formats.durations import human_duration
 from kubelab.api.objects import Obj, get, name_of
 from kubelab.control_plane.apiserver.tables.cells import NONE, UNSET, format_age
 from kubelab.sim.kernel import SECOND

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from kubelab.api import selectors
-from kubelab.api.durations import format_age as since
+from kubelab.api.formats.durations import format_age as since
 from kubelab.api.objects import Obj, get
 
 NONE = "<none>"

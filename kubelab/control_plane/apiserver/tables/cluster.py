@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.durations import UNKNOWN
-from kubelab.api.durations import format_age as since
+from kubelab.api.formats.durations import UNKNOWN
+from kubelab.api.formats.durations import format_age as since
+from kubelab.api.helpers.status_conditions import get_condition, is_ready
 from kubelab.api.objects import Obj, annotations_of, get, labels_of, name_of
-from kubelab.api.status_conditions import get_condition, is_ready
 from kubelab.control_plane.apiserver.tables.cells import NONE, UNSET, format_age
 
 MODES = {

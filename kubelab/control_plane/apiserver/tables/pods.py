@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.durations import format_age
+from kubelab.api.formats.durations import format_age
+from kubelab.api.helpers.podstatus import PodSummary, is_true
 from kubelab.api.objects import Arr, Obj, freeze, get, name_of
-from kubelab.api.podstatus import PodSummary, is_true
 
 COLUMNS = "Name!, Ready, Status, Restarts, Age, IP+, Node+, Nominated Node+, Readiness Gates+"
 _SUCCEEDED = "The pod has completed successfully."

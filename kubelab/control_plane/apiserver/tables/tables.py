@@ -15,8 +15,9 @@ from collections.abc import Sequence
 from functools import cache
 from typing import Any
 
-from kubelab.api import jsonpath, kinds
-from kubelab.api.durations import format_age
+from kubelab.api import kinds
+from kubelab.api.formats import jsonpath
+from kubelab.api.formats.durations import format_age
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.api.objects import NOTHING, Arr, Obj, get, name_of
 from kubelab.api.schema import openapi

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.durations import format_age as since
-from kubelab.api.durations import human_duration
+from kubelab.api.formats.durations import format_age as since
+from kubelab.api.formats.durations import human_duration
 from kubelab.api.objects import Obj, controller_of, get, name_of
 from kubelab.control_plane.apiserver.tables import pods
 from kubelab.control_plane.apiserver.tables.cells import (

@@ -12,7 +12,6 @@ import re
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
-from kubelab.api import devices as rules
 from kubelab.api.cel import devices as selectors
 from kubelab.api.cel.evaluation import CelError
 from kubelab.api.cel.functions import parse_semver
@@ -26,6 +25,7 @@ from kubelab.api.fielderrors import (
     too_many,
     unsupported,
 )
+from kubelab.api.helpers import devices as rules
 from kubelab.control_plane.apiserver.validation import formats, internal_form
 from kubelab.control_plane.apiserver.validation.meta import (
     Errors,

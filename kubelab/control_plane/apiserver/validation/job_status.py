@@ -10,8 +10,8 @@ pkg/registry/batch/job/strategy.go.
 from __future__ import annotations
 
 from kubelab.api.fielderrors import OMITTED, FieldError, duplicate, invalid_value, required
+from kubelab.api.helpers.status_conditions import is_condition_true
 from kubelab.api.objects import EMPTY, Obj
-from kubelab.api.status_conditions import is_condition_true
 from kubelab.control_plane.apiserver.validation.jobs import count_indexes
 from kubelab.control_plane.apiserver.validation.meta import Errors, validate_non_negative
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api import cron, selectors
+from kubelab.api import selectors
 from kubelab.api.fielderrors import (
     OMITTED,
     duplicate,
@@ -17,6 +17,7 @@ from kubelab.api.fielderrors import (
     too_many,
     unsupported,
 )
+from kubelab.api.formats import cron
 from kubelab.control_plane.apiserver.validation import formats, internal_form
 from kubelab.control_plane.apiserver.validation.meta import (
     Errors,

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from kubelab.api import quantity
-from kubelab.api.security_profiles import (
+from kubelab.api.helpers.security_profiles import (
     APPARMOR_ANNOTATION,
     SECCOMP_CONTAINER_ANNOTATION,
     SECCOMP_POD_ANNOTATION,

@@ -9,7 +9,7 @@ import re
 from typing import Any
 
 from kubelab.api.fielderrors import duplicate, invalid_value, not_allowed, required, unsupported
-from kubelab.api.podspecs import make_empty_check
+from kubelab.api.helpers.podspecs import make_empty_check
 from kubelab.control_plane.apiserver.validation import formats, placement, security
 from kubelab.control_plane.apiserver.validation.containers import (
     validate_containers,

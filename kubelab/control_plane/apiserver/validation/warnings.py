@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from kubelab.api.helpers.podspecs import make_empty_check
 from kubelab.api.kinds import Kind
-from kubelab.api.podspecs import make_empty_check
 from kubelab.control_plane.apiserver.validation import formats, pod_warnings
 from kubelab.control_plane.apiserver.validation.pod_warnings import (
     warn_claim_spec,

@@ -9,8 +9,8 @@ Upstream: pkg/controller/bootstrap (bootstrapsigner.go, tokencleaner.go).
 
 from __future__ import annotations
 
-from kubelab.api import bootstraptokens as tokens
 from kubelab.api.client.controller import Controller
+from kubelab.api.credentials import bootstraptokens as tokens
 from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of
 from kubelab.sim.kernel import SECOND
 

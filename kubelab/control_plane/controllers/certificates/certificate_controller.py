@@ -13,8 +13,8 @@ from __future__ import annotations
 import base64
 from typing import Any
 
-from kubelab.api import token_stamps
 from kubelab.api.client.controller import Controller
+from kubelab.api.credentials import token_stamps
 from kubelab.api.objects import NOTHING, Obj, freeze, get, key_of, name_of, with_
 from kubelab.control_plane.controllers.certificates import signer
 from kubelab.control_plane.controllers.util import conditions

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from datetime import timedelta
 
-from kubelab.api import signing, x509
+from kubelab.api.credentials import signing, x509
 from kubelab.sim.host import optional
 from kubelab.sim.kernel import to_datetime
 

@@ -14,12 +14,12 @@ from __future__ import annotations
 from datetime import datetime
 from typing import Any
 
-from kubelab.api import cron
 from kubelab.api.client.controller import Controller
 from kubelab.api.client.informer import index_by_owner
+from kubelab.api.formats import cron
+from kubelab.api.helpers.status_conditions import is_condition_true
 from kubelab.api.objects import Obj, freeze, get, key_of, name_of, namespace_of, uid_of, with_
 from kubelab.api.rest import Response
-from kubelab.api.status_conditions import is_condition_true
 from kubelab.control_plane.controllers.job.completion import is_finished
 from kubelab.control_plane.controllers.util.pods import is_terminating, new_controller_ref
 from kubelab.sim.kernel import SECOND, UNIX, format_timestamp, parse_timestamp, to_datetime

@@ -15,6 +15,7 @@ from typing import Any
 
 from kubelab.api.client.controller import subject_of
 from kubelab.api.client.informer import index_by_node, index_by_owner
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import (
     Obj,
     annotations_of,
@@ -28,7 +29,6 @@ from kubelab.api.objects import (
     with_,
 )
 from kubelab.api.rest import Response
-from kubelab.api.status_conditions import is_ready
 from kubelab.control_plane.controllers.daemon.node_predicates import (
     NodeEligibility,
     get_target_node_name,

@@ -11,15 +11,15 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from kubelab.api import nodeaffinity
-from kubelab.api.nodeaffinity import REQUIRED
-from kubelab.api.objects import NOTHING, Obj, get, labels_of, name_of
-from kubelab.api.tolerations import (
+from kubelab.api.helpers import nodeaffinity
+from kubelab.api.helpers.nodeaffinity import REQUIRED
+from kubelab.api.helpers.tolerations import (
     NO_EXECUTE,
     find_untolerated_taint,
     parse_taints,
     parse_tolerations,
 )
+from kubelab.api.objects import NOTHING, Obj, get, labels_of, name_of
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import get_node_taints
 
 # The taints that every daemon pod tolerates, as (key, effect).

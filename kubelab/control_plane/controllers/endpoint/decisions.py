@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from kubelab.api.client.controller import Controller
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import Obj, get, labels_of, namespace_of
-from kubelab.api.status_conditions import is_ready
 from kubelab.control_plane.controllers.endpoint.service_pods import decide_endpoints
 from kubelab.control_plane.controllers.util.pods import is_terminating
 

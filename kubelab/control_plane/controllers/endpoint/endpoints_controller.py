@@ -13,6 +13,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.client.workqueue import RetryPolicy
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import (
     NOTHING,
     Obj,
@@ -25,7 +26,6 @@ from kubelab.api.objects import (
     namespace_of,
 )
 from kubelab.api.rest import Response
-from kubelab.api.status_conditions import is_ready
 from kubelab.control_plane.controllers.endpoint.service_pods import (
     HEADLESS,
     PodFollower,

@@ -19,6 +19,7 @@ from collections.abc import Iterable
 from typing import Any, NamedTuple
 
 from kubelab.api.client.workqueue import RetryPolicy
+from kubelab.api.helpers.status_conditions import is_condition_true, is_ready
 from kubelab.api.objects import (
     NOTHING,
     Obj,
@@ -31,7 +32,6 @@ from kubelab.api.objects import (
     namespace_of,
     with_,
 )
-from kubelab.api.status_conditions import is_condition_true, is_ready
 from kubelab.control_plane.controllers.endpoint import topology_hints
 from kubelab.control_plane.controllers.endpoint.decisions import decide_slice_update
 from kubelab.control_plane.controllers.endpoint.service_pods import (

@@ -15,6 +15,7 @@ from typing import Any
 
 from kubelab.api.client.controller import Controller
 from kubelab.api.client.informer import Informer
+from kubelab.api.helpers.status_conditions import get_condition, is_ready
 from kubelab.api.objects import (
     NOTHING,
     Obj,
@@ -26,7 +27,6 @@ from kubelab.api.objects import (
     namespace_of,
     uid_of,
 )
-from kubelab.api.status_conditions import get_condition, is_ready
 from kubelab.control_plane.controllers.util.pods import is_terminal, is_terminating
 
 TRIGGER = "endpoints.kubernetes.io/last-change-trigger-time"

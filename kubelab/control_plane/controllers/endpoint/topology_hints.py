@@ -16,8 +16,8 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 
 from kubelab.api import quantity
+from kubelab.api.helpers.status_conditions import is_condition_true
 from kubelab.api.objects import Obj, annotations_of, get, labels_of
-from kubelab.api.status_conditions import is_condition_true
 
 ZONE = "topology.kubernetes.io/zone"
 MODES = ("service.kubernetes.io/topology-aware-hints", "service.kubernetes.io/topology-mode")

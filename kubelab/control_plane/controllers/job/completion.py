@@ -13,8 +13,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
+from kubelab.api.helpers.status_conditions import is_condition_true, is_ready
 from kubelab.api.objects import Obj, annotations_of, get, uid_of
-from kubelab.api.status_conditions import is_condition_true, is_ready
 from kubelab.control_plane.controllers.job.backoff_limit import (
     exceeds_backoff_limit,
     get_index_failure_count,

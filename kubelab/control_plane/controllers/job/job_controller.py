@@ -19,6 +19,7 @@ from typing import Any, NamedTuple
 
 from kubelab.api.client.informer import index_by_owner
 from kubelab.api.client.workqueue import RetryPolicy
+from kubelab.api.helpers.status_conditions import is_condition_true, is_ready
 from kubelab.api.objects import (
     Obj,
     controller_of,
@@ -33,7 +34,6 @@ from kubelab.api.objects import (
 )
 from kubelab.api.rest import MERGE_PATCH, Response
 from kubelab.api.selectors import compile_selector
-from kubelab.api.status_conditions import is_condition_true, is_ready
 from kubelab.control_plane.controllers.job.backoff_limit import (
     get_index_failure_count,
     has_backoff_limit_per_index,

@@ -11,8 +11,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import NOTHING, Obj, get
-from kubelab.api.status_conditions import get_condition
 from kubelab.control_plane.controllers.job.backoff_limit import get_index_failure_count
 from kubelab.control_plane.controllers.job.completion import PodTally
 from kubelab.sim.kernel import SECOND, parse_timestamp

@@ -19,6 +19,8 @@ from itertools import takewhile
 
 from kubelab.api.client.controller import Controller, subject_of
 from kubelab.api.client.informer import index_by_node
+from kubelab.api.helpers.origins import find_silencing_fault
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import (
     NOTHING,
     Arr,
@@ -30,9 +32,7 @@ from kubelab.api.objects import (
     namespace_of,
     with_,
 )
-from kubelab.api.origins import find_silencing_fault
 from kubelab.api.rest import MERGE_PATCH, Response
-from kubelab.api.status_conditions import is_ready
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import (
     FULL,
     compute_zone_state,

@@ -15,9 +15,14 @@ from typing import NamedTuple
 
 from kubelab.api.client.controller import Controller, subject_of
 from kubelab.api.client.informer import index_by_node
+from kubelab.api.helpers.tolerations import (
+    NO_EXECUTE,
+    parse_taints,
+    parse_tolerations,
+    tolerates_taint,
+)
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of, uid_of
 from kubelab.api.rest import Response
-from kubelab.api.tolerations import NO_EXECUTE, parse_taints, parse_tolerations, tolerates_taint
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import get_node_taints
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.sim.kernel import SECOND, parse_timestamp

@@ -15,6 +15,8 @@ from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 from kubelab.api import kinds, quantity
+from kubelab.api.helpers.quotas import get_pod_usage
+from kubelab.api.helpers.status_conditions import get_condition, is_ready
 from kubelab.api.objects import (
     EMPTY,
     NOTHING,
@@ -25,10 +27,8 @@ from kubelab.api.objects import (
     name_of,
     namespace_of,
 )
-from kubelab.api.quotas import get_pod_usage
 from kubelab.api.rest import Response
 from kubelab.api.selectors import LabelSelector
-from kubelab.api.status_conditions import get_condition, is_ready
 from kubelab.control_plane.controllers.podautoscaler import replica_calculator
 from kubelab.control_plane.controllers.podautoscaler.reading import Reading
 from kubelab.control_plane.controllers.podautoscaler.replica_calculator import (

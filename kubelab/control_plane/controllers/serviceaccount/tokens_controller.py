@@ -12,8 +12,8 @@ from __future__ import annotations
 
 import base64
 
-from kubelab.api import signing, token_stamps
 from kubelab.api.client.controller import Controller
+from kubelab.api.credentials import signing, token_stamps
 from kubelab.api.objects import (
     EMPTY,
     Obj,

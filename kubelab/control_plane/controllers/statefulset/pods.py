@@ -11,6 +11,7 @@ from __future__ import annotations
 import json
 import re
 
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import (
     NOTHING,
     Obj,
@@ -23,7 +24,6 @@ from kubelab.api.objects import (
     uid_of,
     with_,
 )
-from kubelab.api.status_conditions import is_ready
 from kubelab.control_plane.controllers.util import controller_history
 from kubelab.control_plane.controllers.util.pods import (
     get_ns_until_available,

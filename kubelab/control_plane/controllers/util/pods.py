@@ -12,8 +12,8 @@ from collections.abc import Iterable
 from typing import Any, NamedTuple
 
 from kubelab.api.client.informer import index_by_owner
+from kubelab.api.helpers.status_conditions import get_condition, is_ready
 from kubelab.api.objects import EMPTY, Obj, freeze, get, name_of, uid_of
-from kubelab.api.status_conditions import get_condition, is_ready
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.sim.tree import memoize_by_identity
 

@@ -19,8 +19,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import cmp_to_key
 
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import NOTHING, Obj, get, uid_of
-from kubelab.api.status_conditions import is_ready
 from kubelab.control_plane.controllers.util.pods import get_pod_phase, get_ready_since_ns
 from kubelab.sim.kernel import parse_timestamp
 

@@ -15,12 +15,12 @@ from __future__ import annotations
 
 import hashlib
 
-from kubelab.api import volumes as rules
 from kubelab.api.client.client import get_service_account_username
 from kubelab.api.client.controller import Controller, subject_of
+from kubelab.api.helpers import volumes as rules
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import NOTHING, Obj, freeze, get, key_of, name_of, with_
 from kubelab.api.rest import Response
-from kubelab.api.status_conditions import is_ready
 from kubelab.control_plane.controllers.util.pods import is_terminal
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims
 from kubelab.sim.kernel import SECOND

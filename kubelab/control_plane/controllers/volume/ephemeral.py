@@ -11,8 +11,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api import volumes as rules
 from kubelab.api.client.controller import Controller
+from kubelab.api.helpers import volumes as rules
 from kubelab.api.objects import NOTHING, Obj, freeze, get, key_of, name_of, namespace_of, uid_of
 from kubelab.api.rest import Response
 from kubelab.control_plane.controllers.util.pods import is_terminating

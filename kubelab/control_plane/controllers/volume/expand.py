@@ -12,12 +12,12 @@ controller manager here but records Events under its own name.
 from __future__ import annotations
 
 from kubelab.api import quantity
-from kubelab.api import volumes as rules
 from kubelab.api.client.controller import Controller
 from kubelab.api.client.events import EventRecorder
+from kubelab.api.helpers import volumes as rules
+from kubelab.api.helpers.status_conditions import is_condition_true
 from kubelab.api.objects import EMPTY, Obj, annotations_of, get, key_of, name_of, with_, without
 from kubelab.api.rest import Response
-from kubelab.api.status_conditions import is_condition_true
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.control_plane.controllers.volume.provisioner import PROVISIONER, SUPPORTED_PROVISIONERS

@@ -17,8 +17,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api import volumes as rules
 from kubelab.api.client.controller import Controller
+from kubelab.api.helpers import volumes as rules
+from kubelab.api.helpers.volumes import CLAIM, CLASS, VOLUME
 from kubelab.api.objects import (
     EMPTY,
     NOTHING,
@@ -33,7 +34,6 @@ from kubelab.api.objects import (
     without,
 )
 from kubelab.api.rest import Response
-from kubelab.api.volumes import CLAIM, CLASS, VOLUME
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims
 from kubelab.sim.records.reasons import Subject

@@ -9,8 +9,8 @@ Upstream: pkg/controller/volume/pvcprotection and pvprotection.
 
 from __future__ import annotations
 
-from kubelab.api import volumes as rules
 from kubelab.api.client.controller import Controller
+from kubelab.api.helpers import volumes as rules
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get, key_of, with_
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims

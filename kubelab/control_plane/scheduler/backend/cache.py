@@ -18,9 +18,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from kubelab.api.helpers.podresources import parse_amounts
+from kubelab.api.helpers.tolerations import Taint, parse_taints
 from kubelab.api.objects import EMPTY, Obj
-from kubelab.api.podresources import parse_amounts
-from kubelab.api.tolerations import Taint, parse_taints
 from kubelab.control_plane.scheduler.framework.pod_info import HostPort, PodInfo
 from kubelab.control_plane.scheduler.framework.resources import Resources, resources_from_milli
 from kubelab.sim.tree import memoize_by_identity

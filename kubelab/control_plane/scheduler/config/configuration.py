@@ -14,9 +14,9 @@ from collections.abc import Mapping
 from difflib import get_close_matches
 from typing import Any
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.api.objects import EMPTY, Obj, freeze
-from kubelab.api.patch import merge_patch
+from kubelab.api.patching.patch import merge_patch
 from kubelab.control_plane.scheduler.config import plugin_args
 from kubelab.control_plane.scheduler.framework.interface import POINTS, Plugin
 from kubelab.control_plane.scheduler.framework.profile import (

@@ -19,7 +19,7 @@ from typing import Any, NamedTuple
 from kubelab.api import quantity
 from kubelab.api.cel import devices as selectors
 from kubelab.api.cel.evaluation import CelError
-from kubelab.api.devices import CLASS, MAX_DEVICES
+from kubelab.api.helpers.devices import CLASS, MAX_DEVICES
 from kubelab.api.objects import EMPTY, Obj, freeze, key_of, name_of
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.dra.device_cache import Device, DeviceId

@@ -15,10 +15,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from kubelab.api import devices
 from kubelab.api.cel import devices as selectors
 from kubelab.api.cel.evaluation import CelError
-from kubelab.api.nodeaffinity import any_term_matches, parse_node_terms
+from kubelab.api.helpers import devices
+from kubelab.api.helpers.nodeaffinity import any_term_matches, parse_node_terms
 from kubelab.api.objects import NOTHING, Obj, get, key_of, name_of
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 

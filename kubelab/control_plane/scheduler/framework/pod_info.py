@@ -12,16 +12,16 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from kubelab.api.nodeaffinity import (
+from kubelab.api.helpers.nodeaffinity import (
     PREFERRED,
     REQUIRED,
     NodeTerm,
     parse_node_term,
     parse_node_terms,
 )
+from kubelab.api.helpers.podresources import get_pod_requests, to_node_units
+from kubelab.api.helpers.tolerations import Toleration, parse_tolerations
 from kubelab.api.objects import EMPTY, Obj, controller_of, get, uid_of
-from kubelab.api.podresources import get_pod_requests, to_node_units
-from kubelab.api.tolerations import Toleration, parse_tolerations
 from kubelab.control_plane.scheduler.framework.resources import (
     DEFAULTS,
     Resources,

@@ -1,7 +1,7 @@
 """Resource quantities for comparing pod requests with node capacity.
 
 CPU is counted in millicores and everything else in whole units, such as bytes or devices, rounded
-up. `api/podresources.py` calculates a pod's requests.
+up. `api/helpers/podresources.py` calculates a pod's requests.
 
 Upstream: the scheduler framework's Resource.
 """
@@ -11,13 +11,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from kubelab.api.podresources import is_pod_level, to_node_units
+from kubelab.api.helpers.podresources import is_pod_level, to_node_units
 
 STORAGE = "ephemeral-storage"
 # The values used in scoring for a container that requests no CPU or memory.
 DEFAULT_CPU_MILLI = 100
 DEFAULT_MEMORY_BYTES = 200 * 1024 * 1024
-# In milli-units, as in `api/podresources.py`.
+# In milli-units, as in `api/helpers/podresources.py`.
 DEFAULTS = {"cpu": DEFAULT_CPU_MILLI, "memory": DEFAULT_MEMORY_BYTES * 1000}
 
 

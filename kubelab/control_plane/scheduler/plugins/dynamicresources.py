@@ -14,9 +14,9 @@ from __future__ import annotations
 from collections.abc import Hashable, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from kubelab.api import devices
-from kubelab.api.devices import CLAIM, CLASS, FINALIZER, ClaimError
-from kubelab.api.nodeaffinity import NodeTerm, any_term_matches, parse_node_terms
+from kubelab.api.helpers import devices
+from kubelab.api.helpers.devices import CLAIM, CLASS, FINALIZER, ClaimError
+from kubelab.api.helpers.nodeaffinity import NodeTerm, any_term_matches, parse_node_terms
 from kubelab.api.objects import NOTHING, Obj, freeze, get, key_of, name_of, namespace_of, uid_of
 from kubelab.control_plane.scheduler.backend import cluster_events
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo

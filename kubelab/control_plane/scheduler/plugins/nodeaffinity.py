@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Sequence
 
-from kubelab.api.nodeaffinity import (
+from kubelab.api.helpers.nodeaffinity import (
     PREFERRED,
     REQUIRED,
     any_term_matches,

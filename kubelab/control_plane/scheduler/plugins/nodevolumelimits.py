@@ -9,8 +9,8 @@ to CSI are not counted.
 
 from __future__ import annotations
 
+from kubelab.api.helpers.volumes import CLASS, get_storage_class_name
 from kubelab.api.objects import Obj, get
-from kubelab.api.volumes import CLASS, get_storage_class_name
 from kubelab.control_plane.scheduler.backend import cluster_events
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.backend.cluster_events import ClusterEvent

@@ -23,9 +23,9 @@ from functools import lru_cache
 from math import log
 from typing import Any, NamedTuple
 
+from kubelab.api.helpers.tolerations import find_untolerated_taint
 from kubelab.api.objects import EMPTY, Obj
 from kubelab.api.selectors import Requirement, matches_all
-from kubelab.api.tolerations import find_untolerated_taint
 from kubelab.control_plane.scheduler.backend import cluster_events
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.backend.cluster_events import ClusterEvent

@@ -12,8 +12,8 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Sequence
 
+from kubelab.api.helpers.tolerations import Taint, find_untolerated_taint, is_tolerated
 from kubelab.api.objects import Obj
-from kubelab.api.tolerations import Taint, find_untolerated_taint, is_tolerated
 from kubelab.control_plane.scheduler.backend import cluster_events
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.backend.cluster_events import ClusterEvent

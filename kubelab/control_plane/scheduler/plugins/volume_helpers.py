@@ -9,9 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from kubelab.api.nodeaffinity import any_term_matches, parse_node_terms
-from kubelab.api.objects import EMPTY, Obj, get, key_of
-from kubelab.api.volumes import (
+from kubelab.api.helpers.nodeaffinity import any_term_matches, parse_node_terms
+from kubelab.api.helpers.volumes import (
     BIND_COMPLETED,
     CLASS,
     get_capacity_bytes,
@@ -20,6 +19,7 @@ from kubelab.api.volumes import (
     has_access_modes,
     is_volume_bound_to_claim,
 )
+from kubelab.api.objects import EMPTY, Obj, get, key_of
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.framework.interface import Lister
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo

@@ -14,14 +14,14 @@ from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 from kubelab.api import quantity
-from kubelab.api.objects import EMPTY, Obj, freeze, get
-from kubelab.api.volumes import (
+from kubelab.api.helpers.volumes import (
     CLASS,
     NO_PROVISIONER,
     SELECTED_NODE,
     get_requested_bytes,
     get_storage_class_name,
 )
+from kubelab.api.objects import EMPTY, Obj, freeze, get
 from kubelab.control_plane.scheduler.backend import cluster_events
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.backend.cluster_events import ClusterEvent

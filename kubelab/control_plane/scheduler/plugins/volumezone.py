@@ -8,8 +8,8 @@ Upstream: pkg/scheduler/framework/plugins/volumezone.
 
 from __future__ import annotations
 
+from kubelab.api.helpers.volumes import CLASS, get_storage_class_name
 from kubelab.api.objects import EMPTY, Obj, get
-from kubelab.api.volumes import CLASS, get_storage_class_name
 from kubelab.control_plane.scheduler.backend import cluster_events
 from kubelab.control_plane.scheduler.backend.cache import REGION_LABELS, ZONE_LABELS, NodeInfo
 from kubelab.control_plane.scheduler.backend.cluster_events import ClusterEvent

@@ -11,9 +11,9 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any
 
-from kubelab.api.nodeaffinity import PREFERRED, REQUIRED
+from kubelab.api.helpers.nodeaffinity import PREFERRED, REQUIRED
+from kubelab.api.helpers.tolerations import NO_EXECUTE, NO_SCHEDULE, Taint, find_untolerated_taint
 from kubelab.api.objects import Obj, controller_of, get, labels_of, name_of, with_
-from kubelab.api.tolerations import NO_EXECUTE, NO_SCHEDULE, Taint, find_untolerated_taint
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.control_plane.scheduler.plugins.nodeunschedulable import CORDON

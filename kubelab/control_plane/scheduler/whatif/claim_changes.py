@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from functools import partial
 from typing import Any
 
+from kubelab.api.helpers.volumes import CLASS, get_storage_class_name
 from kubelab.api.objects import Obj, annotations_of, freeze, get, name_of
-from kubelab.api.volumes import CLASS, get_storage_class_name
 from kubelab.control_plane.scheduler.framework.interface import Lister
 from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
 from kubelab.control_plane.scheduler.plugins.volume_helpers import (

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Protocol
 
-from kubelab.api.devices import CLAIM, SLICE
+from kubelab.api.helpers.devices import CLAIM, SLICE
 from kubelab.api.objects import Obj
 from kubelab.control_plane.scheduler.backend.cache import Cache, NodeInfo
 from kubelab.control_plane.scheduler.backend.node_memo import Memo

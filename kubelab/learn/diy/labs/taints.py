@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from kubelab.api.tolerations import Taint
+from kubelab.api.helpers.tolerations import Taint
 
 
 def format_taint(taint: Taint) -> str:

@@ -18,6 +18,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from kubelab.api.client.informer import index_by_node
+from kubelab.api.helpers.qos import get_qos_class
 from kubelab.api.objects import (
     EMPTY,
     NOTHING,
@@ -30,7 +31,6 @@ from kubelab.api.objects import (
     namespace_of,
     uid_of,
 )
-from kubelab.api.qos import get_qos_class
 from kubelab.api.rest import MERGE_PATCH
 from kubelab.node.kubelet.hollow import sibling_status
 from kubelab.node.kubelet.hollow.on_demand import Factory, OnDemandNodes

@@ -19,6 +19,8 @@ from functools import lru_cache
 from typing import Any, NamedTuple
 
 from kubelab.api import quantity
+from kubelab.api.helpers.podspecs import get_representative_spec
+from kubelab.api.helpers.qos import get_qos_class
 from kubelab.api.objects import (
     EMPTY,
     NOTHING,
@@ -33,8 +35,6 @@ from kubelab.api.objects import (
     namespace_of,
     uid_of,
 )
-from kubelab.api.podspecs import get_representative_spec
-from kubelab.api.qos import get_qos_class
 from kubelab.node.kubelet import usage
 from kubelab.node.kubelet.images import image_manager
 from kubelab.node.kubelet.object_cache import LONG_LIVED_TTL_NS

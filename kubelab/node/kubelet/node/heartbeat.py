@@ -14,10 +14,10 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.client.events import EventRecorder
-from kubelab.api.clientcmd import CONNECTION_FIELDS
+from kubelab.api.credentials.clientcmd import CONNECTION_FIELDS
+from kubelab.api.helpers.origins import find_recovery_event, find_write_after
+from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.objects import EMPTY, Obj, freeze, get, merge_fields
-from kubelab.api.origins import find_recovery_event, find_write_after
-from kubelab.api.podstatus import is_true
 from kubelab.api.rest import Response
 from kubelab.network import cni
 from kubelab.network.load_balancer import is_manual

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.api import durations
+from kubelab.api.formats import durations
 from kubelab.api.objects import Obj
 from kubelab.node.runtime.cri.api import CONNECTION_LOST, CallResult
 from kubelab.sim.kernel import SECOND

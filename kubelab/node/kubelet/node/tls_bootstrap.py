@@ -13,8 +13,9 @@ import base64
 from collections.abc import Sequence
 from typing import Any
 
-from kubelab.api import kinds, signing, x509
+from kubelab.api import kinds
 from kubelab.api.client.client import Client, InFlightRequest, get_component_identity
+from kubelab.api.credentials import signing, x509
 from kubelab.api.objects import Obj, freeze, get, name_of
 from kubelab.api.rest import Request, Response, build_url
 from kubelab.node.runtime.filesystem.modes import with_permissions

@@ -18,8 +18,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of, uid_of
-from kubelab.api.status_conditions import get_condition
 from kubelab.node.kubelet import admission, usage
 from kubelab.node.kubelet.config_copies import CopyRecorder
 from kubelab.node.kubelet.devices import DevicePreparer

@@ -13,7 +13,7 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING
 
-from kubelab.api import durations
+from kubelab.api.formats import durations
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get, name_of, namespace_of
 from kubelab.node.kubelet.pod import container_actions
 from kubelab.node.runtime.cri.api import EXITED, ContainerStatus

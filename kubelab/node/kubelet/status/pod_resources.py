@@ -7,14 +7,14 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from kubelab.api.objects import Obj, freeze
-from kubelab.api.podresources import (
+from kubelab.api.helpers.podresources import (
     Amounts,
     format_amount,
     get_pod_limits,
     get_pod_requests,
     to_node_units,
 )
+from kubelab.api.objects import Obj, freeze
 from kubelab.sim.tree import memoize_by_identity
 
 

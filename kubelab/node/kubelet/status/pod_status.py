@@ -14,9 +14,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
+from kubelab.api.helpers.podstatus import TERMINAL_PHASES
+from kubelab.api.helpers.qos import get_qos_class
 from kubelab.api.objects import EMPTY, NOTHING, Arr, Obj, freeze, get, merge_fields, without
-from kubelab.api.podstatus import TERMINAL_PHASES
-from kubelab.api.qos import get_qos_class
 from kubelab.node.kubelet.pod import container_actions
 from kubelab.node.kubelet.static_pod_defaults import is_static
 from kubelab.node.kubelet.status.container_status import ContainerSummary, summarize_containers

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
+from kubelab.api.helpers.origins import find_recovery_event, find_write_after
 from kubelab.api.objects import EMPTY, Arr, Obj, freeze, get, name_of, namespace_of
-from kubelab.api.origins import find_recovery_event, find_write_after
 from kubelab.api.rest import Response
 from kubelab.node.kubelet.pod.resize import CONDITION_TYPES
 from kubelab.node.kubelet.status.inherited import merge_with_imported

@@ -13,10 +13,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from kubelab.api.helpers.origins import get_stored_version
+from kubelab.api.helpers.volumes import get_unique_name
 from kubelab.api.objects import Obj, get
-from kubelab.api.origins import get_stored_version
 from kubelab.api.rest import resolve_kind
-from kubelab.api.volumes import get_unique_name
 from kubelab.node.kubelet.node import node_status
 from kubelab.node.kubelet.object_cache import LONG_LIVED_NAMES, ObjectRef, get_resource_version
 from kubelab.node.kubelet.pod import downward_api

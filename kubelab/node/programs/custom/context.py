@@ -16,7 +16,7 @@ from fnmatch import fnmatchcase
 from glob import escape
 from pathlib import Path
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.node.runtime.filesystem import modes
 
 MAX_FILES = 5000

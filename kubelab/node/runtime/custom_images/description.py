@@ -18,7 +18,8 @@ from typing import NamedTuple
 
 import yaml
 
-from kubelab.api import manifests, quantity
+from kubelab.api import quantity
+from kubelab.api.formats import manifests
 from kubelab.node.runtime.custom_images.image import CustomImage, ImageError, Pairs
 from kubelab.node.runtime.work import Behavior
 

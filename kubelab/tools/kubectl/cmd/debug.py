@@ -7,8 +7,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api import kinds, manifests, strategic
+from kubelab.api import kinds
+from kubelab.api.formats import manifests
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of, thaw, uid_of
+from kubelab.api.patching import strategic
 from kubelab.api.rest import STRATEGIC_PATCH
 from kubelab.node.runtime import images
 from kubelab.tools.kubectl import filesystem, streaming

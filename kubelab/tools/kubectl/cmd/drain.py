@@ -6,8 +6,8 @@ Upstream: k8s.io/kubectl/pkg/cmd/drain.
 from __future__ import annotations
 
 from kubelab.api import kinds, selectors
-from kubelab.api.durations import format_go
 from kubelab.api.errors import ApiError
+from kubelab.api.formats.durations import format_go
 from kubelab.api.objects import (
     Obj,
     annotations_of,

@@ -15,9 +15,11 @@ import sys
 import tempfile
 from typing import Any
 
-from kubelab.api import kinds, manifests, strategic
+from kubelab.api import kinds
 from kubelab.api.errors import ApiError
+from kubelab.api.formats import manifests
 from kubelab.api.objects import Arr, Obj, annotations_of, freeze, get, name_of, with_
+from kubelab.api.patching import strategic
 from kubelab.api.rest import MERGE_PATCH, STRATEGIC_PATCH
 from kubelab.sim.host import storage
 from kubelab.tools.kubectl import filesystem

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api import kinds
-from kubelab.api.durations import format_age
+from kubelab.api.formats.durations import format_age
 from kubelab.api.objects import Arr, Obj, get, namespace_of
 from kubelab.sim.kernel import parse_timestamp
 from kubelab.tools.kubectl.errors import make_command_error

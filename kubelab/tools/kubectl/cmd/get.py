@@ -8,9 +8,9 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from kubelab.api import jsonpath
-from kubelab.api.durations import format_age
 from kubelab.api.errors import ApiError
+from kubelab.api.formats import jsonpath
+from kubelab.api.formats.durations import format_age
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Arr, Obj, get, name_of
 from kubelab.tools.kubectl.cmd import get_watch

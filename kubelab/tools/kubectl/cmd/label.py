@@ -10,7 +10,7 @@ from typing import Any
 from kubelab.api import names
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import Obj, annotations_of, labels_of
-from kubelab.api.patch import merge_patch
+from kubelab.api.patching.patch import merge_patch
 from kubelab.api.rest import MERGE_PATCH
 from kubelab.tools.kubectl.cmd.util import is_client_dry_run, send_patch
 from kubelab.tools.kubectl.errors import CommandError, make_command_error

@@ -8,8 +8,8 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from kubelab.api import patch, strategic
 from kubelab.api.objects import Obj, freeze
+from kubelab.api.patching import patch, strategic
 from kubelab.api.protobuf.declared import order_and_fill_fields
 from kubelab.tools.kubectl.errors import make_command_error
 from kubelab.tools.kubectl.resources import resolve_kind

@@ -7,13 +7,13 @@ from __future__ import annotations
 
 import json
 
-from kubelab.api import manifests
 from kubelab.api.errors import ApiError
+from kubelab.api.formats import manifests
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, freeze
-from kubelab.api.patch import apply_json_patch, merge_patch
+from kubelab.api.patching.patch import apply_json_patch, merge_patch
+from kubelab.api.patching.strategic import strategic_merge_patch
 from kubelab.api.rest import JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
-from kubelab.api.strategic import strategic_merge_patch
 from kubelab.tools.kubectl import filesystem
 from kubelab.tools.kubectl.cmd.util import get_resource_version, is_client_dry_run, send_patch
 from kubelab.tools.kubectl.errors import CommandError, make_command_error

@@ -12,9 +12,10 @@ import re
 from collections.abc import Callable
 from typing import Any
 
-from kubelab.api import quantity, selectors, strategic
+from kubelab.api import quantity, selectors
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import Obj, freeze, thaw, with_
+from kubelab.api.patching import strategic
 from kubelab.api.protobuf.declared import order_and_fill_fields
 from kubelab.api.rest import STRATEGIC_PATCH
 from kubelab.tools.kubectl.cmd import set_env

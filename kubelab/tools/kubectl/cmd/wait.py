@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from kubelab.api import condition as conditions
-from kubelab.api import jsonpath
 from kubelab.api.errors import ApiError
+from kubelab.api.formats import jsonpath
 from kubelab.api.objects import Obj, uid_of
 from kubelab.tools.kubectl.errors import CommandError, make_command_error
 from kubelab.tools.kubectl.flags import parse_duration

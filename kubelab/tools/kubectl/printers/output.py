@@ -1,7 +1,7 @@
 """Print objects as JSON, YAML, names or templates, exactly as kubectl does.
 
 Keys are sorted, and managed fields are omitted unless requested. YAML is written by
-`kubelab/api/yamltext.py`.
+`kubelab/api/formats/yamltext.py`.
 
 Upstream: k8s.io/cli-runtime/pkg/printers and sigs.k8s.io/yaml.
 """
@@ -13,10 +13,10 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from kubelab.api import bodies, jsonpath
+from kubelab.api.formats import bodies, jsonpath
+from kubelab.api.formats.yamltext import to_yaml as to_yaml
 from kubelab.api.objects import Obj, get, name_of, without
 from kubelab.api.protobuf.declared import order_fields
-from kubelab.api.yamltext import to_yaml as to_yaml
 from kubelab.tools.kubectl import filesystem
 from kubelab.tools.kubectl.errors import make_command_error
 from kubelab.tools.kubectl.printers import go_template

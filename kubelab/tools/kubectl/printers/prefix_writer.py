@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from kubelab.api import selectors
-from kubelab.api.durations import format_age
+from kubelab.api.formats.durations import format_age
 from kubelab.api.objects import (
     Obj,
     annotations_of,

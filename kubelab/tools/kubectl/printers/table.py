@@ -12,7 +12,8 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from kubelab.api import jsonpath, quantity
+from kubelab.api import quantity
+from kubelab.api.formats import jsonpath
 from kubelab.api.objects import Obj, labels_of, namespace_of
 from kubelab.tools.kubectl import filesystem
 from kubelab.tools.kubectl.errors import make_command_error

@@ -10,7 +10,8 @@ from collections.abc import Iterable
 from functools import partial
 
 from kubelab.addons import defaults
-from kubelab.api import kinds, manifests, yamltext
+from kubelab.api import kinds
+from kubelab.api.formats import manifests, yamltext
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of, with_
 from kubelab.api.rest import build_url
 from kubelab.node.kubeadm import objects

@@ -9,8 +9,8 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
-from kubelab.api import x509
 from kubelab.api.command_line import Options
+from kubelab.api.credentials import x509
 from kubelab.api.objects import EMPTY
 from kubelab.node.kubeadm import certificates
 from kubelab.node.kubeadm.certificates import AUTHORITIES, CERTIFICATE_SPECS, USERS

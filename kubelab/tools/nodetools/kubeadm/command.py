@@ -9,8 +9,8 @@ import json
 from collections.abc import Callable
 from typing import Any
 
-from kubelab.api import yamltext
 from kubelab.api.command_line import Options
+from kubelab.api.formats import yamltext
 from kubelab.api.objects import freeze
 from kubelab.node.kubeadm import packages
 from kubelab.tools.nodetools.kubeadm import (

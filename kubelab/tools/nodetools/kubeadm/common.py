@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from kubelab.api import manifests
 from kubelab.api.command_line import NotSimulated, Options, Syntax
+from kubelab.api.formats import manifests
 from kubelab.api.objects import Obj, get
 from kubelab.api.rest import Response
 from kubelab.node.kubeadm.manifests import KUBERNETES_DIR

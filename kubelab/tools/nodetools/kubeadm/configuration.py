@@ -10,8 +10,9 @@ from collections.abc import Iterator, Mapping
 from ipaddress import IPv4Network, ip_address
 from typing import NamedTuple
 
-from kubelab.api import bootstraptokens, manifests, yamltext
 from kubelab.api.command_line import NotSimulated, Options
+from kubelab.api.credentials import bootstraptokens
+from kubelab.api.formats import manifests, yamltext
 from kubelab.api.objects import EMPTY, Obj, freeze, get
 from kubelab.network import load_balancer
 from kubelab.node.kubeadm import objects

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from functools import partial
 
-from kubelab.api import x509
 from kubelab.api.command_line import NotSimulated
+from kubelab.api.credentials import x509
 from kubelab.network.addresses import is_address
 from kubelab.node.kubeadm import certificates, manifests, packages
 from kubelab.node.kubeadm.certificates import AUTHORITIES, CERTIFICATE_SPECS, USERS

@@ -13,11 +13,11 @@ import re
 from functools import partial
 from typing import Any
 
-from kubelab.api import bootstraptokens as tokens
-from kubelab.api import manifests, yamltext
 from kubelab.api.command_line import Options
+from kubelab.api.credentials import bootstraptokens as tokens
+from kubelab.api.formats import manifests, yamltext
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import freeze
-from kubelab.api.status_conditions import is_ready
 from kubelab.node.kubeadm import packages
 from kubelab.node.kubeadm.manifests import PKI
 from kubelab.tools.kubeconfig import access

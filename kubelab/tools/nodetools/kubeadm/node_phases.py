@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from functools import partial
 
-from kubelab.api import yamltext
+from kubelab.api.formats import yamltext
 from kubelab.api.objects import freeze
 from kubelab.network.resolvconf import DNS_IMAGE
 from kubelab.node.kubeadm import manifests, objects, packages

@@ -12,8 +12,8 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import Obj, get
-from kubelab.api.status_conditions import is_ready
 from kubelab.node.kubeadm.manifests import KUBERNETES_DIR, ControlPlaneNode, create_manifests
 from kubelab.node.kubeadm.processes import get_component_name
 from kubelab.sim.kernel import to_datetime

@@ -13,9 +13,9 @@ import string
 from collections.abc import Sequence
 from typing import Any
 
-from kubelab.api import bootstraptokens as tokens
-from kubelab.api import signing, x509
 from kubelab.api.command_line import Options
+from kubelab.api.credentials import bootstraptokens as tokens
+from kubelab.api.credentials import signing, x509
 from kubelab.api.objects import Obj
 from kubelab.node.kubeadm.objects import BOOTSTRAP_GROUP
 from kubelab.sim.kernel import SECOND, format_timestamp, parse_timestamp

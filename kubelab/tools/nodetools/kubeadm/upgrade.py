@@ -10,8 +10,8 @@ back a failed component are not simulated.
 
 from __future__ import annotations
 
-from kubelab.api import manifests as documents
-from kubelab.api import yamltext
+from kubelab.api.formats import manifests as documents
+from kubelab.api.formats import yamltext
 from kubelab.api.objects import freeze
 from kubelab.node.kubeadm import packages
 from kubelab.node.kubeadm.manifests import KUBERNETES_DIR

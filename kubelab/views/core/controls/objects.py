@@ -7,8 +7,8 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.objects import Obj, get, key_of, thaw
-from kubelab.api.podstatus import is_true
 from kubelab.api.quantity import to_whole_units
 from kubelab.explain.milestones import get_workload, is_well_formed
 from kubelab.explain.past import find_object

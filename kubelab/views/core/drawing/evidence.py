@@ -12,8 +12,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, TypedDict
 
+from kubelab.api.helpers.podresources import get_pod_requests, parse_amounts, to_node_units
 from kubelab.api.objects import Obj
-from kubelab.api.podresources import get_pod_requests, parse_amounts, to_node_units
 from kubelab.sim.kernel import SECOND, Event, parse_timestamp
 
 # The fields of an event itself. Any other field is looked up in its `detail`.

@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.api.podstatus import PodSummary
+from kubelab.api.helpers.podstatus import PodSummary
 from kubelab.views.core.frames.headline import MEANWHILE
 from tests.views.browser.cast import deployment
 from tests.views.claims.test_fault_claims import list_titles

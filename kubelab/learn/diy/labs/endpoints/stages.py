@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from itertools import product
 from typing import Any
 
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
-from kubelab.api.status_conditions import is_ready
 from kubelab.cluster import Cluster
 from kubelab.control_plane.controllers.endpoint.endpointslice_controller import index_by_service
 from kubelab.control_plane.controllers.util.pods import is_active, is_terminal, is_terminating

@@ -10,8 +10,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from kubelab.api.helpers.podstatus import TERMINAL_PHASES
 from kubelab.api.objects import Obj, freeze, name_of, with_
-from kubelab.api.podstatus import TERMINAL_PHASES
 from kubelab.learn.diy.hosting import FAILED, Host, Program
 from kubelab.learn.diy.objects import Manifest, describe_value
 from kubelab.node.kubelet import kubelet as built_in

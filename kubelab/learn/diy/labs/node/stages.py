@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from kubelab.api.helpers.tolerations import Taint
 from kubelab.api.objects import Obj, name_of, namespace_of
-from kubelab.api.tolerations import Taint
 from kubelab.cluster import Cluster
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import (
     NOT_READY,

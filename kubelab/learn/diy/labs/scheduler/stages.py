@@ -5,8 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from kubelab.api.helpers.tolerations import (
+    Taint,
+    find_untolerated_taint,
+    parse_taints,
+    parse_tolerations,
+)
 from kubelab.api.objects import Obj, get, labels_of, name_of, uid_of
-from kubelab.api.tolerations import Taint, find_untolerated_taint, parse_taints, parse_tolerations
 from kubelab.cluster import Cluster
 from kubelab.cluster.nodes import RESOURCES
 from kubelab.control_plane.controllers.util.pods import is_active, is_terminal, is_terminating

@@ -15,8 +15,8 @@ import re
 from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
 
-from kubelab.api import durations
 from kubelab.api.command_line import NotSimulated, Syntax
+from kubelab.api.formats import durations
 from kubelab.node.programs.shell.language.control import WAIT
 from kubelab.node.runtime.filesystem.disk import normalize_path
 from kubelab.node.runtime.work import (

@@ -14,10 +14,12 @@ import json
 from collections.abc import Callable
 from typing import Any
 
-from kubelab.api import errors, kinds, manifests, patch, strategic
+from kubelab.api import errors, kinds
 from kubelab.api.errors import ApiError
+from kubelab.api.formats import manifests
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of, thaw, with_, without
+from kubelab.api.patching import patch, strategic
 from kubelab.api.protobuf.declared import order_fields
 from kubelab.api.rest import MERGE_PATCH, STRATEGIC_PATCH
 from kubelab.tools.kubectl.paths import build_resource_path

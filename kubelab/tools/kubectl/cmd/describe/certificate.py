@@ -12,7 +12,7 @@ import base64
 from collections.abc import Iterator
 from typing import Any
 
-from kubelab.api.durations import human_duration
+from kubelab.api.formats.durations import human_duration
 from kubelab.api.objects import Obj, get, name_of
 from kubelab.sim.kernel import SECOND
 from kubelab.tools.kubectl.printers.prefix_writer import PrefixWriter, format_time

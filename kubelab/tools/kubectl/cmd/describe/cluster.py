@@ -10,8 +10,13 @@ from typing import Any
 
 from kubelab.api import kinds, quantity
 from kubelab.api.errors import ApiError
+from kubelab.api.helpers.podresources import (
+    Amounts,
+    format_amount,
+    get_pod_limits,
+    get_pod_requests,
+)
 from kubelab.api.objects import Obj, get, labels_of, name_of, namespace_of
-from kubelab.api.podresources import Amounts, format_amount, get_pod_limits, get_pod_requests
 from kubelab.tools.kubectl.printers.prefix_writer import NONE, PrefixWriter, format_time
 from kubelab.tools.kubectl.session import Session
 

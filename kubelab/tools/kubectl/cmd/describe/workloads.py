@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api import kinds, selectors
-from kubelab.api.durations import human_duration
+from kubelab.api.formats.durations import human_duration
 from kubelab.api.objects import (
     Obj,
     annotations_of,

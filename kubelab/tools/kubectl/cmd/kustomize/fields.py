@@ -5,7 +5,7 @@ Upstream: sigs.k8s.io/kustomize/api/types.
 
 from __future__ import annotations
 
-from kubelab.api.jsonpath import as_text
+from kubelab.api.formats.jsonpath import as_text
 from kubelab.tools.kubectl.errors import make_command_error
 
 TYPE_NAMES = {str: "a string", bool: "true or false", int: "an integer", list: "a list"}

@@ -15,7 +15,7 @@ from __future__ import annotations
 import os
 from typing import Any
 
-from kubelab.api import manifests
+from kubelab.api.formats import manifests
 from kubelab.api.objects import Obj, freeze, thaw
 from kubelab.tools.kubectl import filesystem
 from kubelab.tools.kubectl.cmd.kustomize import (

@@ -11,10 +11,10 @@ from __future__ import annotations
 import os
 from typing import Any
 
-from kubelab.api import manifests
-from kubelab.api import patch as patches
 from kubelab.api.errors import ApiError
+from kubelab.api.formats import manifests
 from kubelab.api.objects import freeze, thaw
+from kubelab.api.patching import patch as patches
 from kubelab.api.schema import openapi
 from kubelab.api.schema.openapi import NO_SCHEMA, Schema
 from kubelab.tools.kubectl import filesystem

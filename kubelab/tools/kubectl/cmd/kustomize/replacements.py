@@ -10,8 +10,8 @@ import re
 from collections.abc import Iterable
 from typing import Any
 
-from kubelab.api import manifests
-from kubelab.api.jsonpath import as_text
+from kubelab.api.formats import manifests
+from kubelab.api.formats.jsonpath import as_text
 from kubelab.api.objects import freeze, thaw
 from kubelab.tools.kubectl import filesystem
 from kubelab.tools.kubectl.cmd.kustomize.name_references import Resource

@@ -15,9 +15,9 @@ from bisect import bisect_left
 from collections.abc import Iterable
 from typing import Any
 
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, get
-from kubelab.api.status_conditions import get_condition
 from kubelab.sim.kernel import World, parse_timestamp
 
 

@@ -14,8 +14,8 @@ import re
 from typing import Any
 
 from kubelab.api import errors
-from kubelab.api.strategic import create_three_way_patch as create_three_way_patch
-from kubelab.api.strategic import strategic_merge_patch as strategic_merge_patch
+from kubelab.api.patching.strategic import create_three_way_patch as create_three_way_patch
+from kubelab.api.patching.strategic import strategic_merge_patch as strategic_merge_patch
 from kubelab.sim.tree import Arr, Obj, freeze
 
 MAX_OPERATIONS = 10_000

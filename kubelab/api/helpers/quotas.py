@@ -12,9 +12,9 @@ from collections.abc import Iterator
 from fractions import Fraction
 
 from kubelab.api import kinds, quantity
+from kubelab.api.helpers.podresources import get_pod_limits, get_pod_requests
+from kubelab.api.helpers.qos import BEST_EFFORT, get_qos_class
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get
-from kubelab.api.podresources import get_pod_limits, get_pod_requests
-from kubelab.api.qos import BEST_EFFORT, get_qos_class
 
 KIND_BY_RESOURCE = {
     "pods": "v1/Pod",

@@ -17,7 +17,7 @@ import json
 import re
 from weakref import WeakKeyDictionary
 
-from kubelab.api import signing
+from kubelab.api.credentials import signing
 
 # How much of the original `jti`, a UUID, is kept to make the token unique.
 PREFIX_LENGTH = 14

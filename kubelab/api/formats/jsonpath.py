@@ -20,7 +20,7 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import Any, NamedTuple
 
-from kubelab.api.strategic import format_go_value
+from kubelab.api.patching.strategic import format_go_value
 
 _NUMBER = re.compile(r"-?\d+")
 MAX_STEPS = 5_000_000

@@ -22,7 +22,7 @@ from yaml import events
 from yaml.error import MarkedYAMLError
 from yaml.reader import ReaderError
 
-from kubelab.api import yamlscanner
+from kubelab.api.formats import yamlscanner
 
 try:
     from yaml.cyaml import CParser

@@ -11,8 +11,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from kubelab.api.helpers.status_conditions import is_condition_true
 from kubelab.api.objects import Obj, get
-from kubelab.api.status_conditions import is_condition_true
 
 TERMINAL_PHASES = ("Succeeded", "Failed")
 

@@ -20,8 +20,9 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from kubelab.api import errors, fieldsets
-from kubelab.api.fieldsets import FieldType, Tree
+from kubelab.api import errors
+from kubelab.api.patching import fieldsets
+from kubelab.api.patching.fieldsets import FieldType, Tree
 from kubelab.sim.host.cache import clear_if_full, create_memo
 from kubelab.sim.tree import (
     EMPTY,

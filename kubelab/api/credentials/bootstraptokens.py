@@ -14,7 +14,7 @@ import hmac
 import json
 import re
 
-from kubelab.api import signing
+from kubelab.api.credentials import signing
 from kubelab.api.objects import Obj, get, name_of
 from kubelab.sim.kernel import parse_timestamp
 

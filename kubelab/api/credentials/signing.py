@@ -81,7 +81,7 @@ def derive_pki_key(name: str, seed: object) -> RSAKey:
     label = f"{seed}/pki/{name}"
     if isinstance(seed, LegacySeed):
         return derive_key(label)
-    from kubelab.api.primes import OFFSETS, get_prime
+    from kubelab.api.credentials.primes import OFFSETS, get_prime
 
     # Two pairs differ if their primes are different distances apart in the table.
     count, reserved = len(OFFSETS), len(SIGNING_KEYS)

@@ -22,7 +22,7 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import Any
 
-from kubelab.api import bodies, yamlreader
+from kubelab.api.formats import bodies, yamlreader
 from kubelab.sim.tree import Obj, freeze
 
 # The largest manifests in common use, which contain operators' CRDs, are about 5 MB.

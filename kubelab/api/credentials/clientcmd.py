@@ -15,7 +15,8 @@ from functools import lru_cache
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
-from kubelab.api import manifests, x509
+from kubelab.api.credentials import x509
+from kubelab.api.formats import manifests
 from kubelab.api.objects import EMPTY, Obj, freeze
 
 # The error for a kubeconfig with no cluster, such as the empty file that a volume creates.

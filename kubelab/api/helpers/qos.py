@@ -14,8 +14,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from kubelab.api import quantity
+from kubelab.api.helpers.podspecs import get_representative_spec
 from kubelab.api.objects import EMPTY, get
-from kubelab.api.podspecs import get_representative_spec
 from kubelab.sim.tree import memoize_by_identity
 
 GUARANTEED, BURSTABLE, BEST_EFFORT = "Guaranteed", "Burstable", "BestEffort"

@@ -16,7 +16,7 @@ from functools import lru_cache
 from typing import NamedTuple
 from zoneinfo import ZoneInfo
 
-from kubelab.api import durations
+from kubelab.api.formats import durations
 from kubelab.sim.kernel import SECOND
 
 MACROS = {

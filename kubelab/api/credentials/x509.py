@@ -17,7 +17,7 @@ from datetime import datetime
 from functools import lru_cache
 from typing import NamedTuple
 
-from kubelab.api import signing
+from kubelab.api.credentials import signing
 
 # Object identifiers, in DER.
 SHA256_RSA = bytes.fromhex("300d06092a864886f70d01010b0500")

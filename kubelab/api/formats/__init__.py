@@ -1,0 +1,1 @@
+"""Reads and writes text: YAML, manifests, JSONPath, schedules and durations."""

@@ -27,8 +27,8 @@ from kubelab.cluster.image_warnings import explain_image
 from kubelab.cluster.options import ClusterOptions
 from kubelab.control_plane.apiserver.server import APIServer
 from kubelab.control_plane.controllers.manager import create_controller_manager
-from kubelab.control_plane.etcd.member import Member
-from kubelab.control_plane.etcd.mirror import MirrorMember
+from kubelab.control_plane.etcd.remote.mirror import MirrorMember
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.control_plane.scheduler.whatif.observer import Observer
 from kubelab.sim.kernel import World
@@ -175,6 +175,6 @@ def get_replica_names(name: str, count: int) -> list[str]:
 
 def create_external_etcd(name: str, store: str) -> Member:
     """Create the proxy for a real etcd. It is imported lazily because it needs sockets."""
-    from kubelab.control_plane.etcd.external import ExternalEtcdProxy
+    from kubelab.control_plane.etcd.remote.external import ExternalEtcdProxy
 
     return ExternalEtcdProxy(name, store)

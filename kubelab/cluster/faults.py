@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 from kubelab.api.client.sharedinformers import OnDemand
 from kubelab.api.references import NameOrObject, to_text
-from kubelab.control_plane.etcd.member import Member
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.control_plane.etcd.status import is_announced
 from kubelab.node.kubelet.hollow.imported_nodes import ImportedNodes
 from kubelab.sim import faults

@@ -8,8 +8,8 @@ from kubelab.api.kinds import Kind
 from kubelab.api.objects import EMPTY, Obj, get
 from kubelab.control_plane.apiserver.storage.snapshot import Moment
 from kubelab.control_plane.apiserver.tables.tables import convert_to_table
-from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.records import KeyValue
+from kubelab.control_plane.etcd.store.mvcc import Store
 from kubelab.sim.interface.results import RecordTuple, ResultList, tabulate
 from kubelab.sim.interface.tables import Table, TableDisplay
 from kubelab.tools.kubectl.results import ListResult

@@ -5,7 +5,7 @@ from __future__ import annotations
 from kubelab.api.client.client import Client
 from kubelab.control_plane.apiserver.server import APIServer
 from kubelab.control_plane.controllers.manager import create_controller_manager
-from kubelab.control_plane.etcd.member import Member
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.network.apiserver_endpoint import ApiServerEndpoint
 from kubelab.network.load_balancer import is_manual

@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.control_plane.etcd import maintenance
+from kubelab.control_plane.etcd.server import maintenance
 
 VIEWS = (views.etcd, views.raft, views.architecture, views.timeline, views.cluster)
 

@@ -52,7 +52,7 @@ TOUCHES_ALL = (
     "kubelab/tools/kubeconfig/",
     "kubelab/tools/serve/",
     "kubelab/cli/magics.py",
-    "kubelab/control_plane/etcd/connection.py",
+    "kubelab/control_plane/etcd/remote/connection.py",
     "kubelab/sim/host/reruns.py",
     "kubelab/views/",
     "kubelab/learn/predictions/page.py",

@@ -20,10 +20,10 @@ from kubelab.cluster.saving.schema import (
     SavedWorld,
 )
 from kubelab.control_plane.etcd.client import EtcdClient
-from kubelab.control_plane.etcd.maintenance import Attributes
-from kubelab.control_plane.etcd.member import Member
-from kubelab.control_plane.etcd.raftlog import ConfChange
-from kubelab.control_plane.etcd.snapshot import build_compacted_store
+from kubelab.control_plane.etcd.consensus.raftlog import ConfChange
+from kubelab.control_plane.etcd.server.maintenance import Attributes
+from kubelab.control_plane.etcd.server.member import Member
+from kubelab.control_plane.etcd.store.snapshot import build_compacted_store
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.network.fabric import FABRIC
 from kubelab.node.kubelet.hollow.hollow_nodes import HollowNodes

@@ -26,9 +26,9 @@ from kubelab.control_plane.apiserver.server import APIServer
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.apiserver.storage.snapshot import Moment
 from kubelab.control_plane.controllers.manager import ControllerManager
-from kubelab.control_plane.etcd.identity import compute_member_id
-from kubelab.control_plane.etcd.member import Member
 from kubelab.control_plane.etcd.records import KeyValue
+from kubelab.control_plane.etcd.server.identity import compute_member_id
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.control_plane.scheduler.framework.profile import REGISTRY
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.network.fabric import FABRIC, Fabric

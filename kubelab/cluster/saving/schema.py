@@ -11,8 +11,8 @@ from typing import NamedTuple
 
 from kubelab.addons.autoscaler.node_groups import NodeGroup
 from kubelab.api.objects import EMPTY, Obj
-from kubelab.control_plane.etcd.peer import LinkFaults
 from kubelab.control_plane.etcd.records import KeyValue
+from kubelab.control_plane.etcd.server.peer import LinkFaults
 from kubelab.network.fabric import LoadBalancer
 from kubelab.node.kubelet.checkpoint import KubeletCheckpoint
 from kubelab.node.kubelet.hollow.simple_pods import HostState

@@ -14,7 +14,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from kubelab.api.etcd_events import record_range
-from kubelab.control_plane.etcd import explain, narration
+from kubelab.control_plane.etcd import narration
 from kubelab.control_plane.etcd.arguments import (
     build_method_request,
     build_request,
@@ -26,6 +26,7 @@ from kubelab.control_plane.etcd.records import (
     WatchRequest,
     WatchResponse,
 )
+from kubelab.control_plane.etcd.server import explain
 from kubelab.sim.kernel import Component, Event
 from kubelab.sim.tree import Obj
 

@@ -25,9 +25,9 @@ from kubelab.control_plane.etcd.client import NAME, EtcdClient
 from kubelab.control_plane.etcd.errors import TIMED_OUT, raise_etcd_error
 from kubelab.control_plane.etcd.faults import EtcdFaultInjector, EtcdFaults
 from kubelab.control_plane.etcd.history import EtcdInspection
-from kubelab.control_plane.etcd.maintenance import QUOTA_BYTES
-from kubelab.control_plane.etcd.member import Member
 from kubelab.control_plane.etcd.records import EtcdError, Failure, WatchResponse
+from kubelab.control_plane.etcd.server.maintenance import QUOTA_BYTES
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.control_plane.etcd.status import (
     MemberStatus,
     choose_member,

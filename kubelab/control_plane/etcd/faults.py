@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
-from kubelab.control_plane.etcd.member import Member
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.control_plane.etcd.status import is_announced
 from kubelab.sim import faults, narration
 from kubelab.sim.faults import LinkFaultInjector, LinkFaults

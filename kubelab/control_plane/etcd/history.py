@@ -12,9 +12,9 @@ from typing import Any
 
 from kubelab.api.moments import warn_about_revisions
 from kubelab.control_plane.etcd import records
-from kubelab.control_plane.etcd.member import Member
-from kubelab.control_plane.etcd.mvcc import Store
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.control_plane.etcd.status import find_freshest_member
+from kubelab.control_plane.etcd.store.mvcc import Store
 from kubelab.control_plane.etcd.timeline import Timeline
 from kubelab.sim.interface.results import RecordTuple
 from kubelab.sim.interface.usage import suggest_usage

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from kubelab.control_plane.etcd.member import Member
-from kubelab.control_plane.etcd.raftlog import LogEntry
+from kubelab.control_plane.etcd.consensus.raftlog import LogEntry
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.sim.interface.results import display_briefly
 from kubelab.sim.kernel import World
 from kubelab.sim.links import get_role

@@ -9,8 +9,8 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.api.moments import resolve_moment
-from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.status import is_election_due
+from kubelab.control_plane.etcd.store.mvcc import Store
 from kubelab.sim.interface import arguments, notices
 from kubelab.sim.interface.public import PublicApi
 from kubelab.sim.kernel import SECOND, Event, World, to_datetime

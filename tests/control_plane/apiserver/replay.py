@@ -20,7 +20,7 @@ from kubelab.api.client.user import UserClient, make_request
 from kubelab.control_plane.apiserver import routes
 from kubelab.control_plane.apiserver.server import APIServer
 from kubelab.control_plane.controllers.manager import CONTROLLERS, ControllerManager
-from kubelab.control_plane.etcd.member import Member
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.sim.kernel import World
 from kubelab.sim.running.history import History
 from kubelab.sim.tree import thaw

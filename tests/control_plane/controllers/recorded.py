@@ -21,7 +21,7 @@ from kubelab.api.client.user import UserClient
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of, uid_of
 from kubelab.control_plane.apiserver.server import APIServer
 from kubelab.control_plane.controllers.manager import create_controller_manager
-from kubelab.control_plane.etcd.member import Member
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.sim.kernel import World
 from kubelab.sim.rng import ALPHABET

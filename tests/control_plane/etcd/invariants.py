@@ -12,8 +12,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.control_plane.etcd.member import Member
-from kubelab.control_plane.etcd.raftlog import LogEntry
+from kubelab.control_plane.etcd.consensus.raftlog import LogEntry
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.control_plane.etcd.status import list_members
 from kubelab.sim.kernel import World
 

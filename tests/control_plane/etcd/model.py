@@ -10,7 +10,6 @@ from typing import Any
 
 from hypothesis import strategies as st
 
-from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.records import (
     DeleteRangeRequest,
     Event,
@@ -19,6 +18,7 @@ from kubelab.control_plane.etcd.records import (
     RequestOp,
     TxnRequest,
 )
+from kubelab.control_plane.etcd.store.mvcc import Store
 
 KEYS = [b"a", b"b", b"c", b"ca", b"cb", b"d", b"d\xff", b"e"]
 ENDS = [b"", b"\0", b"b", b"c", b"cb", b"d", b"f"]

@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 
 from kubelab.control_plane.etcd import records
-from kubelab.control_plane.etcd.connection import Connection
 from kubelab.control_plane.etcd.records import Failure
+from kubelab.control_plane.etcd.remote.connection import Connection
 
 START_SECONDS = 15
 

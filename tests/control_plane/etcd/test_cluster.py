@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from kubelab.control_plane.etcd import EtcdCluster, EtcdError, snapshot
+from kubelab.control_plane.etcd import EtcdCluster, EtcdError
 from kubelab.control_plane.etcd.records import RangeRequest
+from kubelab.control_plane.etcd.store import snapshot
 
 
 def test_requests_and_responses_use_etcd_field_names() -> None:

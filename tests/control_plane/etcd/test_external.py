@@ -12,7 +12,7 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.control_plane.etcd import records
-from kubelab.control_plane.etcd.connection import Connection
+from kubelab.control_plane.etcd.remote.connection import Connection
 from tests.control_plane.etcd.real import RealEtcd, stoppable_etcd
 
 pytestmark = [pytest.mark.slow, pytest.mark.native]
@@ -22,7 +22,9 @@ MAPS = "/api/v1/namespaces/default/configmaps"
 @pytest.fixture(autouse=True)
 def hurried(monkeypatch: pytest.MonkeyPatch) -> None:
     """Shorten the retry interval for an unreachable etcd."""
-    monkeypatch.setattr("kubelab.control_plane.etcd.connection.MIN_PROBE_INTERVAL_SECONDS", 0.005)
+    monkeypatch.setattr(
+        "kubelab.control_plane.etcd.remote.connection.MIN_PROBE_INTERVAL_SECONDS", 0.005
+    )
 
 
 @pytest.fixture

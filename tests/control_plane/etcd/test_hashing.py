@@ -11,9 +11,9 @@ import pytest
 
 from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.control_plane.etcd.arguments import build_method_request
-from kubelab.control_plane.etcd.connection import Connection
-from kubelab.control_plane.etcd.hashing import crc32c
 from kubelab.control_plane.etcd.records import Failure
+from kubelab.control_plane.etcd.remote.connection import Connection
+from kubelab.control_plane.etcd.store.hashing import crc32c
 from tests.control_plane.etcd.real import real_etcd
 from tests.control_plane.etcd.test_real import Random, ours
 

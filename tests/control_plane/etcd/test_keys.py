@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from kubelab.control_plane.etcd.keys import SortedKeys
+from kubelab.control_plane.etcd.store.keys import SortedKeys
 
 names = st.binary(min_size=1, max_size=3)
 

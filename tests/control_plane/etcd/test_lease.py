@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from kubelab.control_plane.etcd.lease import SECOND_NS, Lessor
 from kubelab.control_plane.etcd.records import EtcdError
+from kubelab.control_plane.etcd.store.lease import SECOND_NS, Lessor
 
 
 def test_grant_enforces_ttl_bounds_and_unique_ids() -> None:

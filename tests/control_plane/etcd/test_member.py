@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from kubelab.control_plane.etcd import records
-from kubelab.control_plane.etcd.member import Member
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.sim.kernel import SECOND, Component, World
 from kubelab.sim.tree import freeze
 

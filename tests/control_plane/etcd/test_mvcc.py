@@ -8,8 +8,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from kubelab.control_plane.etcd import mvcc
-from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.records import (
     CompactionRequest,
     DeleteRangeRequest,
@@ -19,6 +17,8 @@ from kubelab.control_plane.etcd.records import (
     PutRequest,
     RangeRequest,
 )
+from kubelab.control_plane.etcd.store import mvcc
+from kubelab.control_plane.etcd.store.mvcc import Store
 from kubelab.sim import fork
 from kubelab.sim.tree import Obj, freeze
 from tests.control_plane.etcd.model import ENDS, KEYS, apply, both, histories, steps

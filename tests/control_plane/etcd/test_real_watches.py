@@ -10,9 +10,9 @@ import pytest
 
 from kubelab.control_plane.etcd import EtcdCluster, records
 from kubelab.control_plane.etcd.arguments import build_method_request, build_request
-from kubelab.control_plane.etcd.connection import Connection
-from kubelab.control_plane.etcd.gateway import from_json, to_json
 from kubelab.control_plane.etcd.records import Failure
+from kubelab.control_plane.etcd.remote.connection import Connection
+from kubelab.control_plane.etcd.remote.gateway import from_json, to_json
 from tests.control_plane.etcd.real import real_etcd
 from tests.control_plane.etcd.test_real import Random, ours, plain
 

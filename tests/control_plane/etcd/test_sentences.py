@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kubelab.control_plane.etcd import EtcdCluster, EtcdError
 from kubelab.control_plane.etcd.client import EtcdClient
-from kubelab.control_plane.etcd.member import Member
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.sim.kernel import Event
 
 

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from kubelab.control_plane.etcd.arguments import build_transaction
 from kubelab.control_plane.etcd.records import Event, KeyValue, PutRequest
-from kubelab.control_plane.etcd.sizes import (
+from kubelab.control_plane.etcd.store.sizes import (
     compute_event_size,
     compute_size_bound,
     compute_varint_size,

@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 
 from kubelab.control_plane.etcd.arguments import build_transaction
-from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.records import EtcdError, PutRequest, RangeRequest
-from kubelab.control_plane.etcd.validation import check_txn, is_read_only
+from kubelab.control_plane.etcd.server.validation import check_txn, is_read_only
+from kubelab.control_plane.etcd.store.mvcc import Store
 
 DUPLICATE = "etcdserver: duplicate key given in txn request"
 

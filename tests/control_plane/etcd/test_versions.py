@@ -11,9 +11,9 @@ from hypothesis import strategies as st
 
 from kubelab import Cluster
 from kubelab.api.formats.bodies import MAX_DEPTH
-from kubelab.control_plane.etcd import mvcc, snapshot, versions
-from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.records import CompactionRequest, KeyValue, PutRequest
+from kubelab.control_plane.etcd.store import mvcc, snapshot, versions
+from kubelab.control_plane.etcd.store.mvcc import Store
 from kubelab.sim import fork
 from kubelab.sim.tree import Arr, Obj, freeze
 from tests.control_plane.etcd.model import apply, both, histories

@@ -8,8 +8,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from kubelab.control_plane.etcd import watch
-from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.records import (
     CompactionRequest,
     DeleteRangeRequest,
@@ -19,7 +17,9 @@ from kubelab.control_plane.etcd.records import (
     WatchRequest,
     WatchResponse,
 )
-from kubelab.control_plane.etcd.watch import Delivery, Watchers
+from kubelab.control_plane.etcd.store import watch
+from kubelab.control_plane.etcd.store.mvcc import Store
+from kubelab.control_plane.etcd.store.watch import Delivery, Watchers
 from tests.control_plane.etcd.model import ENDS, KEYS, apply, both, histories, within
 
 

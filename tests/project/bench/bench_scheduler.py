@@ -19,7 +19,7 @@ from kubelab.api.client.client import Client
 from kubelab.api.objects import Obj, freeze
 from kubelab.api.rest import Response, build_url
 from kubelab.control_plane.apiserver.server import APIServer
-from kubelab.control_plane.etcd.member import Member
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.sim.kernel import SECOND, World
 from tests.project.bench.harness import Benchmark, Result, digest, stopwatch

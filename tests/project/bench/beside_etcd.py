@@ -14,8 +14,8 @@ from typing import Any, NamedTuple
 
 from kubelab.control_plane.etcd import EtcdCluster, records
 from kubelab.control_plane.etcd.arguments import build_method_request
-from kubelab.control_plane.etcd.external import Gateway
 from kubelab.control_plane.etcd.records import Failure
+from kubelab.control_plane.etcd.remote.external import Gateway
 from tests.control_plane.etcd.real import real_etcd
 
 VALUE = b"x" * 1024

@@ -16,8 +16,8 @@ from kubelab.api.rest import resolve_kind
 from kubelab.control_plane.apiserver.crd import discovery
 from kubelab.control_plane.apiserver.handlers import versioning
 from kubelab.control_plane.apiserver.storage import etcd_keys
-from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.records import KeyValue
+from kubelab.control_plane.etcd.store.mvcc import Store
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 
 

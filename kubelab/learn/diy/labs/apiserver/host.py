@@ -33,7 +33,8 @@ from kubelab.control_plane.apiserver.storage.watch_cache import (
     WatchCacheEvent,
     Watcher,
 )
-from kubelab.control_plane.etcd import records, txn
+from kubelab.control_plane.etcd import records
+from kubelab.control_plane.etcd.store import txn
 from kubelab.learn.diy.embedding import EmbeddingHost, is_defined
 from kubelab.learn.diy.hosting import Program
 from kubelab.learn.diy.labs.apiserver import audit

@@ -12,8 +12,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 
-from kubelab.control_plane.etcd.raft import CANDIDATE, FOLLOWER, LEADER
-from kubelab.control_plane.etcd.raftlog import APPEND, APPEND_RESULT, VOTE, VOTE_RESULT
+from kubelab.control_plane.etcd.consensus.raft import CANDIDATE, FOLLOWER, LEADER
+from kubelab.control_plane.etcd.consensus.raftlog import APPEND, APPEND_RESULT, VOTE, VOTE_RESULT
 from kubelab.learn.diy.labs.raft import hints
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.tree import Obj

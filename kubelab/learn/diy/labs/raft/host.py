@@ -16,13 +16,13 @@ from dataclasses import dataclass, field
 from itertools import pairwise
 from typing import Any, NamedTuple
 
-from kubelab.control_plane.etcd import raft as builtin
-from kubelab.control_plane.etcd import raftlog as kinds
-from kubelab.control_plane.etcd.entries import Entry
-from kubelab.control_plane.etcd.member import Member
-from kubelab.control_plane.etcd.raft import CANDIDATE, FOLLOWER, LEADER
-from kubelab.control_plane.etcd.raftlog import Message
+from kubelab.control_plane.etcd.consensus import raft as builtin
+from kubelab.control_plane.etcd.consensus import raftlog as kinds
+from kubelab.control_plane.etcd.consensus.raft import CANDIDATE, FOLLOWER, LEADER
+from kubelab.control_plane.etcd.consensus.raftlog import Message
 from kubelab.control_plane.etcd.records import Failure
+from kubelab.control_plane.etcd.server.entries import Entry
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.learn.diy.embedding import EmbeddingHost
 from kubelab.learn.diy.hosting import Program
 from kubelab.learn.diy.labs.raft import audit, hints

@@ -11,9 +11,15 @@ from itertools import permutations
 from typing import ClassVar
 
 from kubelab.control_plane.etcd import EtcdCluster, status
-from kubelab.control_plane.etcd.member import Member
-from kubelab.control_plane.etcd.raft import FOLLOWER
-from kubelab.control_plane.etcd.raftlog import APPEND, APPEND_RESULT, VOTE, VOTE_RESULT, Message
+from kubelab.control_plane.etcd.consensus.raft import FOLLOWER
+from kubelab.control_plane.etcd.consensus.raftlog import (
+    APPEND,
+    APPEND_RESULT,
+    VOTE,
+    VOTE_RESULT,
+    Message,
+)
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.learn.diy.hosting import Replacement
 from kubelab.learn.diy.lab import Lab
 from kubelab.learn.diy.labs.etcd import EtcdTrial, LabEtcd, RaftInstaller

@@ -15,12 +15,14 @@ from collections.abc import Callable, Sequence
 from itertools import pairwise
 from typing import Any
 
-from kubelab.control_plane.etcd import records, txn, validation
-from kubelab.control_plane.etcd.keys import NO_END
-from kubelab.control_plane.etcd.maintenance import ReplicatedState
-from kubelab.control_plane.etcd.member import Member
+from kubelab.control_plane.etcd import records
 from kubelab.control_plane.etcd.records import EtcdError, Failure, KeyValue, ResponseHeader
-from kubelab.control_plane.etcd.watch import Delivery, Watch, Watchers
+from kubelab.control_plane.etcd.server import validation
+from kubelab.control_plane.etcd.server.maintenance import ReplicatedState
+from kubelab.control_plane.etcd.server.member import Member
+from kubelab.control_plane.etcd.store import txn
+from kubelab.control_plane.etcd.store.keys import NO_END
+from kubelab.control_plane.etcd.store.watch import Delivery, Watch, Watchers
 from kubelab.learn.diy.embedding import EmbeddingHost, is_defined
 from kubelab.learn.diy.hosting import Program
 from kubelab.learn.diy.labs.store import hints

@@ -6,7 +6,7 @@ from functools import cache
 from typing import Any, ClassVar
 
 from kubelab.control_plane.etcd import EtcdCluster, records, status
-from kubelab.control_plane.etcd.mvcc import Store as Archive
+from kubelab.control_plane.etcd.store.mvcc import Store as Archive
 from kubelab.learn.diy.embedding import require_methods
 from kubelab.learn.diy.hosting import Replacement
 from kubelab.learn.diy.lab import Lab

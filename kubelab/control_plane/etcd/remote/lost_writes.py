@@ -14,8 +14,8 @@ from typing import Any
 
 from kubelab.control_plane.etcd import records
 from kubelab.control_plane.etcd.errors import COMPACTED, LEASE_EXISTS, LEASE_NOT_FOUND
-from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.records import Failure, KeyValue, RequestOp, ResponseOp, encode
+from kubelab.control_plane.etcd.store.mvcc import Store
 
 # The error that a retry receives if the first attempt had succeeded.
 ALREADY_APPLIED_ERRORS = {

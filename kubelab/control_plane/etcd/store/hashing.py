@@ -12,9 +12,9 @@ Upstream: `unsafeHashByRev` in go.etcd.io/etcd/server/v3/storage/mvcc/hash.go.
 from __future__ import annotations
 
 from kubelab.control_plane.etcd.errors import COMPACTED, FUTURE_REVISION
-from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.records import Failure, KeyValue, encode
-from kubelab.control_plane.etcd.snapshot import list_records_with_sub_revisions
+from kubelab.control_plane.etcd.store.mvcc import Store
+from kubelab.control_plane.etcd.store.snapshot import list_records_with_sub_revisions
 
 # The CRC-32C (Castagnoli) polynomial, in reversed bit order.
 CASTAGNOLI = 0x82F63B78

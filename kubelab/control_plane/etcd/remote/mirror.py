@@ -9,9 +9,9 @@ order is unknown.
 
 from __future__ import annotations
 
-from kubelab.control_plane.etcd import explain
-from kubelab.control_plane.etcd.member import Member
 from kubelab.control_plane.etcd.records import CompactionRequest, KeyValue
+from kubelab.control_plane.etcd.server import explain
+from kubelab.control_plane.etcd.server.member import Member
 from kubelab.sim.tree import Obj
 
 # Objects by key, with None for a deleted object.

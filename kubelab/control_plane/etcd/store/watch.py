@@ -27,8 +27,6 @@ from kubelab.control_plane.etcd.errors import (
     EMPTY_WATCH_RANGE,
     NO_LEADER,
 )
-from kubelab.control_plane.etcd.keys import NO_END
-from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.records import (
     Event,
     KeyValue,
@@ -37,7 +35,9 @@ from kubelab.control_plane.etcd.records import (
     WatchResponse,
     get_prefix_end,
 )
-from kubelab.control_plane.etcd.sizes import FRAGMENT_BYTES, compute_event_size
+from kubelab.control_plane.etcd.store.keys import NO_END
+from kubelab.control_plane.etcd.store.mvcc import Store
+from kubelab.control_plane.etcd.store.sizes import FRAGMENT_BYTES, compute_event_size
 from kubelab.sim.host.cache import clear_if_full
 from kubelab.sim.kernel import new_tuple
 

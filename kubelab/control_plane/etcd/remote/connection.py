@@ -24,8 +24,8 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from kubelab.control_plane.etcd import records
-from kubelab.control_plane.etcd.gateway import METHODS, from_json, to_json
 from kubelab.control_plane.etcd.records import Failure, KeyValue, ResponseHeader
+from kubelab.control_plane.etcd.remote.gateway import METHODS, from_json, to_json
 
 REQUEST_TIMEOUT_SECONDS = 10
 # The timeout of a probe while the server is unavailable, and the delay after a slow probe.

@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from kubelab.control_plane.etcd.lease import Lessor
-from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.records import CompactionRequest
+from kubelab.control_plane.etcd.store.lease import Lessor
+from kubelab.control_plane.etcd.store.mvcc import Store
 from kubelab.sim import fork
 
 

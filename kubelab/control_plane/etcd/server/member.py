@@ -19,15 +19,21 @@ from collections.abc import Mapping
 from typing import Any
 
 from kubelab.api.etcd_events import changes_keys
-from kubelab.control_plane.etcd import explain, narration, records, snapshot, txn, validation
-from kubelab.control_plane.etcd.archive import Archive
-from kubelab.control_plane.etcd.entries import Entry, validate_entry
+from kubelab.control_plane.etcd import narration, records
 from kubelab.control_plane.etcd.errors import NO_SPACE, NOT_FOR_LEARNER
-from kubelab.control_plane.etcd.maintenance import QUOTA_BYTES, STORAGE_VERSION, ReplicatedState
-from kubelab.control_plane.etcd.mvcc import Store
-from kubelab.control_plane.etcd.pending_calls import PendingRead
 from kubelab.control_plane.etcd.records import EtcdError, Failure, KeyValue, ResponseHeader
-from kubelab.control_plane.etcd.watch_server import WatchServer
+from kubelab.control_plane.etcd.server import explain, validation
+from kubelab.control_plane.etcd.server.entries import Entry, validate_entry
+from kubelab.control_plane.etcd.server.maintenance import (
+    QUOTA_BYTES,
+    STORAGE_VERSION,
+    ReplicatedState,
+)
+from kubelab.control_plane.etcd.server.pending_calls import PendingRead
+from kubelab.control_plane.etcd.server.watch_server import WatchServer
+from kubelab.control_plane.etcd.store import snapshot, txn
+from kubelab.control_plane.etcd.store.archive import Archive
+from kubelab.control_plane.etcd.store.mvcc import Store
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.records.metrics import Family
@@ -422,7 +428,7 @@ class Member(WatchServer):
             self.after(0, "publish")
 
     def collect_metrics(self) -> list[Family]:
-        from kubelab.control_plane.etcd import metrics
+        from kubelab.control_plane.etcd.server import metrics
 
         return metrics.collect(self)
 

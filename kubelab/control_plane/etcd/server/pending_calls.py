@@ -15,12 +15,12 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from kubelab.control_plane.etcd import raftlog as kinds
-from kubelab.control_plane.etcd.entries import Entry
+from kubelab.control_plane.etcd.consensus import raftlog as kinds
+from kubelab.control_plane.etcd.consensus.raft import LEADER, Raft
+from kubelab.control_plane.etcd.consensus.raftlog import ConfChange
 from kubelab.control_plane.etcd.errors import TIMED_OUT
-from kubelab.control_plane.etcd.explain import format_range
-from kubelab.control_plane.etcd.raft import LEADER, Raft
-from kubelab.control_plane.etcd.raftlog import ConfChange
+from kubelab.control_plane.etcd.server.entries import Entry
+from kubelab.control_plane.etcd.server.explain import format_range
 from kubelab.sim.kernel import SECOND, Component
 
 # Five seconds plus two election timeouts.

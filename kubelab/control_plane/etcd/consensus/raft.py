@@ -22,9 +22,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from kubelab.control_plane.etcd import raftlog as kinds
-from kubelab.control_plane.etcd.raftlog import ConfChange, Message
-from kubelab.control_plane.etcd.replication import ReplicationMixin
+from kubelab.control_plane.etcd.consensus import raftlog as kinds
+from kubelab.control_plane.etcd.consensus.raftlog import ConfChange, Message
+from kubelab.control_plane.etcd.consensus.replication import ReplicationMixin
 from kubelab.sim.rng import Rng
 
 FOLLOWER, PRE_CANDIDATE = "follower", "pre-candidate"

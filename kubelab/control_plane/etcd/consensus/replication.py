@@ -14,8 +14,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
-from kubelab.control_plane.etcd import raftlog as kinds
-from kubelab.control_plane.etcd.raftlog import ConfChange, Message, RaftLog, Snapshot
+from kubelab.control_plane.etcd.consensus import raftlog as kinds
+from kubelab.control_plane.etcd.consensus.raftlog import ConfChange, Message, RaftLog, Snapshot
 
 PROBE, REPLICATE, SNAPSHOT = "probe", "replicate", "snapshot"
 

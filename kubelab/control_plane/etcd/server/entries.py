@@ -9,10 +9,10 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from kubelab.control_plane.etcd import validation
 from kubelab.control_plane.etcd.errors import TOO_LARGE
 from kubelab.control_plane.etcd.records import EtcdError, Failure
-from kubelab.control_plane.etcd.sizes import (
+from kubelab.control_plane.etcd.server import validation
+from kubelab.control_plane.etcd.store.sizes import (
     MAX_MESSAGE_BYTES,
     MAX_REQUEST_BYTES,
     RAFT_HEADER_BYTES,

@@ -12,8 +12,8 @@ from functools import lru_cache
 from typing import Any
 
 from kubelab.control_plane.etcd import records
-from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.records import Compare, Failure, KeyValue, TxnRequest, encode
+from kubelab.control_plane.etcd.store.mvcc import Store
 
 COMPARE_OPERATORS = {"EQUAL": "=", "NOT_EQUAL": "!=", "GREATER": ">", "LESS": "<"}
 TARGETS = {

@@ -21,11 +21,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from kubelab.control_plane.etcd import raftlog as kinds
-from kubelab.control_plane.etcd.entries import Entry
-from kubelab.control_plane.etcd.pending_calls import PendingCalls
-from kubelab.control_plane.etcd.raft import LEADER, Raft
-from kubelab.control_plane.etcd.raftlog import ConfChange, LogEntry, Message, Snapshot
+from kubelab.control_plane.etcd.consensus import raftlog as kinds
+from kubelab.control_plane.etcd.consensus.raft import LEADER, Raft
+from kubelab.control_plane.etcd.consensus.raftlog import ConfChange, LogEntry, Message, Snapshot
+from kubelab.control_plane.etcd.server.entries import Entry
+from kubelab.control_plane.etcd.server.pending_calls import PendingCalls
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.metrics import Histogram
 

@@ -10,10 +10,11 @@ server/v3/storage/mvcc/watchable_store.go.
 from __future__ import annotations
 
 from kubelab.api.etcd_events import record_range
-from kubelab.control_plane.etcd import explain, records
+from kubelab.control_plane.etcd import records
 from kubelab.control_plane.etcd.errors import NO_LEADER
-from kubelab.control_plane.etcd.maintenance import MaintenanceMixin
-from kubelab.control_plane.etcd.watch import Delivery, Watchers
+from kubelab.control_plane.etcd.server import explain
+from kubelab.control_plane.etcd.server.maintenance import MaintenanceMixin
+from kubelab.control_plane.etcd.store.watch import Delivery, Watchers
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.tree import intern_object
 

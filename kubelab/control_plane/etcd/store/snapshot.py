@@ -14,10 +14,10 @@ import json
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
-from kubelab.control_plane.etcd.keys import SortedKeys
-from kubelab.control_plane.etcd.mvcc import Store
 from kubelab.control_plane.etcd.records import KeyValue, encode
-from kubelab.control_plane.etcd.sizes import record_size
+from kubelab.control_plane.etcd.store.keys import SortedKeys
+from kubelab.control_plane.etcd.store.mvcc import Store
+from kubelab.control_plane.etcd.store.sizes import record_size
 from kubelab.sim.tree import Obj
 
 # A database file grows in pages, and even an empty one has a few.

@@ -22,7 +22,6 @@ from kubelab.control_plane.etcd.errors import (
     KEY_NOT_FOUND,
     raise_etcd_error,
 )
-from kubelab.control_plane.etcd.keys import NO_END
 from kubelab.control_plane.etcd.records import (
     Compare,
     DeleteRangeRequest,
@@ -41,10 +40,11 @@ from kubelab.control_plane.etcd.records import (
     Value,
     encode,
 )
+from kubelab.control_plane.etcd.store.keys import NO_END
 from kubelab.sim.kernel import new_tuple
 
 if TYPE_CHECKING:
-    from kubelab.control_plane.etcd.mvcc import Store
+    from kubelab.control_plane.etcd.store.mvcc import Store
 
 MISSING_KEY = KeyValue(b"")
 # The index of each sort target's field in a KeyValue.

@@ -20,9 +20,11 @@ from collections.abc import Iterable
 from functools import cache
 from typing import Any, NamedTuple
 
-from kubelab.control_plane.etcd import explain, lost_writes, records
-from kubelab.control_plane.etcd.archive import Archive
-from kubelab.control_plane.etcd.connection import (
+from kubelab.control_plane.etcd import records
+from kubelab.control_plane.etcd.errors import TIMED_OUT
+from kubelab.control_plane.etcd.records import Failure
+from kubelab.control_plane.etcd.remote import lost_writes
+from kubelab.control_plane.etcd.remote.connection import (
     AMBIGUOUS_CODES,
     AUTHENTICATION_REQUIRED,
     PROBE_TIMEOUT_SECONDS,
@@ -31,14 +33,14 @@ from kubelab.control_plane.etcd.connection import (
     SharedConnection,
     describe_failure,
 )
-from kubelab.control_plane.etcd.entries import Entry
-from kubelab.control_plane.etcd.errors import TIMED_OUT
-from kubelab.control_plane.etcd.gateway import METHODS
-from kubelab.control_plane.etcd.member import Member
-from kubelab.control_plane.etcd.mvcc import Store
-from kubelab.control_plane.etcd.pending_calls import PendingRead
-from kubelab.control_plane.etcd.records import Failure
-from kubelab.control_plane.etcd.versions import RecordVersion
+from kubelab.control_plane.etcd.remote.gateway import METHODS
+from kubelab.control_plane.etcd.server import explain
+from kubelab.control_plane.etcd.server.entries import Entry
+from kubelab.control_plane.etcd.server.member import Member
+from kubelab.control_plane.etcd.server.pending_calls import PendingRead
+from kubelab.control_plane.etcd.store.archive import Archive
+from kubelab.control_plane.etcd.store.mvcc import Store
+from kubelab.control_plane.etcd.store.versions import RecordVersion
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.records.metrics import Family

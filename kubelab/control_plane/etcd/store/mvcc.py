@@ -25,15 +25,12 @@ from bisect import bisect_right
 from collections.abc import Sequence
 from itertools import chain
 
-from kubelab.control_plane.etcd import txn
 from kubelab.control_plane.etcd.errors import (
     COMPACTED,
     FUTURE_REVISION,
     LEASE_NOT_FOUND,
     raise_etcd_error,
 )
-from kubelab.control_plane.etcd.keys import SortedKeys
-from kubelab.control_plane.etcd.lease import Lessor
 from kubelab.control_plane.etcd.records import (
     DELETE,
     PUT,
@@ -53,7 +50,10 @@ from kubelab.control_plane.etcd.records import (
     TxnRequest,
     TxnResponse,
 )
-from kubelab.control_plane.etcd.versions import RecordVersion, pack_versions
+from kubelab.control_plane.etcd.store import txn
+from kubelab.control_plane.etcd.store.keys import SortedKeys
+from kubelab.control_plane.etcd.store.lease import Lessor
+from kubelab.control_plane.etcd.store.versions import RecordVersion, pack_versions
 from kubelab.sim.kernel import new_tuple
 from kubelab.sim.log import AppendOnlyLog
 

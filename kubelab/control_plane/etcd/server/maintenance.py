@@ -17,9 +17,8 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from kubelab.api.etcd_events import changes_keys
-from kubelab.control_plane.etcd import admin, hashing, records, snapshot
-from kubelab.control_plane.etcd.archive import Archive
-from kubelab.control_plane.etcd.entries import Entry
+from kubelab.control_plane.etcd import admin, records
+from kubelab.control_plane.etcd.consensus.raftlog import ConfChange
 from kubelab.control_plane.etcd.errors import (
     BAD_LEADER_TRANSFEREE,
     CANNOT_PROMOTE,
@@ -34,17 +33,19 @@ from kubelab.control_plane.etcd.errors import (
     TOO_MANY_LEARNERS,
     UNHEALTHY,
 )
-from kubelab.control_plane.etcd.identity import (
+from kubelab.control_plane.etcd.records import Failure, ResponseHeader
+from kubelab.control_plane.etcd.server.entries import Entry
+from kubelab.control_plane.etcd.server.identity import (
     compute_added_member_id,
     compute_cluster_id,
     compute_member_id,
 )
-from kubelab.control_plane.etcd.mvcc import Store
-from kubelab.control_plane.etcd.peer import Peer
-from kubelab.control_plane.etcd.pending_calls import PendingRead
-from kubelab.control_plane.etcd.raftlog import ConfChange
-from kubelab.control_plane.etcd.records import Failure, ResponseHeader
-from kubelab.control_plane.etcd.sizes import compute_size_bound
+from kubelab.control_plane.etcd.server.peer import Peer
+from kubelab.control_plane.etcd.server.pending_calls import PendingRead
+from kubelab.control_plane.etcd.store import hashing, snapshot
+from kubelab.control_plane.etcd.store.archive import Archive
+from kubelab.control_plane.etcd.store.mvcc import Store
+from kubelab.control_plane.etcd.store.sizes import compute_size_bound
 from kubelab.sim.kernel import SECOND
 
 VERSION = "3.6.14"

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.control_plane.etcd.snapshot import estimate_size
+from kubelab.control_plane.etcd.store.snapshot import estimate_size
 from kubelab.sim.records.metrics import Family, counter, gauge
 
 if TYPE_CHECKING:
-    from kubelab.control_plane.etcd.member import Member
+    from kubelab.control_plane.etcd.server.member import Member
 
 
 def collect(member: Member) -> list[Family]:

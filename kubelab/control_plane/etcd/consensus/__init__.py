@@ -1,0 +1,1 @@
+"""The Raft algorithm and its log. Start with `raft.py`."""

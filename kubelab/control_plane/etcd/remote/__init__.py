@@ -1,0 +1,1 @@
+"""Keeps a cluster's state in a real etcd."""

@@ -10,7 +10,7 @@ from kubelab.api.helpers.origins import find_write_event
 from kubelab.api.objects import Obj, name_of, namespace_of
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.etcd.records import KeyValue
-from kubelab.explain.writers import get_author
+from kubelab.explain.records.writers import get_author
 from kubelab.sim.interface.results import ResultList, display_briefly
 from kubelab.sim.interface.tables import Table, Tabular
 from kubelab.sim.trace import format_time_of_day

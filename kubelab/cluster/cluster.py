@@ -1626,7 +1626,7 @@ class Cluster(InspectionMixin):
             self._rewind(event, revision)
 
     def _has_changes(self, event: int) -> bool:
-        from kubelab.explain.actions import has_changes
+        from kubelab.explain.records.actions import has_changes
 
         return has_changes(self, event)
 

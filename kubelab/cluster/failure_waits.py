@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING
 from kubelab.api.client.leaderelection import Candidate
 from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.objects import get
-from kubelab.explain.holds import describe_hold, find_subject, list_holds
-from kubelab.explain.outages import Outages
-from kubelab.explain.transitions import PRESSURES
+from kubelab.explain.readers.transitions import PRESSURES
+from kubelab.explain.records.holds import describe_hold, find_subject, list_holds
+from kubelab.explain.records.outages import Outages
 from kubelab.sim.records.reasons import Hold
 
 if TYPE_CHECKING:

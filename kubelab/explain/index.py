@@ -14,7 +14,7 @@ from kubelab.sim.running.scans import Index as Index
 from kubelab.sim.trace import Trace
 
 if TYPE_CHECKING:
-    from kubelab.explain.actions import ActionLog
+    from kubelab.explain.records.actions import ActionLog
     from kubelab.explain.story import Story, StoryStarts
 
 

@@ -14,14 +14,14 @@ from itertools import groupby, takewhile
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.etcd_events import changes_keys
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapter import ACTION, CHANGE, ENDING, Chapter
+from kubelab.explain.chapters.chapter import ACTION, CHANGE, ENDING, Chapter
+from kubelab.explain.chapters.outline import MAX_CHAPTERS
 from kubelab.explain.endings.wording import describe_etcd
-from kubelab.explain.event_reader import read_action
 from kubelab.explain.index import Index, index_of
-from kubelab.explain.outline import MAX_CHAPTERS
 from kubelab.explain.past import read_key_at
+from kubelab.explain.readers.event_reader import read_action
 from kubelab.explain.story import Story, get_story
-from kubelab.explain.titles import write_label
+from kubelab.explain.wording.titles import write_label
 from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.kernel import SECOND, Event
 

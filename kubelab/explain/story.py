@@ -6,37 +6,37 @@ from bisect import bisect_left, bisect_right
 from itertools import filterfalse, islice, pairwise
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain import waits
-from kubelab.explain.actions import get_action_log, is_action
-from kubelab.explain.bystanders import Bystanders
-from kubelab.explain.chapter import ENDING, Chapter
-from kubelab.explain.cycles import CycleDetector
-from kubelab.explain.endings import forks
-from kubelab.explain.endings.builder import EndingBuilder
-from kubelab.explain.endings.comparison import is_system
-from kubelab.explain.endings.wording import write_ending, write_label
-from kubelab.explain.event_reader import read_action
-from kubelab.explain.hold_reasons import Telling
-from kubelab.explain.holds import get_reason, list_hold_changes
-from kubelab.explain.index import MAX_SCANNED_EVENTS, get_readings
-from kubelab.explain.invocations import is_same_invocation
-from kubelab.explain.lookahead import Outlook, look_ahead
-from kubelab.explain.milestone_kinds import NODE, MilestoneKind
-from kubelab.explain.milestone_reader import MilestoneReader
-from kubelab.explain.milestones import (
-    BOOT_NS,
-    MAX_WAVE_NS,
-    Milestone,
-)
-from kubelab.explain.outages import Outages
-from kubelab.explain.outline import (
+from kubelab.explain.chapters.chapter import ENDING, Chapter
+from kubelab.explain.chapters.outline import (
     ROOMY_CHAPTERS,
     WAVE_GAP_NS,
     Outline,
     Wave,
     build_wait_chapter,
 )
-from kubelab.explain.waits import MIN_WAIT_NS, Wait
+from kubelab.explain.endings import forks
+from kubelab.explain.endings.builder import EndingBuilder
+from kubelab.explain.endings.comparison import is_system
+from kubelab.explain.endings.wording import write_ending, write_label
+from kubelab.explain.health.cycles import CycleDetector
+from kubelab.explain.index import MAX_SCANNED_EVENTS, get_readings
+from kubelab.explain.lookahead import Outlook, look_ahead
+from kubelab.explain.readers.bystanders import Bystanders
+from kubelab.explain.readers.event_reader import read_action
+from kubelab.explain.readers.milestone_kinds import NODE, MilestoneKind
+from kubelab.explain.readers.milestone_reader import MilestoneReader
+from kubelab.explain.readers.milestones import (
+    BOOT_NS,
+    MAX_WAVE_NS,
+    Milestone,
+)
+from kubelab.explain.records import waits
+from kubelab.explain.records.actions import get_action_log, is_action
+from kubelab.explain.records.hold_reasons import Telling
+from kubelab.explain.records.holds import get_reason, list_hold_changes
+from kubelab.explain.records.invocations import is_same_invocation
+from kubelab.explain.records.outages import Outages
+from kubelab.explain.records.waits import MIN_WAIT_NS, Wait
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.records.hold_log import HoldChange
 from kubelab.sim.records.reasons import Hold

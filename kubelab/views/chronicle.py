@@ -10,7 +10,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.moments import resolve_moment
-from kubelab.explain.actions import is_user_action
+from kubelab.explain.records.actions import is_user_action
 from kubelab.sim.interface.results import Text
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.frames.words import plural

@@ -9,15 +9,15 @@ from bisect import bisect_right
 from kubelab.api.helpers.status_conditions import get_condition, is_ready
 from kubelab.api.objects import get, labels_of, name_of, namespace_of
 from kubelab.api.selectors import compile_selector
-from kubelab.explain.hold_reasons import HOLD_REASONS
-from kubelab.explain.holds import (
+from kubelab.explain.records.hold_reasons import HOLD_REASONS
+from kubelab.explain.records.holds import (
     describe_hold,
     fill_hold_text,
     find_subject,
     list_hold_changes,
     list_holds,
 )
-from kubelab.explain.outages import Outages
+from kubelab.explain.records.outages import Outages
 from kubelab.sim.kernel import SECOND
 from tests.explain.ending_checker import find_silent_endings
 from tests.explain.order_checker import find_early_chapters

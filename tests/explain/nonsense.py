@@ -3,12 +3,12 @@
 from kubelab.api.client.reasons import REASONS
 from kubelab.explain.endings.texts import TEXTS
 from kubelab.explain.endings.wording import SYMPTOMS
-from kubelab.explain.hold_reasons import HOLD_REASONS
-from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.explain.milestones import Milestone
-from kubelab.explain.problems import Problem
+from kubelab.explain.health.problems import Problem
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestones import Milestone
+from kubelab.explain.records.hold_reasons import HOLD_REASONS
+from kubelab.explain.records.waits import TIMERS
 from kubelab.explain.story import Story
-from kubelab.explain.waits import TIMERS
 
 NONSENSE = "blorp"
 SENTENCES = (

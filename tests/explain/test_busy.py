@@ -5,7 +5,7 @@ import re
 import pytest
 
 from kubelab import Cluster
-from kubelab.explain.busy import describe_busy
+from kubelab.explain.wording.busy import describe_busy
 
 SECONDS = 2
 

@@ -5,7 +5,7 @@ from functools import cache
 import pytest
 
 from kubelab import views
-from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from tests.views.core.stepping.test_chapters import step_until
 from tests.views.stories import manifest, prepare, service
 

@@ -8,7 +8,7 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.explain.endings import connections
 from kubelab.explain.endings.wording import list_details
-from kubelab.explain.problems import Problems
+from kubelab.explain.health.problems import Problems
 from kubelab.explain.story import get_story
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.stage import Stage

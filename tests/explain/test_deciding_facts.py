@@ -7,8 +7,8 @@ import pytest
 from kubelab.api.client.controller import Controller
 from kubelab.api.client.reasons import REASONS, Reason
 from kubelab.control_plane.controllers.replicaset import ReplicaSetController
-from kubelab.explain.inference import is_ready
-from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.health.inference import is_ready
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.story import get_story
 from tests.explain.hold_checker import check_story
 from tests.views.stories import manifest, prepare, resource, service

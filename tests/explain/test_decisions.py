@@ -8,8 +8,8 @@ import pytest
 import kubelab
 from kubelab.api.client.reasons import REASONS
 from kubelab.api.rest import Request
-from kubelab.explain.decisions import describe_decision
-from kubelab.explain.writers import get_author, get_decision, list_messages
+from kubelab.explain.records.writers import get_author, get_decision, list_messages
+from kubelab.explain.wording.decisions import describe_decision
 from kubelab.sim.trace import _unpack_chunk, pack_chunk
 
 

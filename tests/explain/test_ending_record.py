@@ -9,8 +9,8 @@ from kubelab.explain.endings import forks, remedies
 from kubelab.explain.endings.builder import EndingBuilder
 from kubelab.explain.endings.record import EffectKind, Fate
 from kubelab.explain.endings.wording import list_details
-from kubelab.explain.hold_reasons import HOLD_REASONS
-from kubelab.explain.problems import REMEDIES
+from kubelab.explain.health.problems import REMEDIES
+from kubelab.explain.records.hold_reasons import HOLD_REASONS
 from kubelab.explain.story import get_story
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Subject

@@ -3,8 +3,8 @@
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.explain.health.problems import Problems
 from kubelab.explain.index import get_readings
-from kubelab.explain.problems import Problems
 from kubelab.explain.story import get_story
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Subject

@@ -3,9 +3,9 @@
 import pytest
 
 from kubelab import Cluster
-from kubelab.explain.hold_reasons import HOLD_REASONS
-from kubelab.explain.holds import describe_hold, list_holds
-from kubelab.explain.waits import list_pending_waits
+from kubelab.explain.records.hold_reasons import HOLD_REASONS
+from kubelab.explain.records.holds import describe_hold, list_holds
+from kubelab.explain.records.waits import list_pending_waits
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Subject
 from tests.explain.hold_checker import PREDICATES, check_story, find_false_holds

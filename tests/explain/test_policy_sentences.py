@@ -2,7 +2,7 @@
 
 import pytest
 
-from kubelab.explain.policies import explain_drop, explain_passage
+from kubelab.explain.traffic.policies import explain_drop, explain_passage
 from kubelab.network.policy import PodInfo, PolicyStore, parse_policy
 from tests.network.test_policy import policy
 

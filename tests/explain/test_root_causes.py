@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab import Cluster
-from kubelab.explain.problems import Problems
+from kubelab.explain.health.problems import Problems
 from kubelab.sim.records.reasons import Subject
 from tests.views.stories import manifest
 

@@ -11,7 +11,7 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.addons.load import statistics
 from kubelab.api.formats import cron
-from kubelab.explain.outages import list_stopped_components
+from kubelab.explain.records.outages import list_stopped_components
 from kubelab.node.runtime import process
 from kubelab.sim.host import memory
 from kubelab.sim.host.cache import clear_memos

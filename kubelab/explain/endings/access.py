@@ -17,7 +17,7 @@ from kubelab.api.rbac.rule_resolver import (
 from kubelab.api.rbac.rules import AccessAttributes, iter_uncovered_actions
 from kubelab.explain.endings.comparison import Comparison, State
 from kubelab.explain.endings.record import Fact
-from kubelab.explain.permissions import name_object, name_user
+from kubelab.explain.records.permissions import name_object, name_user
 from kubelab.node.kubelet.pod import env
 from kubelab.node.kubelet.volume import contents
 from kubelab.sim.interface.plurals import join_names

@@ -9,14 +9,19 @@ from kubelab.explain.endings import releases, runs
 from kubelab.explain.endings.comparison import App, Comparison
 from kubelab.explain.endings.record import Fact
 from kubelab.explain.endings.scaling import iter_missing_request
-from kubelab.explain.inference import count_restarts, count_wanted_pods, get_subject, is_ready
-from kubelab.explain.logs import read_errors
-from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.explain.milestones import Milestone
-from kubelab.explain.problems import Problem
+from kubelab.explain.health.inference import (
+    count_restarts,
+    count_wanted_pods,
+    get_subject,
+    is_ready,
+)
+from kubelab.explain.health.problems import Problem
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestones import Milestone
+from kubelab.explain.readers.transitions import describe_memory_limit, get_container, list_images
+from kubelab.explain.records.logs import read_errors
+from kubelab.explain.records.settings import get_pod_component
 from kubelab.explain.sentences import shorten_note
-from kubelab.explain.settings import get_pod_component
-from kubelab.explain.transitions import describe_memory_limit, get_container, list_images
 from kubelab.sim.interface.plurals import get_natural_sort_key
 
 MAX_NAMED_NODES = 2

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.bystanders import Bystanders
 from kubelab.explain.endings import components, remedies
 from kubelab.explain.endings.change import find_change
 from kubelab.explain.endings.comparison import Comparison, State, find_action
@@ -16,9 +15,10 @@ from kubelab.explain.endings.scaling import iter_scaling_effects
 from kubelab.explain.endings.storage import list_data_effects
 from kubelab.explain.endings.traffic import EndpointHistory, measure_traffic
 from kubelab.explain.endings.wording import MAX_LISTED
-from kubelab.explain.milestones import Milestone
-from kubelab.explain.preemptions import find_preemption
-from kubelab.explain.problems import Problem, RootCause
+from kubelab.explain.health.problems import Problem, RootCause
+from kubelab.explain.readers.bystanders import Bystanders
+from kubelab.explain.readers.milestones import Milestone
+from kubelab.explain.wording.preemptions import find_preemption
 
 
 def _list_deciders(story: Comparison, effects: list[Effect]) -> list[Effect]:

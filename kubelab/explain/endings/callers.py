@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections import defaultdict
 
 from kubelab.api.objects import Obj, get, name_of, namespace_of
-from kubelab.explain.actions import REQUEST_VERBS
 from kubelab.explain.endings.comparison import Comparison
 from kubelab.explain.index import index_of
-from kubelab.explain.probes import DNS_SERVICE
+from kubelab.explain.records.actions import REQUEST_VERBS
+from kubelab.explain.traffic.probes import DNS_SERVICE
 from kubelab.network.addresses import is_address
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject

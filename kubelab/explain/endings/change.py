@@ -6,25 +6,25 @@ from collections import Counter
 from collections.abc import Iterator
 
 from kubelab.api.objects import Obj, get, key_of, uid_of
-from kubelab.explain.actions import get_action_log, is_action
-from kubelab.explain.cycles import OUSTING_KINDS
 from kubelab.explain.endings import access, apps, network_rules
 from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.components import count_objects
 from kubelab.explain.endings.configuration import list_source_facts
 from kubelab.explain.endings.record import Change, Fact, Fate, Rank
-from kubelab.explain.faults import lacks_majority
-from kubelab.explain.field_changes import list_changed_fields
-from kubelab.explain.holds import describe_hold, find_subject
-from kubelab.explain.inference import is_active, is_deleted
-from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.explain.milestones import Milestone, is_well_formed
-from kubelab.explain.packets import list_slices
-from kubelab.explain.permissions import explain_access
-from kubelab.explain.problems import Problem
-from kubelab.explain.requests import describe_request
-from kubelab.explain.settings import describe_setting, name_setting
-from kubelab.explain.transitions import list_ready_endpoints
+from kubelab.explain.health.cycles import OUSTING_KINDS
+from kubelab.explain.health.faults import lacks_majority
+from kubelab.explain.health.inference import is_active, is_deleted
+from kubelab.explain.health.problems import Problem
+from kubelab.explain.readers.field_changes import list_changed_fields
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestones import Milestone, is_well_formed
+from kubelab.explain.readers.transitions import list_ready_endpoints
+from kubelab.explain.records.actions import get_action_log, is_action
+from kubelab.explain.records.holds import describe_hold, find_subject
+from kubelab.explain.records.permissions import explain_access
+from kubelab.explain.records.settings import describe_setting, name_setting
+from kubelab.explain.traffic.packets import list_slices
+from kubelab.explain.traffic.requests import describe_request
 from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.records.differences import DATA, EMPTY_DATA

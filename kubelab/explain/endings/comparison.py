@@ -8,15 +8,15 @@ from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, controller_of, get, uid_of
-from kubelab.explain.actions import is_action
-from kubelab.explain.bystanders import Bystanders
-from kubelab.explain.field_changes import list_changed_fields
-from kubelab.explain.holds import find_subject
-from kubelab.explain.inference import count_restarts, get_subject, is_active, is_deleted
-from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.explain.milestones import BOOT_NS, Milestone, is_well_formed
-from kubelab.explain.problems import WORKLOADS, Problem, Problems
-from kubelab.explain.summary import list_troubles
+from kubelab.explain.health.inference import count_restarts, get_subject, is_active, is_deleted
+from kubelab.explain.health.problems import WORKLOADS, Problem, Problems
+from kubelab.explain.health.summary import list_troubles
+from kubelab.explain.readers.bystanders import Bystanders
+from kubelab.explain.readers.field_changes import list_changed_fields
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestones import BOOT_NS, Milestone, is_well_formed
+from kubelab.explain.records.actions import is_action
+from kubelab.explain.records.holds import find_subject
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
 

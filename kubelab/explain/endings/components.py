@@ -7,12 +7,12 @@ from collections.abc import Iterator
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
-from kubelab.explain.faults import COMPONENT, name_component
-from kubelab.explain.inference import get_subject
-from kubelab.explain.outages import PERMANENT, Outages
-from kubelab.explain.problems import Problem
-from kubelab.explain.settings import is_manifest_removed
-from kubelab.explain.summary import describe_counts
+from kubelab.explain.health.faults import COMPONENT, name_component
+from kubelab.explain.health.inference import get_subject
+from kubelab.explain.health.problems import Problem
+from kubelab.explain.health.summary import describe_counts
+from kubelab.explain.records.outages import PERMANENT, Outages
+from kubelab.explain.records.settings import is_manifest_removed
 from kubelab.sim.kernel import EFFECT_KEY, Event
 from kubelab.sim.records.reasons import Subject
 

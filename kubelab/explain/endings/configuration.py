@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from kubelab.api.objects import name_of, uid_of
-from kubelab.explain.config_places import Way, list_sources
-from kubelab.explain.config_values import ConfigReader, PodValue
+from kubelab.explain.apps.config_places import Way, list_sources
+from kubelab.explain.apps.config_values import ConfigReader, PodValue
 from kubelab.explain.endings.comparison import App, Comparison, is_system
 from kubelab.explain.endings.record import Fact
-from kubelab.explain.inference import get_subject
-from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.explain.milestones import get_workload
+from kubelab.explain.health.inference import get_subject
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestones import get_workload
 from kubelab.sim.records.reasons import Subject
 
 OUTDATED = {Way.VARIABLE: "old variable", Way.SUB_PATH: "old subPath", Way.FILE: "old file"}

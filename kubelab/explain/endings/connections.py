@@ -13,15 +13,17 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, labels_of, name_of, namespace_of
 from kubelab.api.selectors import compile_selector
-from kubelab.explain.actions import NODE_COMMAND_VERBS
 from kubelab.explain.endings import forks
 from kubelab.explain.endings.callers import Callers
 from kubelab.explain.endings.comparison import Comparison, State, is_system
 from kubelab.explain.endings.record import Clients, Connection, Fact, Rank, Reach
-from kubelab.explain.holds import name_subject
-from kubelab.explain.inference import get_subject, is_ready
-from kubelab.explain.policies import list_gates
-from kubelab.explain.probes import (
+from kubelab.explain.health.inference import get_subject, is_ready
+from kubelab.explain.health.problems import Problem
+from kubelab.explain.readers.transitions import list_images
+from kubelab.explain.records.actions import NODE_COMMAND_VERBS
+from kubelab.explain.records.holds import name_subject
+from kubelab.explain.traffic.policies import list_gates
+from kubelab.explain.traffic.probes import (
     DNS_SERVICE,
     Client,
     Probe,
@@ -30,8 +32,6 @@ from kubelab.explain.probes import (
     get_client,
     send_probes,
 )
-from kubelab.explain.problems import Problem
-from kubelab.explain.transitions import list_images
 from kubelab.network.dns.resolver import PORT
 from kubelab.network.payloads import Exchange
 from kubelab.sim.records.reasons import Subject

@@ -11,12 +11,12 @@ from kubelab.explain.endings.comparison import OWNERS, App, Comparison, is_syste
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
 from kubelab.explain.endings.releases import is_rolled_back
 from kubelab.explain.endings.runs import Runs
-from kubelab.explain.faults import lacks_majority
-from kubelab.explain.holds import find_subject
-from kubelab.explain.inference import get_subject, is_active
-from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.explain.problems import IN_PROGRAM
-from kubelab.explain.settings import get_pod_component, is_static
+from kubelab.explain.health.faults import lacks_majority
+from kubelab.explain.health.inference import get_subject, is_active
+from kubelab.explain.health.problems import IN_PROGRAM
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.records.holds import find_subject
+from kubelab.explain.records.settings import get_pod_component, is_static
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Subject
 

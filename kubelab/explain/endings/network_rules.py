@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from kubelab.api.objects import Obj, get, labels_of, name_of, namespace_of
 from kubelab.explain.endings.comparison import Comparison
 from kubelab.explain.endings.record import Fact
-from kubelab.explain.inference import is_active
-from kubelab.explain.requests import explain_backend
+from kubelab.explain.health.inference import is_active
+from kubelab.explain.traffic.requests import explain_backend
 from kubelab.network.policy import parse_policy
 from kubelab.sim.records.reasons import Subject
 

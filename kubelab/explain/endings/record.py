@@ -7,8 +7,8 @@ from enum import Enum, IntEnum, auto
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.api.objects import Obj
-from kubelab.explain.preemptions import Preemption
-from kubelab.explain.problems import Problem, RootCause
+from kubelab.explain.health.problems import Problem, RootCause
+from kubelab.explain.wording.preemptions import Preemption
 from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:

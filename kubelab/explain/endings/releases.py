@@ -7,11 +7,11 @@ from collections.abc import Iterator
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get, without
 from kubelab.control_plane.controllers.deployment.progress import TIMED_OUT
-from kubelab.explain.config_places import list_sources, name_source
+from kubelab.explain.apps.config_places import list_sources, name_source
 from kubelab.explain.endings import configuration
 from kubelab.explain.endings.comparison import App, Comparison
 from kubelab.explain.endings.record import Fact
-from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 
 DESIRED_REPLICAS = ("metadata", "annotations", "deployment.kubernetes.io/desired-replicas")
 TEMPLATE_HASH = ("metadata", "labels", "pod-template-hash")

@@ -8,8 +8,8 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.api.rest import build_url
 from kubelab.explain.endings import forks
-from kubelab.explain.holds import find_subject
-from kubelab.explain.problems import Problem, Problems
+from kubelab.explain.health.problems import Problem, Problems
+from kubelab.explain.records.holds import find_subject
 from kubelab.sim.records.reasons import Subject
 
 # The fork is checked after each of these times. Together they outlast a Lease and a resync.

@@ -12,9 +12,9 @@ from kubelab.api.objects import Obj, get
 from kubelab.control_plane.controllers.job.completion import is_finished
 from kubelab.explain.endings.comparison import App, Comparison
 from kubelab.explain.endings.record import Fact
+from kubelab.explain.health.inference import get_subject, is_deleted
 from kubelab.explain.index import MAX_SCANNED_EVENTS
-from kubelab.explain.inference import get_subject, is_deleted
-from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.sim.records.reasons import Decision
 
 

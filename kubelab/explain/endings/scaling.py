@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from kubelab.explain.autoscalers import AUTOSCALER, Check, find_last_check, list_own_checks
+from kubelab.explain.apps.autoscalers import AUTOSCALER, Check, find_last_check, list_own_checks
 from kubelab.explain.endings.comparison import Comparison
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
-from kubelab.explain.inference import count_wanted_pods
+from kubelab.explain.health.inference import count_wanted_pods
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Subject
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kubelab.api.objects import Obj, get, key_of, name_of, uid_of
-from kubelab.explain.disks import (
+from kubelab.explain.apps.disks import (
     MAX_NAMES_LENGTH,
     Disk,
     FileRecords,
@@ -18,7 +18,7 @@ from kubelab.explain.disks import (
 )
 from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
-from kubelab.explain.inference import count_restarts, get_subject, is_deleted
+from kubelab.explain.health.inference import count_restarts, get_subject, is_deleted
 from kubelab.node.runtime.filesystem.disk import Listing
 from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.sim.records.reasons import Subject

@@ -11,11 +11,11 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get, labels_of, namespace_of
 from kubelab.explain.endings.comparison import Comparison
 from kubelab.explain.endings.record import Fact, Traffic
-from kubelab.explain.inference import count_restarts, is_active
-from kubelab.explain.milestones import read_object
-from kubelab.explain.packets import find_service
-from kubelab.explain.probes import DNS_SERVICE
-from kubelab.explain.transitions import list_ready_endpoints
+from kubelab.explain.health.inference import count_restarts, is_active
+from kubelab.explain.readers.milestones import read_object
+from kubelab.explain.readers.transitions import list_ready_endpoints
+from kubelab.explain.traffic.packets import find_service
+from kubelab.explain.traffic.probes import DNS_SERVICE
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
 

@@ -24,12 +24,11 @@ from kubelab.explain.endings.record import (
 )
 from kubelab.explain.endings.texts import CAUSES, TEXTS
 from kubelab.explain.endings.traffic import measure_traffic
-from kubelab.explain.faults import COMPONENT
-from kubelab.explain.holds import format_duration, name_subject
-from kubelab.explain.milestones import Milestone
-from kubelab.explain.policies import explain_passage
-from kubelab.explain.probes import DNS_SERVICE
-from kubelab.explain.problems import Problem
+from kubelab.explain.health.faults import COMPONENT
+from kubelab.explain.health.problems import Problem
+from kubelab.explain.health.summary import explain
+from kubelab.explain.readers.milestones import Milestone
+from kubelab.explain.records.holds import format_duration, name_subject
 from kubelab.explain.sentences import (
     join_sentences,
     name_object,
@@ -39,8 +38,9 @@ from kubelab.explain.sentences import (
     to_lower,
     to_upper,
 )
-from kubelab.explain.summary import explain
-from kubelab.explain.titles import MAX_REASON_LENGTH, describe_reason, write_title
+from kubelab.explain.traffic.policies import explain_passage
+from kubelab.explain.traffic.probes import DNS_SERVICE
+from kubelab.explain.wording.titles import MAX_REASON_LENGTH, describe_reason, write_title
 from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.templates import describe_component, fill_template, truncate_words

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kubelab import views
 from kubelab.cluster.cluster import Cluster
-from kubelab.explain.chapter import ACTION, ENDING
+from kubelab.explain.chapters.chapter import ACTION, ENDING
 from kubelab.explain.index import get_readings
 from kubelab.explain.story import get_story
 from kubelab.learn.decks.records import Answer, Frame

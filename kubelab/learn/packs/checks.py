@@ -23,8 +23,8 @@ from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import get, name_of, uid_of
 from kubelab.api.regexp.machine import compile_regexp
 from kubelab.cluster.cluster import Cluster
-from kubelab.explain.probes import Client, Probe
-from kubelab.explain.problems import Problems
+from kubelab.explain.health.problems import Problems
+from kubelab.explain.traffic.probes import Client, Probe
 from kubelab.learn.packs import access, changes, file_advice, folders, observations, probes
 from kubelab.learn.packs.items import (
     QUESTION,

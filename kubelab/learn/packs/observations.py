@@ -16,10 +16,10 @@ from kubelab.api import kinds
 from kubelab.api.formats import jsonpath
 from kubelab.api.objects import Obj, freeze, get, labels_of, name_of, namespace_of
 from kubelab.cluster.cluster import Cluster
-from kubelab.explain.holds import find_subject
-from kubelab.explain.inference import get_subject
-from kubelab.explain.probes import Client, Probe, find_problem, send_probes
-from kubelab.explain.problems import Problem, Problems
+from kubelab.explain.health.inference import get_subject
+from kubelab.explain.health.problems import Problem, Problems
+from kubelab.explain.records.holds import find_subject
+from kubelab.explain.traffic.probes import Client, Probe, find_problem, send_probes
 from kubelab.learn.packs.items import Report
 from kubelab.learn.packs.runner import CommandFailedError, Runner
 from kubelab.learn.packs.verdicts import Finding, truncate_value

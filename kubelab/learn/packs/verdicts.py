@@ -12,7 +12,7 @@ from kubelab.sim.running import time_skip
 
 if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster
-    from kubelab.explain.probes import Probe
+    from kubelab.explain.traffic.probes import Probe
 
 
 class Finding(NamedTuple):

@@ -15,12 +15,12 @@ from copy import copy
 from dataclasses import replace
 
 from kubelab import views
-from kubelab.explain.actions import has_actions, has_changes
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapter import ENDING, REPEAT, STATE, STEP, Chapter
+from kubelab.explain.chapters.chapter import ENDING, REPEAT, STATE, STEP, Chapter
 from kubelab.explain.index import get_readings
+from kubelab.explain.records.actions import has_actions, has_changes
+from kubelab.explain.records.waits import format_duration
 from kubelab.explain.story import get_story
-from kubelab.explain.waits import format_duration
 from kubelab.learn.packs.course import CORE_FOLDER
 from kubelab.learn.packs.items import Evidence, Item, Script
 from kubelab.learn.packs.predictions import record_choice, record_result

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj
-from kubelab.explain.actions import REQUEST_VERBS, get_action_log
 from kubelab.explain.past import find_object
+from kubelab.explain.records.actions import REQUEST_VERBS, get_action_log
 from kubelab.learn.packs.items import Item, Script
 from kubelab.learn.packs.runner import Runner
 from kubelab.sim.kernel import Event

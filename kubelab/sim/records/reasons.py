@@ -83,7 +83,7 @@ class Hold(NamedTuple):
     Attributes:
         subject: What waits.
         holder: The name of the component.
-        reason: A key of the table in `explain/hold_reasons.py`.
+        reason: A key of the table in `explain/records/hold_reasons.py`.
         values: The values that the reason's sentences refer to.
         until_ns: When the holder will next act on its own, or 0 if it has no such time.
         since_ns: When the subject began to wait for this reason.

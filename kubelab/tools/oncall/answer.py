@@ -12,7 +12,7 @@ from kubelab.sim.interface.plurals import format_count as format_count
 from kubelab.sim.kernel import SECOND, parse_timestamp
 
 if TYPE_CHECKING:
-    from kubelab.explain.problems import RootCause
+    from kubelab.explain.health.problems import RootCause
     from kubelab.tools.oncall.remedies import Remedy
 
 # Confidence levels, which are explained in docs/reference/own-cluster.md.

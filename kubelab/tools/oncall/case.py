@@ -9,9 +9,9 @@ from itertools import pairwise
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, key_of
 from kubelab.control_plane.scheduler.whatif.decide import is_running
-from kubelab.explain.holds import describe_hold, find_subject
-from kubelab.explain.inference import get_subject
-from kubelab.explain.problems import Problem, Problems
+from kubelab.explain.health.inference import get_subject
+from kubelab.explain.health.problems import Problem, Problems
+from kubelab.explain.records.holds import describe_hold, find_subject
 from kubelab.sim.records.reasons import Subject
 from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, NO_ANSWER, UNKNOWN, Answer

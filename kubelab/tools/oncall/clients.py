@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from kubelab.api.objects import Obj, namespace_of
-from kubelab.explain.inference import is_active
-from kubelab.explain.packets import find_service
-from kubelab.explain.probes import (
+from kubelab.explain.health.inference import is_active
+from kubelab.explain.traffic.packets import find_service
+from kubelab.explain.traffic.probes import (
     Probe,
     Result,
     explain_failure,

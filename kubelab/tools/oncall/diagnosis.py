@@ -1,7 +1,7 @@
 """Diagnose any object in a cluster: give the root cause, or say that it is unknown.
 
 Objects are named as in kubectl: `web`, `shop/web`, `deploy/web` or `node/node-1`. What is wrong
-comes from `explain/problems.py`. The modules here add what only an experiment on a copy can show:
+comes from `explain/health/problems.py`. The modules here add what only an experiment on a copy can show:
 scheduling cycles (`waiting.py`), dry runs (`rejected.py`) and requests (`services.py`).
 """
 
@@ -14,7 +14,7 @@ from kubelab.api.errors import ApiError
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.control_plane.scheduler.whatif.decide import is_running
-from kubelab.explain.inference import is_deleted, is_ready
+from kubelab.explain.health.inference import is_deleted, is_ready
 from kubelab.sim.records.reasons import Subject
 from kubelab.tools.imported.agreement import get_unschedulable_message
 from kubelab.tools.oncall import (

@@ -7,15 +7,15 @@ import shlex
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
-from kubelab.explain.holds import find_subject
-from kubelab.explain.logs import read_log
-from kubelab.explain.problems import Problem
-from kubelab.explain.sentences import unwrap_start_error
-from kubelab.explain.transitions import (
+from kubelab.explain.health.problems import Problem
+from kubelab.explain.readers.transitions import (
     describe_memory_limit,
     get_container,
     list_container_statuses,
 )
+from kubelab.explain.records.holds import find_subject
+from kubelab.explain.records.logs import read_log
+from kubelab.explain.sentences import unwrap_start_error
 from kubelab.node.programs.fileserver import FileServer
 from kubelab.node.runtime.resource_usage import own_program
 from kubelab.node.runtime.work import LiveProgram

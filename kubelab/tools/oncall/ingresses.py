@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from kubelab.addons.ingress.nginx import find_controller
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
-from kubelab.explain.probes import (
+from kubelab.explain.traffic.probes import (
     Client,
     Probe,
     explain_failure,

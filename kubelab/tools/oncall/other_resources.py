@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
-from kubelab.explain.inference import is_ready
+from kubelab.explain.health.inference import is_ready
 from kubelab.sim.interface.plurals import join_names
 from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import UNKNOWN, Answer, format_age, format_count

@@ -8,9 +8,9 @@ from __future__ import annotations
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.podstatus import PodSummary, is_true
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of
-from kubelab.explain import inference
-from kubelab.explain.inference import get_subject
-from kubelab.explain.problems import Problem
+from kubelab.explain.health import inference
+from kubelab.explain.health.inference import get_subject
+from kubelab.explain.health.problems import Problem
 from kubelab.sim.interface.plurals import join_names
 from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import LIKELY, Answer, format_age, format_count

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
-from kubelab.explain import inference, transitions
-from kubelab.explain.logs import read_errors
-from kubelab.explain.problems import IN_PROGRAM, Problem, blame_setting
-from kubelab.explain.settings import get_pod_component
+from kubelab.explain.health import inference
+from kubelab.explain.health.problems import IN_PROGRAM, Problem, blame_setting
+from kubelab.explain.readers import transitions
+from kubelab.explain.records.logs import read_errors
+from kubelab.explain.records.settings import get_pod_component
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.tools.oncall import clients, services
 from kubelab.tools.oncall.answer import LIKELY, Answer, format_age, format_count

@@ -11,8 +11,10 @@ from collections.abc import Iterator, Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
 from kubelab.api.selectors import selector_from_set
-from kubelab.explain.inference import get_subject, is_active, is_ready
-from kubelab.explain.probes import (
+from kubelab.explain.health.inference import get_subject, is_active, is_ready
+from kubelab.explain.health.problems import RootCause
+from kubelab.explain.records.settings import SETTING
+from kubelab.explain.traffic.probes import (
     Client,
     Probe,
     Result,
@@ -21,8 +23,6 @@ from kubelab.explain.probes import (
     get_client,
     send_probes,
 )
-from kubelab.explain.problems import RootCause
-from kubelab.explain.settings import SETTING
 from kubelab.network.addresses import join_host_port
 from kubelab.network.payloads import Exchange, get_note
 from kubelab.network.podclient import OUTSIDE

@@ -18,8 +18,8 @@ from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.control_plane.scheduler.framework.interface import Status
 from kubelab.control_plane.scheduler.whatif.closest_miss import format_amount
 from kubelab.control_plane.scheduler.whatif.decide import preview_decision
-from kubelab.explain.inference import Stored, get_message
-from kubelab.explain.user_transitions import LIMIT_RANGER
+from kubelab.explain.health.inference import Stored, get_message
+from kubelab.explain.readers.user_transitions import LIMIT_RANGER
 from kubelab.sim.interface.plurals import join_names
 from kubelab.tools.imported.agreement import SchedulerVerdicts, get_unschedulable_message
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, UNKNOWN, Answer, format_age, format_count

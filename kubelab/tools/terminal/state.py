@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kubelab.explain.actions import get_action_log
+from kubelab.explain.records.actions import get_action_log
 from kubelab.node.programs.shell.language.script import SCOPE_TABLES
 from kubelab.node.runtime.filesystem import modes
 from kubelab.sim import fork

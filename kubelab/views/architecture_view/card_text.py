@@ -7,9 +7,9 @@ from collections.abc import Callable
 
 from kubelab.api.objects import Obj, get
 from kubelab.explain.endings.network_rules import list_backends
-from kubelab.explain.field_changes import REMOVED, FieldChange
-from kubelab.explain.policies import describe_peers
-from kubelab.explain.transitions import list_images
+from kubelab.explain.readers.field_changes import REMOVED, FieldChange
+from kubelab.explain.readers.transitions import list_images
+from kubelab.explain.traffic.policies import describe_peers
 from kubelab.network.policy import PolicyRule, RuleCheck, parse_policy
 from kubelab.views.architecture_view.store import summarize_object
 

@@ -9,7 +9,7 @@ from typing import TypedDict
 
 from kubelab.api.objects import Obj, get
 from kubelab.explain.endings.releases import has_missed_deadline
-from kubelab.explain.inference import get_subject, is_active, is_deleted
+from kubelab.explain.health.inference import get_subject, is_active, is_deleted
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.architecture_view import card_text, store

@@ -6,8 +6,8 @@ from dataclasses import replace
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.actions import is_user_action
 from kubelab.explain.cut import Cut, build_cut
+from kubelab.explain.records.actions import is_user_action
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role

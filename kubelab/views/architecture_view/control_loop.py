@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TypedDict
 
-from kubelab.explain.inference import is_active
+from kubelab.explain.health.inference import is_active
 from kubelab.explain.past import split_name
 from kubelab.views.architecture_view.pod_rows import get_pod_state
 from kubelab.views.architecture_view.store import (

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TypedDict
 
 from kubelab.api.objects import key_of, uid_of
-from kubelab.explain.disks import (
+from kubelab.explain.apps.disks import (
     Disk,
     FileRecords,
     Source,

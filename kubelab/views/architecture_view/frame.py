@@ -11,9 +11,9 @@ from kubelab.api.objects import Obj, get, name_of
 from kubelab.control_plane.controllers.podautoscaler.horizontal import HorizontalController
 from kubelab.explain.cut import Cut
 from kubelab.explain.index import Index, index_of
-from kubelab.explain.outages import Outages
 from kubelab.explain.past import find_object, split_name
-from kubelab.explain.transitions import PRESSURES
+from kubelab.explain.readers.transitions import PRESSURES
+from kubelab.explain.records.outages import Outages
 from kubelab.network.load_balancer import is_manual
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import Event, World

@@ -8,14 +8,14 @@ from typing import TypedDict
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get
 from kubelab.explain.endings.record import Fate
-from kubelab.explain.inference import get_subject
-from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.explain.milestones import Milestone
+from kubelab.explain.health.inference import get_subject
+from kubelab.explain.health.problems import IN_PROGRAM
 from kubelab.explain.past import split_name
-from kubelab.explain.problems import IN_PROGRAM
-from kubelab.explain.settings import Settings, describe_setting, name_setting
-from kubelab.explain.titles import describe_reason
-from kubelab.explain.writers import get_request
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestones import Milestone
+from kubelab.explain.records.settings import Settings, describe_setting, name_setting
+from kubelab.explain.records.writers import get_request
+from kubelab.explain.wording.titles import describe_reason
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.differences import CONTENTS, DATA, EMPTY_DATA, Difference
 from kubelab.sim.records.reasons import Subject

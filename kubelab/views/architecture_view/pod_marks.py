@@ -10,7 +10,7 @@ from kubelab.api.objects import (
     namespace_of,
     uid_of,
 )
-from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.architecture_view.pod_notes import add_notes
 from kubelab.views.architecture_view.pod_rows import PodRow, Relevance, build_pod_row, name_pods

@@ -7,9 +7,9 @@ from functools import partial
 
 from kubelab.api.objects import Obj, uid_of
 from kubelab.control_plane.controllers.job.completion import get_completion_index
-from kubelab.explain.config_places import Way, list_sources
-from kubelab.explain.config_values import ConfigReader, PodValue
-from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.apps.config_places import Way, list_sources
+from kubelab.explain.apps.config_values import ConfigReader, PodValue
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.architecture_view.pod_rows import PodRow
 from kubelab.views.architecture_view.story_state import StoryState, read_subject

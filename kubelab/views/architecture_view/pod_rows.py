@@ -8,7 +8,7 @@ from typing import Any
 from kubelab.api.helpers.podstatus import PodSummary, is_true
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get
-from kubelab.explain.outages import Outages
+from kubelab.explain.records.outages import Outages
 from kubelab.sim.kernel import World
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.core.drawing.evidence import cite_object

@@ -5,15 +5,15 @@ from __future__ import annotations
 from typing import TypedDict
 
 from kubelab.api.objects import Obj, get, key_of
-from kubelab.explain import routing
 from kubelab.explain.endings.record import Connection
 from kubelab.explain.index import Index
-from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.explain.packets import find_service, list_consequences
 from kubelab.explain.past import find_object, split_name
-from kubelab.explain.policies import list_gates
-from kubelab.explain.requests import get_responder, lacks_port
-from kubelab.explain.writers import find_request_start
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.records.writers import find_request_start
+from kubelab.explain.traffic import routing
+from kubelab.explain.traffic.packets import find_service, list_consequences
+from kubelab.explain.traffic.policies import list_gates
+from kubelab.explain.traffic.requests import get_responder, lacks_port
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event
 from kubelab.views.architecture_view.story_state import StoryState

@@ -14,10 +14,10 @@ from typing import TypedDict
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.etcd_events import changes_keys
 from kubelab.control_plane.controllers.narration import ACTORS
-from kubelab.explain.actions import REJECTION_CODES, is_user_action
-from kubelab.explain.milestones import read_object
-from kubelab.explain.transitions import summarize_update
-from kubelab.explain.writers import (
+from kubelab.explain.readers.milestones import read_object
+from kubelab.explain.readers.transitions import summarize_update
+from kubelab.explain.records.actions import REJECTION_CODES, is_user_action
+from kubelab.explain.records.writers import (
     get_author,
     get_decision,
     get_request,

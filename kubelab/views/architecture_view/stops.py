@@ -9,9 +9,9 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.etcd_events import changes_keys
 from kubelab.api.objects import get
-from kubelab.explain.actions import is_user_action
-from kubelab.explain.outages import list_stopped_components
 from kubelab.explain.past import find_object
+from kubelab.explain.records.actions import is_user_action
+from kubelab.explain.records.outages import list_stopped_components
 from kubelab.sim.kernel import Event
 from kubelab.views.core.inspection.decisions import is_decision
 from kubelab.views.core.stepping.landing import NODE_GROUPING_WINDOW_NS, are_alike

@@ -9,9 +9,9 @@ from typing import TypedDict
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get, labels_of
-from kubelab.explain.milestones import read_object
 from kubelab.explain.past import find_object
-from kubelab.explain.writers import iter_causes
+from kubelab.explain.readers.milestones import read_object
+from kubelab.explain.records.writers import iter_causes
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace

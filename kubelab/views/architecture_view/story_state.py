@@ -8,15 +8,15 @@ from functools import cached_property
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import Obj, uid_of
-from kubelab.explain.chapter import STATE, Chapter
+from kubelab.explain.chapters.chapter import STATE, Chapter
 from kubelab.explain.cut import Cut
 from kubelab.explain.endings.comparison import find_action
 from kubelab.explain.endings.record import Ending
-from kubelab.explain.field_changes import FieldChange, list_changed_fields
-from kubelab.explain.holds import find_subject
-from kubelab.explain.inference import get_subject, is_deleted
-from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.explain.milestones import Milestone, is_well_formed
+from kubelab.explain.health.inference import get_subject, is_deleted
+from kubelab.explain.readers.field_changes import FieldChange, list_changed_fields
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestones import Milestone, is_well_formed
+from kubelab.explain.records.holds import find_subject
 from kubelab.explain.story import Story, get_story
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity

@@ -11,9 +11,9 @@ from typing import TypedDict
 
 from kubelab.api.objects import Obj, get, key_of, labels_of, namespace_of
 from kubelab.explain.endings.record import Connection, Reach
+from kubelab.explain.health.problems import Problem
 from kubelab.explain.index import Index
-from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.explain.problems import Problem
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.trace import Trace
 from kubelab.views.architecture_view.story_state import StoryState

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from kubelab.api.objects import Obj, controller_of, get, labels_of, namespace_of
 from kubelab.control_plane.controllers.deployment.rolling import REVISION
-from kubelab.explain.inference import get_subject
+from kubelab.explain.health.inference import get_subject
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.architecture_view.story_state import StoryState, read_kind, read_subject

@@ -14,8 +14,8 @@ from typing import Any, TypedDict
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj
-from kubelab.explain.outages import list_stopped_components
-from kubelab.explain.transitions import PRESSURES
+from kubelab.explain.readers.transitions import PRESSURES
+from kubelab.explain.records.outages import list_stopped_components
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.views.architecture_view import steps, store

@@ -14,12 +14,12 @@ from kubelab.api.client.reasons import IDLE
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.control_plane.controllers.narration import ACTORS
-from kubelab.explain.actions import REJECTION_CODES
-from kubelab.explain.chapter import CHAPTER, STEP
+from kubelab.explain.chapters.chapter import CHAPTER, STEP
 from kubelab.explain.index import index_of
-from kubelab.explain.outages import list_stopped_components
+from kubelab.explain.readers.transitions import get_replica_failure
+from kubelab.explain.records.actions import REJECTION_CODES
+from kubelab.explain.records.outages import list_stopped_components
 from kubelab.explain.story import get_story
-from kubelab.explain.transitions import get_replica_failure
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.views.controllers_view import lanes, loops
 from kubelab.views.controllers_view.loops import (

@@ -13,10 +13,10 @@ from contextlib import nullcontext
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
-from kubelab.explain.chapter import ENDING, STEP, Chapter
+from kubelab.explain.chapters.chapter import ENDING, STEP, Chapter
 from kubelab.explain.cut import Cut
+from kubelab.explain.health.problems import Problems
 from kubelab.explain.index import MAX_SCANNED_EVENTS
-from kubelab.explain.problems import Problems
 from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.sim.kernel import Event
 from kubelab.sim.running.scans import Scan, resume_scan

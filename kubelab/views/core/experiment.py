@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from kubelab.api.objects import Obj
 from kubelab.explain.endings.comparison import is_system
+from kubelab.explain.health.summary import summarize
 from kubelab.explain.sentences import to_upper
-from kubelab.explain.summary import summarize
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.frames import header, headline
 from kubelab.views.core.frames.words import Words

@@ -22,7 +22,7 @@ from kubelab.views.core.frames.words import Words
 if TYPE_CHECKING:
     from kubelab.api.clusterlike import ClusterLike
     from kubelab.explain.captions import Caption
-    from kubelab.explain.chapter import Chapter
+    from kubelab.explain.chapters.chapter import Chapter
     from kubelab.explain.story import Story
     from kubelab.views.core.controls.control import Control
     from kubelab.views.core.drawing.sweep import Sweep

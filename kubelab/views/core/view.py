@@ -13,7 +13,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.moments import warn_about_revisions
-from kubelab.explain.chapter import STEP, Chapters
+from kubelab.explain.chapters.chapter import STEP, Chapters
 from kubelab.explain.past import find_object
 from kubelab.network.podclient import OUTSIDE
 from kubelab.sim.interface import notices

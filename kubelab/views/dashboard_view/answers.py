@@ -15,10 +15,10 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
-from kubelab.explain import summary
-from kubelab.explain.inference import Stored, is_ready
-from kubelab.explain.outages import list_stopped_components
+from kubelab.explain.health import summary
+from kubelab.explain.health.inference import Stored, is_ready
 from kubelab.explain.past import find_object, split_name
+from kubelab.explain.records.outages import list_stopped_components
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.controllers_view.view import KIND as CONTROLLERS

@@ -8,9 +8,9 @@ from __future__ import annotations
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import get
-from kubelab.explain.holds import find_subject
-from kubelab.explain.problems import Problem, Problems
-from kubelab.explain.summary import list_troubles
+from kubelab.explain.health.problems import Problem, Problems
+from kubelab.explain.health.summary import list_troubles
+from kubelab.explain.records.holds import find_subject
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.sim.running.idle import is_settled
 from kubelab.views.core.cursor import Cursor

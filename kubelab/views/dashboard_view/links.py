@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from kubelab.api.objects import get
-from kubelab.explain.inference import is_ready
+from kubelab.explain.health.inference import is_ready
 from kubelab.explain.past import find_object
 from kubelab.sim.links import get_role
 from kubelab.sim.records.reasons import Subject

@@ -12,7 +12,7 @@ from itertools import islice
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.outages import list_faults_until
+from kubelab.explain.records.outages import list_faults_until
 from kubelab.sim.kernel import Event
 from kubelab.views.architecture_view.stops import is_stop
 from kubelab.views.core.cursor import Cursor

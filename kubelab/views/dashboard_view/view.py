@@ -13,10 +13,10 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapter import STATE
-from kubelab.explain.problems import Problems
+from kubelab.explain.chapters.chapter import STATE
+from kubelab.explain.health.problems import Problems
+from kubelab.explain.health.summary import describe_counts
 from kubelab.explain.sentences import to_upper
-from kubelab.explain.summary import describe_counts
 from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.views.architecture_view.drawing import draw
 from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.actions import USER_CLIENTS
+from kubelab.explain.records.actions import USER_CLIENTS
 from kubelab.views.core.drawing.evidence import Fact, cite
 from kubelab.views.core.inspection.etcd_journal import Entry, get_journal
 from kubelab.views.etcd_view.summaries import find_actor

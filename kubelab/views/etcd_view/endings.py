@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.actions import USER_CLIENTS
 from kubelab.explain.captions import Caption
 from kubelab.explain.cut import Cut
-from kubelab.explain.decisions import describe_actor
 from kubelab.explain.endings.record import Fate
 from kubelab.explain.endings.wording import describe_etcd
+from kubelab.explain.records.actions import USER_CLIENTS
+from kubelab.explain.wording.decisions import describe_actor
 from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.views.core.inspection.etcd_journal import Entry, Journal, get_journal, is_visible
 from kubelab.views.etcd_view.conflicts import Conflict, find_conflict

@@ -11,7 +11,7 @@ from typing import TypedDict
 
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.cut import Cut
-from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.sim.interface.plurals import format_count
 from kubelab.views.core.drawing import scrolling
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW

@@ -9,13 +9,13 @@ from itertools import islice
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.actions import USER_CLIENTS
-from kubelab.explain.chapter import STEP
+from kubelab.explain.chapters.chapter import STEP
 from kubelab.explain.cut import Cut
-from kubelab.explain.decisions import describe_actor
 from kubelab.explain.past import read_key_at
+from kubelab.explain.records.actions import USER_CLIENTS
+from kubelab.explain.records.writers import get_author, get_request
 from kubelab.explain.story import get_story
-from kubelab.explain.writers import get_author, get_request
+from kubelab.explain.wording.decisions import describe_actor
 from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk

@@ -6,7 +6,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get
-from kubelab.explain.milestones import is_well_formed
+from kubelab.explain.readers.milestones import is_well_formed
 from kubelab.views.core.inspection.etcd_journal import get_journal, get_key_of
 
 

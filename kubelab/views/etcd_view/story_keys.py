@@ -7,11 +7,11 @@ from collections.abc import Mapping
 from typing import NamedTuple, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.actions import USER_CLIENTS
-from kubelab.explain.chapter import STATE
+from kubelab.explain.chapters.chapter import STATE
 from kubelab.explain.cut import Cut
 from kubelab.explain.endings.record import Ending, Fate
 from kubelab.explain.past import read_key_at
+from kubelab.explain.records.actions import USER_CLIENTS
 from kubelab.explain.story import get_story
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_key, count_events

@@ -7,9 +7,9 @@ import re
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj
 from kubelab.control_plane.controllers.narration import ACTORS
-from kubelab.explain.milestones import is_well_formed
 from kubelab.explain.past import read_key_at
-from kubelab.explain.writers import get_author, get_decision
+from kubelab.explain.readers.milestones import is_well_formed
+from kubelab.explain.records.writers import get_author, get_decision
 from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.links import get_role
 from kubelab.views.core.drawing.evidence import OPERATIONS, read_field

@@ -7,7 +7,7 @@ from typing import Any, cast
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.story import get_story
-from kubelab.explain.writes import describe_woken
+from kubelab.explain.wording.writes import describe_woken
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.templates import describe_component, format_subject
 from kubelab.views.core.arguments import Misuse, require_cluster, require_string

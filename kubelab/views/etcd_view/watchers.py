@@ -23,8 +23,8 @@ from kubelab.api.selectors import (
     parse_fields,
     parse_labels,
 )
-from kubelab.explain.outages import list_stopped_components
 from kubelab.explain.past import find_object, read_key_at
+from kubelab.explain.records.outages import list_stopped_components
 from kubelab.sim.interface.plurals import join_names
 from kubelab.views.core.drawing.evidence import Fact, cite, compute, constant
 from kubelab.views.core.drawing.palette import get_actor, get_label

@@ -6,8 +6,8 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.past import read_key_at
-from kubelab.explain.writers import get_author, get_request, iter_causes, list_messages
-from kubelab.explain.writes import describe_write
+from kubelab.explain.records.writers import get_author, get_request, iter_causes, list_messages
+from kubelab.explain.wording.writes import describe_write
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_key, compute, constant
 from kubelab.views.core.drawing.palette import get_actor
 from kubelab.views.core.inspection.changes import diff_fields

@@ -4,24 +4,24 @@ from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
-from kubelab.explain.actions import is_action
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapter import ENDING, Chapter
+from kubelab.explain.chapters.chapter import ENDING, Chapter
+from kubelab.explain.chapters.outline import Outline, Wave
 from kubelab.explain.endings.apps import find_restart, find_result
 from kubelab.explain.endings.comparison import App
 from kubelab.explain.endings.record import Ending
 from kubelab.explain.endings.wording import describe_fact, list_evidence
-from kubelab.explain.event_reader import read_action
-from kubelab.explain.holds import find_subject, name_subject
+from kubelab.explain.health.problems import Problem, Problems
+from kubelab.explain.health.summary import explain
 from kubelab.explain.index import index_of
-from kubelab.explain.milestone_kinds import NETWORK, MilestoneKind
-from kubelab.explain.milestones import Milestone
-from kubelab.explain.outline import Outline, Wave
 from kubelab.explain.past import find_object
-from kubelab.explain.problems import Problem, Problems
+from kubelab.explain.readers.event_reader import read_action
+from kubelab.explain.readers.milestone_kinds import NETWORK, MilestoneKind
+from kubelab.explain.readers.milestones import Milestone
+from kubelab.explain.records.actions import is_action
+from kubelab.explain.records.holds import find_subject, name_subject
 from kubelab.explain.sentences import join_sentences, shorten_message, to_upper
 from kubelab.explain.story import Story, get_story
-from kubelab.explain.summary import explain
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.views.kubelet_view.life import get_pod

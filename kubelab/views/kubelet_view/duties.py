@@ -11,14 +11,14 @@ from itertools import groupby
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj
-from kubelab.explain.chapter import ACTION, CHANGE, ENDING, WAIT, Chapter
-from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.explain.milestones import Milestone, Transition
+from kubelab.explain.chapters.chapter import ACTION, CHANGE, ENDING, WAIT, Chapter
+from kubelab.explain.chapters.subjects import find_followed_pod
 from kubelab.explain.past import find_object
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestones import Milestone, Transition
+from kubelab.explain.records.writers import iter_causes
 from kubelab.explain.story import Story
-from kubelab.explain.subjects import find_followed_pod
-from kubelab.explain.titles import write_label, write_reason, write_title
-from kubelab.explain.writers import iter_causes
+from kubelab.explain.wording.titles import write_label, write_reason, write_title
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject

@@ -6,7 +6,7 @@ from itertools import takewhile
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.index import index_of
-from kubelab.explain.writers import iter_causes
+from kubelab.explain.records.writers import iter_causes
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
 from kubelab.views.kubelet_view.life import get_pod

@@ -10,7 +10,7 @@ from typing import TypedDict
 
 from kubelab.api.clusterlike import SnapshotLike
 from kubelab.api.objects import Obj, get
-from kubelab.explain.holds import describe_hold, get_reason, name_subject
+from kubelab.explain.records.holds import describe_hold, get_reason, name_subject
 from kubelab.explain.sentences import to_upper
 from kubelab.sim.records.reasons import Hold
 from kubelab.views.core.drawing.marks import GONE, NEW, REFUSED

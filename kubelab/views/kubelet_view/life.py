@@ -11,8 +11,8 @@ from typing import Any, NamedTuple
 
 from kubelab.api.helpers.status_conditions import get_condition, is_ready
 from kubelab.api.objects import Obj, get
-from kubelab.explain.event_reader import is_kill
-from kubelab.explain.writers import get_decision
+from kubelab.explain.readers.event_reader import is_kill
+from kubelab.explain.records.writers import get_decision
 from kubelab.sim.kernel import Event
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_fields, cite_object, compute
 

@@ -15,16 +15,16 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
 from kubelab.api.references import NameOrObject
-from kubelab.explain.bystanders import WORKLOAD_KINDS
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapter import CHAPTER, STATE, STEP, Chapter
+from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP, Chapter
 from kubelab.explain.cut import Cut
-from kubelab.explain.holds import list_holds
-from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.explain.outages import Outages
 from kubelab.explain.past import find_object
+from kubelab.explain.readers.bystanders import WORKLOAD_KINDS
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.transitions import explain_unschedulable
+from kubelab.explain.records.holds import list_holds
+from kubelab.explain.records.outages import Outages
 from kubelab.explain.story import Story, get_story
-from kubelab.explain.transitions import explain_unschedulable
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.trace import Trace

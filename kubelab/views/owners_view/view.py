@@ -15,10 +15,10 @@ from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
-from kubelab.explain.actions import is_user_action
 from kubelab.explain.cut import Cut
-from kubelab.explain.outages import Outages
 from kubelab.explain.past import find_object, split_name
+from kubelab.explain.records.actions import is_user_action
+from kubelab.explain.records.outages import Outages
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject

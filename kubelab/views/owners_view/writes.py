@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from kubelab.api.etcd_events import changes_keys
 from kubelab.control_plane.controllers.narration import ACTORS
-from kubelab.explain.writers import get_author, get_decision, get_request
+from kubelab.explain.records.writers import get_author, get_decision, get_request
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import DECISION_KEY
 from kubelab.sim.trace import Trace

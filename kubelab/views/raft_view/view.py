@@ -14,7 +14,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain import raft as story
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapter import STATE, STEP
+from kubelab.explain.chapters.chapter import STATE, STEP
 from kubelab.explain.past import inspect_at
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event

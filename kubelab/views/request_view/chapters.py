@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.actions import REQUEST_VERBS, get_action_log
-from kubelab.explain.chapter import ACTION
-from kubelab.explain.packets import list_consequences
+from kubelab.explain.chapters.chapter import ACTION
+from kubelab.explain.records.actions import REQUEST_VERBS, get_action_log
 from kubelab.explain.story import get_story
+from kubelab.explain.traffic.packets import list_consequences
 from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.stepping import cursors

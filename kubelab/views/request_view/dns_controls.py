@@ -28,7 +28,7 @@ from kubelab.api.objects import (
     namespace_of,
 )
 from kubelab.api.references import choose_client, list_clients
-from kubelab.explain.chapter import STEP
+from kubelab.explain.chapters.chapter import STEP
 from kubelab.explain.past import find_object
 from kubelab.network import resolvconf
 from kubelab.network.addresses import is_address, join_host_port

@@ -11,8 +11,8 @@ from typing import Any, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, get
-from kubelab.explain.actions import is_action
-from kubelab.explain.writers import find_request_start
+from kubelab.explain.records.actions import is_action
+from kubelab.explain.records.writers import find_request_start
 from kubelab.network.payloads import describe_reply
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event

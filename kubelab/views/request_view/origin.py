@@ -8,13 +8,13 @@ from typing import TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj, get, key_of
-from kubelab.explain.actions import is_action
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapter import CHAPTER
-from kubelab.explain.outages import Outages, find_last_link_change, list_stopped_components
+from kubelab.explain.chapters.chapter import CHAPTER
 from kubelab.explain.past import find_object
+from kubelab.explain.records.actions import is_action
+from kubelab.explain.records.outages import Outages, find_last_link_change, list_stopped_components
+from kubelab.explain.records.waits import format_duration
 from kubelab.explain.story import get_story
-from kubelab.explain.waits import format_duration
 from kubelab.network.addresses import is_address
 from kubelab.network.dns.names import index_by_service
 from kubelab.network.dns.zone import HEADLESS, describe_target, format_record

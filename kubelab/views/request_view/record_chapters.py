@@ -8,7 +8,7 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapter import CHANGE, ENDING, WAIT, Chapter
+from kubelab.explain.chapters.chapter import CHANGE, ENDING, WAIT, Chapter
 from kubelab.explain.story import Story
 from kubelab.network.addresses import is_address
 from kubelab.network.dns.zone import HEADLESS

@@ -12,9 +12,9 @@ from typing import Any, TypedDict
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import EMPTY, Obj, get, key_of, labels_of
-from kubelab.explain.outages import Outages
-from kubelab.explain.packets import find_service
 from kubelab.explain.past import find_object
+from kubelab.explain.records.outages import Outages
+from kubelab.explain.traffic.packets import find_service
 from kubelab.sim.kernel import Event
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_object, compute
 from kubelab.views.core.drawing.rule_table import RuleTable

@@ -17,13 +17,13 @@ from urllib.parse import urlsplit
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, get, key_of
 from kubelab.api.references import NameOrObject
-from kubelab.explain.actions import has_changes
 from kubelab.explain.captions import Caption
 from kubelab.explain.index import index_of
-from kubelab.explain.outages import list_stopped_components
 from kubelab.explain.past import find_object
-from kubelab.explain.requests import describe_request, get_responder
-from kubelab.explain.writers import iter_causes
+from kubelab.explain.records.actions import has_changes
+from kubelab.explain.records.outages import list_stopped_components
+from kubelab.explain.records.writers import iter_causes
+from kubelab.explain.traffic.requests import describe_request, get_responder
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event
 from kubelab.views.comparing import sweeps

@@ -20,7 +20,7 @@ from kubelab.control_plane.scheduler.framework.resources import (
 from kubelab.control_plane.scheduler.plugins import imagelocality, interpodaffinity
 from kubelab.control_plane.scheduler.plugins.balancedallocation import compute_balance_score
 from kubelab.control_plane.scheduler.plugins.podtopologyspread import PodTopologySpread
-from kubelab.explain.scheduling import format_amount
+from kubelab.explain.wording.scheduling import format_amount
 from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view.record import DecisionRecord
 from kubelab.views.scheduler_view.requirements import format_selector, name_domain

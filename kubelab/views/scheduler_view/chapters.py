@@ -11,9 +11,9 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import get, key_of
-from kubelab.explain.chapter import CHAPTER, STATE, STEP
+from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP
+from kubelab.explain.chapters.outline import WAVE_GAP_NS
 from kubelab.explain.index import index_of
-from kubelab.explain.outline import WAVE_GAP_NS
 from kubelab.explain.past import find_object
 from kubelab.explain.story import find_story_span, get_story
 from kubelab.sim.kernel import Event

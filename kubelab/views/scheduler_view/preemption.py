@@ -12,8 +12,8 @@ from kubelab.control_plane.scheduler.preemption.select_victims import (
     NO_VICTIMS,
     DisruptionBudget,
 )
-from kubelab.explain.preemptions import find_preemption
 from kubelab.explain.story import get_story
+from kubelab.explain.wording.preemptions import find_preemption
 from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.sim.kernel import Event
 from kubelab.views.core.drawing.evidence import cite, compute, constant

@@ -18,8 +18,8 @@ from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.control_plane.scheduler.narration import describe_cluster_event
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.explain.index import index_of
-from kubelab.explain.outages import Outages
 from kubelab.explain.past import find_object
+from kubelab.explain.records.outages import Outages
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import get_reason
 from kubelab.views.core.arguments import format_missing_pod

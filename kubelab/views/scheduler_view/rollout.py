@@ -19,7 +19,7 @@ from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
 from kubelab.control_plane.scheduler.narration import describe_requests
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.control_plane.scheduler.whatif.decide import preview_pod
-from kubelab.explain.inference import is_ready
+from kubelab.explain.health.inference import is_ready
 from kubelab.sim.kernel import format_timestamp
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.controls.pod_edits import find_workload

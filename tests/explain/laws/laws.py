@@ -10,8 +10,8 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from kubelab import ApiError
+from kubelab.explain.chapters.subjects import list_pods
 from kubelab.explain.endings.record import EffectKind, Fate, Reach
-from kubelab.explain.subjects import list_pods
 from tests.explain.laws import cases, states
 from tests.explain.laws.drawing import find_text_problems, is_drawn
 from tests.explain.laws.length import check_length

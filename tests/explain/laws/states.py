@@ -3,7 +3,7 @@
 from collections import Counter
 
 from kubelab.api.objects import get, key_of
-from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 
 WRITES = ("create", "update", "patch", "delete")
 # As in kubectl, a deleted pod shows how its containers ended.

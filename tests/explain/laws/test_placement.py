@@ -6,7 +6,7 @@ from random import Random
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from tests.explain.laws.test_counts import read_homes, tell
 from tests.views.browser import cast
 from tests.views.laws.claims import SEEDS, Claims

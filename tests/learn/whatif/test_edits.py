@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from kubelab.explain.actions import has_actions
+from kubelab.explain.records.actions import has_actions
 from kubelab.learn.packs.course import CORE_LESSONS
 from kubelab.learn.whatif.cell import open_cell
 from tests.learn.core.lesson import NOTEBOOKS, find_experiments

@@ -5,7 +5,7 @@ import re
 import pytest
 
 from kubelab import Cluster, learn
-from kubelab.explain.chapter import ENDING
+from kubelab.explain.chapters.chapter import ENDING
 from kubelab.explain.story import get_story
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.course import MAIN_LESSONS

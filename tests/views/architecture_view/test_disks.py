@@ -6,7 +6,7 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.explain import state_log
-from kubelab.explain.disks import Disk, FileRecords, Source
+from kubelab.explain.apps.disks import Disk, FileRecords, Source
 from kubelab.sim.running import scans
 from tests.explain.laws.drawing import find_text_problems
 from tests.views.architecture_view.deciders import (

@@ -1,7 +1,7 @@
 """Under faults, the etcd, Raft, DNS, traffic and scheduler views claim only what happened."""
 
 from kubelab import Cluster, views
-from kubelab.explain.writers import list_messages
+from kubelab.explain.records.writers import list_messages
 from tests.views import request_stories as stories
 from tests.views.raft_view.test_raft import led
 from tests.views.request_view.test_request_truth import read

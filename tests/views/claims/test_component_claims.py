@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.explain.summary import summarize
+from kubelab.explain.health.summary import summarize
 from tests.views.browser.cast import deployment
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.explain.writers import get_author
+from kubelab.explain.records.writers import get_author
 from kubelab.views.core.inspection.causes import split_sentence
 from tests.addons.load.apps import URL, web
 from tests.views.truth import frames

@@ -3,9 +3,9 @@
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.health.summary import summarize
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.story import get_story
-from kubelab.explain.summary import summarize
 from kubelab.views.architecture_view.steps import get_api_stages
 from kubelab.views.core.inspection.causes import summarize_event
 from kubelab.views.load_view.markers import get_marker_text, get_marker_tone

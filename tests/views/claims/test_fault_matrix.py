@@ -11,7 +11,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.cluster.faults import Faults
-from kubelab.explain.outages import Outages
+from kubelab.explain.records.outages import Outages
 from kubelab.node.runtime.cri.api import RUNNING
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.links import get_role

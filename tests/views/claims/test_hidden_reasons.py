@@ -8,7 +8,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.api.objects import freeze
-from kubelab.explain.transitions import summarize_update
+from kubelab.explain.readers.transitions import summarize_update
 from tests.views.core.stepping.test_chapters import assert_tells
 
 

@@ -5,9 +5,9 @@ import re
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.explain.milestone_kinds import MilestoneKind
-from kubelab.explain.milestones import Milestone
-from kubelab.explain.outline import Outline, Wave
+from kubelab.explain.chapters.outline import Outline, Wave
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestones import Milestone
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.architecture_view.frame import build_frame
 from kubelab.views.core.drawing.fonts import clip_text

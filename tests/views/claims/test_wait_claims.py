@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.explain.summary import summarize
+from kubelab.explain.health.summary import summarize
 from tests.views.browser.cast import deployment
 from tests.views.claims.test_fault_claims import break_cluster, find_last, list_faults, list_titles
 from tests.views.core.stepping.test_chapters import assert_tells, get_sentence, step_until

@@ -1,7 +1,7 @@
 """Views of a cluster in which a learner has replaced a component."""
 
 from kubelab import Cluster, diy
-from kubelab.explain.outages import list_stopped_components
+from kubelab.explain.records.outages import list_stopped_components
 
 
 def test_a_replaced_leader_is_not_shown_as_stopped():

@@ -3,8 +3,8 @@
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.explain.actions import get_action_log
 from kubelab.explain.index import index_of
+from kubelab.explain.records.actions import get_action_log
 from kubelab.views.core.cursor import Stops
 from kubelab.views.core.drawing.workload_colors import get_workload_colors
 from kubelab.views.core.inspection.etcd_journal import get_journal

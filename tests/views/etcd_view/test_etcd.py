@@ -8,7 +8,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.control_plane.etcd import EtcdCluster
-from kubelab.explain.writers import get_author
+from kubelab.explain.records.writers import get_author
 from tests.views.browser import cast
 from tests.views.scheduler_view.test_scheduler import drawn_text, settled
 from tests.views.stand_in import node, story

@@ -6,7 +6,7 @@ from collections import Counter
 import pytest
 
 from kubelab.api.objects import key_of
-from kubelab.explain.chapter import STEP
+from kubelab.explain.chapters.chapter import STEP
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import get_time_ns

@@ -9,7 +9,7 @@ from itertools import count
 from typing import TYPE_CHECKING
 
 from kubelab.api.objects import labels_of, name_of, namespace_of
-from kubelab.explain.chapter import STATE
+from kubelab.explain.chapters.chapter import STATE
 from kubelab.views.core.controls.control import (
     Commands,
     Control,

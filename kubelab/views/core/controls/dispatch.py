@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 from weakref import ref
 
-from kubelab.explain.actions import has_changes
+from kubelab.explain.records.actions import has_changes
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls import pauses
 from kubelab.views.core.controls.control import (

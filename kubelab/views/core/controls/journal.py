@@ -20,8 +20,8 @@ from weakref import WeakKeyDictionary, ref
 from kubelab.api import etcdctl_lines
 from kubelab.api.client import verbs
 from kubelab.api.clusterlike import ClusterLike, TerminalLike
-from kubelab.explain.actions import has_actions, has_changes
 from kubelab.explain.index import get_readings
+from kubelab.explain.records.actions import has_actions, has_changes
 from kubelab.sim.kernel import Event
 from kubelab.sim.running import time_skip
 from kubelab.sim.running.history import ExternalInput

@@ -10,8 +10,8 @@ from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.objects import Obj, get, key_of, thaw
 from kubelab.api.quantity import to_whole_units
-from kubelab.explain.milestones import get_workload, is_well_formed
 from kubelab.explain.past import find_object
+from kubelab.explain.readers.milestones import get_workload, is_well_formed
 from kubelab.views.core.controls import workloads
 from kubelab.views.core.controls.control import (
     Control,

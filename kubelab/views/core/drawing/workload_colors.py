@@ -14,8 +14,8 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, controller_of, get, key_of, namespace_of, owners_of
 from kubelab.explain.index import MAX_SCANNED_EVENTS
-from kubelab.explain.milestones import get_workload, is_well_formed
-from kubelab.explain.writers import get_author
+from kubelab.explain.readers.milestones import get_workload, is_well_formed
+from kubelab.explain.records.writers import get_author
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.trace import Trace

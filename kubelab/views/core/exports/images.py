@@ -14,7 +14,7 @@ from itertools import groupby
 from pathlib import Path
 from typing import Any
 
-from kubelab.explain.actions import is_user_action
+from kubelab.explain.records.actions import is_user_action
 from kubelab.explain.story import SAME_STORY_NS
 from kubelab.sim.host import optional, storage
 from kubelab.views.core.arguments import Misuse, require_one_of

@@ -6,11 +6,11 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.control_plane.controllers.narration import ACTORS
-from kubelab.explain.chapter import ACTION, CHAPTER, ENDING, STATE, STEP
-from kubelab.explain.decisions import describe_actor
+from kubelab.explain.chapters.chapter import ACTION, CHAPTER, ENDING, STATE, STEP
 from kubelab.explain.endings.wording import describe_traffic
+from kubelab.explain.records.writers import get_decision
 from kubelab.explain.story import find_latest_start, get_story
-from kubelab.explain.writers import get_decision
+from kubelab.explain.wording.decisions import describe_actor
 from kubelab.sim.running.settling import next_work_time
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.frames import headline

@@ -5,9 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.control_plane.controllers.narration import ACTORS
-from kubelab.explain.bystanders import WORKLOAD_KINDS
-from kubelab.explain.chapter import CHAPTER, ENDING, STEP, WAIT, Chapter
-from kubelab.explain.decisions import describe_actor
+from kubelab.explain.chapters.chapter import CHAPTER, ENDING, STEP, WAIT, Chapter
+from kubelab.explain.chapters.grouping import MAX_TOLD_WORKLOADS
 from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.endings.record import Rank
 from kubelab.explain.endings.wording import (
@@ -17,16 +16,17 @@ from kubelab.explain.endings.wording import (
     describe_cause,
     list_details,
 )
-from kubelab.explain.grouping import MAX_TOLD_WORKLOADS
-from kubelab.explain.milestone_kinds import DETAIL
-from kubelab.explain.naming import name_leader
-from kubelab.explain.outages import find_last_link_change, list_faults_until
-from kubelab.explain.problems import Problem
+from kubelab.explain.health.problems import Problem
+from kubelab.explain.health.summary import Summary, summarize
+from kubelab.explain.readers.bystanders import WORKLOAD_KINDS
+from kubelab.explain.readers.milestone_kinds import DETAIL
+from kubelab.explain.records.outages import find_last_link_change, list_faults_until
+from kubelab.explain.records.waits import DEADLINES, Wait, format_duration, list_pending_waits
 from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper
 from kubelab.explain.story import get_story
-from kubelab.explain.summary import Summary, summarize
-from kubelab.explain.titles import MAX_REASON_LENGTH
-from kubelab.explain.waits import DEADLINES, Wait, format_duration, list_pending_waits
+from kubelab.explain.wording.decisions import describe_actor
+from kubelab.explain.wording.naming import name_leader
+from kubelab.explain.wording.titles import MAX_REASON_LENGTH
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.controls.pauses import TYPING_SECONDS

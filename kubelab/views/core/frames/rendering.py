@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from kubelab.explain.chapter import CHAPTER, STEP
+from kubelab.explain.chapters.chapter import CHAPTER, STEP
 from kubelab.sim.interface.plurals import join_names
 from kubelab.views.core.controls import dispatch
 from kubelab.views.core.cursor import Cursor, get_time_ns

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.past import read_key_at
-from kubelab.explain.writers import get_author
+from kubelab.explain.records.writers import get_author
 from kubelab.sim.templates import describe_component
 from kubelab.views.core.inspection.changes import BOOKKEEPING, diff_fields
 from kubelab.views.core.inspection.etcd_journal import get_journal

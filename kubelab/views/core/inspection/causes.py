@@ -11,8 +11,8 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.control_plane.controllers.narrator import format_controller_subject
-from kubelab.explain.actions import is_user_action
 from kubelab.explain.narration import name_handler
+from kubelab.explain.records.actions import is_user_action
 from kubelab.explain.sentences import mask_quotes
 from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor, get_time_ns

@@ -7,8 +7,8 @@ a component compares states and acts. Views stop at these events when `by="decis
 from __future__ import annotations
 
 from kubelab.api.client.reasons import IDLE, REASONS, fill_decision
-from kubelab.explain.actions import REJECTION_CODES
-from kubelab.explain.writers import get_decision
+from kubelab.explain.records.actions import REJECTION_CODES
+from kubelab.explain.records.writers import get_decision
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
 from kubelab.sim.records.reasons import get_reason

@@ -20,7 +20,7 @@ from kubelab.api import kinds
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.etcd_events import changes_keys
 from kubelab.explain.index import MAX_SCANNED_EVENTS
-from kubelab.explain.writers import get_decision
+from kubelab.explain.records.writers import get_decision
 from kubelab.sim.kernel import Event
 from kubelab.sim.running.scans import Scan, resume_scan
 from kubelab.views.core.inspection.changes import Change

@@ -15,7 +15,7 @@ from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
 from kubelab.explain.cut import Cut
 from kubelab.explain.past import find_object, read_key_at, split_name
-from kubelab.explain.transitions import get_replica_failure
+from kubelab.explain.readers.transitions import get_replica_failure
 from kubelab.views.capacity import format_amount, measure_cpu
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.cursor import Cursor

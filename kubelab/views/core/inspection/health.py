@@ -6,8 +6,8 @@ from collections.abc import Mapping
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get, labels_of, name_of
-from kubelab.explain.inference import is_ready
-from kubelab.explain.outages import Outages, list_faults_until
+from kubelab.explain.health.inference import is_ready
+from kubelab.explain.records.outages import Outages, list_faults_until
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.links import OUTSIDE, get_role
 from kubelab.views.core.cursor import Cursor, get_time_ns

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kubelab.api.objects import Obj
-from kubelab.explain import policies, routing
 from kubelab.explain.past import split_name
+from kubelab.explain.traffic import policies, routing
 from kubelab.sim.kernel import Event
 from kubelab.views.core.drawing.rule_table import RuleRow, RuleTable
 

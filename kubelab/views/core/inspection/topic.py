@@ -9,12 +9,17 @@ from functools import cached_property
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
-from kubelab.explain.autoscalers import AUTOSCALER, get_target
-from kubelab.explain.bystanders import WORKLOAD_KINDS
+from kubelab.explain.apps.autoscalers import AUTOSCALER, get_target
 from kubelab.explain.endings.comparison import is_system
-from kubelab.explain.inference import Stored, is_active
-from kubelab.explain.milestones import Milestone, get_workload, is_well_formed, strip_schedule_time
+from kubelab.explain.health.inference import Stored, is_active
 from kubelab.explain.past import find_object, split_name
+from kubelab.explain.readers.bystanders import WORKLOAD_KINDS
+from kubelab.explain.readers.milestones import (
+    Milestone,
+    get_workload,
+    is_well_formed,
+    strip_schedule_time,
+)
 from kubelab.explain.story import get_story
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.cursor import Cursor

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.busy import SAMPLE_EVENTS, describe_busy, find_request_loop
+from kubelab.explain.wording.busy import SAMPLE_EVENTS, describe_busy, find_request_loop
 from kubelab.sim.running.budget import Budget
 
 # This covers the failure of a node in a cluster with three etcd members.

@@ -10,7 +10,7 @@ from collections.abc import Iterable
 from functools import partial
 from typing import TYPE_CHECKING
 
-from kubelab.explain.chapter import Chapter
+from kubelab.explain.chapters.chapter import Chapter
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.stepping import by_stop, by_story, cursors, search

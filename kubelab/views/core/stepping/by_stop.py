@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.explain.chapter import CHAPTER, STATE
+from kubelab.explain.chapters.chapter import CHAPTER, STATE
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.running import idle
 from kubelab.views.core.cursor import Cursor

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.explain.chapter import ACTION, CHAPTER, ENDING, STATE, STEP, WAIT, Chapter
+from kubelab.explain.chapters.chapter import ACTION, CHAPTER, ENDING, STATE, STEP, WAIT, Chapter
 from kubelab.explain.story import Story, get_story
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.stepping import cursors, notices, projection, search

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from typing import TYPE_CHECKING
 
-from kubelab.explain.chapter import STATE, STEP
+from kubelab.explain.chapters.chapter import STATE, STEP
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.stepping.landing import DecisionEffects

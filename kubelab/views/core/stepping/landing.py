@@ -11,8 +11,8 @@ from collections.abc import Callable
 from typing import Any
 
 from kubelab.api.etcd_events import changes_keys
-from kubelab.explain.chapter import Chapter
-from kubelab.explain.writers import get_decision, get_request
+from kubelab.explain.chapters.chapter import Chapter
+from kubelab.explain.records.writers import get_decision, get_request
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import get_reason
 from kubelab.sim.trace import Trace

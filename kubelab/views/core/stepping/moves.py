@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.explain.actions import (
+from kubelab.explain.chapters.chapter import ENDING, STATE, STEP, WAIT, Chapter
+from kubelab.explain.records.actions import (
     get_action_log,
     has_actions,
     is_direct_etcd_write,
     is_user_action,
 )
-from kubelab.explain.chapter import ENDING, STATE, STEP, WAIT, Chapter
 from kubelab.explain.story import get_story
 from kubelab.views.core.arguments import Misuse, require_integer
 from kubelab.views.core.cursor import Cursor

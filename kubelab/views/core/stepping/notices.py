@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.health.problems import Problems
 from kubelab.explain.index import MAX_SCANNED_EVENTS
-from kubelab.explain.problems import Problems
-from kubelab.explain.waits import list_pending_waits
+from kubelab.explain.records.waits import list_pending_waits
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.running import idle
 from kubelab.views.core.kind import SWEEP

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.explain.chapter import ENDING, STATE, STEP, WAIT
+from kubelab.explain.chapters.chapter import ENDING, STATE, STEP, WAIT
 from kubelab.explain.story import find_event_at, get_story
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.running.budget import BudgetSpent

@@ -7,7 +7,7 @@ from contextlib import AbstractContextManager, contextmanager
 from copy import copy
 from typing import TYPE_CHECKING, NamedTuple
 
-from kubelab.explain.chapter import STATE, STEP
+from kubelab.explain.chapters.chapter import STATE, STEP
 from kubelab.explain.story import find_latest_start
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.running import time_skip

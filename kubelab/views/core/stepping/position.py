@@ -12,12 +12,12 @@ from itertools import takewhile
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.actions import has_actions, has_changes
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapter import ENDING, STATE, STEP, Chapter
+from kubelab.explain.chapters.chapter import ENDING, STATE, STEP, Chapter
+from kubelab.explain.chapters.subjects import find_followed_pod, list_pods
 from kubelab.explain.cut import Cut, find_cut
+from kubelab.explain.records.actions import has_actions, has_changes
 from kubelab.explain.story import Story, find_story_span, get_story
-from kubelab.explain.subjects import find_followed_pod, list_pods
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.cursor import Cursor

@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from itertools import islice
 from typing import TYPE_CHECKING
 
-from kubelab.explain.actions import get_action_log, has_changes
 from kubelab.explain.captions import Caption, join_sentences
-from kubelab.explain.chapter import CHAPTER, ENDING, STATE, STEP, WAIT, Chapter
+from kubelab.explain.chapters.chapter import CHAPTER, ENDING, STATE, STEP, WAIT, Chapter
 from kubelab.explain.endings.wording import describe_cause
+from kubelab.explain.records.actions import get_action_log, has_changes
 from kubelab.explain.story import Story, get_story
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.stepping import cursors, search

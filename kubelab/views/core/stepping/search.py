@@ -10,10 +10,10 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, nullcontext
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.chapter import CHAPTER, ENDING, REPEAT, WAIT, Chapter, Position
-from kubelab.explain.outline import MAX_CHAPTERS, WAVE_GAP_NS
+from kubelab.explain.chapters.chapter import CHAPTER, ENDING, REPEAT, WAIT, Chapter, Position
+from kubelab.explain.chapters.outline import MAX_CHAPTERS, WAVE_GAP_NS
+from kubelab.explain.records.waits import DEADLINE, EVICTION, MIN_WAIT_NS, list_pending_waits
 from kubelab.explain.story import Story, get_story
-from kubelab.explain.waits import DEADLINE, EVICTION, MIN_WAIT_NS, list_pending_waits
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.running import idle, time_skip
 

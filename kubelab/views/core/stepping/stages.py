@@ -9,8 +9,8 @@ from collections.abc import Callable, Hashable
 from itertools import takewhile
 from typing import NamedTuple
 
-from kubelab.explain.chapter import CHANGE, Chapter
-from kubelab.explain.outline import MAX_CHAPTERS
+from kubelab.explain.chapters.chapter import CHANGE, Chapter
+from kubelab.explain.chapters.outline import MAX_CHAPTERS
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
 from kubelab.views.core.cursor import Stops

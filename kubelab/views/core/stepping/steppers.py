@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.explain.actions import is_user_action
-from kubelab.explain.chapter import CHAPTER, STATE, STEP, Chapter
+from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP, Chapter
+from kubelab.explain.records.actions import is_user_action
 from kubelab.explain.story import get_story
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.cursor import Cursor

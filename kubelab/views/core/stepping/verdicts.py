@@ -6,15 +6,15 @@ from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
-from kubelab.explain.actions import MAX_COMMAND_EVENTS, get_action_log
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapter import Chapter
-from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.chapters.chapter import Chapter
 from kubelab.explain.past import find_object
-from kubelab.explain.requests import describe_request, describe_routed_request
-from kubelab.explain.routing import find_routing
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.records.actions import MAX_COMMAND_EVENTS, get_action_log
+from kubelab.explain.records.writers import iter_causes
 from kubelab.explain.story import get_story
-from kubelab.explain.writers import iter_causes
+from kubelab.explain.traffic.requests import describe_request, describe_routed_request
+from kubelab.explain.traffic.routing import find_routing
 from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.stepping.position import build_chapter_cursor

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from kubelab.explain.chapter import STATE
+from kubelab.explain.chapters.chapter import STATE
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls import messages
 from kubelab.views.core.controls.control import Control, join_command

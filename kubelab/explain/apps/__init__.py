@@ -1,0 +1,1 @@
+"""What an app uses: its disks, its configuration and its autoscaler."""

@@ -1,0 +1,1 @@
+"""Groups a story's milestones into chapters. Start with `outline.py`."""

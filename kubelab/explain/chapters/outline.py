@@ -1,0 +1,217 @@
+"""Turn the milestones of a story into chapters.
+
+Milestones that follow each other closely form a wave, which `grouping.py` divides into chapters.
+A long pause between two waves is a wait. A story that grows too long loses its details.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from kubelab.explain.chapters.chapter import ACTION, CHANGE, REPEAT, WAIT, Chapter
+from kubelab.explain.chapters.grouping import Draft, Grouping
+from kubelab.explain.readers.milestone_kinds import (
+    DETAIL,
+    ESSENTIAL,
+    MINOR_DETAIL,
+    NETWORK,
+    REPEATS,
+    MilestoneKind,
+)
+from kubelab.explain.readers.milestones import Milestone
+from kubelab.explain.records.waits import UNNAMED, Timer, Wait, format_duration
+from kubelab.explain.sentences import join_sentences, shorten_note, split_title
+from kubelab.explain.wording.titles import (
+    MAX_REASON_LENGTH,
+    describe_repeats,
+    write_label,
+    write_reason,
+    write_title,
+)
+from kubelab.sim.kernel import SECOND
+
+WAVE_GAP_NS = SECOND // 4
+MAX_CHAPTERS, ROOMY_CHAPTERS = 15, 11
+# The first kind is no news if, in the same wave, its actor does the second to the same subject.
+IMPLIED_BY = {
+    MilestoneKind.RUNNING: MilestoneKind.READY,
+    MilestoneKind.REMOVED: MilestoneKind.DELETED,
+    MilestoneKind.POD_REMOVED: MilestoneKind.DELETED,
+}
+
+
+@dataclass
+class Wave:
+    """Milestones in close succession, and the wait before them. Their chapters end by `limit`."""
+
+    milestones: list[Milestone]
+    limit: int
+    pause: Chapter | None = None
+
+
+def build_wait_chapter(wait: Wait, start: int, end: int) -> Chapter:
+    label = f"{wait.timer.label}, {format_duration(wait.measure())}"
+    chapter = Chapter(wait.describe(), label, WAIT, start, end, wait.since_ns, wait.timer.why, wait)
+    subject = wait.hold.subject if wait.hold and wait.hold.subject.kind else None
+    return chapter._replace(subject=subject, actor=wait.actor)
+
+
+class Outline:
+    """The chapters for the waves of a story."""
+
+    def __init__(self, start: int, waves: Sequence[Wave], *, has_own_pods: bool = False) -> None:
+        self.start = start
+        self.chapters: list[Chapter] = []
+        # The timers that the story has already waited for.
+        self.timers: set[Timer] = set()
+        # The chapters about one pod on one node. They are dropped together with this outline.
+        self.excerpts: dict[tuple[str, str], list[Chapter]] = {}
+        # By pod: the last event read, and the chapters without and with its kubelet's duties.
+        self.duties: dict[str, tuple[int, list[Chapter], list[Chapter]]] = {}
+        self._grouping = Grouping()
+        self._grouping.has_own_pods = has_own_pods
+        self._is_about_system = False
+        for wave in waves:
+            known = len(self.chapters)
+            self._add_wave(wave)
+            # A story that is getting long saves its room for the waves that may follow.
+            self._omit(MINOR_DETAIL, ROOMY_CHAPTERS, known + bool(wave.pause) * 2)
+        self._add_repeats()
+        self._shorten()
+
+    def _add_wave(self, wave: Wave) -> None:
+        milestones = _drop_implied(self._select(wave.milestones))
+        if milestones and wave.pause:
+            self._add_pause(wave.pause, milestones)
+        for draft in self._grouping.group(milestones):
+            self._add(draft)
+        # Each chapter needs a moment of its own.
+        limit = max([wave.limit, *(one.event for one in wave.milestones)])
+        while self.chapters and self.chapters[-1].end > limit and self.chapters[-1].events:
+            self.chapters.pop()
+
+    def _select(self, wave: list[Milestone]) -> list[Milestone]:
+        """Leave out the cluster's own workloads, unless the story is about them."""
+        own = [one for one in wave if not one.is_system]
+        self._grouping.has_own_pods |= any(one.is_pod for one in own)
+        self._is_about_system |= any(
+            one.is_system and one.is_user and one.kind is not MilestoneKind.USER_EVICTED
+            for one in wave
+        )
+        return own if self._grouping.has_own_pods and not self._is_about_system else wave
+
+    def _add_pause(self, pause: Chapter, following: list[Milestone]) -> None:
+        wait = pause.wait
+        if wait is None or wait.timer in self.timers or wait.is_background:
+            return
+        if wait.timer is UNNAMED and all(one.step in self._grouping.steps for one in following):
+            return
+        # In a crowd, another workload's setting is no reason to tell a wait again.
+        is_told = self._grouping.is_crowd and wait.timer.reason in {
+            one.reason for one in self.timers
+        }
+        self.timers.add(wait.timer)
+        if not is_told:
+            self._add_repeats()
+            self.chapters.append(pause)
+
+    def _add_repeats(self) -> None:
+        if self._grouping.repeats:
+            self._add(self._grouping.repeats)
+        self._grouping.repeats = None
+
+    def _add(self, draft: Draft) -> None:
+        if _is_churn(draft):
+            return
+        chapter = self._build_chapter(draft)
+        if draft.is_repeat:
+            rounds = [one for one in self.chapters if one.kind == REPEAT]
+            begun = {one.subject for told in rounds[-1:] for one in told.milestones}
+            title, why = describe_repeats(draft.milestones, self._grouping.known, begun)
+            chapter = chapter._replace(label="Repeats", kind=REPEAT, importance=REPEATS)
+        else:
+            title, why = _describe_change(draft)
+        self.chapters.append(chapter._replace(title=title, why=why))
+        self._grouping.known.update((one.step, one.subject) for one in draft.milestones)
+
+    def _build_chapter(self, draft: Draft) -> Chapter:
+        """Return the next chapter, without its sentences."""
+        milestones = (*draft.milestones, *draft.rules)
+        first, last = milestones[0], max(milestones, key=lambda one: one.event)
+        start, earliest_ns = self.start, 0
+        if self.chapters:
+            start, earliest_ns = self.chapters[-1].end + 1, self.chapters[-1].ns
+        chapter = Chapter(
+            title="",
+            label=write_label(first),
+            kind=ACTION if first.is_user else CHANGE,
+            start=start,
+            end=max(last.event, start),
+            ns=max(last.ns, earliest_ns),
+            events=tuple(one.event for one in milestones),
+        )
+        return chapter._replace(
+            milestones=milestones,
+            subject=first.subject if first.subject.kind else None,
+            actor=first.actor,
+            is_failure=any(one.is_failure for one in milestones),
+            importance=first.importance,
+        )
+
+    def _omit(self, importance: int, most: int, first: int = 1) -> None:
+        """Remove chapters of at most this importance from an index on, until `most` remain."""
+        chapters = self.chapters
+        while len(chapters) > max(most, first):
+            latest_first = reversed(range(max(first, 1), len(chapters)))
+            at = min(latest_first, key=self._weigh)
+            if self._weigh(at) > importance:
+                return
+            start = chapters.pop(at).start
+            if at < len(chapters):
+                chapters[at] = chapters[at]._replace(start=start)
+
+    def _weigh(self, at: int) -> int:
+        """Return a chapter's importance. A story's last wait must lead to something."""
+        is_result = at == len(self.chapters) - 1 and self.chapters[at - 1].kind == WAIT
+        return ESSENTIAL if is_result else self.chapters[at].importance
+
+    def _shorten(self) -> None:
+        """Leave room for the ending: omit details, and then fold what is still too much."""
+        self._omit(DETAIL, MAX_CHAPTERS - 1)
+        if len(self.chapters) >= MAX_CHAPTERS:
+            self.chapters[MAX_CHAPTERS - 3 : -1] = [_fold(self.chapters[MAX_CHAPTERS - 3 : -1])]
+
+
+def _drop_implied(wave: list[Milestone]) -> list[Milestone]:
+    facts = {(one.kind, one.subject, one.actor) for one in wave}
+    wave = [one for one in wave if (IMPLIED_BY.get(one.kind), one.subject, one.actor) not in facts]
+    # Rules for a Service without endpoints yet would only come before their cause.
+    first = next((one.event for one in wave if one.kind is MilestoneKind.ENDPOINTS), 0)
+    return [one for one in wave if one.kind is not MilestoneKind.RULES or one.event >= first]
+
+
+def _is_churn(draft: Draft) -> bool:
+    """Check for repeats in which endpoints only come and go."""
+    is_network = all(one.row.topic == NETWORK for one in draft.milestones)
+    return is_network and len({one.key for one in draft.milestones}) > 1
+
+
+def _describe_change(draft: Draft) -> tuple[str, str]:
+    title, rest = split_title(write_title(draft.milestones))
+    rules = write_title(draft.rules) if draft.rules else ""
+    return title, join_sentences([rest, write_reason(draft.milestones), rules])
+
+
+def _fold(chapters: list[Chapter]) -> Chapter:
+    folded = Chapter(
+        title=f"{len(chapters)} more steps follow",
+        label="More",
+        kind=CHANGE,
+        start=chapters[0].start,
+        end=chapters[-1].end,
+        ns=chapters[-1].ns,
+        why=shorten_note(join_sentences(one.title for one in chapters), MAX_REASON_LENGTH),
+        events=tuple(event for one in chapters for event in one.events),
+    )
+    return folded._replace(milestones=tuple(fact for one in chapters for fact in one.milestones))

@@ -1,0 +1,40 @@
+"""Choose the pod that a story follows, for the pictures that have room for only one."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.chapters.chapter import ENDING, Chapter
+from kubelab.explain.past import find_object
+
+
+def list_pods(chapter: Chapter) -> list[str]:
+    """Return the keys of the pods that a chapter is about."""
+    return [one.subject.key for one in chapter.milestones if one.subject.kind == "Pod"]
+
+
+def find_followed_pod(cluster: ClusterLike, chapters: Sequence[Chapter]) -> str:
+    """Return the pod for the last of some chapters, or an empty string if they have none.
+
+    The story stays with a pod until a chapter is only about other pods.
+    """
+    followed: list[str] = []
+    for pods in filter(None, map(list_pods, chapters)):
+        known = (pod for pod in followed if pod in pods)
+        followed.insert(0, next(known, pods[0]))
+    if chapters[-1].kind == ENDING:
+        return _find_final_pod(cluster, chapters[-1], followed)
+    return followed[0] if followed else ""
+
+
+def _find_final_pod(cluster: ClusterLike, chapter: Chapter, followed: list[str]) -> str:
+    """Prefer the pod that the ending is about, and then one that still exists."""
+    subjects = [chapter.subject]
+    if chapter.ending and (problem := chapter.ending.headline.problem):
+        subjects += [link.subject for link in problem.chain]
+    pods = [one.key for one in subjects if one and one.kind == "Pod"] + followed
+    if not pods:
+        return ""
+    store = cluster.at(event=chapter.end)
+    return next((pod for pod in pods if find_object(store, "Pod", pod)), pods[0])

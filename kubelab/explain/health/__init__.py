@@ -1,0 +1,1 @@
+"""Finds what is wrong with an object or a cluster, and why. Start with `problems.py`."""

@@ -1,0 +1,189 @@
+"""List the faults that are in force at a moment, whether or not any object shows them yet."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import get, name_of
+from kubelab.explain.health.inference import Stored
+from kubelab.explain.index import index_of
+from kubelab.explain.past import inspect_at
+from kubelab.explain.records.outages import Outages
+from kubelab.explain.sentences import to_lower
+from kubelab.sim.interface.plurals import format_count, join_names
+from kubelab.sim.kernel import SECOND, Event, World, to_datetime
+from kubelab.sim.links import Links, get_role
+from kubelab.sim.records.reasons import Subject
+from kubelab.sim.templates import format_subject
+
+# The kind of a subject that is a process, such as `etcd-1`, and not a stored object.
+COMPONENT = "component"
+REPLICATED_ROLES = {"scheduler", "controller-manager", "apiserver"}
+
+
+class Fault(NamedTuple):
+    """A fault, or several of one kind. `subject` is the first thing that it affects.
+
+    The value `names` lists all the nodes or components that it affects.
+    """
+
+    subject: Subject
+    reason: str
+    text: str
+    remedy: str = ""
+    values: Mapping[str, object] = {}
+
+
+def describe_nodes(names: list[str], state: str, remedy: str = "") -> Fault:
+    text = f"{join_names(names)} {'are' if names[1:] else 'is'} {state}"
+    return Fault(Subject("Node", names[0]), state, text, remedy, {"names": names})
+
+
+def describe_stopped(names: list[str], outages: Outages) -> Fault:
+    """Say that components are stopped, and whether the others can do without them."""
+    world, subject = outages.cluster.world, Subject(COMPONENT, names[0])
+    labels = join_names(name_component(name, world) for name in names)
+    if outages.unstarted.issuperset(names):
+        return Fault(
+            subject, "stopped", f"{labels} {'have' if names[1:] else 'has'} not started yet"
+        )
+    text = f"{labels} {'are' if names[1:] else 'is'} stopped"
+    roles = set(map(get_role, names))
+    running = {get_role(one) for one in world.components if one not in outages.stopped}
+    if outages.members[1:] and set(names) & set(outages.members) and lacks_majority(outages):
+        text += f", {'so' if set(names) <= set(outages.members) else 'and'} etcd has no quorum"
+        return Fault(subject, "no quorum", text, f"Start {labels}.", {"names": names})
+    if roles <= REPLICATED_ROLES & running:
+        text += f", but {'other replicas are' if names[1:] else 'another replica is'} running"
+    return Fault(subject, "stopped", text, f"Start {labels}.", {"names": names})
+
+
+def lacks_majority(outages: Outages) -> bool:
+    return 2 * len(outages.stopped.intersection(outages.members)) >= len(outages.members) > 0
+
+
+def describe_partition(outages: Outages, text: str = "the network is partitioned") -> Fault:
+    names = outages.list_isolated() or outages.groups[0]
+    nodes = [name.partition("/")[2] for name in names if name.startswith("kernel/")]
+    subject = Subject("Node", nodes[0]) if nodes else Subject(COMPONENT, names[0])
+    return Fault(subject, "partitioned", text, "Heal the network.")
+
+
+def name_component(name: str, world: World) -> str:
+    """Name a component, and number the first of several replicas like the others."""
+    label = to_lower(format_subject(name))
+    has_replicas = "/" not in name and f"{name.removesuffix('-1')}-2" in world.components
+    return f"{label[4:]} 1" if has_replicas and label.startswith("the ") else label
+
+
+def iter_faults(outages: Outages, stored: Stored | None) -> Iterator[Fault]:
+    """Name what is off, stopped, cut off or impaired. `stored` is None in a standalone etcd."""
+    cluster, event = outages.cluster, outages.event
+    stopped = sorted(outages.stopped - outages.unstarted)
+    off = [name.partition("/")[2] for name in stopped if name.startswith("kernel/")]
+    pods = stored.list_kind("Pod") if stored else []
+    # A CoreDNS server that went down with its node or its pod is reported as a pod.
+    running = {name_of(pod) for pod in pods if not off and get(pod, "status", "phase") == "Running"}
+    down = [
+        name
+        for name in stopped
+        if (place := name.partition("/")[2]) not in off
+        and (not name.startswith("coredns/") or place in running)
+    ]
+    if off:
+        yield describe_nodes(off, "powered off", f"Power on {join_names(off)}.")
+    if down:
+        yield describe_stopped(down, outages)
+    if any(outages.groups):
+        yield describe_partition(outages)
+    for key, reason in stored.moment.find_damage().items() if stored else ():
+        text = f"the API server cannot serve {key}, because {reason}"
+        yield Fault(Subject("Key", key), "damaged", text, "Correct or delete it with etcdctl.")
+    yield from _list_impairments(cluster, event)
+    if "runtime/control-plane" in cluster.world.components:
+        if index_of(cluster, "fault topics", _get_fault_topic).find_last("expire", event):
+            for node, name in inspect_at(cluster, event, _list_expired_certificates):
+                text = f"the {name} certificate on {node} has expired"
+                yield Fault(Subject("Node", node), "expired", text, values={"certificate": name})
+    for key, node in outages.list_unlisted_pods(pods):
+        text = f"pod {key.partition('/')[2]} runs on {node}, but the API does not list it there"
+        yield Fault(Subject("Node", node), "unlisted", text)
+
+
+def _list_expired_certificates(world: World) -> list[tuple[str, str]]:
+    """Return the node and the name of each expired certificate."""
+    # Imported lazily, because only kubeadm clusters need it.
+    from kubelab.node.kubeadm import expiry
+
+    return [
+        (component.partition("/")[2], name)
+        for component, runtime in world.components.peek_items()
+        if component.startswith("runtime/") and (disk := getattr(runtime, "disk", None))
+        for name in expiry.NAMES
+        if expiry.is_expired(name, disk, to_datetime(world.now))
+    ]
+
+
+def _get_fault_topic(event: Event) -> str:
+    return event.verb if event.target == "faults" else ""
+
+
+def _list_impairments(cluster: ClusterLike, event: int) -> list[Fault]:
+    """Name the faults that stop nothing: slow disks, wrong clocks, and slow or bad links."""
+    if event >= len(cluster.trace):
+        return _read_impairments(cluster.world)
+    index = index_of(cluster, "fault topics", _get_fault_topic)
+    verbs = ("slow", "slow_disk", "spoil", "clock")
+    was_impaired = any(index.find_last(verb, event) for verb in verbs)
+    return inspect_at(cluster, event, _read_impairments) if was_impaired else []
+
+
+def _read_impairments(world: World) -> list[Fault]:
+    members = {
+        name: world.components[name] for name in world.components if name.startswith("etcd-")
+    }
+    slow = [name for name, one in members.items() if getattr(one, "fsync_ns", 0)]
+    lossy = [name for name, one in members.items() if getattr(one, "noise", None)]
+    rates = {name: getattr(one, "clock_rate", 1000) for name, one in members.items()}
+    normal = Links()
+    texts = [
+        (a, f"the link between {a} and {b} has a latency of {ns / SECOND:g} s")
+        for (a, b), ns in world.links.overrides.items()
+        if a < b and ns > normal.get_latency_ns(a, b)
+    ]
+    texts += [
+        (names[0], text.format(join_names(names)))
+        for text, names in (
+            ("the disk is slow on {}", slow),
+            ("messages from {} are unreliable", lossy),
+            ("the clock runs fast on {}", [name for name in rates if rates[name] > 1000]),
+            ("the clock runs slow on {}", [name for name in rates if rates[name] < 1000]),
+        )
+        if names
+    ]
+    return [Fault(Subject(COMPONENT, name), "impaired", text) for name, text in texts]
+
+
+def iter_failing_loads(cluster: ClusterLike, event: int) -> Iterator[Fault]:
+    """Name the loads whose requests fail, which they can do while every pod is Ready."""
+    if "load" not in cluster.world.components:
+        return
+    # Imported lazily, because most clusters have no load.
+    from kubelab.addons.load.client import get_loads
+
+    trace = cluster.trace
+    for load in get_loads(cluster.world).values():
+        seconds = load.recorder.seconds
+        count = bisect_right(seconds, event, key=lambda second: second.event)
+        if not count or (event >= len(trace) and not load.is_running):
+            continue
+        last = seconds[count - 1]
+        failed = sum(number for _, number in last.failures)
+        if failed and last.event > trace.begins:
+            if trace[event - 1].ns - trace[last.event - 1].ns <= SECOND:
+                total = format_count(last.requests, "request")
+                text = f"{failed:,} of {total} to {load.spec.url} failed in the last second"
+                yield Fault(Subject("", load.name), "requests fail", text)

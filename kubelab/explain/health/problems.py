@@ -1,0 +1,814 @@
+"""Say what is wrong with an object or with the control plane at any moment, down to the root cause.
+
+A problem comes from a fault that is in force, from a hold that a component has recorded or, where
+there is neither, from the stored state (`inference.py`). The endings of stories, the workbench's
+list and `diagnose` all read this module, so they cannot disagree.
+
+    problem = Problems(cluster).find(Subject("Deployment", "default/album"))
+    problem.text        # Deployment album has 0 of 1 pod Ready
+    problem.root.brief  # StorageClass fast does not exist
+"""
+
+from __future__ import annotations
+
+import weakref
+from collections import defaultdict
+from collections.abc import Iterator, Mapping
+from functools import cached_property
+from typing import NamedTuple
+
+from kubelab.api import quantity
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.helpers.podstatus import is_true
+from kubelab.api.helpers.status_conditions import get_condition
+from kubelab.api.objects import Obj, controller_of, get, labels_of, name_of, uid_of
+from kubelab.api.selectors import compile_selector
+from kubelab.explain.health import faults, inference
+from kubelab.explain.health.faults import COMPONENT, Fault
+from kubelab.explain.health.inference import Inference, Stored, get_subject, is_active, is_ready
+from kubelab.explain.readers import transitions
+from kubelab.explain.readers.milestones import is_well_formed
+from kubelab.explain.records import settings
+from kubelab.explain.records.hold_reasons import HOLD_REASONS
+from kubelab.explain.records.holds import fill_hold_text, find_subject, get_reason, name_subject
+from kubelab.explain.records.outages import Outages
+from kubelab.explain.records.settings import SETTING, Settings
+from kubelab.explain.sentences import shorten_message
+from kubelab.sim.links import get_role
+from kubelab.sim.records.differences import Difference
+from kubelab.sim.records.reasons import Hold, Subject
+
+WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "ReplicationController", "Job")
+# The states that are no component's hold. The texts are templates, as in `hold_reasons.py`.
+STATES = {
+    "missing": "{subject} does not exist",
+    "unregistered": "{subject} does not exist, and its kubelet registers it only when it starts",
+    "degraded": "{subject} has {count} of {wanted:pod} {health}",
+    "rollout": "the rollout of {subject} is incomplete",
+    "unobserved": "no controller has acted on the latest change to {subject}",
+    "not created": "{subject} has {count} of its {wanted:pod}, and no reason was recorded",
+    "retry due": "{subject} is only waiting to retry creating pods",
+    "job failed": "{subject} has failed: {message:…}",
+    "own pod": "{on} is in the way, and is kept until the new pod is Ready",
+    "failed": "{subject} has failed ({state}): {message:…}",
+    "undecided": "the scheduler has not placed {subject} yet",
+    "other scheduler": "{subject} waits for {scheduler}, which has made no decision",
+    "starting": "{subject} is not Ready yet",
+    "no setup": "{subject} cannot be set up: {message:…}",
+    "probe kills": "the kubelet keeps killing container {container} of {subject}, because its "
+    "{probe} probe fails: {message:…}",
+    "hook kills": "the kubelet keeps killing container {container} of {subject}, because its "
+    "postStart hook fails: {message:…}",
+    "restarts": "container {container} of {subject} has restarted repeatedly, most recently after "
+    "exit code {exit_code}",
+    "terminating": "{subject} is terminating",
+    "unconfirmed": "{subject} stays Terminating until its kubelet confirms that it has stopped",
+    "node lost": "{subject} is on a node that cannot run it or report on it",
+    "not emptied": "{subject} is not removed: {message:…}",
+    "no endpoints": "{subject} has no ready endpoints",
+    "pods deleted": "{subject} has no ready endpoints, because its pods have been deleted",
+    "unavailable": "{subject} is unavailable: {message:…}",
+    "lost": "{subject} has lost its volume {volume}",
+    "NotReady": "{subject} is NotReady: {message:…}",
+    "under pressure": "{subject} is under {condition}",
+    "cordoned": "{subject} is cordoned",
+}
+# Shorter sentences, to follow "because" where the subject has been named.
+BRIEFS = {
+    "pull failed": "{image} cannot be pulled",
+    "cannot start": "container {container} cannot start: {message:…}",
+    "crash back-off": "container {container} keeps exiting with code {exit_code}",
+    "out of memory": "container {container} keeps running out of memory (OOMKilled)",
+    "probe fails": "the {probe} probe fails: {message:…}",
+    "probe kills": "the {probe} probe keeps failing ({message:…}), so the kubelet keeps killing "
+    "container {container}",
+    "hook kills": "the postStart hook keeps failing, so the kubelet keeps killing container "
+    "{container}",
+    "init container": "the init container {container} has not {goal}",
+    "unschedulable": "no node fits: {message:…}",
+    "mount": "volume {volume} cannot be mounted: {message:…}",
+    "refused": "the API server refuses: {message:…}",
+    "forbidden": "the API server refuses its requests: {message:…}",
+    "no matching pods": "no pod matches {selector}",
+    "pods deleted": "every pod that matches {selector} has been deleted",
+    "failed": "{message:…}",
+    "NotReady": "{subject} is NotReady",
+}
+REMEDIES = {
+    "own pod": "Set maxUnavailable to 1.",
+    "cordoned": "Uncordon {subject}.",
+}
+# The reasons that end by themselves although they have no time, and those that do not despite one.
+PASSING = {"pulling", "hook", "load balancer", "volume binding", "provisioning", "retry due"}
+PASSING |= {"undecided", "starting", "terminating", "restarts", "unobserved", "not created"}
+LASTING = ("probe fails", "probe kills")
+# The reasons that are only one phase of another. A crash loop's container runs now and then.
+PHASES = {"restarts": "crash back-off"}
+# What a container goes through after a kill, and on the way to any restart.
+AFTER_KILL = ("crash back-off", "restarts", "probe kills")
+RESTARTING = ("grace period", "pulling", "probe delay", "starting")
+# The reasons whose cause lies within a container's program.
+IN_PROGRAM = (
+    "crash back-off",
+    "restarts",
+    "init container",
+    "probe fails",
+    "probe kills",
+    "hook kills",
+    "failed",
+)
+# These are stored facts, to which no component could add a reason.
+FACTS = (
+    "missing",
+    "unregistered",
+    "pods deleted",
+    "failed",
+    "job failed",
+    "cordoned",
+    "unavailable",
+    "under pressure",
+)
+# What a user has switched off on purpose.
+SWITCHES = (
+    ("Deployment", "paused", "the rollout of {} is paused"),
+    ("Job", "suspend", "Job {} is suspended"),
+)
+# The holds on a pod that only delay the remedy for its node's problem.
+NODE_HOLDS = ("toleration", "node deleted")
+# The reasons that an unusable CNI file leads to.
+NEEDS_NETWORK = ("no setup", "sandbox")
+HOST_PORT, ANTI_AFFINITY = "host port", "anti-affinity rule"
+
+
+class RootCause(NamedTuple):
+    """The end of a chain of problems. It stays the same for as long as the fault does."""
+
+    reason: str
+    subject: Subject
+
+
+class Problem(NamedTuple):
+    """One link in the chain from a symptom to its root cause.
+
+    Attributes:
+        subject: What has the problem. A process has the kind `component`.
+        reason: A key of `HOLD_REASONS` or of `STATES`, or the reason of a `Fault`.
+        text: A clause that names the subject, without a final period.
+        brief: The same in fewer words, to follow "because".
+        cause: The problem that this one waits on, if any.
+        values: The names and numbers that the text refers to.
+        own_remedy: What ends this problem, if that is certain.
+        is_inferred: Whether the reason was worked out from the stored state, and not recorded.
+        ends_by_itself: Whether it is a normal stage, such as the download of an image.
+        hold: The record that it comes from, if there is one.
+        detail: Full sentences that add to the text.
+        parts: For a fault of several nodes or components, the same fault for each of them.
+        setting: The changed setting, if that is what this link is.
+    """
+
+    subject: Subject
+    reason: str
+    text: str
+    brief: str
+    cause: Problem | None = None
+    values: Mapping[str, object] = {}
+    own_remedy: str = ""
+    is_inferred: bool = False
+    ends_by_itself: bool = False
+    hold: Hold | None = None
+    detail: str = ""
+    parts: tuple[Problem, ...] = ()
+    setting: Difference | None = None
+
+    @property
+    def chain(self) -> list[Problem]:
+        """This problem and its causes, ending with the root cause."""
+        return [self, *(self.cause.chain if self.cause else ())]
+
+    @property
+    def root(self) -> Problem:
+        return self.chain[-1]
+
+    @property
+    def last_symptom(self) -> Problem:
+        """The root cause or, if that is a changed setting, what the setting leads to."""
+        return self.chain[-2] if self.cause and self.root.setting else self.root
+
+    @property
+    def root_cause(self) -> RootCause:
+        root = self.root
+        return RootCause(PHASES.get(root.reason, root.reason), root.subject)
+
+    @property
+    def remedy(self) -> str:
+        """The certain remedy that is closest to the root cause, or an empty string."""
+        return next((one.own_remedy for one in self.chain[::-1] if one.own_remedy), "")
+
+    @property
+    def is_passing(self) -> bool:
+        return self.root.ends_by_itself
+
+    @property
+    def is_lasting(self) -> bool:
+        """Whether it is no normal stage. A crash loop lasts even while its container runs."""
+        return not self.is_passing or bool(self.root.values.get("may_recur"))
+
+    @property
+    def names(self) -> list[str]:
+        """The nodes or components that a fault affects."""
+        names = self.values.get("names")
+        return names if isinstance(names, list) else []
+
+
+def build_problem(
+    subject: Subject, reason: str, text: str, detail: str = "", cause: Problem | None = None
+) -> Problem:
+    """Return a problem that no hold or state shows, such as one that a packet has run into."""
+    return Problem(subject, reason, text, text, cause, detail=detail)
+
+
+def blame_setting(setting: Difference, detail: str = "") -> Problem:
+    """Return a changed setting as a root cause. `detail` says how it does harm without an error."""
+    subject = Subject(COMPONENT, settings.get_component(setting.component, setting.node))
+    if setting.error and not setting.error.startswith(setting.file):
+        detail = f"The error is: {setting.error}"
+    problem = build_problem(subject, SETTING, settings.describe_setting(setting), detail)
+    return problem._replace(setting=setting, values={"file": setting.file, "name": setting.setting})
+
+
+def _from_fault(fault: Fault, cause: Problem | None = None) -> Problem:
+    subject, reason, text, remedy, values = fault
+    return Problem(subject, reason, text, text, cause, values, "" if cause else remedy)
+
+
+def _from_hold(hold: Hold, cause: Problem | None = None) -> Problem:
+    """Put a hold into words. One without a holder is an inference."""
+    row, reason = get_reason(hold), hold.reason
+    sentence = row.sentence if reason in HOLD_REASONS else STATES.get(reason, row.sentence)
+    is_oom = hold.values.get("exit_reason") == "OOMKilled" and reason == "crash back-off"
+    brief = BRIEFS.get("out of memory" if is_oom else reason, sentence)
+    remedy = REMEDIES.get(reason, row.remedy)
+    short = Obj({**hold.values, "message": shorten_message(str(hold.values.get("message")))})
+    is_timed = bool(hold.until_ns) and not row.recurs and reason not in LASTING
+    return Problem(
+        hold.subject,
+        reason,
+        fill_hold_text(sentence, hold),
+        fill_hold_text(brief, hold._replace(values=short)),
+        cause,
+        hold.values,
+        fill_hold_text(remedy, hold),
+        not hold.holder,
+        is_timed or reason in PASSING,
+        hold if hold.holder else None,
+    )
+
+
+def _from_state(subject: Subject, state: Inference, cause: Problem | None = None) -> Problem:
+    problem = _from_hold(
+        Hold(subject, "", state.reason, Obj(state.values), 0, 0, 0, state.on), cause
+    )
+    is_fact = cause is not None or state.reason in FACTS
+    return problem._replace(is_inferred=not is_fact)
+
+
+class Problems:
+    """What is wrong with a cluster now, or was wrong just after an event.
+
+    `store` replaces the objects at that event, for a chapter that is drawn at a cut.
+    `reveals` includes the settings that an incident has changed for the learner to find.
+    """
+
+    def __init__(
+        self,
+        cluster: ClusterLike,
+        event: int | None = None,
+        store: SnapshotLike | None = None,
+        *,
+        reveals: bool = False,
+    ) -> None:
+        self.hidden_until = -1 if reveals else cluster.history.hidden_until
+        size = len(cluster.trace)
+        # A cached story holds this object, and must not keep the cluster alive.
+        self._cluster = weakref.ref(cluster)
+        self.event = size if event is None else event
+        now_ns = cluster.trace[self.event - 1].ns if 0 < self.event < size else cluster.world.now
+        self.stored = Stored(store or cluster.at(event=self.event), now_ns)
+        self.has_api = "apiserver-1" in cluster.world.components
+        self._problems: dict[Subject, Problem | None] = {}
+
+    @property
+    def cluster(self) -> ClusterLike:
+        cluster = self._cluster()
+        assert cluster is not None
+        return cluster
+
+    @cached_property
+    def outages(self) -> Outages:
+        return Outages(self.cluster, self.event)
+
+    @cached_property
+    def settings(self) -> Settings:
+        return Settings(self.cluster.world, self.event, self.hidden_until)
+
+    @cached_property
+    def failed_settings(self) -> list[Problem]:
+        """The changed settings that have caused an error, whether or not any object shows it."""
+        return [blame_setting(one) for one in self.settings.list_failures()]
+
+    @cached_property
+    def holds(self) -> dict[Subject, list[Hold]]:
+        """The open holds by subject, including those that block nothing."""
+        holds = defaultdict(list)
+        is_present = self.event >= len(self.cluster.trace)
+        for hold in self.cluster.world.holds.list_open(None if is_present else self.event):
+            holds[hold.subject].append(hold)
+        return dict(holds)
+
+    @cached_property
+    def faults(self) -> list[Problem]:
+        """The faults in force, such as stopped components, and the nodes that are not healthy."""
+        found = list(faults.iter_faults(self.outages, self.stored if self.has_api else None))
+        states: dict[str, list[str]] = defaultdict(list)
+        for node in self.stored.list_kind("Node") if self.has_api else ():
+            name = name_of(node)
+            if not is_ready(node) and f"kernel/{name}" not in self.outages.stopped:
+                states["NotReady"].append(name)
+            if get(node, "spec", "unschedulable"):
+                states["cordoned"].append(name)
+            for condition in transitions.PRESSURES:
+                if is_true(node.get("status"), condition):
+                    states[f"under {condition}"].append(name)
+        found += [faults.describe_nodes(names, state) for state, names in states.items()]
+        loads = faults.iter_failing_loads(self.cluster, self.event)
+        return [*map(self._explain_fault, found), *self.switches, *map(_from_fault, loads)]
+
+    @cached_property
+    def switches(self) -> list[Problem]:
+        """The workloads that are paused or suspended."""
+        return [
+            build_problem(get_subject(obj), field, state.format(name_of(obj)))
+            for kind, field, state in (SWITCHES if self.has_api else ())
+            for obj in self.stored.list_kind(kind)
+            if get(obj, "spec", field)
+        ]
+
+    def narrow_fault(self, fault: Problem, names: list[str]) -> Problem:
+        """Return a fault as it concerns only some of its nodes or components."""
+        if fault.subject.kind == COMPONENT:
+            return self._explain_fault(faults.describe_stopped(names, self.outages))
+        return self._explain_fault(faults.describe_nodes(names, fault.reason))
+
+    def _explain_fault(self, fault: Fault) -> Problem:
+        """Add the parts of a fault, and the cause if they have the same one."""
+        problem = _from_fault(fault)
+        names = problem.names
+        if len(names) > 1:
+            parts = tuple(self.narrow_fault(problem, [name]) for name in names)
+            is_shared = all(one.cause and one.root == parts[0].root for one in parts)
+            return _from_fault(fault, parts[0].cause if is_shared else None)._replace(parts=parts)
+        if names and fault.subject.kind == COMPONENT:
+            return _from_fault(fault, self._explain_stop(names[0]))
+        return problem
+
+    def find_outage(self, role: str = "apiserver") -> Problem | None:
+        """Say why the API server cannot store anything, or why a role cannot do its work.
+
+        Args:
+            role: `apiserver`, `scheduler`, `controller-manager` or a name such as `kubelet/node-1`.
+        """
+        outages, names = self.outages, self.cluster.world.components
+        own = [role] if "/" in role else [one for one in names if get_role(one) == role]
+        for group in (own, outages.members, outages.servers):
+            stopped = [name for name in group if name in outages.stopped]
+            is_etcd = group is outages.members
+            if stopped and (faults.lacks_majority(outages) if is_etcd else stopped == group):
+                return self._explain_fault(faults.describe_stopped(stopped, outages))
+        running = [name for name in own if name not in outages.stopped]
+        if outages.groups and outages.members and running:
+            if not any(map(outages.can_write, running)):
+                node = role.partition("/")[2]
+                text = "a network partition keeps the control plane from storing changes"
+                if node and outages.is_cut_off(node):
+                    text = f"a network partition cuts {node} off from the API server"
+                elif any(map(outages.can_write, set(outages.servers) - outages.stopped)):
+                    who = faults.name_component(running[0], self.cluster.world)
+                    text = f"a network partition keeps {who} from storing changes"
+                return _from_fault(faults.describe_partition(outages, text))
+        for fault in self.faults:
+            if fault.reason == "expired" and fault.values["certificate"] == "apiserver":
+                return fault
+        for group in (running, outages.servers, outages.members):
+            failures = list(filter(None, map(self.settings.find_failure, group)))
+            if failures and len(failures) == len(group):
+                text = f"{faults.name_component(group[0], self.cluster.world)} does not work"
+                cause = blame_setting(failures[0])
+                return build_problem(Subject(COMPONENT, group[0]), "failing", text, cause=cause)
+        leases = (one for holds in self.holds.values() for one in holds if one.reason == "lease")
+        return next((_from_hold(one) for one in leases if one.holder in running), None)
+
+    def _explain_stop(self, component: str) -> Problem | None:
+        """Return the problem of a stopped component's static pod, or the setting that stops it."""
+        problem = self.static_pod_problems.get(component)
+        setting = self.settings.find_failure(component)
+        if setting and not (problem and problem.root.setting):
+            return blame_setting(setting)
+        return problem
+
+    @cached_property
+    def static_pod_problems(self) -> dict[str, Problem]:
+        """The lasting problems of the control plane's own pods, by component."""
+        problems = {}
+        is_kubeadm = self.has_api and "runtime/control-plane" in self.cluster.world.components
+        for pod in self.stored.list_kind("Pod") if is_kubeadm else ():
+            if settings.is_static(pod) and (component := settings.get_pod_component(pod)):
+                # While the API server is down, the stored status is out of date.
+                state, hold = inference.infer(self.stored, pod), self._choose_hold(pod)
+                problem = self._find_kill(pod, state)
+                if state and state.reason == "failed":
+                    problem = _from_state(get_subject(pod), state)
+                elif hold and not problem:
+                    problem = _from_hold(hold)
+                if problem is None:
+                    continue
+                problem = self._add_setting(pod, problem)
+                # A readiness probe also fails while the API server or etcd is down.
+                is_echo = (
+                    problem.root.reason == "probe fails"
+                    and self.outages.stopped.intersection(
+                        self.outages.servers + self.outages.members
+                    )
+                )
+                if problem.is_lasting and not is_echo:
+                    if problem.root.reason == "probe fails" and get_role(component) == "scheduler":
+                        problem = problem._replace(cause=self._find_sync_failure(component, pod))
+                    problems[component] = problem
+        return problems
+
+    def _find_sync_failure(self, scheduler: str, pod: Obj) -> Problem | None:
+        """Say why a scheduler cannot read from its node's API server, which it must to be Ready."""
+        node, outages = get(pod, "spec", "nodeName"), self.outages
+        if outages.links.is_partitioned(scheduler, settings.get_component("kube-apiserver", node)):
+            text = "a network partition cuts it off from the API server"
+            return _from_fault(faults.describe_partition(outages, text))
+        for fault in faults.iter_faults(outages, self.stored):
+            is_needed = fault.values.get("certificate") in ("apiserver", "scheduler")
+            if is_needed and fault.subject.key == node:
+                return _from_fault(fault)
+        return None
+
+    def _add_setting(self, obj: Obj, problem: Problem) -> Problem:
+        """Continue the problem of a pod or a node to the changed setting that lies behind it."""
+        if problem.cause or not self.settings.changed:
+            return problem
+        node = name_of(obj) if obj["kind"] == "Node" else get(obj, "spec", "nodeName")
+        if problem.reason in NEEDS_NETWORK:
+            component = f"runtime/{node}"
+        elif obj["kind"] == "Node":
+            component = f"kubelet/{node}"
+        else:
+            component = settings.get_pod_component(obj)
+        if problem.reason in (*IN_PROGRAM, *NEEDS_NETWORK, "pull failed", "cannot start"):
+            # An API server exits if it cannot reach etcd.
+            needed = (
+                [settings.get_component("etcd", node)] if component in self.outages.servers else []
+            )
+            for failure in filter(None, map(self.settings.find_failure, [component, *needed])):
+                return problem._replace(cause=blame_setting(failure))
+        names = (*settings.SUSPECTS.get(problem.reason, ()), f"{problem.values.get('probe')}Probe")
+        if setting := self.settings.find(component, names):
+            return problem._replace(cause=blame_setting(setting)._replace(is_inferred=True))
+        return problem
+
+    def _find_controller_outage(self, kind: str) -> Problem | None:
+        outage = self.find_outage("controller-manager")
+        if outage is None and (setting := self.settings.find_disabled_controller(kind)):
+            return blame_setting(setting, f"That turns off a controller that a {kind} needs.")
+        return outage
+
+    def find(self, subject: Subject, obj: Obj | None = None) -> Problem | None:
+        """Return what is wrong with an object or a component, or None if nothing is known to be."""
+        if subject not in self._problems:
+            # Two objects can wait on each other.
+            self._problems[subject] = None
+            self._problems[subject] = self._classify_object(obj) if obj else self._classify(subject)
+        return self._problems[subject]
+
+    def find_for(self, obj: Obj) -> Problem | None:
+        """Like `find`, for an object of this moment."""
+        return self.find(get_subject(obj), obj)
+
+    def list_all(self) -> list[Problem]:
+        """Return the problem of every object that has one, except for nodes (see `faults`)."""
+        kinds = (*WORKLOADS, "Pod", "PersistentVolumeClaim", "Service", "Namespace", "ConfigMap")
+        objects = [
+            obj
+            for kind in ((*kinds, "HorizontalPodAutoscaler") if self.has_api else ())
+            for obj in self.stored.list_kind(kind)
+            if get(controller_of(obj), "kind") != "Deployment"
+        ]
+        problems = [problem for obj in objects if (problem := self.find_for(obj))]
+        # Objects of other kinds, such as custom resources, are known only by their holds.
+        listed = {one.subject for one in problems}
+        for subject, holds in self.holds.items() if self.has_api else ():
+            for hold in holds if subject not in listed else ():
+                is_own = hold.holder.startswith("operator/")
+                is_stuck = get_reason(hold).is_retry or hold.reason == "finalizers"
+                if is_stuck and (is_own or subject.kind not in (*kinds, "Node", "Lease", "")):
+                    if is_own or find_subject(self.stored.moment, subject):
+                        problem = self._follow(hold)
+                        if is_own and hold.reason == "refused":
+                            problem = _from_hold(hold._replace(reason="retry"), problem)
+                        problems.append(problem)
+                        break
+        return problems
+
+    def _classify(self, subject: Subject) -> Problem | None:
+        if subject.kind == COMPONENT:
+            if subject.key in self.outages.stopped:
+                return self._explain_fault(faults.describe_stopped([subject.key], self.outages))
+            return self.find_outage(get_role(subject.key))
+        obj = find_subject(self.stored.moment, subject)
+        if obj is None:
+            kubelet = f"kubelet/{subject.key}"
+            if subject.kind == "Node" and kubelet in self.cluster.world.components:
+                if kubelet not in self.outages.stopped and not self.find_outage(kubelet):
+                    return _from_state(subject, Inference("unregistered"))._replace(
+                        reason="missing"
+                    )
+            return _from_state(subject, Inference("missing"))
+        return self._classify_object(obj) if is_well_formed(obj) else None
+
+    def _classify_object(self, obj: Obj) -> Problem | None:
+        if obj["kind"] == "Pod" and settings.is_static(obj):
+            if own := self.static_pod_problems.get(settings.get_pod_component(obj)):
+                return own
+        problem = self._find_symptom(obj)
+        if problem and problem.reason == "restarts" and settings.is_static(obj) and is_ready(obj):
+            # A control plane component runs only after it has passed its checks at startup.
+            if settings.get_pod_component(obj) not in ("", *self.outages.stopped):
+                return None
+        if problem and obj["kind"] in ("Pod", "Node") and problem.subject == get_subject(obj):
+            return self._add_setting(obj, problem)
+        return problem
+
+    def _find_symptom(self, obj: Obj) -> Problem | None:
+        kind, subject = obj["kind"], get_subject(obj)
+        if kind in WORKLOADS and not inference.is_deleted(obj):
+            return self._classify_workload(obj)
+        if kind == "CronJob":
+            jobs = self.stored.list_owned(obj)
+            return self.find_for(jobs[-1]) if jobs else None
+        if kind == "Node":
+            return self._classify_node(obj)
+        if kind == "Pod" and (lost := self._find_lost_pod(obj)):
+            return lost
+        state, hold = inference.infer(self.stored, obj), self._choose_hold(obj)
+        if kind == "Pod" and is_active(obj) and (kill := self._find_kill(obj, state)):
+            return kill
+        if state and state.reason == "probe kills":
+            # If the kubelet has restarted since the kill, only its Events remember.
+            return _from_state(subject, state)
+        # A hold can outlast the state that it explains by the time that a watch event takes.
+        is_in_status = kind in ("Pod", "PersistentVolumeClaim")
+        if hold and (state or not is_in_status or hold.reason == "forbidden"):
+            if state is None or state.reason != "failed":
+                return self._follow(hold)
+        if state is None:
+            return None
+        cause = self.find(state.on) if state.on else None
+        if state.reason == "undecided":
+            cause = self.find_outage("scheduler")
+        elif kind != "Pod" and cause is None:
+            cause = self.find_outage("controller-manager")
+        return _from_state(subject, state, cause)
+
+    def _choose_hold(self, obj: Obj) -> Hold | None:
+        """Return the hold that explains most: a failure, or else one that will not end soon."""
+        holds = [
+            hold
+            for hold in self.holds.get(get_subject(obj), ())
+            # A mirror pod has another UID than the static pod that the kubelet runs.
+            if (hold.uid in ("", uid_of(obj)) or settings.is_static(obj))
+            and get_reason(hold).blocks
+            and hold.reason not in NODE_HOLDS
+        ]
+        return min(
+            holds,
+            key=lambda one: (
+                one.reason == "retry",
+                one.reason != "forbidden",
+                not get_reason(one).is_retry,
+                not one.on,
+                one.reason not in LASTING,
+            ),
+            default=None,
+        )
+
+    def _follow(self, hold: Hold) -> Problem:
+        quota = str(hold.values.get("message")).partition(" quota: ")[2].partition(" ")[0]
+        if hold.reason == "refused" and quota:
+            key = f"{hold.subject.key.partition('/')[0]}/{quota.rstrip(',:')}"
+            stored = find_subject(self.stored.moment, Subject("ResourceQuota", key))
+            if stored is None or _has_room(stored, str(hold.values["message"])):
+                return _from_hold(hold._replace(reason="retry due"))
+        if hold.reason in ("unschedulable", "refused", "forbidden"):
+            message = str(hold.values.get("message")).rpartition(" is forbidden: ")[2]
+            if hold.reason == "unschedulable":
+                message = message.split(". ")[0].split("available: ")[-1]
+            hold = hold._replace(values=Obj({**hold.values, "message": message}))
+        return _from_hold(hold, self.find(hold.on) if hold.on else None)
+
+    def _find_kill(self, pod: Obj, state: Inference | None) -> Problem | None:
+        """Recognize a container that exits, or is about to again, because the kubelet kills it."""
+        holds = self.holds.get(get_subject(pod), ())
+        phases: list[Hold | Inference] = [one for one in holds if get_reason(one).blocks]
+        phases += [state] if state else []
+        for kill in (one for one in holds if one.reason == "killed"):
+            is_under_way = 0 < kill.values.get("repeats", 0) == inference.count_restarts(pod)
+            if is_under_way or any(_is_phase_of(one, kill, pod) for one in phases):
+                killed_by = kill.values["killed_by"]
+                reason = "hook kills" if killed_by == "postStart" else "probe kills"
+                values = Obj(kill.values, probe=killed_by)
+                return _from_hold(kill._replace(reason=reason, values=values))
+        return None
+
+    def find_node_outage(self, name: str) -> Problem | None:
+        if f"kernel/{name}" in self.outages.stopped:
+            return _from_fault(faults.describe_nodes([name], "powered off", f"Power on {name}."))
+        if f"runtime/{name}" in self.outages.stopped:
+            return _from_fault(faults.describe_stopped([f"runtime/{name}"], self.outages))
+        return self.find_outage(f"kubelet/{name}")
+
+    def _classify_node(self, node: Obj) -> Problem | None:
+        state, hold = inference.infer(self.stored, node), self._choose_hold(node)
+        cause = self.find_node_outage(name_of(node))
+        if state is None or state.reason != "NotReady":
+            return cause or (_from_state(get_subject(node), state) if state else None)
+        is_silent = get_condition(node, "Ready").get("status") == "Unknown"
+        if cause is None and is_silent and (flag := self.settings.find_missing_node_authorizer()):
+            cause = blame_setting(flag, "Without the Node authorizer, kubelets are refused.")
+        if cause is None and (file := self.settings.find_failure(f"runtime/{name_of(node)}")):
+            cause = blame_setting(file)
+        if hold and hold.reason in ("all nodes down", "zone down"):
+            return _from_hold(hold, cause or _from_state(hold.subject, state))
+        return _from_state(get_subject(node), state, cause or (_from_hold(hold) if hold else None))
+
+    def _find_lost_pod(self, pod: Obj) -> Problem | None:
+        """Recognize a pod whose stored status says nothing, because of its node."""
+        name, is_deleted = get(pod, "spec", "nodeName"), inference.is_deleted(pod)
+        if not name or not (is_active(pod) or is_deleted):
+            return None
+        if is_ready(pod) and not is_deleted and f"kernel/{name}" not in self.outages.stopped:
+            return None
+        node = self.find(Subject("Node", name))
+        if node is None or node.reason in ("cordoned", "under pressure", "terminating"):
+            return None
+        if any(one.reason == "network" for one in self.holds.get(get_subject(pod), ())):
+            return None
+        if not is_deleted and node in (self.find_outage(), self.find_outage("etcd")):
+            # An outage of the API does not explain a failure that the kubelet has reported.
+            reported = inference.infer(self.stored, pod)
+            if reported and reported.reason in ("crash back-off", "pull failed", "probe kills"):
+                return None
+        state = Inference("unconfirmed" if is_deleted else "node lost")
+        return _from_state(get_subject(pod), state, node)
+
+    def _classify_workload(self, obj: Obj) -> Problem | None:
+        subject, pods = get_subject(obj), self.stored.list_pods(obj)
+        if is_true(obj.get("status"), "Failed"):
+            failed = get_condition(obj, "Failed")
+            message = f"{inference.get_message(failed)} ({failed.get('reason')})"
+            is_retried = failed.get("reason") != "DeadlineExceeded" and pods
+            cause = self.find_for(pods[-1]) if is_retried else None
+            return _from_state(subject, Inference("job failed", {"message": message}), cause)
+        active, wanted = list(filter(is_active, pods)), inference.count_wanted_pods(obj)
+        problems = [problem for pod in active if (problem := self.find_for(pod))]
+        ready = len(active) - len(problems)
+        if inference.is_unobserved(obj):
+            cause, hold = self._find_controller_outage(obj["kind"]), self._choose_hold(obj)
+            if hold and hold.reason == "refused":
+                cause = cause or self._follow(hold)
+            return _from_state(subject, Inference("unobserved"), cause)
+        if inference.is_rolling_out(obj):
+            state = Inference("rollout")
+        elif ready < wanted:
+            ready += sum(is_ready(pod) and self._is_forbidden(pod) for pod in active)
+            # A pod is still reported Ready on a dead node, or until a probe kills its container.
+            is_hidden = ready < sum(map(is_ready, active))
+            count, health = (len(active) - ready, "failing") if is_hidden else (ready, "Ready")
+            state = Inference("degraded", {"count": count, "wanted": wanted, "health": health})
+        else:
+            return None
+        problems[:1] = [self._explain_crowding(one, obj, pods) or one for one in problems[:1]]
+        causes = [*self._iter_workload_causes(obj, pods), *problems]
+        if len(active) < wanted or not causes:
+            values = {"count": len(active), "wanted": wanted}
+            unknown = _from_state(subject, Inference("not created", values))
+            causes.append(self._find_controller_outage(obj["kind"]) or unknown)
+        problem = _from_state(subject, state, max(causes, key=lambda one: one.is_lasting))
+        if obj["kind"] == "Job":
+            # A Job's goal is for its pods to finish, and not to be Ready.
+            return problem._replace(text=f"{name_subject(subject)} is not complete")
+        return problem
+
+    def _is_forbidden(self, pod: Obj) -> bool:
+        return any(one.reason == "forbidden" for one in self.holds.get(get_subject(pod), ()))
+
+    def _iter_workload_causes(self, obj: Obj, pods: list[Obj]) -> Iterator[Problem]:
+        """Name what keeps a workload's controller from giving it the pods that it should have."""
+        sets = self.stored.list_owned(obj) if obj["kind"] == "Deployment" else []
+        for owner in (obj, *sets):
+            if hold := self._choose_hold(owner):
+                problem = self._follow(hold)
+                if cause := self._explain_crowding(problem.root, obj, pods):
+                    problem = problem._replace(cause=cause)
+                # A hold whose cause has gone ends with its controller's next sync.
+                yield problem._replace(ends_by_itself=problem.ends_by_itself or bool(hold.on))
+        for owner in sets or [obj]:
+            owned = self.stored.list_owned(owner)
+            if sum(map(is_ready, owned)) >= inference.count_wanted_pods(owner):
+                continue
+            if obj["kind"] == "StatefulSet":
+                for old in map(get_subject, filter(inference.is_deleted, owned)):
+                    yield _from_state(
+                        get_subject(obj), Inference("name taken", on=old), self.find(old)
+                    )
+            failed = [pod for pod in owned if get(pod, "status", "phase") == "Failed"]
+            if failed[1:] and get(owner, "spec", "template", "spec", "nodeName"):
+                # No scheduler checks these pods, so the kubelet rejects one after another.
+                for last in filter(None, [self.find_for(failed[-1])]):
+                    state = last.values.get("state", "Failed")
+                    brief = f"nodeName bypasses the scheduler, and each pod fails ({state})"
+                    yield last._replace(brief=f"{brief}: {last.brief}")
+            elif sum(map(is_active, owned)) < inference.count_wanted_pods(owner):
+                if not self._choose_hold(owner) and not self.find_outage("controller-manager"):
+                    if refusal := inference.infer_refusal(self.stored, owner):
+                        yield _from_state(get_subject(owner), refusal)
+
+    def _explain_crowding(self, root: Problem, owner: Obj, pods: list[Obj]) -> Problem | None:
+        """Add to a pod's problem that it cannot share a node with the others of its workload."""
+        new = next((pod for pod in pods if get_subject(pod) == root.subject), None)
+        if root.reason != "unschedulable" or new is None:
+            return None
+        message = str(root.values["message"])
+        placed = [pod for pod in pods if is_active(pod) and get(pod, "spec", "nodeName")]
+        rivals = [pod for pod in placed if _find_conflict(new, pod, message)]
+        wanted = inference.count_wanted_pods(owner)
+        nodes = len(self.stored.list_kind("Node"))
+        used = len({pod["spec"]["nodeName"] for pod in rivals})
+        if 0 < used < wanted:
+            rule = _find_conflict(new, rivals[0], message)
+            supply = f"the cluster has {nodes}" if used == nodes else f"only {used} can take one"
+            brief = f"{wanted} pods with this {rule} need {wanted} nodes, and {supply}"
+            return root._replace(brief=brief)
+        for old in rivals:
+            if controller_of(old) != controller_of(new) and is_ready(old):
+                rule = _find_conflict(new, old, message)
+                what = f"holds the {rule}" if rule == HOST_PORT else f"matches its {rule}"
+                brief = f"an old pod {what}, and is kept until the new pod is Ready"
+                own = _from_state(root.subject, Inference("own pod", on=get_subject(old)))
+                return root._replace(cause=own._replace(brief=brief, is_inferred=False))
+        return None
+
+
+def _has_room(quota: Obj, message: str) -> bool:
+    """Check whether a quota now covers the amounts that the API server's error lists."""
+    requested = message.partition(", requested: ")[2].partition(", used: ")[0]
+    if not requested:
+        return False
+    used, limits = (get(quota, "status", field, default=Obj()) for field in ("used", "hard"))
+    for name, _, amount in (one.partition("=") for one in requested.split(",")):
+        total = quantity.parse(used.get(name, "0")) + quantity.parse(amount)
+        if name in limits and total > quantity.parse(limits[name]):
+            return False
+    return True
+
+
+def _find_conflict(new: Obj, other: Obj, message: str) -> str:
+    """Return the rule in the scheduler's message that keeps a pod away from another, if any."""
+    if "free ports" in message and _get_host_ports(other) & _get_host_ports(new):
+        return HOST_PORT
+    rules = get(new, "spec", "affinity", "podAntiAffinity") or {}
+    terms = rules.get("requiredDuringSchedulingIgnoredDuringExecution") or ()
+    selectors = (compile_selector(term.get("labelSelector")) for term in terms)
+    is_shunned = any(selector.matches(labels_of(other)) for selector in selectors)
+    return ANTI_AFFINITY if is_shunned and "anti-affinity" in message else ""
+
+
+def _is_phase_of(phase: Hold | Inference, kill: Hold, pod: Obj) -> bool:
+    """Check whether a container's state leads up to another kill, or follows from the last."""
+    values, killed_by = phase.values, kill.values["killed_by"]
+    if values.get("container") not in (None, kill.values["container"]):
+        return False
+    if phase.reason in AFTER_KILL or values.get("state") == "PostStartHookError":
+        return True
+    restarts = inference.count_restarts(pod)
+    if phase.reason in RESTARTING:
+        return restarts > 1
+    return restarts > 0 and killed_by in (values.get("probe"), values.get("hook"))
+
+
+def _get_host_ports(pod: Obj) -> set[int]:
+    ports = [port for one in get(pod, "spec", "containers") for port in one.get("ports") or ()]
+    return {port["hostPort"] for port in ports if port.get("hostPort")}

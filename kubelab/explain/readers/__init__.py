@@ -1,0 +1,1 @@
+"""Reads milestones from events and writes. Start with `milestones.py`."""

@@ -1,0 +1,1 @@
+"""Reads what the user did, and what components recorded about their work and their waits."""

@@ -1,0 +1,1 @@
+"""Explains what became of a lookup, a packet or a request."""

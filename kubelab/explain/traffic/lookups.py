@@ -1,0 +1,325 @@
+"""Say what a DNS lookup came to and why, from what the resolver and CoreDNS recorded."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.status_conditions import is_ready
+from kubelab.api.objects import get, labels_of, name_of, namespace_of
+from kubelab.explain.captions import Caption, join_sentences
+from kubelab.explain.health.problems import Problem, Problems, blame_setting
+from kubelab.explain.records.writers import iter_causes
+from kubelab.explain.traffic.packets import Failure, list_consequences, name_root_cause, shorten
+from kubelab.network.dns.narration import NO_RESPONSE, explain_missing_name
+from kubelab.network.dns.resolver import PORT
+from kubelab.network.resolvconf import CLUSTER_DNS, CLUSTER_DOMAIN, parse
+from kubelab.sim.interface.plurals import format_count, join_names
+from kubelab.sim.kernel import Event
+from kubelab.sim.records.reasons import Subject
+
+# Why a pod does not use the cluster's DNS, by what its kubelet recorded.
+NAME_SERVER_REASONS = {
+    "hostNetwork": "The pod has hostNetwork: true, so it uses its node's name server, {server}. "
+    "With dnsPolicy: ClusterFirstWithHostNet, it would use CoreDNS.",
+    "Default": "The pod has dnsPolicy: Default, so it uses its node's name server, {server}. "
+    "With ClusterFirst, it would use CoreDNS.",
+    "None": "The pod has dnsPolicy: None, so its dnsConfig chose the name server {server}.",
+    "clusterDNS": "The kubelet has no clusterDNS, so the pod uses the name server {server}.",
+    "edited": "The pod's /etc/resolv.conf was edited to use the name server {server}.",
+}
+PLUGIN_FAILURES = {
+    "hosts": "Without fallthrough, the hosts plugin returns {rcode} for every other name.",
+    "template": "The template plugin returns {rcode}.",
+    "forward": "CoreDNS reports: {problem}.",
+}
+ADDRESS_TYPES = ("A", "AAAA", "A+AAAA")
+
+Detail = Mapping[str, Any]
+
+
+def explain_name_server(start: Event) -> str:
+    """Say which setting chose the name server of a lookup, unless it is the usual one."""
+    server = next(iter(start.detail.get("servers") or ()), "")
+    return NAME_SERVER_REASONS.get(start.detail.get("chosen_by", ""), "").format(server=server)
+
+
+def find_lookup_setting(
+    problems: Problems, start: Event, events: Sequence[Event]
+) -> Problem | None:
+    """Return the changed setting of the kubelet or of CoreDNS that has made a lookup fail."""
+    settings, kubelet = problems.settings, f"kubelet/{start.target.partition('/')[2]}"
+    responses = [
+        one.detail for one in events if one.target.startswith("coredns/") and "rcode" in one.detail
+    ]
+    server, chosen_by = (*start.detail.get("servers", ()), "")[0], start.detail.get("chosen_by")
+    if not responses:
+        setting = settings.find(kubelet, ["clusterDNS", "--cluster-dns"])
+        if setting is None or server == CLUSTER_DNS:
+            return None
+        given = re.findall(r"[\w.:]+", str(setting.actual))
+        is_used = chosen_by == "clusterDNS" if chosen_by else server in given
+        why = f"The kubelet gives new pods the name server {server}, and not {CLUSTER_DNS}."
+        return blame_setting(setting, why) if is_used else None
+    for response in responses:
+        plugin = "forward" if response.get("problem") else response.get("plugin", "")
+        if plugin in PLUGIN_FAILURES and response["rcode"] != "NOERROR":
+            if setting := settings.find("coredns", [plugin]):
+                return blame_setting(setting, PLUGIN_FAILURES[plugin].format_map(response))
+    services = map(name_of, problems.stored.list_kind("Service"))
+    is_service = start.detail["name"].partition(".")[0] in services
+    if not is_service or any(one.get("plugin") == "kubernetes" for one in responses):
+        return None
+    domain = _get_searched_domain(start)
+    if not any(one["name"].endswith(f".{domain}.") for one in responses):
+        return None
+    setting = settings.find(kubelet, ["clusterDomain", "--cluster-domain"])
+    if setting is None or setting.actual != domain:
+        setting = settings.find("coredns", ["kubernetes"])
+    why = f"The pod searches {domain}, which CoreDNS does not serve."
+    return blame_setting(setting, why) if setting else None
+
+
+def _get_searched_domain(start: Event) -> str:
+    searches = parse(start.detail["resolv_conf"]).get("searches", ())
+    return next((one.removeprefix("svc.") for one in searches if one.startswith("svc.")), "")
+
+
+def describe_response(response: Detail) -> str:
+    """Return the records in a response, or else its code."""
+    answers = [record.partition(" ")[2].removesuffix(".") for record in response.get("answers", ())]
+    if not answers:
+        return "no record" if response["rcode"] == "NOERROR" else str(response["rcode"])
+    # The trace keeps only the first few records.
+    return join_names(answers + [""] * (response.get("records", 0) - len(answers)))
+
+
+class LookupRecord:
+    """The events of a lookup, from the resolver's `lookup` event up to another one."""
+
+    def __init__(self, cluster: ClusterLike, start: Event, until: int) -> None:
+        self.cluster, self.start = cluster, start
+        self.events = list_consequences(cluster, start, until)
+        self.name = str(start.detail["name"]).removesuffix(".") or "."
+        details = [(event.target.partition("/")[0], event.detail) for event in self.events]
+        # What CoreDNS sent, and what the resolver received or gave up on.
+        self.responses = [one for role, one in details if role == "coredns" and "rcode" in one]
+        self.results = [one for role, one in details if role == "resolver" and "rcode" in one]
+        if "typed" in start.detail:
+            # BusyBox's nslookup has tried the other search domains in lookups of their own.
+            self.name = start.detail["typed"]
+            for one in iter_causes(cluster.trace, start):
+                if "source" in one.detail and "rcode" in one.detail:
+                    self.responses.append(one.detail)
+
+    def _find_response(self, name: str) -> Detail:
+        """Return CoreDNS's response for a name, preferring one with records."""
+        responses = [one for one in self.responses[::-1] if one.get("name") == name]
+        return max(responses, key=lambda one: bool(one.get("answers")), default={})
+
+    def is_answered_by_coredns(self) -> bool:
+        """Check whether CoreDNS has responded for the name that the last event is about."""
+        return bool(self._find_response(self.events[-1].detail.get("name", "")))
+
+    def describe_query(self) -> Caption | None:
+        """Sum up the queries for one name, if the last event finished them."""
+        detail = self.events[-1].detail
+        if "rcode" not in detail or not ("next" in detail or "result" in detail):
+            return None
+        name, response = detail["name"].removesuffix("."), self._find_response(detail["name"])
+        results = [one for one in self.results if one["name"] == detail["name"]]
+        result = max(results[::-1], key=lambda one: bool(one.get("answers")))
+        step = "The search ends."
+        if "next" in detail:
+            step = f"The resolver tries {detail['next'].removesuffix('.')} next."
+        if not result.get("origin") and result["rcode"] in (*NO_RESPONSE, "UNREACHABLE"):
+            return Caption(f"No name server answers the query for {name}", step)
+        server = "CoreDNS" if response else f"The name server {result.get('server')}"
+        if result.get("answers"):
+            title = f"{server} answers {describe_response(response or result)} for {name}"
+            return Caption(title, "The first name that has a record ends the search.")
+        why = ""
+        if response.get("origin") == "upstream":
+            why = "The name is outside the cluster, so that is the upstream server's answer."
+        elif result["rcode"] == "NXDOMAIN" and (reason := explain_missing_name(response)):
+            why = f"{reason[0].upper()}{reason[1:]}."
+        title = f"{server} returns {describe_response(result)} for {name}"
+        return Caption(title, join_sentences(why, step))
+
+    def describe_answer(self) -> Caption:
+        """Return the address that a finished lookup found, or the root cause of its failure."""
+        start = self.start.detail
+        if start.get("known"):
+            title = f"{self.name} resolves to {join_names(start['addresses'])}"
+            return Caption(title, f"No query is needed, because {start['known']}.")
+        end = next((one for one in self.results[::-1] if "result" in one), None)
+        if end is None:
+            why = "It is not a valid DNS name." if start["servers"] else "It has no name server."
+            return Caption(f"The resolver sends no query for {self.name}", why)
+        if end["found"]:
+            return self._describe_success(end)
+        if end["result"] == "NOERROR":
+            title = f"{self.name} exists, but has no {start['type'].replace('+', ' or ')} record"
+            return Caption(title, "It has no IPv6 address." * (start["type"] == "AAAA"))
+        verb = "is not found" if end["result"] == "NXDOMAIN" else "cannot be resolved"
+        problems = Problems(self.cluster, self.events[-1].id)
+        if setting := find_lookup_setting(problems, self.start, self.events):
+            cause = Caption(setting.text, setting.detail)
+        elif end["result"] == "NXDOMAIN":
+            cause = self._explain_missing(problems)
+        else:
+            cause = self._explain_error()
+        return Caption(f"{self.name} {verb}, because {cause.title}", cause.why, is_failure=True)
+
+    def _describe_success(self, end: Detail) -> Caption:
+        response = self._find_response(end["name"])
+        source, kind = response.get("source") or {}, self.start.detail["type"]
+        results = [one for one in self.results if one["name"] == end["name"]]
+        records = [record.split(" ", 1) for one in results for record in one.get("answers", ())]
+        values = [data.removesuffix(".") for type_, data in records if type_ in kind.split("+")]
+        sent = sum(
+            len(one.detail.get("sent", ()))
+            for one in self.events
+            if one.target == self.start.target
+        )
+        # BusyBox's nslookup makes a lookup of each query, so this is only one of several.
+        is_partial = self.start.detail.get("completed_by") == "busybox"
+        count = "" if is_partial else f"The lookup took {format_count(sent, 'query')}."
+        if not values:
+            alias = str(end["found"][-1]).removesuffix(".")
+            return Caption(f"{self.name} is an alias for {alias}, which has no such record", count)
+        service, why = f"Service {shorten(source.get('service', ''))}", ""
+        if source.get("external_name"):
+            why = f"{service} is an alias for {source['external_name']}."
+        elif kind not in ADDRESS_TYPES:
+            why = ""
+        elif source.get("hostname"):
+            why = f"That is the address of one pod of {service}."
+        elif source.get("cluster_ip") == "None":
+            why = f"{service} is headless, so its name stands for its ready endpoints."
+        elif source.get("cluster_ip"):
+            why = f"That is the ClusterIP of {service}."
+        elif response.get("origin") == "upstream":
+            place = "its cache" if "cached" in response else "the upstream server"
+            why = f"CoreDNS got the answer from {place}."
+        values += [""] * (response.get("records", 0) - len(response.get("answers", ())))
+        return Caption(f"{self.name} resolves to {join_names(values)}", join_sentences(why, count))
+
+    def _explain_error(self) -> Caption:
+        """Explain a lookup that no server answered, or that one answered with an error."""
+        setting = explain_name_server(self.start)
+        failed = [one for one in self.results if one["rcode"] not in ("NOERROR", "NXDOMAIN")]
+        result = failed[0] if failed else self.results[-1]
+        if result.get("origin"):
+            problem = self._find_response(result["name"]).get("problem")
+            why = f"CoreDNS reports: {problem}." if problem else setting
+            return Caption(f"the name server returns {result['rcode']}", why)
+        packets = [one for one in self.events if one.target.startswith("kernel/")]
+        server = result.get("server") or self.start.detail["servers"][0]
+        failure = None
+        if packets:
+            failure = Failure(Problems(self.cluster, packets[0].id), packets, server, PORT)
+        cause = failure.explain("query") if failure else None
+        if setting or failure is None or cause is None:
+            why = join_sentences(setting, f"The cause is that {cause.title}." if cause else "")
+            return Caption(f"the name server {server} does not respond", why)
+        if failure.lacks_endpoints:
+            pods = self.cluster.at(event=packets[0].id).list("Pod", "kube-system")
+            is_up = any(
+                is_ready(one) and labels_of(one).get("k8s-app") == "kube-dns" for one in pods
+            )
+            return Caption(
+                "its query cannot reach CoreDNS" if is_up else "CoreDNS is down", cause.text
+            )
+        return cause
+
+    def _explain_missing(self, problems: Problems) -> Caption:
+        """Explain NXDOMAIN by the Service that the name seems to mean."""
+        namespaces = set(map(name_of, problems.stored.list_kind("Namespace")))
+        zones = (one["zone"].removesuffix(".") for one in self.responses if one.get("zone"))
+        zone = next(zones, CLUSTER_DOMAIN)
+        short = self.name.lower().removesuffix(f".{zone}").removesuffix(".svc")
+        labels = [label for label in short.split(".") if not label.startswith("_")] or [""]
+        wanted = labels.pop() if labels[1:] and labels[-1] in namespaces else ""
+        stored = problems.stored.list_kind("Service")
+        services = {namespace_of(one): one for one in stored if name_of(one) == labels[-1]}
+        is_internal = bool(services or wanted) or short != self.name.lower() or "." not in short
+        if not self.responses:
+            setting = explain_name_server(self.start)
+            if is_internal and setting:
+                return Caption("the pod does not use the cluster's DNS", setting)
+            return Caption("the name server does not know it", setting)
+        for response in self.responses:
+            source = response.get("source") or {}
+            if source.get("service", "").endswith(f"/{labels[-1]}"):
+                return _explain_empty_service(problems, response)
+        searches = parse(self.start.detail["resolv_conf"]).get("searches", ())
+        own = [one.partition(".")[0] for one in searches if one.endswith(f".svc.{zone}")]
+        domain = _get_searched_domain(self.start)
+        if domain not in ("", zone) and (services or short.endswith(f".{domain}")):
+            if not any(one.get("zone") for one in self.responses):
+                why = "A pod keeps the search domains that it was created with."
+                return Caption(f"the pod searches {domain}, which CoreDNS does not serve", why)
+        searched = [wanted] if wanted else own
+        if here := next((one for one in searched if one in services), ""):
+            return self._explain_unasked(f"{here}/{labels[-1]}", zone)
+        if services:
+            where = f"This pod searches {join_names(own, empty='no namespace')}"
+            why = f"{f'The name says {wanted}' if wanted else where}, and the Service is in "
+            why += f"{join_names(sorted(services))}."
+            return Caption("it is in another namespace", why)
+        homes = [namespace_of(one) for one in stored if [name_of(one)] == labels[:-1]]
+        if labels[1:] and not wanted and (homes or is_internal):
+            why = f"Service {labels[0]} is in {join_names(homes)}." if homes else ""
+            return Caption(f"there is no namespace {labels[-1]}", why)
+        if not is_internal:
+            why = "The only site on the simulated internet is example.com."
+            return Caption("it is neither a Service nor a name that the upstream server knows", why)
+        pods = [one for one in problems.stored.list_kind("Pod") if name_of(one) == labels[-1]]
+        why = "A pod has that name, but only a Service gives a pod a DNS name." * bool(pods)
+        return Caption(f"no Service is named {labels[-1]}", why)
+
+    def _explain_unasked(self, service: str, zone: str) -> Caption:
+        """Explain NXDOMAIN for a Service that exists where the pod expects it."""
+        sources = [one.get("source") or {} for one in self.responses]
+        if any(one.get("missing") == "service" and one["name"] == service for one in sources):
+            why = "It answers from its own copy of the Services, which is out of date."
+            return Caption(f"CoreDNS has not seen Service {shorten(service)} yet", why)
+        namespace, _, name = service.partition("/")
+        full = f"{name}.{namespace}.svc.{zone}"
+        if any(f".{one['name'].lower()}".endswith(f".{full}.") for one in self.results):
+            return Caption(f"CoreDNS does not serve Service {shorten(service)}")
+        why = f"No search domain was added that would turn it into {full}."
+        return Caption("the resolver never tries its full name", why)
+
+
+def _explain_empty_service(problems: Problems, response: Detail) -> Caption:
+    """Explain NXDOMAIN for a name whose Service CoreDNS knows."""
+    source = response["source"]
+    why = ""
+    if source.get("total") == 0 or (source.get("ready") == 0 and not source.get("hostname")):
+        why = name_root_cause(problems.find(Subject("Service", source["service"])))
+    rows = source.get("endpoints", ())
+    if any(not ready and source.get("hostname") in (None, name) for name, _, ready in rows):
+        why = join_sentences(why, "With publishNotReadyAddresses, DNS includes unready pods.")
+    why = why or _explain_subdomain(problems, source)
+    return Caption(explain_missing_name(response) or "CoreDNS has no record for it", why)
+
+
+def _explain_subdomain(problems: Problems, source: Detail) -> str:
+    """Name the setting that keeps an existing pod from having a DNS name under a Service."""
+    namespace, _, service = source["service"].partition("/")
+    for pod in problems.stored.list_kind("Pod") if "hostname" in source else ():
+        hostname, subdomain = get(pod, "spec", "hostname"), get(pod, "spec", "subdomain")
+        if (namespace_of(pod), hostname or name_of(pod)) != (namespace, source["hostname"]):
+            continue
+        if hostname and subdomain == service:
+            return ""
+        for owner in get(pod, "metadata", "ownerReferences", default=()):
+            if owner["kind"] == "StatefulSet":
+                setting = f"serviceName: {subdomain}" if subdomain else "no serviceName"
+                return f"StatefulSet {owner['name']} has {setting}, but this name needs {service}."
+        return f"The pod needs hostname: {source['hostname']} and subdomain: {service} for that."
+    return ""

@@ -1,0 +1,235 @@
+"""Say why a packet got no reply, from what the kernels on its path recorded."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
+from kubelab.explain.captions import Caption, join_sentences
+from kubelab.explain.health.faults import COMPONENT, describe_partition
+from kubelab.explain.health.problems import Problem, Problems, build_problem
+from kubelab.explain.past import find_object
+from kubelab.explain.traffic.policies import explain_drop, name_policies
+from kubelab.node.runtime.pod_clients import get_depth_change
+from kubelab.sim.interface.plurals import join_names
+from kubelab.sim.kernel import Event
+from kubelab.sim.records.reasons import Subject
+
+
+def list_consequences(cluster: ClusterLike, root: Event, until: int) -> list[Event]:
+    """Return an event and what followed on the network, with only the ends of a server's calls."""
+    events, depths = [root], {root.id: 0}
+    for index in range(root.id, until):
+        event = cluster.trace[index]
+        # The first packet to a node of a large cluster starts components that call the API server.
+        if event.cause in depths and not event.target.startswith("apiserver"):
+            depth = depths[event.id] = depths[event.cause] + get_depth_change(event)
+            if depth < 0:
+                break
+            if 0 in (depth, depths[event.cause]):
+                events.append(event)
+    return events
+
+
+def find_service(moment: SnapshotLike, address: str, port: int) -> tuple[str, bool]:
+    """Return the Service that has an IP address or a node port, and whether it is the latter."""
+    by_port = "", False
+    for service in moment.list("Service") if address else ():
+        spec = service.get("spec") or {}
+        addresses = [
+            spec.get("clusterIP"),
+            *(spec.get("clusterIPs") or ()),
+            *(spec.get("externalIPs") or ()),
+            *(row.get("ip") for row in get(service, "status", "loadBalancer", "ingress") or ()),
+        ]
+        if address in addresses:
+            return key_of(service), False
+        if port in [row.get("nodePort") for row in spec.get("ports") or ()]:
+            by_port = key_of(service), True
+    return by_port
+
+
+def shorten(key: str) -> str:
+    """Leave out the namespace of an object in `default`."""
+    return key.removeprefix("default/")
+
+
+def name_root_cause(problem: Problem | None) -> str:
+    """Return a sentence with the root cause of a problem."""
+    if problem is None or problem.root.reason == "no endpoints":
+        return ""
+    return f"The cause is that {problem.root.brief}."
+
+
+def _split_destination(packet: str) -> tuple[str, int]:
+    host, _, port = packet.partition(" > ")[2].rpartition(":")
+    return host.strip("[]"), int(port) if port.isdecimal() else 0
+
+
+def list_slices(moment: SnapshotLike, service: str) -> list[Obj]:
+    namespace, _, name = service.partition("/")
+    slices = moment.list("EndpointSlice", namespace)
+    return [one for one in slices if labels_of(one).get("kubernetes.io/service-name") == name]
+
+
+class Failure:
+    """A packet that got no reply.
+
+    Args:
+        problems: The state of the cluster when the packet was sent.
+        events: The events in which kernels handled the packet, in order.
+        address: The IP address that the client sent it to.
+        port: The port that the client sent it to.
+        client: What to call the sender.
+    """
+
+    def __init__(
+        self,
+        problems: Problems,
+        events: Sequence[Event],
+        address: str,
+        port: int,
+        client: str = "the client",
+    ) -> None:
+        self.events, self.address, self.port = events, address, port
+        self.problems, self.client = problems, client
+        self.moment = self.problems.stored.moment
+        self.service, self.is_node_port = find_service(self.moment, address, port)
+        self.name = f"Service {shorten(self.service)}"
+        self.subject = Subject("Service", self.service)
+        # The destination after each rule, and the node whose rules the packet met first.
+        rules = [(event, row) for event in events for row in event.detail.get("rules") or ()]
+        self.node = (rules[0][0] if rules else events[0]).target.partition("/")[2]
+        rewrites = (row for _, row in rules if _split_destination(row[2]) == (address, port))
+        targets = (_split_destination(row[3]) for row in rewrites)
+        self.target = next((one for one in targets if one != (address, port)), None)
+
+    @property
+    def lacks_endpoints(self) -> bool:
+        """Whether the packet went to a Service that has no ready endpoint to send it to."""
+        is_served = self.service in self.problems.stored.served
+        return bool(self.service) and not (self.target or is_served)
+
+    def explain(self, noun: str = "packet") -> Caption | None:
+        """Return the cause as a clause to follow "because", or None if none was recorded."""
+        problem = self.find_problem(noun)
+        if problem is None:
+            return None
+        return Caption(problem.text, join_sentences(problem.detail, name_root_cause(problem.cause)))
+
+    def find_problem(self, noun: str = "packet") -> Problem | None:
+        """Return what stopped the packet, down to its root cause."""
+        stop = next((event for event in self.events if event.detail.get("why")), None)
+        detail = stop.detail if stop else Obj()
+        why = str(detail.get("why", ""))
+        if detail.get("denied_by"):
+            return self._explain_denial(detail["gates"][-1], noun)
+        if self.service and (cause := self._explain_service(detail.get("verdict", ""), why)):
+            return cause
+        if "listening" in detail:
+            return self._explain_closed_port(detail["listening"])
+        other = build_problem(Subject("Node", self.node), "not delivered", why) if why else None
+        return self._explain_loss(noun) or other
+
+    def _explain_denial(self, gate: Obj, noun: str) -> Problem:
+        """Name the policies that isolate the pod, and point at the one with the closest rule."""
+        policy, rule = gate["rules"][0]["policy"], explain_drop(gate, self.client)
+        text = f"a NetworkPolicy drops the {noun}"
+        problem = build_problem(Subject("NetworkPolicy", policy), "denied", text, rule)
+        if len(gate["selecting"]) > 1:
+            return problem._replace(brief=f"{name_policies(gate['selecting'])} drop the {noun}")
+        return problem._replace(brief=f"NetworkPolicy {shorten(policy)} drops the {noun}")
+
+    def _explain_service(self, verdict: str, why: str) -> Problem | None:
+        """Recognize a Service that cannot take the packet, and rules that no longer match it."""
+        spec = get(find_object(self.moment, "Service", self.service), "spec")
+        if self.target:
+            slices = list_slices(self.moment, self.service)
+            rows = [row for one in slices for row in one.get("endpoints") or ()]
+            if any(self.target[0] in row["addresses"] for row in rows):
+                return self._explain_stale_endpoint(rows, self.target[0])
+            return self._explain_stale_rules(f"They still send it to {self.target[0]}.")
+        protocol = self.events[0].detail.get("protocol")
+        ports = [f"{row['port']}/{row.get('protocol', 'TCP')}" for row in spec.get("ports") or ()]
+        if f"{self.port}/{protocol}" not in ports and not self.is_node_port:
+            title = f"{self.name} has no port {self.port}/{protocol}"
+            if protocol == "ICMP":
+                title = f"{self.name} forwards only its ports, and a ping uses none"
+            return build_problem(self.subject, "no port", title, f"It has {join_names(ports)}.")
+        if self.lacks_endpoints:
+            title, cause = f"{self.name} has no ready endpoints", self.problems.find(self.subject)
+            why = "" if spec.get("selector") else "It has no selector, so no controller adds any."
+            return build_problem(self.subject, "no endpoints", title, why, cause)
+        # These are the comments of upstream's rules. A packet that matches no rule is lost.
+        if why.endswith(" has no local endpoints"):
+            why = "Its traffic policy is Local, so a node uses only its own pods."
+            title = f"{self.name} has no endpoint on {self.node}"
+            return build_problem(self.subject, "no local endpoint", title, why)
+        if why.endswith(" has no endpoints") or verdict == "lost":
+            if not self._has_target_port(spec):
+                title = f"no pod of {self.name} has the port that its targetPort names"
+                return build_problem(self.subject, "no named port", title)
+            return self._explain_stale_rules(f"They lack the endpoints of {self.name}.")
+        return None
+
+    def _has_target_port(self, spec: Obj) -> bool:
+        """Check whether an EndpointSlice has the port, which a named targetPort can prevent."""
+        names = [
+            row.get("name", "")
+            for row in spec.get("ports") or ()
+            if self.port in (row["port"], row.get("nodePort"))
+        ]
+        slices = list_slices(self.moment, self.service)
+        return any(row.get("name", "") in names for one in slices for row in one.get("ports") or ())
+
+    def _explain_stale_endpoint(self, rows: list[Obj], address: str) -> Problem | None:
+        """Recognize an endpoint that has outlived its pod."""
+        pod = next(row.get("targetRef") for row in rows if address in row["addresses"])
+        key = f"{get(pod, 'namespace')}/{get(pod, 'name')}"
+        if get(pod, "kind") != "Pod" or find_object(self.moment, "Pod", key):
+            return None
+        title = f"{self.name} still lists a pod that is gone as an endpoint"
+        cause = self.problems.find_outage("controller-manager")
+        return build_problem(self.subject, "stale endpoint", title, cause=cause)
+
+    def _explain_stale_rules(self, symptom: str) -> Problem:
+        title = f"the rules on {self.node} are out of date"
+        cause = self.problems.find_outage(f"kube-proxy/{self.node}")
+        return build_problem(Subject("Node", self.node), "stale rules", title, symptom, cause)
+
+    def _explain_closed_port(self, open_ports: Sequence[int]) -> Problem:
+        address, port = self.target or (self.address, self.port)
+        pods = (one for one in self.moment.list("Pod") if get(one, "status", "podIP") == address)
+        pod = next(pods, None)
+        name = f"pod {shorten(key_of(pod))}" if pod else address
+        subject = self.subject if self.service or not pod else Subject("Pod", key_of(pod))
+        if not open_ports:
+            if pod and (server := f"coredns/{name_of(pod)}") in self.problems.outages.stopped:
+                title = f"CoreDNS is stopped in {name}"
+                return build_problem(Subject(COMPONENT, server), "stopped", title)
+            cause = self.problems.find_for(pod) if pod else None
+            problem = build_problem(subject, "no server", f"{name} listens on no port", cause=cause)
+            return problem._replace(values={"pod": pod})
+        ports = join_names(map(str, open_ports))
+        title, why = f"{name} does not listen on port {port}", f"It listens on {ports}."
+        if self.service:
+            title = f"the targetPort of {self.name} is {port}, where nothing is listening"
+            why = f"P{name[1:]} listens on {ports}." if pod else ""
+        problem = build_problem(subject, "closed port", title, why)
+        return problem._replace(values={"port": port, "open_ports": list(open_ports), "pod": pod})
+
+    def _explain_loss(self, noun: str) -> Problem | None:
+        """Recognize a packet that was sent on to a machine that it cannot reach."""
+        outages = self.problems.outages
+        for event in self.events:
+            target = event.detail["to"] if event.detail.get("verdict") == "forwarded" else ""
+            sender, node = event.target.partition("/")[2], target.partition("/")[2]
+            if target in outages.stopped:
+                why = f"{self.name} still lists the pod there as an endpoint." * bool(self.target)
+                title = f"the {noun} goes to {node}, which is powered off"
+                return build_problem(Subject("Node", node), "powered off", title, why)
+            if target and outages.links.is_partitioned(event.target, target):
+                title = f"a network partition separates {sender} from {node}"
+                return build_problem(describe_partition(outages).subject, "partitioned", title)
+        return None

@@ -1,0 +1,212 @@
+"""Send test requests on a copy of the cluster, and report where each one stopped.
+
+The requests of one call are sent together, so their timeouts overlap and the copy hardly changes
+meanwhile. `diagnose` and the endings of stories both find the cause of a failure here.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import EMPTY, Obj, freeze
+from kubelab.explain.health.problems import Problem, Problems, build_problem
+from kubelab.explain.traffic.lookups import explain_name_server, find_lookup_setting
+from kubelab.explain.traffic.packets import Failure
+from kubelab.explain.traffic.requests import describe_request
+from kubelab.network.dns.resolver import PORT
+from kubelab.network.payloads import Exchange, Resolution
+from kubelab.network.podclient import OUTSIDE
+from kubelab.network.resolvconf import CLUSTER_DNS, CLUSTER_DOMAIN
+from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.records.reasons import Subject
+
+DNS_SERVICE = Subject("Service", "kube-system/kube-dns")
+# This allows for a resolver that retries each of several name servers.
+MAX_WAIT_SECONDS = 60
+# A pod's requests are recent for longer than the longest back-off between its restarts.
+RECENT_NS = 360 * SECOND
+MAX_SEARCHED_EVENTS = 30_000
+MAX_REPEATED = 4
+MAX_EXPLAINED = 8
+# The details in which each client program records its arguments.
+ARGUMENTS = {"curl": ("url",), "connect": ("host", "port", "protocol"), "resolve": ("name",)}
+# With these settings, a node looks up names as a pod would.
+POD_RESOLVER = freeze(
+    {"nameservers": [CLUSTER_DNS], "searches": [f"svc.{CLUSTER_DOMAIN}"], "options": ["ndots:5"]}
+)
+
+
+class Client(NamedTuple):
+    """The sender of a request: a pod, or the node itself if `pod` is empty."""
+
+    node: str
+    pod: str = ""
+
+    def __str__(self) -> str:
+        if self.node == OUTSIDE:
+            return "outside the cluster"
+        return f"pod {self.pod}" if self.pod else self.node
+
+
+class Probe(NamedTuple):
+    """A request. `program` and `args` are those of a method of `PodClients`."""
+
+    client: Client
+    program: str
+    args: tuple[object, ...]
+
+
+class Result(NamedTuple):
+    """A probe with its reply, and its events from the start of the client's program."""
+
+    probe: Probe
+    reply: Exchange | Resolution
+    events: list[Event]
+
+    @property
+    def failed_lookup(self) -> Resolution | None:
+        lookup = self.reply if isinstance(self.reply, Resolution) else self.reply.resolution
+        return lookup if lookup is not None and not lookup.addresses else None
+
+    @property
+    def has_failed(self) -> bool:
+        return self.failed_lookup is not None or bool(self.reply.error)
+
+    @property
+    def was_sent(self) -> bool:
+        """Whether the client had a network to send the probe on."""
+        return any(
+            one.target.startswith(("kernel/", "resolver/")) or "connects" in one.detail
+            for one in self.events
+        )
+
+    @property
+    def has_arrived(self) -> bool:
+        """Whether the request reached the address of an endpoint, whatever happened there."""
+        hops = self.reply.hops if isinstance(self.reply, Exchange) else ()
+        return any(hop.chain == "endpoint" for hop in hops)
+
+    @property
+    def is_denied(self) -> bool:
+        """Whether the probe failed because of a NetworkPolicy."""
+        return self.has_failed and any("denied_by" in one.detail for one in self.events)
+
+    @property
+    def uses_other_dns(self) -> bool:
+        """Whether a lookup failed without ever asking the cluster's DNS."""
+        lookup = self.failed_lookup
+        return lookup is not None and all(step.server != CLUSTER_DNS for step in lookup.steps)
+
+
+def send_probes(twin: ClusterLike, probes: Sequence[Probe]) -> list[Result]:
+    """Send requests in a copy. Those whose client is on a node that is off have no result."""
+    for node in dict.fromkeys(probe.client.node for probe in probes):
+        twin.make_whole(node)
+    components, start = twin.world.components, len(twin.trace)
+    sent: dict[int, tuple[Probe, list[Event]]] = {}
+    # The events of the probe that each event belongs to.
+    groups: dict[int | None, list[Event]] = {}
+    for probe in probes:
+        (node, pod), token = probe.client, twin.new_token()
+        if f"tools/{node}" in components and not components[f"tools/{node}"].stopped:
+            args = ("you", token, pod, "", EMPTY if pod else POD_RESOLVER, *probe.args)
+            event = twin.event(twin.act(f"tools/{node}", probe.program, *args))
+            groups[event.id] = [event]
+            sent[token] = probe, groups[event.id]
+    answers = components["you"].answers
+    twin.run_until(lambda _: answers.keys() >= sent.keys(), MAX_WAIT_SECONDS)
+    for event in twin.trace[start:]:
+        if event.cause in groups and event.id not in groups:
+            groups[event.id] = groups[event.cause]
+            groups[event.id].append(event)
+    return [
+        Result(probe, answers.pop(token), events)
+        for token, (probe, events) in sent.items()
+        if token in answers
+    ]
+
+
+def find_problem(problems: Problems, result: Result, service: Subject) -> Problem:
+    """Return why a probe of a Service failed. `problems` is about the cluster that was copied."""
+    if lookup := result.failed_lookup:
+        return _find_lookup_problem(problems, result, lookup, service)
+    problem = None
+    for attempt in [one for one in result.events if "connects" in one.detail][-1:]:
+        packets = [one for one in result.events if one.id >= attempt.id and "verdict" in one.detail]
+        if packets:
+            address, port = attempt.detail["connects"], attempt.detail["port"]
+            failure = Failure(problems, packets, address, port, "the test client")
+            problem = failure.find_problem("connection")
+    return problem or build_problem(service, "no response", "the connection gets no response")
+
+
+def _find_lookup_problem(
+    problems: Problems, result: Result, lookup: Resolution, service: Subject
+) -> Problem:
+    start = next((one for one in result.events if one.verb == "lookup"), None)
+    if start and (setting := find_lookup_setting(problems, start, result.events)):
+        return setting
+    if start and result.uses_other_dns:
+        pod, text = Subject("Pod", result.probe.client.pod), "it does not use the cluster's DNS"
+        return build_problem(pod, "other name server", text, explain_name_server(start))
+    if all(step.origin for step in lookup.steps):
+        text = f"CoreDNS returns {lookup.rcode} for {lookup.name}"
+        return problems.find(service) or build_problem(DNS_SERVICE, "no record", text)
+    problem = problems.find(DNS_SERVICE)
+    packets = [one for one in result.events if one.target.startswith("kernel/")]
+    if packets and not problem:
+        problem = Failure(problems, packets, CLUSTER_DNS, PORT).find_problem("DNS query")
+    return problem or build_problem(DNS_SERVICE, "no response", "CoreDNS does not respond")
+
+
+def explain_failure(twin: ClusterLike, result: Result) -> str:
+    """Say why a probe failed, as the views of a lookup and of a request do."""
+    return describe_request(twin, result.events[0], result.events[-1].id).text
+
+
+def explain_failures(twin: ClusterLike, results: Sequence[Result]) -> dict[str, list[Result]]:
+    """Group the failed probes by what stopped them, and explain the first of each group."""
+    groups: dict[tuple[object, ...], list[Result]] = {}
+    for result in results:
+        if result.has_failed:
+            stops = [one for one in result.events if "why" in one.detail or "to" in one.detail]
+            detail = stops[-1].detail if stops else EMPTY
+            # A policy's reason ends with the pod that it protects.
+            place = str(detail.get("why") or detail.get("to")).partition(" traffic for ")[0]
+            place += "".join(gate["rules"][0]["miss"] for gate in detail.get("gates", ()))
+            node = stops[0].target if stops and not result.is_denied else ""
+            groups.setdefault((result.probe.program, place, node), []).append(result)
+    explained: dict[str, list[Result]] = {}
+    for group in list(groups.values())[:MAX_EXPLAINED]:
+        explained.setdefault(explain_failure(twin, group[0]), []).extend(group)
+    return explained
+
+
+def list_recent_requests(cluster: ClusterLike, client: Client) -> list[Probe]:
+    """Return probes that repeat the latest requests and lookups that a pod has made."""
+    trace = cluster.trace
+    probes: dict[Probe, None] = {}
+    searches = rf"(((\.{client.pod.partition('/')[0]})?\.svc)?\.{CLUSTER_DOMAIN})?\.$"
+    for index in range(len(trace) - 1, max(trace.begins, len(trace) - MAX_SEARCHED_EVENTS), -1):
+        event = trace[index]
+        if event.ns < cluster.world.now - RECENT_NS or len(probes) == MAX_REPEATED:
+            break
+        is_own = event.target == f"tools/{client.node}" and event.detail.get("pod") == client.pod
+        if is_own and event.verb in ARGUMENTS and "has_answer" not in event.detail:
+            args = tuple(event.detail[key] for key in ARGUMENTS[event.verb])
+            if event.verb == "resolve":
+                # nslookup adds each search domain itself, and fails only if all of them do.
+                args = (re.sub(searches, "", args[0]),)
+            # The certificate is accepted, because the original request's options are unknown.
+            options = ("GET", (), "", 0.0, True) if event.verb == "curl" else ()
+            probes[Probe(client, event.verb, args + options)] = None
+    return list(probes)
+
+
+def get_client(pod: Obj) -> Client:
+    """Return a scheduled pod as the sender of a request."""
+    meta = pod["metadata"]
+    return Client(pod["spec"]["nodeName"], f"{meta['namespace']}/{meta['name']}")

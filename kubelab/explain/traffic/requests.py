@@ -1,0 +1,163 @@
+"""The verdict on a lookup or a request, which endings, the views and `diagnose` all give."""
+
+from __future__ import annotations
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj, get
+from kubelab.explain.captions import Caption, join_sentences
+from kubelab.explain.health.problems import Problems
+from kubelab.explain.past import find_object
+from kubelab.explain.traffic import routing
+from kubelab.explain.traffic.lookups import LookupRecord
+from kubelab.explain.traffic.packets import Failure, list_consequences, name_root_cause, shorten
+from kubelab.explain.traffic.policies import explain_passage, list_gates
+from kubelab.node.runtime.pod_clients import get_depth_change
+from kubelab.sim.interface.plurals import join_names
+from kubelab.sim.kernel import Event
+from kubelab.sim.records.reasons import Subject
+
+PROXY_ERRORS = (502, 503, 504)
+
+
+def describe_request(
+    cluster: ClusterLike, start: Event, until: int, noun: str = "The request"
+) -> Caption:
+    """Say what a client that began in `start` had come to by an event, and why if it failed."""
+    events = list_consequences(cluster, start, until)
+    calls = [one for one in events[1:] if get_depth_change(one) > 0]
+    events = [one for one in events if one not in calls]
+    end = next(one for one in events[::-1] if one.target == start.target)
+    if end.verb == "resolved" and "connects" not in end.detail:
+        lookup = next(one for one in events if one.verb == "lookup")
+        return LookupRecord(cluster, lookup, end.id).describe_answer()
+    detail, status, cause = end.detail, end.detail.get("status", 0), None
+    routed = routing.find_routing(events)
+    host = routing.name_destination(routed) if routed else detail.get("host")
+    request = f"{noun} to {host or detail.get('name') or detail.get('url')}"
+    packets = _list_last_attempt(events, "connects")
+    verdicts = [one.detail["verdict"] for one in packets]
+    if packets and "answered" not in verdicts and detail.get("error") != "":
+        outcome = "is refused" if "error" in detail and verdicts[-1] != "timeout" else "times out"
+        verdict = Caption(f"{request} {outcome}", is_failure=True)
+        attempt = next(one.detail for one in events[::-1] if "connects" in one.detail)
+        problems = Problems(cluster, packets[0].id)
+        cause = Failure(problems, packets, attempt["connects"], attempt["port"]).explain()
+        cause = (_explain_proxy_error(cluster, events, routed) if routed else None) or cause
+    elif error := detail.get("error") or detail.get("server_error"):
+        verdict = Caption(f"{request} fails", f"{error.rstrip('.')}.", is_failure=True)
+    elif end is start:
+        verdict = Caption(f"{request} gets no response", is_failure=True)
+    else:
+        verdict, cause = _describe_response(cluster, events, request, status, get_responder(end))
+    for call in calls[::-1] if verdict.is_failure else ():
+        inner = describe_request(cluster, call, end.id, "The server's own request")
+        if inner.is_failure:
+            return verdict._replace(why=inner.text)
+    return _add_cause(verdict, cause)
+
+
+def describe_routed_request(cluster: ClusterLike, routed: Event, until: int) -> Caption:
+    """Say how a proxy has responded to a request whose client is not simulated."""
+    events = list_consequences(cluster, routed, until)
+    status, backend = routing.read_response(routed, events)
+    request, server = (
+        f"The request to {routing.name_destination(routed)}",
+        backend or routed.detail["proxy_pod"],
+    )
+    return _add_cause(*_describe_response(cluster, events, request, status, server))
+
+
+def _describe_response(
+    cluster: ClusterLike, events: list[Event], request: str, status: int, server: str
+) -> tuple[Caption, Caption | None]:
+    """Return the verdict on a response, and its cause if a proxy has made it by itself."""
+    routed, response = routing.find_routing(events), f"HTTP {status}" if status else "a reply"
+    why = _describe_server(events, routed, status, server)
+    verdict = Caption(f"{request} gets {response}", why, is_failure=status >= 400)
+    if routed and "service" not in routed.detail:
+        return verdict, routing.explain_own_response(routed)
+    if routed and status in PROXY_ERRORS:
+        return verdict, _explain_proxy_error(cluster, events, routed)
+    return verdict, None
+
+
+def _add_cause(verdict: Caption, cause: Caption | None) -> Caption:
+    if cause is None:
+        return verdict
+    return Caption(f"{verdict.title}, because {cause.title}", cause.why, verdict.is_failure)
+
+
+def get_responder(end: Event) -> str:
+    """Return the pod that has made a response, rather than a proxy that has relayed it."""
+    return str(end.detail.get("backend") or end.detail.get("answered_by") or "")
+
+
+def _describe_server(events: list[Event], routed: Event | None, status: int, server: str) -> str:
+    """Say who has answered, and which rule and which policies have let the request get there."""
+    source = f"The response comes from pod {server.rpartition('/')[2]}"
+    passage = explain_passage(list_gates(events))
+    if not passage and any(one.detail.get("unselected") == server for one in events):
+        passage = "No NetworkPolicy for incoming traffic selects that pod, so it accepts all."
+    if routed is None or "service" not in routed.detail:
+        return join_sentences(f"{source}." if server else "", passage)
+    if "status" in routed.detail:
+        return routing.describe_own_response(routed)
+    match = routing.describe_match(routed, has_failed=status >= 400)
+    if not routing.read_response(routed, events)[1]:
+        return f"The {routing.name_proxy(routed)} answers, because it gets no response. {match}"
+    if server == routed.detail["proxy_pod"] or "/" not in server:
+        return match
+    if status >= 400 and status not in PROXY_ERRORS:
+        source += f", not from the {routing.name_proxy(routed)}"
+    return join_sentences(f"{source}.", match, passage)
+
+
+def _list_last_attempt(events: list[Event], key: str) -> list[Event]:
+    """Return what became of the packets since the last event with a key in its detail."""
+    since = max((one.id for one in events if key in one.detail), default=0)
+    return [one for one in events if 0 < since <= one.id and "verdict" in one.detail]
+
+
+def lacks_port(service: Obj, port: int | str) -> bool:
+    rows = get(service, "spec", "ports") or ()
+    return all(port not in (row["port"], row.get("name")) for row in rows)
+
+
+def explain_backend(problems: Problems, service: str, port: int | str) -> Caption | None:
+    """Say why a proxy finds no pod behind the port of a Service, if there is a reason."""
+    name, stored = (
+        f"Service {shorten(service)}",
+        find_object(problems.stored.moment, "Service", service),
+    )
+    if stored is None:
+        return Caption(f"its route leads to {name}, which does not exist")
+    if get(stored, "spec", "externalName"):
+        return None
+    rows = get(stored, "spec", "ports") or ()
+    if lacks_port(stored, port):
+        ports = join_names(str(row["port"]) for row in rows)
+        return Caption(f"{name} has no port {port}" + (f", only {ports}" if rows else ""))
+    if service in problems.stored.served:
+        return None
+    problem = problems.find(Subject("Service", service))
+    return Caption(f"{name} has no ready endpoints", name_root_cause(problem))
+
+
+def _explain_proxy_error(
+    cluster: ClusterLike, events: list[Event], routed: Event
+) -> Caption | None:
+    """Explain an error of an Ingress or a Gateway, as opposed to one of the application."""
+    detail, cause = routed.detail, None
+    attempts = [one.detail["asks"] for one in events if "asks" in one.detail]
+    own = [one for one in events if one.target == routed.target]
+    packets = _list_last_attempt(events, "asks")
+    if detail.get("status") in PROXY_ERRORS:
+        problems = Problems(cluster, routed.id)
+        cause = explain_backend(problems, detail["service"], detail["service_port"])
+    elif packets and (own[-1].detail.get("error") or "status" not in own[-1].detail):
+        address, _, port = attempts[-1].rpartition(":")
+        problems, proxy = Problems(cluster, packets[0].id), f"the {routing.name_proxy(routed)}"
+        cause = Failure(problems, packets, address, int(port), proxy).explain()
+    if cause and "status" in own[-1].detail:
+        return cause._replace(why=join_sentences(cause.why, routing.describe_own_response(routed)))
+    return cause

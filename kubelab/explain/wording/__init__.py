@@ -1,0 +1,1 @@
+"""Puts milestones, decisions and chapters into words."""

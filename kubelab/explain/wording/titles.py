@@ -1,0 +1,328 @@
+"""Put milestones into words: a label, a title that says who does what, and the reason for it."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Container, Iterable, Sequence
+
+from kubelab.api.client.reasons import REASONS, fill_decision
+from kubelab.control_plane.scheduler.whatif.closest_miss import format_amount
+from kubelab.explain.readers.field_changes import describe_changes
+from kubelab.explain.readers.milestone_kinds import (
+    ESSENTIAL,
+    NETWORK,
+    SERVER_EFFECTS,
+    MilestoneKind,
+    Text,
+    choose_case,
+)
+from kubelab.explain.readers.milestones import NEW, Milestone
+from kubelab.explain.records.hold_reasons import Telling
+from kubelab.explain.records.holds import describe_hold, fill_hold_text, get_reason
+from kubelab.explain.records.permissions import explain_access, name_user
+from kubelab.explain.sentences import (
+    MAX_NOTE_LENGTH,
+    join_sentences,
+    shorten_message,
+    shorten_note,
+    to_lower,
+    to_upper,
+)
+from kubelab.explain.wording.decisions import describe_decision
+from kubelab.explain.wording.naming import name_actors, name_subjects
+from kubelab.explain.wording.placement import describe_placement
+from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
+from kubelab.sim.records.reasons import Hold
+from kubelab.sim.templates import ROLE_NAMES, fill_template, get_placeholders
+from kubelab.sim.tree import Obj
+
+# The space below a title, in characters.
+MAX_REASON_LENGTH = 210
+MIN_COMMAND_LENGTH = 40
+
+# Milestones that have the same key.
+Group = Sequence[Milestone]
+
+
+def write_label(milestone: Milestone) -> str:
+    return _fill(milestone.row.label, [milestone])
+
+
+def write_title(group: Group, more: str = "") -> str:
+    """Write one clause for a group. `more` goes between a number of subjects and their noun."""
+    title = _fill(group[0].row.text, group, more)
+    if group[0].is_user and (access := group[0].values.get("access")):
+        return f"As {name_user(access['user'])}, {to_lower(title)}"
+    return to_upper(title)
+
+
+def describe_reason(milestone: Milestone, *, is_plural: bool = False) -> str:
+    """Give the reason that a milestone's actor recorded, or else the rule in its row."""
+    if milestone.hold:
+        return _describe_hold(milestone.hold)[1]
+    rule = _fill(milestone.row.why, [milestone])
+    recorded = _describe_decision(milestone, has_rule=bool(rule), is_plural=is_plural)
+    effects = [
+        fill_template(SERVER_EFFECTS[name], {"value": value, "name": milestone.name})
+        for name, value in milestone.effects.items()
+    ]
+    return join_sentences([recorded, *effects]) if effects else recorded or rule
+
+
+def _describe_decision(milestone: Milestone, *, has_rule: bool, is_plural: bool) -> str:
+    decision = milestone.decision
+    if decision is None or not milestone.row.uses_decision:
+        return ""
+    if is_plural and (plural := REASONS[decision.reason].plural):
+        return fill_decision(plural, decision)
+    text = describe_decision(decision)
+    is_obvious = decision.reason.startswith("report-") or milestone.kind is MilestoneKind.DECIDED
+    return text.reason if text.reason or has_rule or is_obvious else f"It {text.action}"
+
+
+def _describe_hold(hold: Hold) -> tuple[str, str]:
+    row = get_reason(hold)
+    state, _, cause = describe_hold(hold).partition(", because ")
+    rule = "" if row.telling is Telling.IF_SHORT else fill_hold_text(row.rule, hold)
+    return shorten_note(state), join_sentences([cause, rule])
+
+
+def write_reason(group: Group) -> str:
+    """Give the reason for a group, with the facts that go with it."""
+    row = group[0].row
+    preface, addendum = _fill(row.preface, group), _fill(row.addendum, group)
+    reasons = [explain_access(one.values["access"]) for one in group if "access" in one.values]
+    access = reasons[0] if len(set(reasons)) == 1 else ""
+    return join_sentences([preface, _write_shared_reason(_merge_pods(group)), access, addendum])
+
+
+def _merge_pods(group: Group) -> Group:
+    """Combine the decisions that differ only in their `pods`, as a Service's updates do."""
+    decisions = [one.decision for one in group if one.decision]
+    lists = [one.values.get("pods") for one in decisions]
+    is_same = len({(one.reason, one.subject) for one in decisions}) == 1
+    if not is_same or not all(isinstance(one, list) for one in lists):
+        return group
+    pods = sorted({pod for one in decisions for pod in one.values["pods"]})
+    merged = decisions[0]._replace(values=Obj(decisions[0].values, pods=pods))
+    return [group[0]._replace(decision=merged)]
+
+
+def _write_shared_reason(group: Group) -> str:
+    """Give the reason that a group has in common. One milestone must not stand for the others."""
+    first = group[0]
+    others = [one for one in group if one.subject != first.subject]
+    examples: dict[str, Milestone] = {}
+    for one in group:
+        examples.setdefault(describe_reason(one, is_plural=bool(others)), one)
+    reasons = [shorten_note(one, MAX_REASON_LENGTH) for one in examples if one]
+    if first.hold:
+        also = f"The same goes for {name_subjects(others, 'more ')}" if others else ""
+        return join_sentences([*reasons[:1], also])
+    if not reasons:
+        return ""
+    has_pronoun = to_lower(reasons[0]).startswith(("it ", "its "))
+    if len(examples) == 1:
+        return f"In each case, {to_lower(reasons[0])}" if others and has_pronoun else reasons[0]
+    if first.row.is_general:
+        return _fill(first.row.why, group)
+    is_sequence = first.source and all(one.source == first.source for one in group)
+    if is_sequence and len(reasons) == 2 and len("".join(reasons)) < MAX_REASON_LENGTH:
+        return join_sentences([reasons[0], f"Then {to_lower(reasons[1])}"])
+    example = next(one for reason, one in examples.items() if reason)
+    names_object = example.effects or example.source not in (None, example.subject)
+    if not others or (names_object and not has_pronoun):
+        fits = others and len(reasons) == 2 and len("".join(reasons)) < MAX_REASON_LENGTH
+        return join_sentences(reasons) if fits else reasons[0]
+    name = name_subjects([example._replace(workload="")])
+    return shorten_note(f"For {name}, {to_lower(reasons[0])}", MAX_REASON_LENGTH)
+
+
+def describe_repeats(
+    milestones: Sequence[Milestone], known: Container[object], begun: Container[object] = ()
+) -> tuple[str, str]:
+    """Return the title and the reason for steps that the story has told before.
+
+    `known` has each earlier milestone's step, paired with its subject. `begun` has the subjects
+    whose round an earlier chapter of repeats has begun to tell.
+    """
+    groups = _group_by_key(one for one in milestones if one.row.topic != NETWORK)
+    # Endpoints that both come and go, as in a rollout, add nothing to the story.
+    endpoints = _group_by_key(one for one in milestones if one.row.topic == NETWORK)
+    effect = write_title(endpoints[0]) if groups and len(endpoints) == 1 else ""
+    # Of several rounds of scaling, only the last one is still true.
+    groups = list({(one[0].step, one[0].subject): one for one in groups or endpoints}.values())
+    for group in groups:
+        if len(groups) == 1 or (group[0].row.sums_up_round and all(_check_known(group, known))):
+            return _write_repeat(group, known), join_sentences([write_reason(group), effect])
+    return _write_round_title(groups, known, begun), _write_round(groups, known)
+
+
+def _check_known(milestones: Iterable[Milestone], known: Container[object]) -> list[bool]:
+    return [(one.step, one.subject) in known for one in milestones]
+
+
+def _write_repeat(group: Group, known: Container[object]) -> str:
+    is_known = _check_known(group, known)
+    title = write_title(group, "" if any(is_known) else "more ")
+    return f"{title} again" if all(is_known) and not group[0].row.is_cumulative else title
+
+
+def _write_round_title(
+    groups: list[Group], known: Container[object], begun: Container[object]
+) -> str:
+    steps = [one for group in groups for one in group if one.name]
+    pods = [one for one in steps if one.is_pod]
+    subjects = [one for one in pods if one.age == NEW] or pods or steps
+    is_again = any(_check_known(subjects, known))
+    if subjects and not is_again and all(one.subject in begun for one in subjects):
+        return f"The remaining steps follow for {name_subjects(subjects, '')}"
+    subjects = [one for one in subjects if is_again or one.subject not in begun]
+    who = name_subjects(subjects, "" if is_again else "more ")
+    return f"The same steps repeat for {who}" if who else "The same steps repeat"
+
+
+def _write_round(groups: list[Group], known: Container[object]) -> str:
+    """List the steps of a round. If they do not fit, the least important ones are left out."""
+    clauses = [(group[0].importance, _write_repeat(group, known)) for group in _sort(groups)]
+    while len(clauses) > 2 and sum(len(text) for _, text in clauses) > MAX_REASON_LENGTH:
+        least = min(clauses, key=lambda clause: clause[0])
+        clauses.remove(least if least[0] < ESSENTIAL else clauses[-2])
+    return join_sentences(text for _, text in clauses)
+
+
+def _sort(groups: list[Group]) -> list[Group]:
+    """Keep the groups in order, but tell none before an earlier step of one of its pods."""
+    waiting = {
+        at: {one.subject: one.event for one in reversed(group) if one.is_pod}
+        for at, group in enumerate(groups)
+    }
+
+    def is_due(at: int) -> bool:
+        steps = waiting[at].items()
+        return all(
+            event <= other.get(pod, event) for other in waiting.values() for pod, event in steps
+        )
+
+    ordered = []
+    while waiting:
+        at = next(filter(is_due, waiting), min(waiting))
+        ordered.append(groups[at])
+        del waiting[at]
+    return ordered
+
+
+def _group_by_key(milestones: Iterable[Milestone]) -> list[Group]:
+    groups: dict[object, list[Milestone]] = {}
+    for one in milestones:
+        groups.setdefault(one.key, []).append(one)
+    return list(groups.values())
+
+
+def _fill(text: Text, group: Group, more: str = "") -> str:
+    """Fill in the case of a row's text that applies to a group."""
+    first = group[0]
+    values = {
+        **_get_record_values(first),
+        **first.values,
+        "note": shorten_note(first.note),
+        "several_subjects": _has_several_subjects(group),
+        "several_notes": len(_list_notes(group)) > 1,
+    }
+    template = text if isinstance(text, str) else text[choose_case(text, values)]
+    for name in get_placeholders(template):
+        if name == "who":
+            values[name] = name_subjects(group, more)
+        elif name in PHRASES:
+            values[name] = PHRASES[name](group)
+    return fill_template(template, values)
+
+
+def _get_record_values(milestone: Milestone) -> dict[str, object]:
+    """Return what a milestone's hold or decision contributes to its texts."""
+    hold, decision = milestone.hold, milestone.decision
+    if hold:
+        return {"label": get_reason(hold).label, "state": _describe_hold(hold)[0]}
+    if decision and milestone.kind is MilestoneKind.DECIDED:
+        row = REASONS[decision.reason]
+        return {"label": row.label, "action": fill_decision(row.action, decision)}
+    return decision.values if decision else {}
+
+
+def _has_several_subjects(group: Group) -> bool:
+    return any(one.subject != group[0].subject for one in group)
+
+
+def _list_notes(group: Group) -> list[str]:
+    return sorted({one.note for one in group}, key=get_natural_sort_key)
+
+
+def _name_nodes(group: Group) -> str:
+    nodes = _list_notes(group)
+    return f"{len(nodes)} nodes" if len(nodes) > 3 else join_names(nodes)
+
+
+def _count_endpoints(group: Group) -> str:
+    total = format_count(sum(int(one.note) for one in group), "ready endpoint")
+    return f"a total of {total}" if _has_several_subjects(group) else total
+
+
+def _name_request(group: Group) -> str:
+    if group[0].actor == "you":
+        return "your request"
+    return f"a request from {to_lower(name_actors(group))}"
+
+
+def _describe_rejections(group: Group) -> str:
+    """Give the scheduler's message, with the requests and the labels that it refers to."""
+    text, values, decision = group[0].note, group[0].values, group[0].decision
+    demands = [f"{format_amount(name, size)} {name}" for name, size in values["requests"].items()]
+    demands += [f"the label {name}={value}" for name, value in values["labels"].items()]
+    if demands:
+        text += f" (the pod asks for {join_names(demands)})"
+    if decision and decision.values.get("is_reserved"):
+        # A nomination takes up room on a node where no picture shows a pod.
+        text += ", counting the room reserved for higher-priority pods"
+    return text
+
+
+def _quote_command(sentence: str) -> str:
+    """Put a command in quotation marks, and shorten it so that the rest of the sentence fits."""
+
+    def quote(match: re.Match[str]) -> str:
+        room = MAX_NOTE_LENGTH - (len(sentence) - len(match[1]))
+        return f"“{shorten_note(match[1], max(room + 1, MIN_COMMAND_LENGTH))}”"
+
+    return re.sub("`(.*?)`", quote, sentence)
+
+
+def _quote_narration(group: Group) -> str:
+    """Fit the sentence of `c.tell` into a title."""
+    first = group[0]
+    text = _quote_command(first.narration) if first.is_user else first.narration
+    if first.kind is MilestoneKind.NOT_DELIVERED:
+        # Without the source address, the title has room for the reason. A ping has no port.
+        text = re.sub(r"packet \S+ > (\S+?)(?::0)?(?=:? )", r"a packet to \1", text)
+    for role in first.values.get("replicated", ()):
+        text = text.replace(ROLE_NAMES[role], f"{ROLE_NAMES[role].removeprefix('the ')} 1")
+    return shorten_note(text.rstrip("."))
+
+
+# The placeholders that are made from a whole group, or that need more than a value's plain text.
+PHRASES: dict[str, Callable[[Group], str]] = {
+    "actor": name_actors,
+    "v": lambda group: "s" if len({one.actor for one in group}) == 1 else "",
+    "s": lambda group: "" if _has_several_subjects(group) else "s",
+    "noun": lambda group: "Pods" if group[0].is_pod else group[0].subject.kind,
+    "notes": lambda group: join_names(_list_notes(group), 4),
+    "sequence": lambda group: join_names([one.note for one in group], 4),
+    "nodes": _name_nodes,
+    "total": _count_endpoints,
+    "changes": lambda group: shorten_note(describe_changes(group[0].values["changes"])),
+    "error": lambda group: shorten_message(group[0].values["message"]),
+    "logged_error": lambda group: shorten_note(group[0].values["log"]),
+    "placement": describe_placement,
+    "request": _name_request,
+    "rejections": _describe_rejections,
+    "narration": _quote_narration,
+}

@@ -23,7 +23,7 @@ from kubelab.sim.host import optional
 from kubelab.sim.interface import arguments
 from kubelab.sim.interface.tables import Table, Tabular, format_printable
 from kubelab.sim.kernel import SECOND
-from kubelab.views.architecture_view.pod_rows import get_pod_state
+from kubelab.views.architecture_view.facts.pod_rows import get_pod_state
 from kubelab.views.capacity import get_node_allocations
 from kubelab.views.core.arguments import Misuse, require_cluster
 from kubelab.views.core.drawing.palette import LIGHT, WORKLOAD_TONES

@@ -13,10 +13,10 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
 from kubelab.sim.trace import Trace
 from kubelab.views.architecture_view import frame, view
+from kubelab.views.architecture_view.facts.store import get_pod_name
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.steps import is_write
 from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter
-from kubelab.views.architecture_view.store import get_pod_name
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection.decisions import is_decision

@@ -7,10 +7,10 @@ from dataclasses import replace
 from functools import partial
 
 from kubelab.sim.links import get_role
-from kubelab.views.architecture_view.cards import TREE_KINDS
+from kubelab.views.architecture_view.facts.cards import TREE_KINDS
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
-from kubelab.views.architecture_view.service_row import rank_services
+from kubelab.views.architecture_view.picture.service_row import rank_services
 from kubelab.views.core.controls import additions, objects
 from kubelab.views.core.controls.control import Control, join_command, make_menu
 from kubelab.views.core.controls.traffic import list_running_loads

@@ -19,23 +19,24 @@ from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import get_role
 from kubelab.sim.records.reasons import Subject, get_reason
-from kubelab.views.architecture_view import obstacles, steps, store, traffic
-from kubelab.views.architecture_view.cards import Cards
-from kubelab.views.architecture_view.control_loop import describe_control_loop
-from kubelab.views.architecture_view.disk_rows import list_disks
-from kubelab.views.architecture_view.gauges import add_readings
-from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
-from kubelab.views.architecture_view.pod_marks import list_gone_pods, mark_pods, rank_pods
-from kubelab.views.architecture_view.pod_rows import CONTROL_PLANE, describe_pods
-from kubelab.views.architecture_view.request_path import find_path
-from kubelab.views.architecture_view.requests import add_requests, describe_allocation
-from kubelab.views.architecture_view.story_state import (
+from kubelab.views.architecture_view import steps
+from kubelab.views.architecture_view.facts import obstacles, store, traffic
+from kubelab.views.architecture_view.facts.cards import Cards
+from kubelab.views.architecture_view.facts.control_loop import describe_control_loop
+from kubelab.views.architecture_view.facts.disk_rows import list_disks
+from kubelab.views.architecture_view.facts.gauges import add_readings
+from kubelab.views.architecture_view.facts.pod_marks import list_gone_pods, mark_pods, rank_pods
+from kubelab.views.architecture_view.facts.pod_rows import CONTROL_PLANE, describe_pods
+from kubelab.views.architecture_view.facts.request_path import find_path
+from kubelab.views.architecture_view.facts.requests import add_requests, describe_allocation
+from kubelab.views.architecture_view.facts.story_state import (
     StoryState,
     find_ending,
     find_story,
     get_setup_end,
 )
-from kubelab.views.architecture_view.versions import Version
+from kubelab.views.architecture_view.facts.versions import Version
+from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_object, compute

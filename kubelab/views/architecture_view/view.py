@@ -8,10 +8,10 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.links import get_role
 from kubelab.views.architecture_view import controls
-from kubelab.views.architecture_view.drawing import build_layout, draw
-from kubelab.views.architecture_view.fleet import place_tiles
 from kubelab.views.architecture_view.frame import Frame, build_frame, get_in_transit_frame
-from kubelab.views.architecture_view.nodes_only import draw_nodes_only
+from kubelab.views.architecture_view.picture.drawing import build_layout, draw
+from kubelab.views.architecture_view.picture.fleet import place_tiles
+from kubelab.views.architecture_view.picture.nodes_only import draw_nodes_only
 from kubelab.views.architecture_view.steps import build_step_filter
 from kubelab.views.core.drawing.picture import Picture
 from kubelab.views.core.drawing.rule_table import describe_table

@@ -18,12 +18,18 @@ from kubelab.explain.readers.transitions import PRESSURES
 from kubelab.explain.records.outages import list_stopped_components
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.views.architecture_view import steps, store
+from kubelab.views.architecture_view import steps
+from kubelab.views.architecture_view.facts import store
+from kubelab.views.architecture_view.facts.pod_rows import (
+    PodRow,
+    Relevance,
+    build_pod_row,
+    name_pods,
+)
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box
-from kubelab.views.architecture_view.pieces import choose_wording
-from kubelab.views.architecture_view.pod_rows import PodRow, Relevance, build_pod_row, name_pods
-from kubelab.views.architecture_view.pods import draw_pod_list
+from kubelab.views.architecture_view.picture.pieces import choose_wording
+from kubelab.views.architecture_view.picture.pods import draw_pod_list
 from kubelab.views.core.arguments import Misuse, require_cluster
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing import diagram

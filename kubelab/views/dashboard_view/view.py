@@ -18,7 +18,7 @@ from kubelab.explain.health.problems import Problems
 from kubelab.explain.health.summary import describe_counts
 from kubelab.explain.sentences import to_upper
 from kubelab.sim.host.gc_pause import pause_gc
-from kubelab.views.architecture_view.drawing import draw
+from kubelab.views.architecture_view.picture.drawing import draw
 from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter
 from kubelab.views.architecture_view.view import KIND as ARCHITECTURE
 from kubelab.views.core.arguments import require_one_of

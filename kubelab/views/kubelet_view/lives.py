@@ -7,7 +7,7 @@ from typing import Any
 from kubelab.api.clusterlike import SnapshotLike
 from kubelab.api.objects import Obj, get, key_of
 from kubelab.explain.records.outages import Outages
-from kubelab.views.architecture_view.pod_rows import get_pod_state
+from kubelab.views.architecture_view.facts.pod_rows import get_pod_state
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute, constant
 from kubelab.views.core.frames.words import Table, Words, plural
 

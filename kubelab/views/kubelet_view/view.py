@@ -29,7 +29,7 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import EMPTY
-from kubelab.views.architecture_view.pod_rows import get_pod_state
+from kubelab.views.architecture_view.facts.pod_rows import get_pod_state
 from kubelab.views.core.arguments import find_similar_pods, resolve_pod_name
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor, get_time_ns

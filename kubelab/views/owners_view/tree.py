@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from kubelab.views.architecture_view.column import draw_card_title
-from kubelab.views.architecture_view.pod_rows import tell_replicas_apart
-from kubelab.views.architecture_view.pods import identify_pod
+from kubelab.views.architecture_view.facts.pod_rows import tell_replicas_apart
+from kubelab.views.architecture_view.picture.column import draw_card_title
+from kubelab.views.architecture_view.picture.pods import identify_pod
 from kubelab.views.core.drawing import diagram
 from kubelab.views.core.drawing.diagram import draw_label, get_port
 from kubelab.views.core.drawing.evidence import Fact, cite_name, compute, constant

@@ -24,9 +24,14 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.templates import format_subject
 from kubelab.sim.tree import EMPTY, memoize_by_identity
-from kubelab.views.architecture_view.pod_rows import describe_names, get_pod_state
-from kubelab.views.architecture_view.story_state import Objects, StoryState, find_story, read_kind
-from kubelab.views.architecture_view.traffic import is_primary_slice
+from kubelab.views.architecture_view.facts.pod_rows import describe_names, get_pod_state
+from kubelab.views.architecture_view.facts.story_state import (
+    Objects,
+    StoryState,
+    find_story,
+    read_kind,
+)
+from kubelab.views.architecture_view.facts.traffic import is_primary_slice
 from kubelab.views.core.arguments import require_string
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute

@@ -7,7 +7,7 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.api.helpers.podstatus import PodSummary
 from kubelab.sim.tree import VIEW_CACHE_LIMIT
-from kubelab.views.architecture_view.pod_rows import get_pod_state
+from kubelab.views.architecture_view.facts.pod_rows import get_pod_state
 from kubelab.views.core.drawing.picture import HEIGHT
 from tests.views.browser import cast
 from tests.views.stand_in import StandIn, node, pod, story

@@ -9,10 +9,10 @@ import pytest
 import kubelab
 from kubelab import Cluster, views
 from kubelab.sim.records.reasons import Subject
-from kubelab.views.architecture_view.folding import are_alike, fold_pods
-from kubelab.views.architecture_view.pod_rows import Relevance, name_pods
-from kubelab.views.architecture_view.pods import identify_pod
-from kubelab.views.architecture_view.store import describe_writes
+from kubelab.views.architecture_view.facts.pod_rows import Relevance, name_pods
+from kubelab.views.architecture_view.facts.store import describe_writes
+from kubelab.views.architecture_view.picture.folding import are_alike, fold_pods
+from kubelab.views.architecture_view.picture.pods import identify_pod
 from kubelab.views.core.drawing.workload_colors import Ownership, WorkloadColors
 from tests.explain.laws.drawing import find_text_problems
 from tests.views.architecture_view.test_map_marks import read

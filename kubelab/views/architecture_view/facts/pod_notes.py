@@ -11,9 +11,9 @@ from kubelab.explain.apps.config_places import Way, list_sources
 from kubelab.explain.apps.config_values import ConfigReader, PodValue
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.sim.records.reasons import Subject
-from kubelab.views.architecture_view.pod_rows import PodRow
-from kubelab.views.architecture_view.story_state import StoryState, read_subject
-from kubelab.views.architecture_view.versions import Version, get_revision
+from kubelab.views.architecture_view.facts.pod_rows import PodRow
+from kubelab.views.architecture_view.facts.story_state import StoryState, read_subject
+from kubelab.views.architecture_view.facts.versions import Version, get_revision
 
 MAX_VALUES = 2
 # A longer value would be clipped in the narrowest caption, where it could look like another.

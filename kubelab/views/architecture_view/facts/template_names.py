@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from kubelab.api.objects import Obj, get
-from kubelab.views.architecture_view.card_text import format_value
+from kubelab.views.architecture_view.facts.card_text import format_value
 
 Path = tuple[str, ...]
 Fields = dict[Path, object]

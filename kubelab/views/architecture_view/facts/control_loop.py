@@ -6,8 +6,8 @@ from typing import TypedDict
 
 from kubelab.explain.health.inference import is_active
 from kubelab.explain.past import split_name
-from kubelab.views.architecture_view.pod_rows import get_pod_state
-from kubelab.views.architecture_view.store import (
+from kubelab.views.architecture_view.facts.pod_rows import get_pod_state
+from kubelab.views.architecture_view.facts.store import (
     WORKLOAD_KINDS,
     Identity,
     ObjectTree,
@@ -15,7 +15,7 @@ from kubelab.views.architecture_view.store import (
     is_system_object,
     summarize_object,
 )
-from kubelab.views.architecture_view.story_state import StoryState
+from kubelab.views.architecture_view.facts.story_state import StoryState
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute, constant
 from kubelab.views.core.drawing.workload_colors import WorkloadColors
 from kubelab.views.core.inspection.topic import Topic

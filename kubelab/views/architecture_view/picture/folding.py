@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from kubelab.views.architecture_view.pod_rows import PodRow, Relevance
+from kubelab.views.architecture_view.facts.pod_rows import PodRow, Relevance
 
 Line = list[PodRow]
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kubelab.sim.links import get_role
-from kubelab.views.architecture_view import column, pods
+from kubelab.views.architecture_view.facts.obstacles import Refusal
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box, Layout
-from kubelab.views.architecture_view.obstacles import Refusal
-from kubelab.views.architecture_view.pieces import (
+from kubelab.views.architecture_view.picture import column, pods
+from kubelab.views.architecture_view.picture.pieces import (
     add_component,
     choose_wording,
     draw_outline,

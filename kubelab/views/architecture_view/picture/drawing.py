@@ -7,12 +7,12 @@ from functools import lru_cache
 
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.links import get_role
-from kubelab.views.architecture_view import control_plane, network, path_drawing
-from kubelab.views.architecture_view.disks import draw_disks, list_disks_on
-from kubelab.views.architecture_view.fleet import draw_fleet
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import LANE, MAX_DETAILED_NODES, Box, Layout
-from kubelab.views.architecture_view.nodes import draw_nodes
+from kubelab.views.architecture_view.picture import control_plane, network, path_drawing
+from kubelab.views.architecture_view.picture.disks import draw_disks, list_disks_on
+from kubelab.views.architecture_view.picture.fleet import draw_fleet
+from kubelab.views.architecture_view.picture.nodes import draw_nodes
 from kubelab.views.architecture_view.steps import Hop
 from kubelab.views.core.drawing import diagram
 from kubelab.views.core.drawing.diagram import Point, draw_verdict, get_deep_shade

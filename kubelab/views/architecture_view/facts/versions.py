@@ -10,8 +10,8 @@ from kubelab.control_plane.controllers.deployment.rolling import REVISION
 from kubelab.explain.health.inference import get_subject
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
-from kubelab.views.architecture_view.story_state import StoryState, read_kind, read_subject
-from kubelab.views.architecture_view.template_names import Fields, list_fields, name_templates
+from kubelab.views.architecture_view.facts.story_state import StoryState, read_kind, read_subject
+from kubelab.views.architecture_view.facts.template_names import Fields, list_fields, name_templates
 
 
 class Version(NamedTuple):

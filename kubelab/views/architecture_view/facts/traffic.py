@@ -16,7 +16,7 @@ from kubelab.explain.index import Index
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.trace import Trace
-from kubelab.views.architecture_view.story_state import StoryState
+from kubelab.views.architecture_view.facts.story_state import StoryState
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_object, compute
 
 # A request stays visible for this long after it has finished.

@@ -15,8 +15,8 @@ from kubelab.explain.apps.disks import (
     name_files,
 )
 from kubelab.explain.story import get_story
-from kubelab.views.architecture_view.pod_rows import PodRow
-from kubelab.views.architecture_view.story_state import StoryState, read_kind
+from kubelab.views.architecture_view.facts.pod_rows import PodRow
+from kubelab.views.architecture_view.facts.story_state import StoryState, read_kind
 from kubelab.views.core.drawing.marks import GONE, NEW
 from kubelab.views.core.inspection.topic import Topic
 

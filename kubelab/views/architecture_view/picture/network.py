@@ -7,12 +7,17 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from kubelab.views.architecture_view import service_row
+from kubelab.views.architecture_view.facts.traffic import (
+    DNS_SERVICE,
+    Clients,
+    Service,
+    is_addressed,
+)
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import GAP, Box, Layout
-from kubelab.views.architecture_view.pieces import choose_wording, get_acts, get_state
-from kubelab.views.architecture_view.pods import Ports, get_pod_key
-from kubelab.views.architecture_view.traffic import DNS_SERVICE, Clients, Service, is_addressed
+from kubelab.views.architecture_view.picture import service_row
+from kubelab.views.architecture_view.picture.pieces import choose_wording, get_acts, get_state
+from kubelab.views.architecture_view.picture.pods import Ports, get_pod_key
 from kubelab.views.core.drawing import diagram
 from kubelab.views.core.drawing.diagram import Point, draw_card, draw_label, draw_verdict
 from kubelab.views.core.drawing.evidence import Fact, constant

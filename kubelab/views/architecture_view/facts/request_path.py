@@ -16,8 +16,8 @@ from kubelab.explain.traffic.policies import list_gates
 from kubelab.explain.traffic.requests import get_responder, lacks_port
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event
-from kubelab.views.architecture_view.story_state import StoryState
-from kubelab.views.architecture_view.traffic import WINDOW_NS, Clients
+from kubelab.views.architecture_view.facts.story_state import StoryState
+from kubelab.views.architecture_view.facts.traffic import WINDOW_NS, Clients
 from kubelab.views.core.drawing.rule_table import RuleTable
 from kubelab.views.core.inspection.rule_tables import build_policy_table, build_route_table
 

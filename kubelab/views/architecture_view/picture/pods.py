@@ -6,18 +6,18 @@ from collections.abc import Sequence
 from math import ceil
 from typing import NamedTuple
 
-from kubelab.views.architecture_view.folding import (
+from kubelab.views.architecture_view.facts.gauges import GAUGE_HEIGHT, describe_range, draw_gauge
+from kubelab.views.architecture_view.facts.pod_rows import TAIL_LENGTH, Relevance
+from kubelab.views.architecture_view.frame import Frame
+from kubelab.views.architecture_view.layout import Box, fit_grid
+from kubelab.views.architecture_view.picture.folding import (
     Line,
     are_alike,
     fold_pods,
     group_replicas,
     list_shared_notes,
 )
-from kubelab.views.architecture_view.frame import Frame
-from kubelab.views.architecture_view.gauges import GAUGE_HEIGHT, describe_range, draw_gauge
-from kubelab.views.architecture_view.layout import Box, fit_grid
-from kubelab.views.architecture_view.pieces import choose_wording, get_acts, is_lit
-from kubelab.views.architecture_view.pod_rows import TAIL_LENGTH, Relevance
+from kubelab.views.architecture_view.picture.pieces import choose_wording, get_acts, is_lit
 from kubelab.views.core.drawing.diagram import Point, draw_heptagon, fits_heptagon
 from kubelab.views.core.drawing.evidence import cite_name, compute, constant
 from kubelab.views.core.drawing.fonts import clip_end, measure_text

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from kubelab.views.architecture_view.frame import Frame
-from kubelab.views.architecture_view.traffic import (
+from kubelab.views.architecture_view.facts.traffic import (
     DNS_SERVICE,
     Clients,
     Flow,
     Service,
     is_addressed,
 )
+from kubelab.views.architecture_view.frame import Frame
 
 # The flows from the endpoints of one Service to those of another, by the names of the two.
 Calls = dict[tuple[str, str], list[Flow]]

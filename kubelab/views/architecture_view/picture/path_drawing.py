@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from itertools import pairwise
 
-from kubelab.views.architecture_view import network
+from kubelab.views.architecture_view.facts.request_path import RequestPath
+from kubelab.views.architecture_view.facts.traffic import Service
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box, Layout
-from kubelab.views.architecture_view.pods import Ports
-from kubelab.views.architecture_view.request_path import RequestPath
-from kubelab.views.architecture_view.traffic import Service
+from kubelab.views.architecture_view.picture import network
+from kubelab.views.architecture_view.picture.pods import Ports
 from kubelab.views.core.drawing import rule_table
 from kubelab.views.core.drawing.diagram import Point, build_route_path, draw_card, draw_label
 from kubelab.views.core.drawing.evidence import constant

@@ -12,11 +12,16 @@ from kubelab.api.objects import (
 )
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.sim.records.reasons import Subject
-from kubelab.views.architecture_view.pod_notes import add_notes
-from kubelab.views.architecture_view.pod_rows import PodRow, Relevance, build_pod_row, name_pods
-from kubelab.views.architecture_view.store import ObjectTree
-from kubelab.views.architecture_view.story_state import StoryState
-from kubelab.views.architecture_view.versions import Version, find_versions
+from kubelab.views.architecture_view.facts.pod_notes import add_notes
+from kubelab.views.architecture_view.facts.pod_rows import (
+    PodRow,
+    Relevance,
+    build_pod_row,
+    name_pods,
+)
+from kubelab.views.architecture_view.facts.store import ObjectTree
+from kubelab.views.architecture_view.facts.story_state import StoryState
+from kubelab.views.architecture_view.facts.versions import Version, find_versions
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
 from kubelab.views.core.drawing.workload_colors import get_workload_colors
 from kubelab.views.core.frames.words import plural

@@ -8,8 +8,8 @@ from math import ceil
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box, fit_grid, split_row
-from kubelab.views.architecture_view.nodes import label_node
-from kubelab.views.architecture_view.pieces import choose_wording
+from kubelab.views.architecture_view.picture.nodes import label_node
+from kubelab.views.architecture_view.picture.pieces import choose_wording
 from kubelab.views.core.drawing.diagram import draw_panel, draw_verdict, get_deep_shade
 from kubelab.views.core.drawing.evidence import compute, constant
 from kubelab.views.core.drawing.picture import GROUND, Picture, draw_path, draw_text, format_number

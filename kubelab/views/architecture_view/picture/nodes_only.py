@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from kubelab.views.architecture_view import pods
-from kubelab.views.architecture_view.fleet import draw_fleet
+from kubelab.views.architecture_view.facts.pod_rows import Relevance
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES, Box, split_row
-from kubelab.views.architecture_view.nodes import label_node, list_notes, list_own_pods
-from kubelab.views.architecture_view.pieces import choose_wording, draw_outline
-from kubelab.views.architecture_view.pod_rows import Relevance
+from kubelab.views.architecture_view.picture import pods
+from kubelab.views.architecture_view.picture.fleet import draw_fleet
+from kubelab.views.architecture_view.picture.nodes import label_node, list_notes, list_own_pods
+from kubelab.views.architecture_view.picture.pieces import choose_wording, draw_outline
 from kubelab.views.core.drawing.diagram import draw_card, draw_label
 from kubelab.views.core.drawing.fonts import shorten_host_name
 from kubelab.views.core.drawing.marks import GONE

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from kubelab.views.architecture_view.disk_rows import DiskRow
+from kubelab.views.architecture_view.facts.disk_rows import DiskRow
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box
-from kubelab.views.architecture_view.pieces import choose_wording
-from kubelab.views.architecture_view.pods import ROW, Ports
+from kubelab.views.architecture_view.picture.pieces import choose_wording
+from kubelab.views.architecture_view.picture.pods import ROW, Ports
 from kubelab.views.core.drawing.diagram import Point, build_route_path, get_deep_shade
 from kubelab.views.core.drawing.evidence import constant
 from kubelab.views.core.drawing.fonts import measure_text

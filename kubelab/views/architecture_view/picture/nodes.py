@@ -5,11 +5,11 @@ from __future__ import annotations
 from functools import lru_cache
 
 from kubelab.sim.links import get_role
-from kubelab.views.architecture_view import pods
-from kubelab.views.architecture_view.disks import draw_disks, list_disks_on, measure_disks
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box, Layout
-from kubelab.views.architecture_view.pieces import (
+from kubelab.views.architecture_view.picture import pods
+from kubelab.views.architecture_view.picture.disks import draw_disks, list_disks_on, measure_disks
+from kubelab.views.architecture_view.picture.pieces import (
     add_component,
     choose_wording,
     draw_outline,

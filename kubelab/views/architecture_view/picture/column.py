@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import lru_cache
 
-from kubelab.views.architecture_view.cards import Card
+from kubelab.views.architecture_view.facts.cards import Card
 from kubelab.views.architecture_view.layout import Box
 from kubelab.views.core.drawing.fonts import clip_end, clip_text, measure_text, wrap_text
 from kubelab.views.core.drawing.marks import (

@@ -12,9 +12,14 @@ from kubelab.explain.endings.releases import has_missed_deadline
 from kubelab.explain.health.inference import get_subject, is_active, is_deleted
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
-from kubelab.views.architecture_view import card_text, store
-from kubelab.views.architecture_view.story_state import Objects, StoryState, read_kind, read_subject
-from kubelab.views.architecture_view.versions import Version
+from kubelab.views.architecture_view.facts import card_text, store
+from kubelab.views.architecture_view.facts.story_state import (
+    Objects,
+    StoryState,
+    read_kind,
+    read_subject,
+)
+from kubelab.views.architecture_view.facts.versions import Version
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute, constant
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
 from kubelab.views.core.drawing.workload_colors import get_workload_colors

@@ -7,8 +7,8 @@ from typing import TypedDict
 from kubelab.api.objects import get
 from kubelab.control_plane.controllers.podautoscaler.reading import Reading
 from kubelab.explain.apps.autoscalers import AUTOSCALER, Check, list_own_checks
-from kubelab.views.architecture_view.pod_rows import PodRow, Relevance
-from kubelab.views.architecture_view.story_state import StoryState, read_kind, read_subject
+from kubelab.views.architecture_view.facts.pod_rows import PodRow, Relevance
+from kubelab.views.architecture_view.facts.story_state import StoryState, read_kind, read_subject
 from kubelab.views.core.drawing.diagram import draw_meter
 from kubelab.views.core.drawing.picture import draw_line
 from kubelab.views.core.inspection.topic import Topic

@@ -11,7 +11,7 @@ from kubelab.explain.readers.field_changes import REMOVED, FieldChange
 from kubelab.explain.readers.transitions import list_images
 from kubelab.explain.traffic.policies import describe_peers
 from kubelab.network.policy import PolicyRule, RuleCheck, parse_policy
-from kubelab.views.architecture_view.store import summarize_object
+from kubelab.views.architecture_view.facts.store import summarize_object
 
 # No card has room for more characters than this.
 MAX_LENGTH = 120

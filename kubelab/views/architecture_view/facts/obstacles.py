@@ -20,7 +20,7 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.records.differences import CONTENTS, DATA, EMPTY_DATA, Difference
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.trace import Trace
-from kubelab.views.architecture_view.story_state import StoryState, read_subject
+from kubelab.views.architecture_view.facts.story_state import StoryState, read_subject
 
 # The check that answers with each reason, unless admission has recorded a refuser.
 REFUSERS = {

@@ -16,7 +16,7 @@ from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
-from kubelab.views.architecture_view.pod_rows import get_pod_state
+from kubelab.views.architecture_view.facts.pod_rows import get_pod_state
 from kubelab.views.architecture_view.steps import is_write
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_object, compute, count_events
 from kubelab.views.core.drawing.palette import SYSTEM_TONE

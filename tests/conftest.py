@@ -19,7 +19,7 @@ from zlib import crc32
 import pytest
 from hypothesis import settings
 
-from kubelab.learn.packs.progress import ProgressStore
+from kubelab.learn.packs.results.progress import ProgressStore
 from tests.support import tiers
 
 # Property tests use the same examples in every run, and have no deadline.

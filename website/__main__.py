@@ -25,7 +25,7 @@ from pathlib import Path
 from kubelab.learn.decks import slides
 from kubelab.learn.packs.course import MAIN_LESSONS
 from kubelab.learn.packs.lesson_choice import choose_lesson
-from kubelab.learn.packs.lesson_file import read_lesson_file
+from kubelab.learn.packs.loading.lesson_file import read_lesson_file
 from kubelab.learn.playground import practice
 from kubelab.views.core.widgets import page
 from kubelab.views.core.widgets.bundling import bundle_module

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from kubelab.learn.packs.lesson_choice import Choice
-    from kubelab.learn.packs.lesson_file import LessonFile
+    from kubelab.learn.packs.loading.lesson_file import LessonFile
 
 MAX_SEEDS = 100
 
@@ -49,7 +49,7 @@ def add_commands(commands: argparse._SubParsersAction[argparse.ArgumentParser]) 
 
 
 def _run(arguments: argparse.Namespace) -> int:
-    from kubelab.learn.packs.rendering import escape_controls
+    from kubelab.learn.packs.results.rendering import escape_controls
 
     actions = {"new": _create, "test": _test, "handout": _write_handout}
     try:
@@ -65,7 +65,7 @@ def _run(arguments: argparse.Namespace) -> int:
 
 
 def _read_lesson(folder: Path) -> LessonFile:
-    from kubelab.learn.packs.lesson_file import NAME, read_lesson_file
+    from kubelab.learn.packs.loading.lesson_file import NAME, read_lesson_file
 
     lesson = read_lesson_file(folder.parent if folder.is_file() else folder)
     if lesson is None:
@@ -87,7 +87,7 @@ def _choose(name: str) -> Choice:
 def _find_notebook(name: str) -> tuple[Path, LessonFile | None]:
     """Return the notebook that an argument names, and its lesson's settings if it has any."""
     from kubelab.learn.packs import course
-    from kubelab.learn.packs.lesson_file import read_lesson_file
+    from kubelab.learn.packs.loading.lesson_file import read_lesson_file
 
     path = Path(name)
     own = read_lesson_file(path.parent if path.is_file() else path)

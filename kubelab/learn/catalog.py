@@ -15,8 +15,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Any
 
-from kubelab.learn.packs import lesson_file
 from kubelab.learn.packs.items import LETTERS as LETTERS
+from kubelab.learn.packs.loading import lesson_file
 from kubelab.sim.rng import Rng
 
 # The lessons that make up the shortest complete path through the course. The rest are optional.

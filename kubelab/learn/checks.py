@@ -28,12 +28,12 @@ from kubelab.cluster.cluster import Cluster, Watch
 from kubelab.control_plane.etcd.cluster import EtcdCluster
 from kubelab.control_plane.etcd.records import EtcdError
 from kubelab.learn import traces
-from kubelab.learn.packs.rendering import Verdict
-from kubelab.learn.packs.verdicts import CannotGradeError as CannotGradeError
-from kubelab.learn.packs.verdicts import CheckFailedError as CheckFailedError
-from kubelab.learn.packs.verdicts import NotStartedError as NotStartedError
-from kubelab.learn.packs.verdicts import require as require
-from kubelab.learn.packs.verdicts import truncate_value as truncate_value
+from kubelab.learn.packs.results.rendering import Verdict
+from kubelab.learn.packs.results.verdicts import CannotGradeError as CannotGradeError
+from kubelab.learn.packs.results.verdicts import CheckFailedError as CheckFailedError
+from kubelab.learn.packs.results.verdicts import NotStartedError as NotStartedError
+from kubelab.learn.packs.results.verdicts import require as require
+from kubelab.learn.packs.results.verdicts import truncate_value as truncate_value
 from kubelab.sim.links import is_user_client
 from kubelab.tools.kubectl.errors import KubectlError
 

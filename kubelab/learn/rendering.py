@@ -1,7 +1,7 @@
 """Render questions as plain text, and as HTML that also displays in untrusted notebooks.
 
 Both forms have the same content, and the widget in `predictions/page.py` adds buttons. Verdicts and
-reports are rendered by `learn/packs/rendering.py`.
+reports are rendered by `learn/packs/results/rendering.py`.
 """
 
 from __future__ import annotations
@@ -11,17 +11,17 @@ from html import escape
 from typing import Any
 
 from kubelab.learn.catalog import PredictionQuestion
-from kubelab.learn.packs.labels import get_labels
-from kubelab.learn.packs.rendering import BOX as BOX
-from kubelab.learn.packs.rendering import MARKS as MARKS
-from kubelab.learn.packs.rendering import Note as Note
-from kubelab.learn.packs.rendering import Renderable as Renderable
-from kubelab.learn.packs.rendering import Verdict as Verdict
-from kubelab.learn.packs.rendering import escape_controls
-from kubelab.learn.packs.rendering import format_html_table as format_html_table
-from kubelab.learn.packs.rendering import format_table as format_table
-from kubelab.learn.packs.rendering import is_static as is_static
-from kubelab.learn.packs.rendering import pluralize as pluralize
+from kubelab.learn.packs.results.labels import get_labels
+from kubelab.learn.packs.results.rendering import BOX as BOX
+from kubelab.learn.packs.results.rendering import MARKS as MARKS
+from kubelab.learn.packs.results.rendering import Note as Note
+from kubelab.learn.packs.results.rendering import Renderable as Renderable
+from kubelab.learn.packs.results.rendering import Verdict as Verdict
+from kubelab.learn.packs.results.rendering import escape_controls
+from kubelab.learn.packs.results.rendering import format_html_table as format_html_table
+from kubelab.learn.packs.results.rendering import format_table as format_table
+from kubelab.learn.packs.results.rendering import is_static as is_static
+from kubelab.learn.packs.results.rendering import pluralize as pluralize
 from kubelab.sim.interface import plurals
 from kubelab.sim.templates import describe_component as describe_component
 

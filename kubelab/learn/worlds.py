@@ -18,7 +18,7 @@ from kubelab.api.rest import resolve_kind as resolve_kind
 from kubelab.cluster.cluster import Cluster
 from kubelab.control_plane.etcd.server.member import Member as Member
 from kubelab.learn.checks import is_ready_and_active
-from kubelab.learn.packs.verdicts import fork_cluster as fork_cluster
+from kubelab.learn.packs.results.verdicts import fork_cluster as fork_cluster
 from kubelab.network.load_balancer import is_manual as is_manual
 from kubelab.sim.rng import Rng
 from kubelab.sim.running import time_skip

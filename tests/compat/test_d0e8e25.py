@@ -12,7 +12,7 @@ import pytest
 
 from kubelab import learn
 from kubelab.cli.main import main
-from kubelab.learn.packs.progress import get_progress_store
+from kubelab.learn.packs.results.progress import get_progress_store
 from kubelab.learn.playground import lesson_page, worker
 from kubelab.learn.workspace import student
 from kubelab.node.programs.pyapp import compiler

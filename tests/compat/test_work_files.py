@@ -9,7 +9,7 @@ import pytest
 
 from kubelab import learn
 from kubelab.cli.main import main
-from kubelab.learn.packs import progress
+from kubelab.learn.packs.results import progress
 from kubelab.learn.tasks import attempts
 from kubelab.learn.workspace import student
 from tests.learn.grading.hand_ins import read_grades

@@ -91,7 +91,7 @@ TOUCHES_SOME = {
     "kubelab/cli/jupyter_config/startup.py": {"IPython"},
     "kubelab/learn/saved_work/binder.py": {"IPython"},
     # Names the states of saved work, which no simulation reads.
-    "kubelab/learn/packs/ancestry.py": {"secrets"},
+    "kubelab/learn/packs/results/ancestry.py": {"secrets"},
     # Waits for file locks.
     "kubelab/sim/host/storage.py": {"time"},
     "kubelab/cluster/cluster.py": {"threading"},

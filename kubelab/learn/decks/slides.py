@@ -20,8 +20,8 @@ from kubelab.learn.lessons import handout
 from kubelab.learn.lessons.loading import DEFAULT_MINUTES, load_lesson
 from kubelab.learn.packs import course, packs
 from kubelab.learn.packs.items import QUESTION
-from kubelab.learn.packs.labels import SLIDE_LABELS
-from kubelab.learn.packs.lesson_file import LessonFile
+from kubelab.learn.packs.loading.lesson_file import LessonFile
+from kubelab.learn.packs.results.labels import SLIDE_LABELS
 from kubelab.sim.host import optional, storage
 
 

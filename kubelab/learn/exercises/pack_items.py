@@ -19,13 +19,14 @@ from kubelab.learn.catalog import (
 )
 from kubelab.learn.checks import require_cluster
 from kubelab.learn.lessons.loading import load_lesson
-from kubelab.learn.packs import checks, packs
+from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import QUESTION, Item
-from kubelab.learn.packs.lesson_file import OPENED
-from kubelab.learn.packs.runner import CommandFailedError
-from kubelab.learn.packs.source import PackError
-from kubelab.learn.packs.stage import SetupError
-from kubelab.learn.packs.verdicts import CannotGradeError
+from kubelab.learn.packs.loading.lesson_file import OPENED
+from kubelab.learn.packs.loading.source import PackError
+from kubelab.learn.packs.results.verdicts import CannotGradeError
+from kubelab.learn.packs.running import checks
+from kubelab.learn.packs.running.runner import CommandFailedError
+from kubelab.learn.packs.running.stage import SetupError
 from kubelab.learn.predictions.pack_questions import build_question
 from kubelab.learn.tasks import practice_widget
 

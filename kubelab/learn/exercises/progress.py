@@ -1,4 +1,4 @@
-"""The progress report that `report()` shows. The data is stored by `learn/packs/progress.py`."""
+"""The progress report that `report()` shows. The data is stored by `learn/packs/results/progress.py`."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ from kubelab.learn.packs.packs import (
     load_pack,
     read_pack,
 )
-from kubelab.learn.packs.predictions import is_missed
-from kubelab.learn.packs.progress import FILE as FILE
-from kubelab.learn.packs.progress import ProgressStore as ProgressStore
-from kubelab.learn.packs.progress import get_progress_store as get_progress_store
-from kubelab.learn.packs.rendering import escape_csv_cell
+from kubelab.learn.packs.results.predictions import is_missed
+from kubelab.learn.packs.results.progress import FILE as FILE
+from kubelab.learn.packs.results.progress import ProgressStore as ProgressStore
+from kubelab.learn.packs.results.progress import get_progress_store as get_progress_store
+from kubelab.learn.packs.results.rendering import escape_csv_cell
 from kubelab.learn.predictions.misconceptions import claim_of, get_correction, is_misconception
 from kubelab.learn.rendering import format_html_table, format_table
 from kubelab.learn.saved_work import work

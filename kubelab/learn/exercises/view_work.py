@@ -6,7 +6,7 @@ import json
 from contextlib import suppress
 from dataclasses import replace
 
-from kubelab.learn.packs.rendering import Renderable
+from kubelab.learn.packs.results.rendering import Renderable
 from kubelab.learn.tasks import actions, attempts, practice_widget
 from kubelab.learn.tasks.attempts import Attempt
 from kubelab.views.core.controls.journal import Journal

@@ -14,11 +14,12 @@ from kubelab.api.formats import manifests
 from kubelab.learn import catalog, diy
 from kubelab.learn.exercises import lab, lookup
 from kubelab.learn.grading.lessons import import_lesson
-from kubelab.learn.packs import course, packs, source
+from kubelab.learn.packs import course, packs
 from kubelab.learn.packs.items import QUESTION
 from kubelab.learn.packs.lesson_choice import choose_lesson
-from kubelab.learn.packs.lesson_file import read_lesson_file
-from kubelab.learn.packs.source import PackError
+from kubelab.learn.packs.loading import source
+from kubelab.learn.packs.loading.lesson_file import read_lesson_file
+from kubelab.learn.packs.loading.source import PackError
 
 LAB_PREFIX = "build"
 TROUBLESHOOTING_LESSON = "21"

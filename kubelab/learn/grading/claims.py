@@ -21,7 +21,8 @@ from kubelab.learn.grading.results import Mark, flag_item
 from kubelab.learn.grading.submissions import Files
 from kubelab.learn.grading.tasks import AssignedTasks
 from kubelab.learn.lessons.handout import remove_solutions
-from kubelab.learn.packs import lesson_file, progress
+from kubelab.learn.packs.loading import lesson_file
+from kubelab.learn.packs.results import progress
 from kubelab.learn.tasks import attempts
 
 VERDICT = re.compile(r"^([^\n✓]+) ✓  ([^\n✓]*)$", re.M)

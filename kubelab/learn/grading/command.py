@@ -27,7 +27,7 @@ from kubelab.learn.grading.gradebook import Gradebook
 from kubelab.learn.grading.results import StudentResult
 from kubelab.learn.grading.roster import ROSTER_NAME, Roster, strip_copy_marks
 from kubelab.learn.grading.students import Student, match_students
-from kubelab.learn.packs.rendering import escape_controls
+from kubelab.learn.packs.results.rendering import escape_controls
 from kubelab.sim.host import storage
 from kubelab.sim.interface.plurals import format_count
 

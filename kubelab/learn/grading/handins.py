@@ -17,8 +17,9 @@ from kubelab.learn.grading.assignment import GradedItem, is_mentioned
 from kubelab.learn.grading.results import Mark, Outcome, flag_item
 from kubelab.learn.grading.roster import fold_name
 from kubelab.learn.grading.submissions import Files
-from kubelab.learn.packs import course, packs, progress
-from kubelab.learn.packs.progress_entries import Entries
+from kubelab.learn.packs import course, packs
+from kubelab.learn.packs.results import progress
+from kubelab.learn.packs.results.progress_entries import Entries
 from kubelab.learn.tasks import attempts
 from kubelab.learn.tasks.attempts import Attempt
 from kubelab.learn.workspace import course_files

@@ -18,7 +18,8 @@ from pathlib import Path, PurePosixPath
 
 from kubelab.learn.catalog import Exercise, Unit
 from kubelab.learn.lessons.loading import load_lesson
-from kubelab.learn.packs import course, lesson_file
+from kubelab.learn.packs import course
+from kubelab.learn.packs.loading import lesson_file
 from kubelab.learn.workspace.course_files import fingerprint
 
 

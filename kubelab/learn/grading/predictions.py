@@ -13,9 +13,10 @@ from kubelab.learn.grading import lessons
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.results import StudentResult
 from kubelab.learn.grading.submissions import Files
-from kubelab.learn.packs import course, packs, progress
+from kubelab.learn.packs import course, packs
 from kubelab.learn.packs.items import QUESTION
-from kubelab.learn.packs.predictions import FirstPrediction, get_first
+from kubelab.learn.packs.results import progress
+from kubelab.learn.packs.results.predictions import FirstPrediction, get_first
 
 
 class MissedQuestion(NamedTuple):

@@ -29,12 +29,14 @@ from kubelab.learn.lessons.loading import load_lesson, refuse_to_stage
 from kubelab.learn.lessons.modules import NOT_UTF8
 from kubelab.learn.lessons.scaffold import ALL_LABELS
 from kubelab.learn.lessons.solutions import CHECK_CALL, Solution
-from kubelab.learn.packs import lesson_file, packs, progress, scripts
+from kubelab.learn.packs import packs
 from kubelab.learn.packs.hooks import grading_hook
-from kubelab.learn.packs.labels import PLACEHOLDER, RETIRED_LABELS
-from kubelab.learn.packs.lesson_file import LessonFile
-from kubelab.learn.packs.rendering import Note, Renderable, Verdict
-from kubelab.learn.packs.stage import Stage
+from kubelab.learn.packs.loading import lesson_file, scripts
+from kubelab.learn.packs.loading.lesson_file import LessonFile
+from kubelab.learn.packs.results import progress
+from kubelab.learn.packs.results.labels import PLACEHOLDER, RETIRED_LABELS
+from kubelab.learn.packs.results.rendering import Note, Renderable, Verdict
+from kubelab.learn.packs.running.stage import Stage
 from kubelab.learn.tasks import attempts, selftest
 from kubelab.learn.tasks.selftest import SelfTestResult
 from kubelab.learn.whatif.cell import open_cell

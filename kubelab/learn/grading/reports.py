@@ -12,7 +12,7 @@ from xml.etree import ElementTree
 from kubelab.learn.grading.assignment import Assignment, GradedItem
 from kubelab.learn.grading.predictions import MissedQuestion, list_missed
 from kubelab.learn.grading.results import NEEDS_REVIEW, Mark, StudentResult, group_by_reason
-from kubelab.learn.packs.rendering import escape_controls, escape_csv_cell
+from kubelab.learn.packs.results.rendering import escape_controls, escape_csv_cell
 from kubelab.sim.interface.plurals import format_count
 
 MAX_QUESTIONS = 10

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from kubelab.learn.grading.assignment import GradedItem
-from kubelab.learn.packs.predictions import FirstPrediction
+from kubelab.learn.packs.results.predictions import FirstPrediction
 
 NOT_HANDED_IN = "No answer was handed in."
 NEEDS_REVIEW = "Needs review."

@@ -15,7 +15,7 @@ from kubelab.api.links import DownloadError
 from kubelab.learn.grading import lms
 from kubelab.learn.grading.assignment import GradingError
 from kubelab.learn.grading.roster import fold_name
-from kubelab.learn.packs import archives
+from kubelab.learn.packs.loading import archives
 from kubelab.learn.saved_work import work_file
 from kubelab.learn.saved_work.grader_limits import ARCHIVE_LIMITS, Quota
 from kubelab.learn.tasks.marker import find_task_files

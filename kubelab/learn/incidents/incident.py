@@ -8,11 +8,12 @@ from kubelab.api.objects import get, name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import traces
 from kubelab.learn.incidents.scenarios import Scenario
-from kubelab.learn.packs import changes, checks, verdicts
-from kubelab.learn.packs.parser import substitute_variables
-from kubelab.learn.packs.runner import Runner
-from kubelab.learn.packs.stage import Stage
-from kubelab.learn.packs.verdicts import CheckFailedError
+from kubelab.learn.packs.loading.parser import substitute_variables
+from kubelab.learn.packs.results import verdicts
+from kubelab.learn.packs.results.verdicts import CheckFailedError
+from kubelab.learn.packs.running import changes, checks
+from kubelab.learn.packs.running.runner import Runner
+from kubelab.learn.packs.running.stage import Stage
 from kubelab.learn.rendering import Renderable
 from kubelab.sim.links import is_user_client
 

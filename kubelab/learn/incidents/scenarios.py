@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from kubelab.learn import worlds
-from kubelab.learn.packs import parser, source
 from kubelab.learn.packs.items import Item
+from kubelab.learn.packs.loading import parser, source
 
 FOLDER = Path(__file__).parent / "pack"
 Values = dict[str, str | int]

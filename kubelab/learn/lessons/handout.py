@@ -16,7 +16,8 @@ import yaml
 
 from kubelab.api.formats.manifests import decode_text
 from kubelab.learn.lessons.sources import read_sources
-from kubelab.learn.packs import lesson_file, packs
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.loading import lesson_file
 from kubelab.sim.host import storage
 
 # The lessons in apps/ and more/ reach the course's files through their parent folder.

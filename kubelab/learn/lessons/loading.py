@@ -12,11 +12,11 @@ from kubelab.api.objects import thaw
 from kubelab.learn import checks
 from kubelab.learn.catalog import ELSE, LETTERS, Exercise, Option, PredictionQuestion, Unit
 from kubelab.learn.lessons import modules
-from kubelab.learn.packs import source
-from kubelab.learn.packs.fields import Fields
-from kubelab.learn.packs.labels import load_labels
-from kubelab.learn.packs.lesson_file import NAME, LessonFile, get_table, read_lesson_file
-from kubelab.learn.packs.source import PackError, Scalar
+from kubelab.learn.packs.loading import source
+from kubelab.learn.packs.loading.fields import Fields
+from kubelab.learn.packs.loading.lesson_file import NAME, LessonFile, get_table, read_lesson_file
+from kubelab.learn.packs.loading.source import PackError, Scalar
+from kubelab.learn.packs.results.labels import load_labels
 from kubelab.learn.predictions.misconceptions import is_misconception
 
 QUESTION_FIELDS = (

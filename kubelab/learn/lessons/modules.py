@@ -13,9 +13,10 @@ from types import ModuleType
 from typing import Any
 
 from kubelab.learn import units
-from kubelab.learn.packs import course, scripts
-from kubelab.learn.packs.fields import Fields
-from kubelab.learn.packs.source import PackError
+from kubelab.learn.packs import course
+from kubelab.learn.packs.loading import scripts
+from kubelab.learn.packs.loading.fields import Fields
+from kubelab.learn.packs.loading.source import PackError
 
 NOT_UTF8 = "this line has characters that cannot be read; save the file as UTF-8"
 

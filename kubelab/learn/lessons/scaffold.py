@@ -9,9 +9,10 @@ from pathlib import Path
 
 from kubelab.learn import units
 from kubelab.learn.lessons import handout
-from kubelab.learn.packs import course, lesson_file, packs
-from kubelab.learn.packs.labels import DEFAULT_LABELS, SLIDE_LABELS
+from kubelab.learn.packs import course, packs
 from kubelab.learn.packs.lesson_choice import choose_lesson
+from kubelab.learn.packs.loading import lesson_file
+from kubelab.learn.packs.results.labels import DEFAULT_LABELS, SLIDE_LABELS
 
 TEMPLATE = Path(__file__).with_name("template")
 TEMPLATE_ID = "my-lesson"

@@ -19,19 +19,20 @@ from pathlib import Path
 
 from kubelab.api.formats.manifests import decode_text
 from kubelab.api.links import DownloadError
-from kubelab.learn.packs import archives, course, parser, paths, scripts, source, sources
-from kubelab.learn.packs.fields import Fields
+from kubelab.learn.packs import course
 from kubelab.learn.packs.hooks import grading_hook
 from kubelab.learn.packs.items import QUESTION, Domain, Item, Pack
-from kubelab.learn.packs.lesson_file import NAME as LESSON_FILE
-from kubelab.learn.packs.lesson_file import (
+from kubelab.learn.packs.loading import archives, parser, paths, scripts, source, sources
+from kubelab.learn.packs.loading.fields import Fields
+from kubelab.learn.packs.loading.lesson_file import NAME as LESSON_FILE
+from kubelab.learn.packs.loading.lesson_file import (
     OPENED,
     LessonFile,
     get_table,
     is_valid_id,
     read_lesson_file,
 )
-from kubelab.learn.packs.source import LocatedMapping, PackError, Scalar
+from kubelab.learn.packs.loading.source import LocatedMapping, PackError, Scalar
 
 BUILT_IN_PACKS = Path(__file__).parent / "packs"
 HEAD = "pack.yaml"

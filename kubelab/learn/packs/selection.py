@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from kubelab.learn.packs import helm, packs
+from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import QUESTION, Domain, Item, Pack
-from kubelab.learn.packs.progress import get_progress_store
+from kubelab.learn.packs.results.progress import get_progress_store
+from kubelab.learn.packs.running import helm
 from kubelab.sim.rng import Rng
 
 # These exams consist only of hands-on tasks.

@@ -13,8 +13,8 @@ from base64 import b64decode, b64encode
 from pathlib import Path
 
 from kubelab.learn.exercises.progress import ProgressReport
-from kubelab.learn.packs import predictions, progress
-from kubelab.learn.packs.progress_entries import Entries, clean_entry
+from kubelab.learn.packs.results import predictions, progress
+from kubelab.learn.packs.results.progress_entries import Entries, clean_entry
 from kubelab.learn.playground import worker
 from kubelab.learn.saved_work import work, work_file
 from kubelab.learn.tasks.challenge_widget import Challenge, challenge

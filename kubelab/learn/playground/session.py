@@ -24,8 +24,8 @@ from typing import Any, cast
 
 from kubelab import views
 from kubelab.cluster import Cluster
-from kubelab.learn.packs import scripts
 from kubelab.learn.packs.items import QUESTION
+from kubelab.learn.packs.loading import scripts
 from kubelab.learn.packs.packs import resolve_location
 from kubelab.learn.packs.session import COMMANDS, PracticeSession
 from kubelab.learn.playground import old_links, practice, worker

@@ -19,8 +19,8 @@ from weakref import WeakSet
 
 from kubelab.cluster.cluster import Cluster
 from kubelab.control_plane.etcd.cluster import EtcdCluster
-from kubelab.learn.packs.labels import load_labels
-from kubelab.learn.packs.rendering import Renderable
+from kubelab.learn.packs.results.labels import load_labels
+from kubelab.learn.packs.results.rendering import Renderable
 
 if TYPE_CHECKING:
     from IPython.core.interactiveshell import ExecutionInfo, ExecutionResult, InteractiveShell

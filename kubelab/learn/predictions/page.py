@@ -11,7 +11,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from kubelab.learn.packs.progress import get_progress_store
+from kubelab.learn.packs.results.progress import get_progress_store
 from kubelab.learn.rendering import format_widget_states
 from kubelab.views.core.drawing.palette import build_theme_css
 from kubelab.views.core.widgets.bundling import bundle_module

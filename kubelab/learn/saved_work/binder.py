@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.learn.packs.rendering import is_static
+from kubelab.learn.packs.results.rendering import is_static
 from kubelab.learn.predictions import page
 from kubelab.learn.saved_work.work import WorkConnection, WorkReport
 from kubelab.learn.tasks import saved_notebooks

@@ -7,7 +7,8 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from kubelab.api.links import DownloadError
-from kubelab.learn.packs import archives, progress
+from kubelab.learn.packs.loading import archives
+from kubelab.learn.packs.results import progress
 from kubelab.learn.saved_work.work_file import MANIFEST, SIZE_LIMIT, Work
 from kubelab.learn.tasks.attempts import MAX_COMMANDS, Attempt
 from kubelab.learn.tasks.marker import find_task_files

@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from kubelab.learn.packs import course
-from kubelab.learn.packs.progress import get_progress_store, parse_entries
-from kubelab.learn.packs.rendering import Renderable, escape_controls, is_static, pluralize
+from kubelab.learn.packs.results.progress import get_progress_store, parse_entries
+from kubelab.learn.packs.results.rendering import Renderable, escape_controls, is_static, pluralize
 from kubelab.learn.predictions import page
 from kubelab.learn.saved_work import grader_limits, work_file
 from kubelab.learn.saved_work.work_file import Work

@@ -21,8 +21,10 @@ from pathlib import Path
 
 from kubelab.api.formats.manifests import decode_text
 from kubelab.api.links import DownloadError
-from kubelab.learn.packs import archives, course, paths, progress
-from kubelab.learn.packs.progress_entries import Entries, combine
+from kubelab.learn.packs import course
+from kubelab.learn.packs.loading import archives, paths
+from kubelab.learn.packs.results import progress
+from kubelab.learn.packs.results.progress_entries import Entries, combine
 from kubelab.learn.tasks import marker, saved_notebooks, transfer
 from kubelab.learn.tasks.disk import INVALID_NAME
 from kubelab.learn.tasks.folder import find_base

@@ -8,13 +8,14 @@ import subprocess
 import sys
 from collections.abc import Sequence
 
-from kubelab.learn.packs import packs, sources
-from kubelab.learn.packs.progress import keep_progress
-from kubelab.learn.packs.rendering import escape_controls
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.loading import sources
+from kubelab.learn.packs.loading.source import PackError
+from kubelab.learn.packs.results.progress import keep_progress
+from kubelab.learn.packs.results.rendering import escape_controls
+from kubelab.learn.packs.running.stage import SetupError
 from kubelab.learn.packs.selection import select_items
 from kubelab.learn.packs.session import PracticeSession
-from kubelab.learn.packs.source import PackError
-from kubelab.learn.packs.stage import SetupError
 from kubelab.learn.tasks import shells
 from kubelab.tools.serve import signals
 from kubelab.tools.serve.clock import wall_clock

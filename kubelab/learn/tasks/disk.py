@@ -14,7 +14,8 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 
-from kubelab.learn.packs import ancestry, paths
+from kubelab.learn.packs.loading import paths
+from kubelab.learn.packs.results import ancestry
 from kubelab.learn.tasks.marker import (
     FILES,
     MAX_NUMBER,

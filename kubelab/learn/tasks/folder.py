@@ -12,9 +12,10 @@ from collections.abc import Container, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from kubelab.learn.packs import ancestry, course
-from kubelab.learn.packs.progress import ProgressStore, get_progress_store
-from kubelab.learn.packs.rendering import is_static
+from kubelab.learn.packs import course
+from kubelab.learn.packs.results import ancestry
+from kubelab.learn.packs.results.progress import ProgressStore, get_progress_store
+from kubelab.learn.packs.results.rendering import is_static
 from kubelab.learn.tasks import snapshots
 from kubelab.learn.tasks.disk import DiskFolder, RefusedError, open_folder
 from kubelab.learn.tasks.marker import FILES, Version, choose_versions, compute_digest

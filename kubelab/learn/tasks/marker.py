@@ -14,7 +14,7 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 
 from kubelab.api.formats import manifests
-from kubelab.learn.packs import paths
+from kubelab.learn.packs.loading import paths
 from kubelab.sim.host import storage
 from kubelab.sim.host.storage import TASK_MARKER
 

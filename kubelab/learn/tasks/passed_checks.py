@@ -12,8 +12,8 @@ import sys
 from dataclasses import replace
 from pathlib import Path
 
-from kubelab.learn.packs import paths
-from kubelab.learn.packs.progress import get_progress_store
+from kubelab.learn.packs.loading import paths
+from kubelab.learn.packs.results.progress import get_progress_store
 from kubelab.learn.tasks.journal import TaskJournal
 
 FIELD = "passed_check"

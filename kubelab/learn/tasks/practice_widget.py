@@ -16,13 +16,13 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Protocol
 
 from kubelab.learn.packs import packs
-from kubelab.learn.packs.feedback import format_results, list_goals
 from kubelab.learn.packs.items import QUESTION
-from kubelab.learn.packs.rendering import Note, Renderable, is_static
+from kubelab.learn.packs.loading.source import PackError
+from kubelab.learn.packs.results.rendering import Note, Renderable, is_static
+from kubelab.learn.packs.running.feedback import format_results, list_goals
+from kubelab.learn.packs.running.stage import SetupError
 from kubelab.learn.packs.selection import select_items
 from kubelab.learn.packs.session import PracticeSession
-from kubelab.learn.packs.source import PackError
-from kubelab.learn.packs.stage import SetupError
 from kubelab.learn.predictions import page
 from kubelab.learn.tasks import attempts, saved_notebooks
 from kubelab.learn.tasks.journal import format_task_key

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from functools import partial
 
-from kubelab.learn.packs import scripts
 from kubelab.learn.packs.items import Item
+from kubelab.learn.packs.loading import scripts
 from kubelab.learn.packs.session import ACTS
 from kubelab.tools.terminal.commands import STAND_INS
 from kubelab.tools.terminal.session import TerminalSession

@@ -15,17 +15,17 @@ from pathlib import Path
 from typing import NamedTuple
 
 from kubelab.api.formats.manifests import decode_text
-from kubelab.learn.packs import paths
 from kubelab.learn.packs.hooks import grading_hook
-from kubelab.learn.packs.progress import get_progress_store
-from kubelab.learn.packs.progress_entries import (
+from kubelab.learn.packs.loading import paths
+from kubelab.learn.packs.results.progress import get_progress_store
+from kubelab.learn.packs.results.progress_entries import (
     Entries,
     combine,
     format_aside_key,
     list_latest,
     strip_latest_fields,
 )
-from kubelab.learn.packs.rendering import is_static
+from kubelab.learn.packs.results.rendering import is_static
 from kubelab.learn.tasks import attempts, transfer
 from kubelab.learn.tasks.attempts import Attempt
 from kubelab.learn.tasks.folder import find_base

@@ -12,14 +12,15 @@ import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from kubelab.learn.packs import checks, folders, helm, packs
+from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import QUESTION, Check, Pack
-from kubelab.learn.packs.rendering import escape_controls
-from kubelab.learn.packs.runner import CommandFailedError, Runner
+from kubelab.learn.packs.loading.source import PackError
+from kubelab.learn.packs.results.rendering import escape_controls
+from kubelab.learn.packs.results.verdicts import fork_cluster, truncate_value
+from kubelab.learn.packs.running import checks, folders, helm
+from kubelab.learn.packs.running.runner import CommandFailedError, Runner
+from kubelab.learn.packs.running.stage import SetupError, Stage
 from kubelab.learn.packs.session import PracticeSession
-from kubelab.learn.packs.source import PackError
-from kubelab.learn.packs.stage import SetupError, Stage
-from kubelab.learn.packs.verdicts import fork_cluster, truncate_value
 from kubelab.learn.tasks.session import TaskSession
 from kubelab.sim.running.history import EventLimitReached
 from kubelab.tools.terminal.command_text import split_commands

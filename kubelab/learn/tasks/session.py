@@ -12,12 +12,12 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 
-from kubelab.learn.packs import folders
-from kubelab.learn.packs.checks import CheckResult
 from kubelab.learn.packs.items import QUESTION, Item
-from kubelab.learn.packs.progress import get_progress_store
-from kubelab.learn.packs.progress_entries import list_seeds
-from kubelab.learn.packs.rendering import Renderable, is_static
+from kubelab.learn.packs.results.progress import get_progress_store
+from kubelab.learn.packs.results.progress_entries import list_seeds
+from kubelab.learn.packs.results.rendering import Renderable, is_static
+from kubelab.learn.packs.running import folders
+from kubelab.learn.packs.running.checks import CheckResult
 from kubelab.learn.packs.session import PracticeSession, TextOutput
 from kubelab.learn.tasks import attempts, passed_checks
 from kubelab.learn.tasks.attempts import Attempt

@@ -11,8 +11,8 @@ from collections.abc import Container, Iterable
 from contextlib import suppress
 from dataclasses import dataclass, field
 
-from kubelab.learn.packs import ancestry
-from kubelab.learn.packs.progress_entries import Entry, list_latest
+from kubelab.learn.packs.results import ancestry
+from kubelab.learn.packs.results.progress_entries import Entry, list_latest
 from kubelab.learn.tasks.disk import MAX_FILES, DiskFolder, RefusedError
 from kubelab.learn.tasks.marker import FILES, Marker, format_marker, is_visible_name, parse_marker
 

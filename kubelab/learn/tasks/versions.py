@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from typing import NamedTuple
 
-from kubelab.learn.packs.labels import Labels
+from kubelab.learn.packs.results.labels import Labels
 from kubelab.learn.tasks import attempts
 from kubelab.learn.tasks.attempts import Attempt
 from kubelab.learn.tasks.folder import TaskFolder

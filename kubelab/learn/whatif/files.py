@@ -8,9 +8,9 @@ from itertools import pairwise
 from posixpath import basename, normpath
 
 from kubelab.api.formats import manifests
-from kubelab.learn.packs import paths, source
 from kubelab.learn.packs.items import Item, Script
-from kubelab.learn.packs.parser import substitute_variables
+from kubelab.learn.packs.loading import paths, source
+from kubelab.learn.packs.loading.parser import substitute_variables
 from kubelab.learn.whatif.cell_text import CellCommand, quote_step
 from kubelab.tools.terminal.command_text import PathReader, split_flags, tokenize
 from kubelab.tools.terminal.notebook_folder import MANIFEST_SUFFIXES, Copies

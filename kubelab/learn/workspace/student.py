@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 
-from kubelab.learn.packs.progress import get_progress_store
+from kubelab.learn.packs.results.progress import get_progress_store
 
 SEED_VARIABLE = "KUBELAB_STUDENT_SEED"
 # The progress entry that holds the seed that was set last, and the default of all notebooks.

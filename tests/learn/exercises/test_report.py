@@ -8,8 +8,8 @@ import pytest
 from kubelab import Cluster, learn
 from kubelab.learn.exercises import progress
 from kubelab.learn.packs import course, packs
-from kubelab.learn.packs.predictions import get_first
-from kubelab.learn.packs.progress import ProgressStore, get_progress_store
+from kubelab.learn.packs.results.predictions import get_first
+from kubelab.learn.packs.results.progress import ProgressStore, get_progress_store
 from kubelab.learn.predictions import page
 from kubelab.learn.saved_work import work_file
 from kubelab.learn.workspace import student
@@ -148,7 +148,7 @@ def test_an_entered_seed_outlasts_the_kernel_and_never_hides_the_hubs(monkeypatc
     monkeypatch.setenv(student.SEED_VARIABLE, "")
     assert "is 17" in enter(" 17 ")
     assert all("whole number" in enter(text) for text in ("", "-1", "1.5", "x", "9" * 5000))
-    monkeypatch.setattr("kubelab.learn.packs.progress._OPEN", {})
+    monkeypatch.setattr("kubelab.learn.packs.results.progress._OPEN", {})
     assert student.get_seed() == 17
     monkeypatch.setenv(student.SEED_VARIABLE, "42")
     assert "not changed" in enter("5") and student.get_seed() == 42

@@ -11,8 +11,8 @@ import pytest
 
 from kubelab import learn, views
 from kubelab.learn.exercises import lab
-from kubelab.learn.packs import progress
-from kubelab.learn.packs.rendering import Renderable
+from kubelab.learn.packs.results import progress
+from kubelab.learn.packs.results.rendering import Renderable
 from kubelab.learn.tasks import practice_widget
 from tests.learn.student_shell import open_shell
 from tests.views.core.controls.test_controls import Page

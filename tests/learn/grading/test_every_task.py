@@ -14,10 +14,11 @@ from types import SimpleNamespace
 import pytest
 
 from kubelab import learn
-from kubelab.learn.packs import checks, helm, packs
+from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import QUESTION
-from kubelab.learn.packs.runner import Runner
-from kubelab.learn.packs.stage import Stage
+from kubelab.learn.packs.running import checks, helm
+from kubelab.learn.packs.running.runner import Runner
+from kubelab.learn.packs.running.stage import Stage
 from kubelab.learn.tasks import attempts
 from tests.learn.grading.hand_ins import grade, make_link, make_notebook
 
@@ -34,7 +35,7 @@ if os.environ.get("KUBELAB_EVERY") == "1":
     ]
 CODE = """\
 from kubelab.learn import check, practice
-from kubelab.learn.packs.scripts import parse
+from kubelab.learn.packs.loading.scripts import parse
 task = practice({task!r}, {seed})
 task.sitting.stage.runner.run(parse({text!r}), strict=False)
 """

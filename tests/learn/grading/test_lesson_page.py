@@ -9,8 +9,8 @@ import pytest
 from kubelab import learn
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.course import APP_LESSONS, CORE_FOLDER, CORE_LESSONS
-from kubelab.learn.packs.lesson_file import read_lesson_file
-from kubelab.learn.packs.progress import FILE, format_entries, get_progress_store
+from kubelab.learn.packs.loading.lesson_file import read_lesson_file
+from kubelab.learn.packs.results.progress import FILE, format_entries, get_progress_store
 from kubelab.learn.playground import lesson_page, worker
 from kubelab.learn.saved_work import work_file
 from kubelab.learn.tasks import attempts

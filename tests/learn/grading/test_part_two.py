@@ -6,8 +6,9 @@ import pytest
 
 from kubelab.learn.grading.assignment import load_assignment
 from kubelab.learn.lessons.scaffold import create_lesson
-from kubelab.learn.packs import course, lesson_file, packs
+from kubelab.learn.packs import course, packs
 from kubelab.learn.packs.lesson_choice import choose_lesson
+from kubelab.learn.packs.loading import lesson_file
 from kubelab.learn.workspace.course_copy import warn_if_missing
 
 

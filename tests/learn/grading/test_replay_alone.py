@@ -9,7 +9,8 @@ import pytest
 from kubelab import learn
 from kubelab.learn.grading.assignment import load_assignment
 from kubelab.learn.grading.tasks import AssignedTasks
-from kubelab.learn.packs import course, progress
+from kubelab.learn.packs import course
+from kubelab.learn.packs.results import progress
 from kubelab.learn.tasks import attempts
 from kubelab.learn.whatif.menu import load_question
 from kubelab.node.programs.pyapp import compiler

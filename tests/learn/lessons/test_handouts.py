@@ -13,7 +13,8 @@ from kubelab.learn.decks.execution import read_cells
 from kubelab.learn.decks.frames import record_experiment
 from kubelab.learn.grading.assignment import load_assignment
 from kubelab.learn.lessons import handout, scaffold
-from kubelab.learn.packs import course, lesson_file, packs
+from kubelab.learn.packs import course, packs
+from kubelab.learn.packs.loading import lesson_file
 from kubelab.learn.tasks import attempts
 from kubelab.learn.whatif.cell import open_cell
 from tests.learn.grading.hand_ins import grade, make_notebook, write_files

@@ -17,7 +17,8 @@ from kubelab.learn.exercises.session import QuestionModel
 from kubelab.learn.grading.assignment import GradingError, load_assignment
 from kubelab.learn.lessons import scaffold
 from kubelab.learn.lessons.loading import load_lesson
-from kubelab.learn.packs import course, lesson_file, packs
+from kubelab.learn.packs import course, packs
+from kubelab.learn.packs.loading import lesson_file
 from kubelab.learn.tasks import attempts
 from kubelab.learn.teacher import teaching
 from kubelab.learn.whatif.cell import open_cell

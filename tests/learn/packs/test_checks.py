@@ -5,11 +5,11 @@ from dataclasses import replace
 import pytest
 
 from kubelab import Cluster
-from kubelab.learn.packs import parser, scripts
-from kubelab.learn.packs.feedback import list_goals
-from kubelab.learn.packs.labels import load_labels
-from kubelab.learn.packs.source import PackError
-from kubelab.learn.packs.stage import Stage
+from kubelab.learn.packs.loading import parser, scripts
+from kubelab.learn.packs.loading.source import PackError
+from kubelab.learn.packs.results.labels import load_labels
+from kubelab.learn.packs.running.feedback import list_goals
+from kubelab.learn.packs.running.stage import Stage
 
 
 def load_task(folder, check):

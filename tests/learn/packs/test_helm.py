@@ -6,9 +6,10 @@ import shlex
 
 import pytest
 
-from kubelab.learn.packs import helm, packs
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.running import helm
+from kubelab.learn.packs.running.stage import SetupError, Stage
 from kubelab.learn.packs.selection import select_items
-from kubelab.learn.packs.stage import SetupError, Stage
 
 pytestmark = pytest.mark.slow
 

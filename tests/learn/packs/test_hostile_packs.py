@@ -20,9 +20,10 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from kubelab import Cluster
-from kubelab.learn.packs import archives, packs, paths
-from kubelab.learn.packs.source import PackError
-from kubelab.learn.packs.stage import SetupError, Stage
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.loading import archives, paths
+from kubelab.learn.packs.loading.source import PackError
+from kubelab.learn.packs.running.stage import SetupError, Stage
 from kubelab.learn.tasks import shells
 
 pytestmark = [pytest.mark.slow, pytest.mark.native, pytest.mark.last]

@@ -11,8 +11,9 @@ from dataclasses import replace
 
 import pytest
 
-from kubelab.learn.packs import helm, packs
+from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import QUESTION
+from kubelab.learn.packs.running import helm
 from kubelab.learn.tasks.selftest import check_item
 
 pytestmark = pytest.mark.slow

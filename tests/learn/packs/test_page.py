@@ -6,7 +6,8 @@ import re
 
 import pytest
 
-from kubelab.learn.packs import packs, parser, probes, scripts
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.loading import parser, probes, scripts
 from kubelab.learn.packs.selection import select_items
 from kubelab.learn.tasks.selftest import check_item
 from tests.support.tidy import ROOT

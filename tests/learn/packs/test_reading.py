@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from kubelab.learn.packs import packs, parser
-from kubelab.learn.packs.source import PackError
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.loading import parser
+from kubelab.learn.packs.loading.source import PackError
 
 TASK = """\
 kind: Task

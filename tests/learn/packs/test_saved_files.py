@@ -6,7 +6,8 @@ import shutil
 
 import pytest
 
-from kubelab.learn.packs import packs, progress
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.results import progress
 
 pytestmark = pytest.mark.slow
 

@@ -9,10 +9,10 @@ import pytest
 
 from kubelab.learn import check, hint, incident, practice, predict, report
 from kubelab.learn.packs import packs
-from kubelab.learn.packs.parser import substitute_variables
+from kubelab.learn.packs.loading.parser import substitute_variables
+from kubelab.learn.packs.running.stage import Stage
 from kubelab.learn.packs.selection import select_items
 from kubelab.learn.packs.session import PracticeSession
-from kubelab.learn.packs.stage import Stage
 from kubelab.learn.tasks.journal import TaskJournal
 
 pytestmark = pytest.mark.slow
@@ -187,7 +187,7 @@ def test_items_are_drawn_by_weight(week3):
         json.dumps({"version": 1, "entries": {f"week3/{first}": {"passed": True}}})
     )
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("kubelab.learn.packs.progress._OPEN", {})
+        patch.setattr("kubelab.learn.packs.results.progress._OPEN", {})
         assert select_items(pack, 5)[0][1] != first
     with pytest.raises(packs.NotFoundError, match="its domains are: storage, workloads"):
         select_items(pack, 5, domain="networking")

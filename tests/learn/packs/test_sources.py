@@ -14,8 +14,9 @@ from urllib.parse import quote
 
 import pytest
 
-from kubelab.learn.packs import archives, packs
-from kubelab.learn.packs import github as module
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.loading import archives
+from kubelab.learn.packs.loading import github as module
 
 pytestmark = pytest.mark.slow
 

@@ -1,6 +1,6 @@
 import pytest
 
-from kubelab.learn.packs import progress
+from kubelab.learn.packs.results import progress
 from kubelab.learn.workspace import student
 
 

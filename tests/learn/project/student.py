@@ -1,7 +1,7 @@
 """Work on a part of the project as a student does, through its buttons, editor and command line."""
 
 from kubelab import learn
-from kubelab.learn.packs.parser import substitute_variables
+from kubelab.learn.packs.loading.parser import substitute_variables
 
 
 def press(task, button):

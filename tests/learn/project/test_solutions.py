@@ -22,7 +22,7 @@ import yaml
 
 from kubelab import learn
 from kubelab.learn.packs import packs
-from kubelab.learn.packs.parser import substitute_variables
+from kubelab.learn.packs.loading.parser import substitute_variables
 from tests.learn.project.student import open_with_working_copy, play, press, solve
 
 pytestmark = pytest.mark.slow

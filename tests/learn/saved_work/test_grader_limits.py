@@ -6,7 +6,7 @@ import pytest
 
 from kubelab import learn
 from kubelab.learn.grading import submissions
-from kubelab.learn.packs import progress
+from kubelab.learn.packs.results import progress
 from kubelab.learn.saved_work import grader_limits
 from kubelab.learn.tasks.attempts import MAX_COMMANDS, Attempt
 from tests.learn.grading.hand_ins import make_zip, write_files

@@ -10,8 +10,9 @@ from pathlib import Path
 import pytest
 
 from kubelab import learn
-from kubelab.learn.packs import course, packs, progress
-from kubelab.learn.packs.progress import ProgressStore
+from kubelab.learn.packs import course, packs
+from kubelab.learn.packs.results import progress
+from kubelab.learn.packs.results.progress import ProgressStore
 from kubelab.learn.predictions import page
 from kubelab.learn.saved_work import work_file
 from kubelab.learn.tasks import attempts

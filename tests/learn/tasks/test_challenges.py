@@ -7,7 +7,7 @@ import pytest
 
 from kubelab import learn, views
 from kubelab.learn.packs import course, packs
-from kubelab.learn.packs.progress import get_progress_store
+from kubelab.learn.packs.results.progress import get_progress_store
 from kubelab.learn.tasks import attempts, selftest
 from kubelab.views.core.controls.control import Refused
 from tests.views.core.controls.test_controls import Page

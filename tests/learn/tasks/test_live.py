@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from kubelab import Cluster
-from kubelab.learn.packs import progress
+from kubelab.learn.packs.results import progress
 from kubelab.learn.playground.session import HOME, Playground
 from tests.learn.tasks.test_session import APPLY, ID, NAME, RIGHT, TASK, TEMPLATE, WRONG
 from tests.learn.tasks.test_session import type_in_playground as enter

@@ -27,7 +27,7 @@ import pytest
 from kubelab import learn
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.widgets import _grade_attempt
-from kubelab.learn.packs import progress
+from kubelab.learn.packs.results import progress
 from kubelab.learn.playground import lesson_page, worker
 from kubelab.learn.saved_work import work
 from kubelab.learn.tasks import attempts, practice_widget

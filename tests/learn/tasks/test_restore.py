@@ -9,7 +9,7 @@ import pytest
 
 from kubelab import learn, views
 from kubelab.cli import magics
-from kubelab.learn.packs import ancestry, progress
+from kubelab.learn.packs.results import ancestry, progress
 from kubelab.learn.saved_work import binder
 from kubelab.learn.tasks import attempts
 from kubelab.learn.workspace import student

@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 
 from kubelab import Cluster, learn
-from kubelab.learn.packs import packs, progress
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.results import progress
 from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.playground.session import Playground
 from kubelab.learn.tasks import attempts, selftest

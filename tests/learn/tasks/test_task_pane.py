@@ -16,7 +16,7 @@ def task(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("KUBELAB_PROGRESS", str(tmp_path / "progress.json"))
     monkeypatch.delenv("KUBELAB_STILL", raising=False)
-    monkeypatch.setattr("kubelab.learn.packs.progress._OPEN", {})
+    monkeypatch.setattr("kubelab.learn.packs.results.progress._OPEN", {})
     monkeypatch.setattr("kubelab.learn.tasks.practice_widget._SESSIONS", {})
     return learn.challenge("project/pod")
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from kubelab import learn
-from kubelab.learn.packs import progress
+from kubelab.learn.packs.results import progress
 from kubelab.learn.saved_work import work_file
 from kubelab.learn.tasks.folder import TaskFolder
 from kubelab.learn.workspace import course_files, student

@@ -6,8 +6,8 @@ import re
 
 import pytest
 
-from kubelab.learn.packs import scripts
 from kubelab.learn.packs.course import CORE_LESSONS
+from kubelab.learn.packs.loading import scripts
 from kubelab.learn.whatif import cell_script, experiment, menu
 from kubelab.learn.whatif.cell import open_cell
 from kubelab.views.core.controls.journal import get_journal
@@ -123,7 +123,7 @@ def test_set_e_ends_the_cell():
 
 
 def test_a_runaway_cell_is_stopped_and_leaves_a_working_command_line(monkeypatch):
-    monkeypatch.setattr("kubelab.learn.packs.runner.MAX_EVENTS", 3_000)
+    monkeypatch.setattr("kubelab.learn.packs.running.runner.MAX_EVENTS", 3_000)
     page = Page(open_cell(DNS, "ls\nwhile true; do sleep 20; k get pods -A; skip 1d; done\nls"))
     assert re.search(f"line 3.*{cell_script.MAX_EVENTS:,} events", page.head["alert"])
     page.ask("type", kind="feed", text="k get pod client -o name")

@@ -9,10 +9,10 @@ from kubelab.explain.chapters.chapter import ENDING
 from kubelab.explain.story import get_story
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.course import MAIN_LESSONS
-from kubelab.learn.packs.evidence import collect_evidence
 from kubelab.learn.packs.items import QUESTION
-from kubelab.learn.packs.runner import Runner
-from kubelab.learn.packs.stage import Stage
+from kubelab.learn.packs.loading.evidence import collect_evidence
+from kubelab.learn.packs.running.runner import Runner
+from kubelab.learn.packs.running.stage import Stage
 from kubelab.learn.whatif import menu
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.controls.journal import get_journal

@@ -14,7 +14,7 @@ from unittest.mock import Mock
 import pytest
 
 from kubelab import Cluster
-from kubelab.learn.packs import progress
+from kubelab.learn.packs.results import progress
 from kubelab.learn.playground import practice, worker
 from kubelab.learn.playground import session as playground
 from kubelab.learn.saved_work import work

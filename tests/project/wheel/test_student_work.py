@@ -14,7 +14,7 @@ pytestmark = [pytest.mark.native, pytest.mark.slow]
 PROGRESS = "kubelab-progress.json"
 COUNT_TRIES = """
 import pathlib, time
-from kubelab.learn.packs.progress import get_progress_store
+from kubelab.learn.packs.results.progress import get_progress_store
 get_progress_store()
 pathlib.Path("{0}.ready").touch()
 while len(list(pathlib.Path().glob("*.ready"))) < 2:

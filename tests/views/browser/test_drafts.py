@@ -146,7 +146,7 @@ def tab(browser, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("KUBELAB_PROGRESS", str(tmp_path / "progress.json"))
     monkeypatch.delenv("KUBELAB_STILL", raising=False)
-    monkeypatch.setattr("kubelab.learn.packs.progress._OPEN", {})
+    monkeypatch.setattr("kubelab.learn.packs.results.progress._OPEN", {})
     monkeypatch.setattr("kubelab.learn.tasks.practice_widget._SESSIONS", {})
     errors = []
     with browser.new_context(reduced_motion="reduce") as context:

@@ -84,7 +84,7 @@ def test_a_manifest_is_indented_corrected_and_applied(stage, view):
 def test_apply_applies_the_whole_folder_of_a_task(stage, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path))
-    monkeypatch.setattr("kubelab.learn.packs.progress._OPEN", {})
+    monkeypatch.setattr("kubelab.learn.packs.results.progress._OPEN", {})
     monkeypatch.setattr("kubelab.learn.tasks.practice_widget._SESSIONS", {})
     task = learn.challenge("project/pod", resume=False)
     bench = Bench(stage.show(task.view, "bench").root)

@@ -6,7 +6,7 @@ import pytest
 
 from kubelab import KubectlError
 from kubelab.learn.packs import packs
-from kubelab.learn.packs.source import PackError
+from kubelab.learn.packs.loading.source import PackError
 from tests.node.programs.apps.conftest import Lab, new_cluster
 
 pytestmark = pytest.mark.slow

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from kubelab.learn.packs.progress import get_progress_store
-from kubelab.learn.packs.progress_entries import PREDICTION_FIELDS, Entry
+from kubelab.learn.packs.results.progress import get_progress_store
+from kubelab.learn.packs.results.progress_entries import PREDICTION_FIELDS, Entry
 
 
 class FirstPrediction(NamedTuple):

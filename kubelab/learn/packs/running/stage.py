@@ -21,13 +21,14 @@ from typing import Any, cast
 from kubelab.api.errors import ApiError
 from kubelab.api.formats import manifests
 from kubelab.cluster.cluster import Cluster
-from kubelab.learn.packs import causes, checks, helm, paths, source
-from kubelab.learn.packs.checks import CheckResult, InitialState
-from kubelab.learn.packs.evidence import collect_evidence
 from kubelab.learn.packs.items import INCIDENT, QUESTION, InitialCluster, Item, ScriptCommand
-from kubelab.learn.packs.parser import INSTALLS, substitute_variables
-from kubelab.learn.packs.runner import CommandFailedError, Runner
-from kubelab.learn.packs.scripts import parse_duration
+from kubelab.learn.packs.loading import paths, source
+from kubelab.learn.packs.loading.evidence import collect_evidence
+from kubelab.learn.packs.loading.parser import INSTALLS, substitute_variables
+from kubelab.learn.packs.loading.scripts import parse_duration
+from kubelab.learn.packs.running import causes, checks, helm
+from kubelab.learn.packs.running.checks import CheckResult, InitialState
+from kubelab.learn.packs.running.runner import CommandFailedError, Runner
 from kubelab.sim.host import storage
 from kubelab.sim.running.history import EventLimitReached
 

@@ -14,10 +14,10 @@ from typing import Any
 from kubelab.api import quantity
 from kubelab.api.formats import jsonpath
 from kubelab.api.regexp.machine import RegexpError, compile_regexp
-from kubelab.learn.packs import scripts
-from kubelab.learn.packs.fields import Fields
 from kubelab.learn.packs.items import CheckSpec, Report
-from kubelab.learn.packs.source import LocatedMapping, PackError, Scalar
+from kubelab.learn.packs.loading import scripts
+from kubelab.learn.packs.loading.fields import Fields
+from kubelab.learn.packs.loading.source import LocatedMapping, PackError, Scalar
 
 OUTPUT_FIELDS = ("says", "matches", "lacks", "count", "least", "most", "fails")
 # The check types and their options.

@@ -18,7 +18,7 @@ from typing import NamedTuple
 from urllib.parse import quote, unquote, urlsplit
 
 from kubelab.api.links import DownloadError, download
-from kubelab.learn.packs.archives import (
+from kubelab.learn.packs.loading.archives import (
     MAX_ARCHIVE_BYTES,
     Files,
     PackFiles,

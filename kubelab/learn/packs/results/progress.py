@@ -16,8 +16,8 @@ from pathlib import Path
 
 from kubelab.api.formats import manifests
 from kubelab.learn.packs import course
-from kubelab.learn.packs.progress_entries import Entries, Entry, clean_entry, combine, merge
-from kubelab.learn.packs.rendering import is_static
+from kubelab.learn.packs.results.progress_entries import Entries, Entry, clean_entry, combine, merge
+from kubelab.learn.packs.results.rendering import is_static
 from kubelab.sim.host import storage
 
 FILE = "kubelab-progress.json"

@@ -7,10 +7,11 @@ from functools import lru_cache
 from pathlib import Path
 from typing import NamedTuple
 
-from kubelab.learn.packs import course, source
-from kubelab.learn.packs.fields import Fields
-from kubelab.learn.packs.paths import compose_name
-from kubelab.learn.packs.source import LocatedMapping, PackError
+from kubelab.learn.packs import course
+from kubelab.learn.packs.loading import source
+from kubelab.learn.packs.loading.fields import Fields
+from kubelab.learn.packs.loading.paths import compose_name
+from kubelab.learn.packs.loading.source import LocatedMapping, PackError
 
 NAME = "lesson.yaml"
 FORMAT = 1

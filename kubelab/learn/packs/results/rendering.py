@@ -13,7 +13,7 @@ from html import escape
 from types import MappingProxyType
 from typing import Any
 
-from kubelab.learn.packs.labels import get_labels
+from kubelab.learn.packs.results.labels import get_labels
 
 BOX = "max-width:960px;border:1px solid #8C959F;border-radius:6px;padding:8px 12px;margin:2px 0"
 MARKS = {"passed": "✓", "failed": "✕", "open": "○", "refused": "?", "told": "·"}

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.learn.packs import scripts
 from kubelab.learn.packs.items import NOTHING, Script
-from kubelab.learn.packs.source import LocatedList, LocatedMapping, PackError, Scalar
+from kubelab.learn.packs.loading import scripts
+from kubelab.learn.packs.loading.source import LocatedList, LocatedMapping, PackError, Scalar
 
 # The longest list of checks, cheats, hints, files or manifests in an item.
 MAX_ENTRIES = 100

@@ -6,8 +6,8 @@ import re
 from collections.abc import Mapping
 from pathlib import Path
 
-from kubelab.learn.packs import lesson_file
-from kubelab.learn.packs.source import PackError
+from kubelab.learn.packs.loading import lesson_file
+from kubelab.learn.packs.loading.source import PackError
 
 PLACEHOLDER = re.compile(r"\{(\w+)\}")
 # Lessons refer to these keys and placeholders, so they cannot be renamed.

@@ -24,8 +24,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 from kubelab.api.links import DownloadError
-from kubelab.learn.packs import paths
-from kubelab.learn.packs.scripts import suggest
+from kubelab.learn.packs.loading import paths
+from kubelab.learn.packs.loading.scripts import suggest
 
 MAX_ARCHIVE_BYTES = 20_000_000
 UNPACKED_BYTES = paths.MAX_BYTES

@@ -17,8 +17,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from kubelab.learn.packs import paths
-from kubelab.learn.packs.parser import substitute_variables
+from kubelab.learn.packs.loading import paths
+from kubelab.learn.packs.loading.parser import substitute_variables
 
 if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster

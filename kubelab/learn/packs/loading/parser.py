@@ -14,9 +14,6 @@ from pathlib import Path
 from typing import Any
 
 from kubelab.addons.ingress import gateway, nginx
-from kubelab.learn.packs import paths, probes, scripts, source
-from kubelab.learn.packs.evidence import parse_evidence
-from kubelab.learn.packs.fields import Fields
 from kubelab.learn.packs.items import (
     INCIDENT,
     KINDS,
@@ -28,7 +25,10 @@ from kubelab.learn.packs.items import (
     Item,
     Option,
 )
-from kubelab.learn.packs.source import LocatedList, LocatedMapping, PackError, Scalar
+from kubelab.learn.packs.loading import paths, probes, scripts, source
+from kubelab.learn.packs.loading.evidence import parse_evidence
+from kubelab.learn.packs.loading.fields import Fields
+from kubelab.learn.packs.loading.source import LocatedList, LocatedMapping, PackError, Scalar
 from kubelab.node.runtime import images
 from kubelab.node.runtime.custom_images import description, store
 from kubelab.node.runtime.custom_images.image import ImageError

@@ -12,7 +12,7 @@ import zlib
 from collections.abc import Sequence
 from typing import Any
 
-from kubelab.learn.packs import ancestry
+from kubelab.learn.packs.results import ancestry
 
 Entry = dict[str, Any]
 Entries = dict[str, Entry]

@@ -12,13 +12,13 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from kubelab.learn.packs import scripts
-from kubelab.learn.packs.fields import Fields
 from kubelab.learn.packs.items import Evidence, EvidenceCommand, Script
-from kubelab.learn.packs.source import PackError, Scalar
+from kubelab.learn.packs.loading import scripts
+from kubelab.learn.packs.loading.fields import Fields
+from kubelab.learn.packs.loading.source import PackError, Scalar
 
 if TYPE_CHECKING:
-    from kubelab.learn.packs.runner import Runner
+    from kubelab.learn.packs.running.runner import Runner
 
 MAX_ENTRIES = 8
 _FILTER = re.compile(

@@ -25,7 +25,6 @@ from kubelab.api.regexp.machine import compile_regexp
 from kubelab.cluster.cluster import Cluster
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.traffic.probes import Client, Probe
-from kubelab.learn.packs import access, changes, file_advice, folders, observations, probes
 from kubelab.learn.packs.items import (
     QUESTION,
     TASK,
@@ -35,9 +34,8 @@ from kubelab.learn.packs.items import (
     Script,
     ScriptCommand,
 )
-from kubelab.learn.packs.observations import format_namespace
-from kubelab.learn.packs.runner import CommandFailedError, Runner
-from kubelab.learn.packs.verdicts import (
+from kubelab.learn.packs.loading import probes
+from kubelab.learn.packs.results.verdicts import (
     CheckFailedError,
     Finding,
     build_failure,
@@ -45,6 +43,9 @@ from kubelab.learn.packs.verdicts import (
     require,
     truncate_value,
 )
+from kubelab.learn.packs.running import access, changes, file_advice, folders, observations
+from kubelab.learn.packs.running.observations import format_namespace
+from kubelab.learn.packs.running.runner import CommandFailedError, Runner
 from kubelab.network.podclient import OUTSIDE
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import is_user_client

@@ -17,8 +17,8 @@ from urllib.parse import unquote, urlsplit
 
 from kubelab.api import links
 from kubelab.api.links import DownloadError
-from kubelab.learn.packs import archives, github
-from kubelab.learn.packs.archives import MAX_ARCHIVE_BYTES, PackFiles
+from kubelab.learn.packs.loading import archives, github
+from kubelab.learn.packs.loading.archives import MAX_ARCHIVE_BYTES, PackFiles
 
 _LINK = re.compile(r"https?://|(?:www\.)?github\.com/", re.I)
 

@@ -17,7 +17,7 @@ from dataclasses import replace
 from kubelab.api.client.verbs import VERBS as VERBS
 from kubelab.api.client.verbs import parse_duration as parse_duration
 from kubelab.learn.packs.items import Script, ScriptCommand
-from kubelab.learn.packs.source import PackError, Scalar
+from kubelab.learn.packs.loading.source import PackError, Scalar
 
 # The commands that repair faults, which learners can also use.
 REPAIR_VERBS = ("start", "start_node", "heal", "free_disk", "free_pids")

@@ -1,0 +1,1 @@
+"""Fetches a pack's files, and parses them into items."""

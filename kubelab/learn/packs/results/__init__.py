@@ -1,0 +1,1 @@
+"""Verdicts and progress, and how they are stored and displayed."""

@@ -1,0 +1,1 @@
+"""Runs an item's scripts and checks on a cluster. Start with `stage.py`."""

@@ -222,11 +222,11 @@ class Controller:
         raise NotImplementedError
 
     def routine(self, key: str) -> RoutineTimer | None:
-        """Return the schedule of a periodic key, or None (see `kubelab/sim/running/time_skip.py`)."""
+        """Return the schedule of a periodic key, or None (see `sim/running/time_skip.py`)."""
         return None
 
     def awaits(self, key: str) -> bool:
-        """Check whether a delayed key is one-time work to wait for (see `sim/running/settling.py`)."""
+        """Check whether a delayed key is one-time work to wait for (`sim/running/settling.py`)."""
         return False
 
     def passed(self, key: str, due: int) -> None:

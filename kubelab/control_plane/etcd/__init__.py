@@ -2,8 +2,8 @@
 
 This package implements keys, revisions, transactions, watches, leases and consensus. It knows
 nothing about API objects or how their keys are formed. That is the job of the API server, which is
-the only component that talks to etcd. Read `mvcc.py` first, then `txn.py`, `watch.py` and
-`member.py`.
+the only component that talks to etcd. Read `store/mvcc.py` first, then `store/txn.py`,
+`store/watch.py` and `server/member.py`.
 """
 
 from kubelab.control_plane.etcd.cluster import Etcd, EtcdCluster

@@ -1,4 +1,4 @@
-"""The progress report that `report()` shows. The data is stored by `learn/packs/results/progress.py`."""
+"""The progress report that `report()` shows. The data is stored by `packs/results/progress.py`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""How a kubelet's configuration file differs from the generated one (see `sim/records/differences.py`)."""
+"""How a kubelet's config file differs from the generated one (see `sim/records/differences.py`)."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
 """Tell the routine of a settled cluster from the work that may change it.
 
 In a settled cluster only periodic timers are due, such as heartbeats and probes. Their components
-declare which of them are routine (see sim/running/time_skip.py). Step advances the cluster only if a timer
-might change something, or if the view shows routine events.
+declare which of them are routine (see sim/running/time_skip.py). Step advances the cluster only if
+a timer might change something, or if the view shows routine events.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """etcdutl, which inspects and restores snapshot files without contacting a server.
 
-Upstream: go.etcd.io/etcd/etcdutl/v3. `control_plane/etcd/store/snapshot.py` defines the file format.
+Upstream: go.etcd.io/etcd/etcdutl/v3. `control_plane/etcd/store/snapshot.py` defines the format.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""How a kubelet's unit, flags and files differ from kubeadm's (see `sim/records/differences.py`)."""
+"""How a kubelet's unit, flags and files differ from kubeadm's (`sim/records/differences.py`)."""
 
 from __future__ import annotations
 

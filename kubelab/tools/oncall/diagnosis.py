@@ -1,8 +1,8 @@
 """Diagnose any object in a cluster: give the root cause, or say that it is unknown.
 
 Objects are named as in kubectl: `web`, `shop/web`, `deploy/web` or `node/node-1`. What is wrong
-comes from `explain/health/problems.py`. The modules here add what only an experiment on a copy can show:
-scheduling cycles (`waiting.py`), dry runs (`rejected.py`) and requests (`services.py`).
+comes from `explain/health/problems.py`. The modules here add what only an experiment on a copy can
+show: scheduling cycles (`waiting.py`), dry runs (`rejected.py`) and requests (`services.py`).
 """
 
 from __future__ import annotations

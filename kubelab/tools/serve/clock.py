@@ -128,7 +128,8 @@ def follow_wall_clock(cluster: ClusterLike, passed: float) -> None:
 def _trim_history(cluster: ClusterLike, keep: int) -> None:
     if cluster.history.trim(keep):
         clear_memos()
-        # Snapshots contain cycles, and the collector rarely runs by itself (`sim/host/gc_pause.py`).
+        # Snapshots contain cycles, and the collector rarely runs by itself
+        # (`sim/host/gc_pause.py`).
         gc.collect()
 
 

@@ -16,8 +16,8 @@ HOOKS = (
     "control_plane.apiserver.storage.etcd_client.EtcdClientMixin._record_duration",
     "api.client.client.Client._count_response",
     "node.runtime.cpu_meter.update_meters",
-    "sim.logbook.Logbook.update",
-    "sim.metrics.Histogram.observe",
+    "sim.records.logbook.Logbook.update",
+    "sim.records.metrics.Histogram.observe",
 )
 
 

@@ -217,8 +217,8 @@ class NodeLifecycleController(Controller):
         now, world = self.process.now, self.process.world
         self._record_membership_events()
         if now < world.free_until:
-            # Heartbeats are being skipped (`sim/running/time_skip.py`), so assume them for all healthy
-            # nodes.
+            # Heartbeats are being skipped (`sim/running/time_skip.py`), so assume them for all
+            # healthy nodes.
             self.heard |= dict.fromkeys(name for name in self.seen if name not in world.silent)
         for name in self.heard:
             if name in self.seen:

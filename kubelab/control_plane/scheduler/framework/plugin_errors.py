@@ -1,7 +1,8 @@
 """Call plugins safely, so that a bug in a user's plugin fails only one pod's cycle.
 
-Built-in plugins are called directly, and all others run under `sim/user_code/guard.py`. A mistake becomes a
-`PluginError` that names the plugin and the extension point, and the author gets a warning.
+Built-in plugins are called directly, and all others run under `sim/user_code/guard.py`. A mistake
+becomes a `PluginError` that names the plugin and the extension point, and the author gets a
+warning.
 
 Upstream: framework/runtime wraps errors with the same messages, but trusts plugins to return in
 time.

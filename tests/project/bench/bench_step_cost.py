@@ -13,7 +13,7 @@ from time import process_time
 
 from kubelab import Cluster, views
 from kubelab.views.core.stepping.search import LONG_WAIT_NS
-from tests.explain.test_endings import ENDINGS
+from tests.explain.endings.test_endings import ENDINGS
 from tests.views.stories import STORIES, build_cluster
 
 MAX_BOOTS = 5

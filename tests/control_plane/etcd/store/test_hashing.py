@@ -15,7 +15,7 @@ from kubelab.control_plane.etcd.records import Failure
 from kubelab.control_plane.etcd.remote.connection import Connection
 from kubelab.control_plane.etcd.store.hashing import crc32c
 from tests.control_plane.etcd.real import real_etcd
-from tests.control_plane.etcd.test_real import Random, ours
+from tests.control_plane.etcd.remote.test_real import Random, ours
 
 HISTORIES = 40
 OPERATIONS = 10

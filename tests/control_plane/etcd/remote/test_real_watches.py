@@ -14,7 +14,7 @@ from kubelab.control_plane.etcd.records import Failure
 from kubelab.control_plane.etcd.remote.connection import Connection
 from kubelab.control_plane.etcd.remote.gateway import from_json, to_json
 from tests.control_plane.etcd.real import real_etcd
-from tests.control_plane.etcd.test_real import Random, ours, plain
+from tests.control_plane.etcd.remote.test_real import Random, ours, plain
 
 pytestmark = pytest.mark.native
 SEEDS = 500

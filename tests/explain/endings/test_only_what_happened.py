@@ -8,7 +8,7 @@ from kubelab.explain.endings.record import Fate
 from kubelab.explain.endings.wording import list_details
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.story import get_story
-from tests.explain.test_ending_record import deny, finish
+from tests.explain.endings.test_ending_record import deny, finish
 from tests.views.core.controls.test_controls import Page
 from tests.views.stories import manifest, resource
 

@@ -3,8 +3,8 @@
 import pytest
 
 from kubelab.explain.story import get_story
+from tests.explain.endings.test_ending_record import boot, finish
 from tests.explain.laws.laws import press
-from tests.explain.test_ending_record import boot, finish
 from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow

@@ -15,6 +15,7 @@ from typing import Any, Protocol, TypeVar
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj
 from kubelab.api.rest import Response
+from kubelab.sim.host.cache import Caches
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.running.history import History
 from kubelab.sim.trace import Trace
@@ -129,6 +130,8 @@ class SimulationLike(Protocol):
 
     @property
     def world(self) -> World: ...
+    @property
+    def caches(self) -> Caches: ...
     @property
     def trace(self) -> Trace: ...
     @property

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import weakref
 from collections.abc import Callable
 from copy import copy
 from typing import TYPE_CHECKING
@@ -11,9 +10,11 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
 from kubelab.sim.running.scans import MAX_SCANNED_EVENTS as MAX_SCANNED_EVENTS
 from kubelab.sim.running.scans import Index as Index
+from kubelab.sim.running.scans import Scan
 from kubelab.sim.trace import Trace
 
 if TYPE_CHECKING:
+    from kubelab.explain.past import ReplayCache
     from kubelab.explain.records.actions import ActionLog
     from kubelab.explain.story import Story, StoryStarts
 
@@ -28,6 +29,10 @@ class Readings:
         self.origin: ClusterLike | None = None
         # The log of actions, after a few earlier copies from which to continue after a rewind.
         self.actions: list[ActionLog] = []
+        self.logs: dict[type[Scan], list[Scan]] = {}
+        # What `inspect_at` has read at the present, by event ID: the function, event and result.
+        self.inspected: dict[int, tuple[object, Event, object]] = {}
+        self.replay: ReplayCache | None = None
         self.starts: StoryStarts | None = None
         # The stories that were read most recently, by their first event.
         self.stories: dict[int, Story] = {}
@@ -45,11 +50,8 @@ class Readings:
         return 0
 
 
-_READINGS: weakref.WeakKeyDictionary[ClusterLike, Readings] = weakref.WeakKeyDictionary()
-
-
 def get_readings(cluster: ClusterLike) -> Readings:
-    return _READINGS.get(cluster) or _READINGS.setdefault(cluster, Readings())
+    return cluster.caches.of(Readings)
 
 
 def index_of(cluster: ClusterLike, name: str, about: Callable[[Event], str]) -> Index:

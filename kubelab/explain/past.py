@@ -7,12 +7,12 @@ are cached, because the next step usually needs one of them.
 
 from __future__ import annotations
 
-import weakref
 from collections.abc import Callable
 from typing import Any, NamedTuple, cast
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj
+from kubelab.explain.index import get_readings
 from kubelab.sim.kernel import Event
 
 # The number of results to cache before and after the requested event.
@@ -27,20 +27,13 @@ class ReplayCache(NamedTuple):
     last: Event
 
 
-_REPLAY_CACHES: weakref.WeakKeyDictionary[Any, ReplayCache] = weakref.WeakKeyDictionary()
-# Results that were read at the present, by event ID: the function, the event and the result.
-_PRESENT_RESULTS: weakref.WeakKeyDictionary[Any, dict[int, tuple[Any, ...]]] = (
-    weakref.WeakKeyDictionary()
-)
-
-
 def inspect_at(cluster: ClusterLike, event: int, look: Callable[[Any], Any]) -> Any:
     """Return the result of calling `look` on the world just after an event.
 
     The function must not modify the world.
     """
-    trace = cluster.trace
-    visited = _PRESENT_RESULTS.setdefault(cluster, {})
+    trace, readings = cluster.trace, get_readings(cluster)
+    visited = readings.inspected
     if event >= len(trace):
         # Cache the result, because the user may step back to this event soon.
         result = look(cluster.world)
@@ -51,7 +44,7 @@ def inspect_at(cluster: ClusterLike, event: int, look: Callable[[Any], Any]) -> 
     cached = visited.get(event)
     if cached is not None and cached[0] is look and event and trace[event - 1] == cached[1]:
         return cached[2]
-    replay = _REPLAY_CACHES.get(cluster)
+    replay = readings.replay
     if (
         replay is None
         or replay.look is not look
@@ -70,7 +63,7 @@ def inspect_at(cluster: ClusterLike, event: int, look: Callable[[Any], Any]) -> 
                 rows[position] = look(world)
 
         cluster.history.replay(end, record_position)
-        replay = _REPLAY_CACHES[cluster] = ReplayCache(look, rows, trace[max(end, 1) - 1])
+        replay = readings.replay = ReplayCache(look, rows, trace[max(end, 1) - 1])
     return replay.rows[event]
 
 

@@ -5,7 +5,6 @@ An `Index` skips the events of a long wait, which would leave an outdated record
 
 from __future__ import annotations
 
-import weakref
 from typing import TypeVar, cast
 
 from kubelab.api.clusterlike import ClusterLike
@@ -22,15 +21,12 @@ class StateLog(Scan):
 
 
 Log = TypeVar("Log", bound=StateLog)
-Logs = dict[type[StateLog], list[StateLog]]
-
-_LOGS: weakref.WeakKeyDictionary[ClusterLike, Logs] = weakref.WeakKeyDictionary()
 
 
 def get_log(cluster: ClusterLike, kind: type[Log]) -> Log:
     """Return an up-to-date log. That of a disposable fork continues the original's."""
     trace, origin = cluster.trace, get_readings(cluster).origin
-    logs = cast("list[Log]", _LOGS.setdefault(cluster, {}).setdefault(kind, []))
+    logs = cast("list[Log]", get_readings(cluster).logs.setdefault(kind, []))
     if origin is not None and not logs:
         logs.append(get_log(origin, kind))
     log = resume_scan(logs, trace, kind)

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from itertools import pairwise
 from typing import Any
-from weakref import WeakKeyDictionary
 
 from kubelab.cluster.cluster import Cluster
 from kubelab.sim.kernel import Event
@@ -19,13 +18,15 @@ BACKGROUND_KINDS = ("Lease", "Event")
 
 # How many of the user's most recent actions are considered.
 MAX_RECENT_ACTIONS = 3
-# A cache of rewound clusters, because rewinding takes as long as the original run.
-_REWOUND: WeakKeyDictionary[Any, dict[int, Any]] = WeakKeyDictionary()
+
+
+class _Rewound(dict[int, Cluster]):
+    """Rewound copies by event, because rewinding takes as long as the original run."""
 
 
 def fork_at(cluster: Cluster, event: int) -> Any:
     """Return a disposable copy of a cluster, rewound to an event."""
-    rewound = _REWOUND.setdefault(cluster, {})
+    rewound = cluster.caches.of(_Rewound)
     copy = rewound.pop(event, None)
     # If the cluster itself was rewound, its history may no longer match the cached copy.
     if copy is None or copy.trace[event - 1 : event] != cluster.trace[event - 1 : event]:

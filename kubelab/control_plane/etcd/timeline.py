@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from kubelab.api.moments import resolve_moment
 from kubelab.control_plane.etcd.status import is_election_due
 from kubelab.control_plane.etcd.store.mvcc import Store
+from kubelab.sim.host.cache import Caches
 from kubelab.sim.interface import arguments, notices
 from kubelab.sim.interface.public import PublicApi
 from kubelab.sim.kernel import SECOND, Event, World, to_datetime
@@ -55,6 +56,7 @@ class Timeline(PublicApi):
     remote_journal: object = None
     _discarded: _Discarded | None = None
     _internal: tuple[str, ...] = (
+        "caches",
         "could_be_revision",
         "event",
         "find_revision_event",
@@ -75,6 +77,11 @@ class Timeline(PublicApi):
     def world(self) -> World:
         """The current simulation state. `rewind` replaces it, so do not keep a reference."""
         return self.history.world
+
+    @cached_property
+    def caches(self) -> Caches:
+        """Stories, previews and the like. The cluster owns them, so they are freed with it."""
+        return Caches()
 
     @property
     def now(self) -> datetime:

@@ -11,7 +11,6 @@ list and `diagnose` all read this module, so they cannot disagree.
 
 from __future__ import annotations
 
-import weakref
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from functools import cached_property
@@ -289,19 +288,12 @@ class Problems:
     ) -> None:
         self.hidden_until = -1 if reveals else cluster.history.hidden_until
         size = len(cluster.trace)
-        # A cached story holds this object, and must not keep the cluster alive.
-        self._cluster = weakref.ref(cluster)
+        self.cluster = cluster
         self.event = size if event is None else event
         now_ns = cluster.trace[self.event - 1].ns if 0 < self.event < size else cluster.world.now
         self.stored = Stored(store or cluster.at(event=self.event), now_ns)
         self.has_api = "apiserver-1" in cluster.world.components
         self._problems: dict[Subject, Problem | None] = {}
-
-    @property
-    def cluster(self) -> ClusterLike:
-        cluster = self._cluster()
-        assert cluster is not None
-        return cluster
 
     @cached_property
     def outages(self) -> Outages:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import weakref
 from bisect import bisect_right
 from collections.abc import Iterable
 
@@ -92,8 +91,7 @@ class Outages:
 
     def __init__(self, cluster: ClusterLike, event: int) -> None:
         trace, names = cluster.trace, cluster.world.components
-        # A cached story holds this object, and must not keep the cluster alive.
-        self._cluster = weakref.ref(cluster)
+        self.cluster = cluster
         self.event = event
         self._running: dict[str, set[str]] | None = None
         number = find_last_link_change(cluster, event)
@@ -104,12 +102,6 @@ class Outages:
         self.unstarted = list_unstarted_components(cluster, event)
         self.members = [n for n in names if n.startswith("etcd-") and n not in self.unstarted]
         self.servers = [name for name in names if name.startswith("apiserver-")]
-
-    @property
-    def cluster(self) -> ClusterLike:
-        cluster = self._cluster()
-        assert cluster is not None
-        return cluster
 
     def list_reachable(self, name: str, others: list[str]) -> list[str]:
         """List those of some components that are running and that `name` can reach."""

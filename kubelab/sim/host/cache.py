@@ -1,6 +1,6 @@
-"""Size limits for dictionaries that are used as caches.
+"""A cluster's caches, and size limits for dictionaries that are used as caches.
 
-The caches stay plain dictionaries, so that lookups are as fast as possible and forks can copy
+The latter stay plain dictionaries, so that lookups are as fast as possible and forks can copy
 them. Call one of these functions when you add an entry.
 """
 
@@ -9,7 +9,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable
 from functools import _lru_cache_wrapper, partial
-from typing import TypeVar
+from typing import TypeVar, cast
 
 K = TypeVar("K")
 V = TypeVar("V")
@@ -57,3 +57,17 @@ def evict_oldest(cache: dict[K, V], max_entries: int = MAX_ENTRIES) -> None:
     """
     while len(cache) > max_entries:
         del cache[next(iter(cache))]
+
+
+class Caches(dict[type, object]):
+    """What higher layers have worked out about one cluster, in one object of each class."""
+
+    def of(self, kind: type[V]) -> V:
+        """Return the cache of a class, creating it on first use."""
+        if kind not in self:
+            self[kind] = kind()
+        return cast(V, self[kind])
+
+    def __reduce__(self) -> tuple[type[Caches], tuple[()]]:
+        # A copy of the cluster starts without caches, as a fork does.
+        return Caches, ()

@@ -99,8 +99,6 @@ def _on_cell_ended(outcome: ExecutionResult | None) -> None:
             clear_memos()
             # Clusters contain cycles, and the collector rarely runs by itself (`gc_pause.py`).
             gc.collect()
-            # A fork that is cached under a weak key becomes garbage only once that key is gone.
-            gc.collect()
         memory.check()
 
 

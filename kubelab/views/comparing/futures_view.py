@@ -6,7 +6,6 @@ of it is run forward, so that looking never changes either cluster.
 
 from __future__ import annotations
 
-import weakref
 from bisect import bisect_right
 from itertools import accumulate
 from typing import Any, TypedDict
@@ -71,9 +70,12 @@ MAX_STACKED_HEIGHT = 680
 # A comparison shows no step, so none of its pods is highlighted.
 NO_STEP: Frame = dict.fromkeys(("involved", "subjects", "selected_pods", "apps", "acts"), ())
 
-# For each cluster: its last event and time when it was copied, and the copy that was run forward.
-_COPIES: weakref.WeakKeyDictionary[ClusterLike, tuple[tuple[Event, int], ClusterLike]]
-_COPIES = weakref.WeakKeyDictionary()
+
+class _Advanced:
+    """A copy that was run forward, and the original's last event and time when it was made."""
+
+    copy: ClusterLike
+    version: tuple[Event, int] | None = None
 
 
 class Cell(TypedDict):
@@ -149,9 +151,10 @@ def _advance_to_time(cluster: ClusterLike, ns: int) -> tuple[ClusterLike, int]:
     """Return a cluster that has reached a time, and its last event up to that time."""
     if cluster.world.now < ns and not cluster.followed:
         version = cluster.trace[-1], cluster.world.now
-        if cluster not in _COPIES or _COPIES[cluster][0] != version:
-            _COPIES[cluster] = version, cluster.fork()
-        cluster = _COPIES[cluster][1]
+        advanced = cluster.caches.of(_Advanced)
+        if advanced.version != version:
+            advanced.version, advanced.copy = version, cluster.fork()
+        cluster = advanced.copy
         cluster.run(max(ns - cluster.world.now, 0) / SECOND)
     trace = cluster.trace
     return cluster, max(

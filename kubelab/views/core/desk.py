@@ -23,9 +23,20 @@ if TYPE_CHECKING:
     from kubelab.views.core.experiment import Experiment
     from kubelab.views.core.view import View
 
-_DESKS: weakref.WeakKeyDictionary[Any, Desk] = weakref.WeakKeyDictionary()
-# Set for a page outside the notebook, whose views move independently of all others.
-PRIVATE_DESKS: ContextVar[weakref.WeakKeyDictionary[Any, Desk]] = ContextVar("desks")
+
+class Screen:
+    """The notebook, or a page outside it, whose views move independently of all others."""
+
+    def __init__(self) -> None:
+        self.desks: weakref.WeakValueDictionary[int, Desk] = weakref.WeakValueDictionary()
+
+
+class _Desks(weakref.WeakKeyDictionary[Screen, "Desk"]):
+    """A cluster's desk on each screen. A closed page takes its desk with it."""
+
+
+_NOTEBOOK = Screen()
+SCREEN = ContextVar("screen", default=_NOTEBOOK)
 
 
 class Click(NamedTuple):
@@ -121,17 +132,16 @@ class Desk:
 
 def get_desk(cluster: ClusterLike) -> Desk:
     """Return a cluster's desk, creating it on first use."""
-    desks = PRIVATE_DESKS.get(_DESKS)
-    desk = desks.get(cluster)
-    if desk is None:
-        taken = [other.number for other in desks.values()]
-        desk = desks[cluster] = Desk(max(taken, default=0) + 1, cluster)
-    return desk
+    screen, desks = SCREEN.get(), cluster.caches.of(_Desks)
+    if screen not in desks:
+        number = max(screen.desks, default=0) + 1
+        desks[screen] = screen.desks[number] = Desk(number, cluster)
+    return desks[screen]
 
 
 def list_desks() -> list[Desk]:
     """Return the desks of all clusters that still exist."""
-    return list(_DESKS.values())
+    return list(_NOTEBOOK.desks.values())
 
 
 def lock_of(cluster: ClusterLike) -> AbstractContextManager[Any]:

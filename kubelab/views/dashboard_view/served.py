@@ -11,14 +11,13 @@ from contextvars import Context
 from html import escape
 from pathlib import Path
 from typing import TypeVar
-from weakref import WeakKeyDictionary
 
 from kubelab.api.clusterlike import ClusterLike, TerminalLike
 from kubelab.explain.story import get_story
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.running.interrupts import cancel_when
 from kubelab.views.core.controls.journal import OPEN_REMOTE_TERMINAL
-from kubelab.views.core.desk import PRIVATE_DESKS
+from kubelab.views.core.desk import SCREEN, Screen
 from kubelab.views.core.drawing.palette import DARK, LIGHT
 from kubelab.views.core.errors import describe_internal_error
 from kubelab.views.core.widgets import page
@@ -87,7 +86,7 @@ class ServedPage:
     ) -> None:
         self._cluster, self._name = cluster, name
         self._outbox, self._context = _Outbox(), Context()
-        self._context.run(PRIVATE_DESKS.set, WeakKeyDictionary())
+        self._context.run(SCREEN.set, Screen())
         self._context.run(OPEN_REMOTE_TERMINAL.set, open_terminal)
         self._live = self._run(
             lambda: LiveView(dashboard(cluster), self._outbox, in_notebook=False)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import weakref
 from collections.abc import Mapping, Sequence
 from copy import copy
 from typing import Any
@@ -36,7 +35,7 @@ class Scene:
     """The nodes and their pods after an event, not counting the pod that is being scheduled."""
 
     def __init__(self, cluster: ClusterLike, event: int, pod: str, cut: Cut | None = None) -> None:
-        moment, self._cluster = (cut or Cut(event)).read_store(cluster), weakref.ref(cluster)
+        moment, self._cluster = (cut or Cut(event)).read_store(cluster), cluster
         self.event = event
         self.nodes: dict[str, Obj] = {name_of(node): node for node in moment.list("Node")}
         self.names = sorted(self.nodes, key=get_natural_sort_key)
@@ -61,9 +60,7 @@ class Scene:
     @property
     def moment(self) -> SnapshotLike:
         """The stored objects. A snapshot that was kept would not survive a compaction."""
-        cluster = self._cluster()
-        assert cluster is not None
-        return cluster.at(event=self.event)
+        return self._cluster.at(event=self.event)
 
     def with_pod(self, pod: Obj, earlier: Sequence[tuple[str, Obj]] = ()) -> Scene:
         """Return the same nodes with a draft of the pod, and its earlier replicas on them."""
@@ -86,8 +83,8 @@ class Scene:
 
     def has_decision(self, pod: Obj) -> bool:
         """Check whether one of the user's pods got its node in a recorded attempt."""
-        cluster, key = self._cluster(), key_of(pod)
-        if cluster is None or key in self.drafts or key.startswith("kube-system/"):
+        cluster, key = self._cluster, key_of(pod)
+        if key in self.drafts or key.startswith("kube-system/"):
             return False
         return find_attempt(cluster, key, self.event) is not None
 

@@ -8,7 +8,6 @@ update that gets stuck, the preview shows that.
 
 from __future__ import annotations
 
-import weakref
 from collections import Counter
 from copy import copy
 from dataclasses import dataclass
@@ -38,10 +37,13 @@ from kubelab.views.scheduler_view.record import (
 WATCH_SECONDS, START_SECONDS = 0.02, 5
 # More pods than this cannot follow a slider.
 MAX_REPLICAS = 200
-# The fork of each cluster that was last used for a preview, and what it was made for.
-_FORKS: weakref.WeakKeyDictionary[ClusterLike, tuple[object, PreviewFork]] = (
-    weakref.WeakKeyDictionary()
-)
+
+
+class _LastPreview:
+    """The fork that was last used for a preview, and what it was made for."""
+
+    fork: PreviewFork
+    purpose: object = None
 
 
 @dataclass
@@ -277,9 +279,10 @@ def get_fork(cluster: ClusterLike, decision: Event, changes: Changes) -> Preview
     """Return the fork for a draft. Without the moment `at`, it repeats only the one decision."""
     now, is_today = changes.get("at", 0), bool(changes.get("today"))
     purpose = decision, now and cluster.trace[now - 1], is_today
-    if cluster not in _FORKS or _FORKS[cluster][0] != purpose:
-        _FORKS[cluster] = purpose, _build_fork(cluster, decision, now, is_today=is_today)
-    return _FORKS[cluster][1]
+    last = cluster.caches.of(_LastPreview)
+    if last.purpose != purpose:
+        last.purpose, last.fork = purpose, _build_fork(cluster, decision, now, is_today=is_today)
+    return last.fork
 
 
 def _get_rollout_fork(cluster: ClusterLike, fork: PreviewFork, now: int) -> PreviewFork | None:

@@ -7,7 +7,6 @@ The counts in the event are always complete.
 
 from __future__ import annotations
 
-import weakref
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
@@ -25,7 +24,6 @@ if TYPE_CHECKING:
 # The events in which a pod is tried, by the built-in scheduler and by a class of the user's.
 ATTEMPTS = ("schedule_one", "place_pod")
 MAX_CACHED_RECORDS = 16
-_RECORDS: weakref.WeakKeyDictionary[Any, dict[int, DecisionRecord]] = weakref.WeakKeyDictionary()
 
 
 @dataclass
@@ -111,10 +109,14 @@ def find_preemptions(cluster: ClusterLike, pod: str, until: int) -> list[Event]:
     return preemptions
 
 
+class _Records(dict[int, DecisionRecord]):
+    """The records that were loaded last, by event ID."""
+
+
 def load_record(cluster: ClusterLike, event_id: int) -> DecisionRecord:
     """Return the record of the decision in an event."""
     event = cluster.trace[event_id - 1]
-    records = _RECORDS.setdefault(cluster, {})
+    records = cluster.caches.of(_Records)
     if event_id not in records or records[event_id].event != event:
         records[event_id] = DecisionRecord(event, _add_omitted_nodes(cluster, event))
         if len(records) > MAX_CACHED_RECORDS:

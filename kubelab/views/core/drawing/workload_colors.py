@@ -7,7 +7,6 @@ from the trace, because views also draw pods that no longer exist.
 
 from __future__ import annotations
 
-import weakref
 from copy import copy
 from typing import NamedTuple
 
@@ -34,8 +33,6 @@ COREDNS = Subject("Deployment", "kube-system/coredns")
 MAX_DEPTH = 5
 # The end of a pod's name that is shown beside its label, unless that is too long.
 MAX_SUFFIX_LENGTH, RANDOM_SUFFIX_LENGTH = 9, 5
-
-_COLORS: weakref.WeakKeyDictionary[ClusterLike, WorkloadColors] = weakref.WeakKeyDictionary()
 
 
 class Ownership(NamedTuple):
@@ -194,7 +191,7 @@ class WorkloadColors:
 
 def get_workload_colors(cluster: ClusterLike, event: int | None = None) -> WorkloadColors:
     """Return the labels and colors just after an event. The default is the present."""
-    colors = _COLORS.get(cluster) or _COLORS.setdefault(cluster, WorkloadColors())
+    colors = cluster.caches.of(WorkloadColors)
     colors.update(cluster)
     if event is not None:
         colors = copy(colors)
@@ -204,7 +201,7 @@ def get_workload_colors(cluster: ClusterLike, event: int | None = None) -> Workl
 
 def inherit_colors(fork: ClusterLike, original: ClusterLike) -> None:
     """Give a fork the colors of its original, so that it need not scan the shared trace again."""
-    _COLORS[fork] = copy(get_workload_colors(original))
+    fork.caches[WorkloadColors] = copy(get_workload_colors(original))
 
 
 def get_workload_tone(cluster: ClusterLike, name: str, default: str = "", kind: str = "Pod") -> str:

@@ -8,7 +8,6 @@ journal keeps only the first event for each.
 from __future__ import annotations
 
 import re
-import weakref
 from array import array
 from bisect import bisect_right
 from collections.abc import Iterator, Mapping
@@ -29,7 +28,6 @@ from kubelab.views.core.inspection.changes import Change
 NOISE = ("/registry/leases/", "/registry/masterleases/", "/registry/events/", "compact_rev_key")
 USER_CLIENT = "you/etcd"
 TOO_OLD = re.compile(r"too old resource version: (\d+) \((\d+)\)")
-_JOURNALS: weakref.WeakKeyDictionary[Any, list[Journal]] = weakref.WeakKeyDictionary()
 _PREFIXES = {kind.kind: kind.prefix for kind in reversed(kinds.ALL)}
 
 
@@ -358,10 +356,14 @@ def is_expired_watch(event: Event) -> bool:
     return "compact_revision" in event.detail
 
 
+class _Journals(list[Journal]):
+    """The journal, after a few earlier copies from which to continue after a rewind."""
+
+
 def get_journal(cluster: ClusterLike) -> Journal:
     """Return the up-to-date journal of a cluster."""
     trace = cluster.trace
-    journal = resume_scan(_JOURNALS.setdefault(cluster, []), trace, Journal)
+    journal = resume_scan(cluster.caches.of(_Journals), trace, Journal)
     if journal.seen < len(trace):
         journal.update(trace)
     return journal

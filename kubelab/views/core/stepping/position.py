@@ -6,7 +6,6 @@ the user has come, so that the picture still counts as the present and later cha
 
 from __future__ import annotations
 
-import weakref
 from collections.abc import Sequence
 from itertools import takewhile
 from typing import NamedTuple
@@ -49,17 +48,10 @@ class Position:
     """
 
     def __init__(self, cluster: ClusterLike) -> None:
-        # The cluster's desk holds the position, and must not keep the cluster alive.
-        self._cluster = weakref.ref(cluster)
+        self.cluster = cluster
         # The first events of the first and the last story whose chapters a command has passed.
         self._passed = (0, 0)
         self.reset()
-
-    @property
-    def cluster(self) -> ClusterLike:
-        cluster = self._cluster()
-        assert cluster is not None
-        return cluster
 
     def reset(self) -> None:
         """Go to the cluster's latest event."""

@@ -12,7 +12,7 @@ from functools import wraps
 from numbers import Integral
 from typing import Any, Protocol, TypeVar, cast
 
-from kubelab.sim.interface import arguments, notices
+from kubelab.sim.interface import arguments, notices, usage
 from kubelab.sim.kernel import Event
 
 _Method = TypeVar("_Method")
@@ -62,6 +62,7 @@ def warn_about_revisions(
                     on_warning(self, number)
             return call(self, *args, **kwargs)
 
+        usage.WRAPPERS.add(checked.__code__)
         return cast(_Method, checked)
 
     return decorate

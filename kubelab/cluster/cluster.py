@@ -1340,6 +1340,7 @@ class Cluster(InspectionMixin):
         ServedWorkstation(server, create_dashboard(server, server.context)).add_endpoints()
         return server
 
+    @track_user_calls
     def diagnose(self, what: NameOrObject, namespace: str = "") -> Answer:
         """Find the root cause of an object's problem, and what would fix it, as `kubelab why` does.
 
@@ -1366,9 +1367,9 @@ class Cluster(InspectionMixin):
         """
         from kubelab.tools.oncall.diagnosis import diagnose
 
-        return diagnose(
-            self, arguments.validate_text(references.to_text(what), "what", "shop/web"), namespace
-        )
+        reference = arguments.validate_text(references.to_text(what), "what", "shop/web")
+        self.startup.wait_if_node(self, reference)
+        return diagnose(self, reference, namespace)
 
     def what_if(self, change: Callable[[Cluster], object], seconds: float = 600) -> Outcome:
         """Try a change on a fork and report its effects. This cluster is not modified.

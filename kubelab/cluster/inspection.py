@@ -6,7 +6,7 @@ Nothing in this module sends a message or advances the simulation.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any, cast
 
 from kubelab.api import references
 from kubelab.api.client.events import BUFFER_COMPONENT as SHARED
@@ -17,6 +17,7 @@ from kubelab.api.moments import warn_about_revisions
 from kubelab.api.references import NameOrObject
 from kubelab.cluster.changes import NOISY_PREFIXES, Changes, is_noise, read_changes
 from kubelab.cluster.listing import DisplayedMoment
+from kubelab.cluster.startup import track_user_calls
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.apiserver.storage.snapshot import Moment
 from kubelab.control_plane.etcd.timeline import Timeline
@@ -28,6 +29,9 @@ from kubelab.sim.interface.usage import suggest_usage
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Events
 from kubelab.sim.trace import describe_event as describe
+
+if TYPE_CHECKING:
+    from kubelab.cluster.cluster import Cluster
 
 # An event that is displayed on its own uses the same sentence as `tell`.
 describe.register(Event, describe_event)
@@ -50,6 +54,7 @@ class InspectionMixin(Timeline):
     # What happened, and why.
 
     @warn_about_revisions(what="revision")
+    @track_user_calls
     def why(
         self,
         what: int | NameOrObject | Event | None = None,
@@ -81,7 +86,9 @@ class InspectionMixin(Timeline):
             return self._list_causes(self.event(what, revision))
         if revision is not None:
             raise ValueError("expected either an object or revision=, got both")
-        return self._list_causes(self._get_last_change(references.to_text(what), namespace))
+        cluster, reference = cast("Cluster", self), references.to_text(what)
+        cluster.startup.wait_if_node(cluster, reference)
+        return self._list_causes(self._get_last_change(reference, namespace))
 
     def _get_last_change(self, what: str, namespace: str | None) -> Event:
         kind, namespace, name = references.parse(self.moment(), what, namespace)

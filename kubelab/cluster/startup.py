@@ -1,8 +1,8 @@
 """Help for the first calls on a new cluster, before the user knows that time stands still.
 
 A request about nodes waits until the first boot has made them Ready, and a read that finds work
-pending gets one notice. Both apply only to the user's own calls. Replays, setups and checks call
-the same methods from inside kubelab, and keep their exact timing.
+pending gets one notice. Both apply only if the direct caller is outside kubelab. Replays and the
+built-in setups and checks call the same methods from inside, and keep their exact timing.
 """
 
 from __future__ import annotations
@@ -71,7 +71,7 @@ class Startup:
         """Treat the requests of a block as the user's own."""
         self.check_clock(cluster.world)
         is_over = self.rest is None and cluster.world.now >= self.deadline_ns
-        if is_over or self.call is not None or notices.is_called_by_lesson():
+        if is_over or self.call is not None:
             yield
             return
         call = self.call = _Call()
@@ -117,6 +117,11 @@ class Startup:
         self.call.has_read |= request.path.startswith("/api") and not routes.is_watch(request)
         # A watch sees the nodes arrive.
         if route is not None and route.kind.kind == "Node" and not routes.is_watch(request):
+            self.wait_for_nodes(cluster)
+
+    def wait_if_node(self, cluster: Cluster, reference: str) -> None:
+        """Wait for the nodes if a reference such as `node/node-1` names one of them."""
+        if reference.rpartition("/")[2] in self.nodes:
             self.wait_for_nodes(cluster)
 
     def wait_for_nodes(self, cluster: Cluster) -> None:

@@ -35,6 +35,9 @@ ABOUT_NODES = {
     "object": lambda c: c.get("node/node-2"),
     "apply": lambda c: c.apply(NODE),
     "request": lambda c: c.request("GET", "/api/v1/nodes"),
+    "why": lambda c: c.why("node/node-1"),
+    "diagnose": lambda c: c.diagnose("node/node-1"),
+    "a teacher's check": lambda c: checks.call_solution(lambda: c.list("Node")),
     "like": lambda c: c.add_nodes(like="node-1"),
     "magic": lambda c: magics.run_kubectl({"c": c}, "get nodes"),
     "pipe": lambda c: magics.run_kubectl({"c": c}, "get nodes | wc -l"),
@@ -75,7 +78,6 @@ def test_waiting_handles_the_same_events_as_stepping_through_the_boot():
         lambda c: (c.faults.stop_node("node-1"), c.list("Node")),
         lambda c: (c.faults.partition(["node-1"]), c.list("Node")),
         lambda c: checks.RestrictedCluster(c).list("Node"),
-        lambda c: checks.call_solution(lambda: c.list("Node")),
     ],
 )
 def test_other_requests_do_not_wait(call):

@@ -9,7 +9,6 @@ from __future__ import annotations
 import contextlib
 import sys
 from collections.abc import Iterator
-from itertools import takewhile
 from types import FrameType
 
 from kubelab.sim.host import reruns
@@ -26,7 +25,7 @@ def _is_library(frame: FrameType) -> bool:
 def is_called_by_user() -> bool:
     """Check whether the calling function was itself called from outside kubelab."""
     frame = sys._getframe(1).f_back
-    if frame is not None and frame.f_globals is vars(usage):
+    while frame is not None and frame.f_code in usage.WRAPPERS:
         frame = frame.f_back
     return frame is None or not _is_library(frame)
 
@@ -56,15 +55,6 @@ def _iter_outer_modules() -> Iterator[str]:
 def is_called_back() -> bool:
     """Check whether the user's code that has called kubelab was itself called by kubelab."""
     return any(name.startswith("kubelab.") for name in _iter_outer_modules())
-
-
-def is_called_by_lesson() -> bool:
-    """Check whether a lesson's own code, such as a setup or a check, has called kubelab.
-
-    A notebook's code is never the lesson's, even if a check or the grader runs it.
-    """
-    modules = takewhile(lambda name: name != "__main__", _iter_outer_modules())
-    return any(name.startswith("kubelab.learn.") for name in modules)
 
 
 def show_notice(topic: str, text: str) -> None:

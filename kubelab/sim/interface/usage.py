@@ -4,9 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import wraps
+from types import CodeType
 from typing import TypeVar, cast
 
 _Method = TypeVar("_Method")
+
+# The code of the decorators that only pass a call on, and therefore do not count as its caller.
+WRAPPERS: set[CodeType] = set()
 
 
 def suggest_usage(*examples: str) -> Callable[[_Method], _Method]:
@@ -27,6 +31,7 @@ def suggest_usage(*examples: str) -> Callable[[_Method], _Method]:
                 advice = " or ".join(f"{call.__name__}({example})" for example in examples)
                 raise TypeError(f"{problem}; write {advice}") from None
 
+        WRAPPERS.add(checked.__code__)
         return cast(_Method, checked)
 
     return decorate

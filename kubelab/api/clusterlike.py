@@ -126,7 +126,6 @@ class SimulationLike(Protocol):
     history: History
     has_terminal: bool
     journal: object
-    remote_journal: object
 
     @property
     def world(self) -> World: ...

@@ -51,9 +51,8 @@ class Timeline(PublicApi):
     # A cluster that threads share replaces this with a real lock.
     lock: Any = nullcontext()
     has_terminal = False
-    # The actions taken in a notebook's views and in the dashboard. The views create both records.
+    # The actions taken in a notebook's views, which create this record.
     journal: object = None
-    remote_journal: object = None
     _discarded: _Discarded | None = None
     _internal: tuple[str, ...] = (
         "caches",
@@ -64,7 +63,6 @@ class Timeline(PublicApi):
         "history",
         "journal",
         "lock",
-        "remote_journal",
         "restore",
         "world",
     )

@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
-from weakref import WeakKeyDictionary, ref
+from weakref import ref
 
 from kubelab.api import etcdctl_lines
 from kubelab.api.client import verbs
@@ -52,9 +52,6 @@ FORK_OFFERS = {"undo": ("Go back in a fork", "copy"), "redo": ("Redo in a fork",
 # Set for a page that must not reach the host's files. Every cluster that it uses, including forks,
 # gets a separate journal, with a session from this function.
 OPEN_REMOTE_TERMINAL: ContextVar[Callable[[ClusterLike], TerminalLike]] = ContextVar("terminal")
-
-# For a cluster that `minikube start` or the like has created, the journal of the terminal's own.
-_HOSTS: WeakKeyDictionary[ClusterLike, ref[Journal]] = WeakKeyDictionary()
 
 RestoreView = Callable[[], object] | None
 
@@ -188,7 +185,7 @@ class Journal:
         """Return the cluster that kubectl uses, whose views have this journal while it does."""
         cluster = self.current_cluster
         if cluster is not self.cluster:
-            _HOSTS[cluster] = ref(self)
+            cluster.caches.of(_OtherJournals).host = ref(self)
         return cluster
 
     def install(self) -> None:
@@ -642,14 +639,21 @@ class Journal:
         return not self.done or self.done[-1].first == NO_ENTRY
 
 
+class _OtherJournals:
+    """The dashboard's journal, and that of the terminal whose `minikube start` made the cluster."""
+
+    remote: Journal | None = None
+    host: ref[Journal] | None = None
+
+
 def get_journal(cluster: ClusterLike) -> Journal:
     """Return a cluster's journal, creating it on first use."""
     open_terminal = OPEN_REMOTE_TERMINAL.get(None)
-    host = _HOSTS[cluster]() if cluster in _HOSTS and open_terminal is None else None
+    others = cluster.caches.of(_OtherJournals)
+    host = others.host() if others.host and open_terminal is None else None
     if host is not None and host.current_cluster is cluster:
         return host
-    # The checkpoints refer to the cluster, so the journal has to be collected together with it.
-    existing = cluster.remote_journal if open_terminal else cluster.journal
+    existing = others.remote if open_terminal else cluster.journal
     if isinstance(existing, Journal):
         return existing
     journal = Journal(cluster)
@@ -658,7 +662,7 @@ def get_journal(cluster: ClusterLike) -> Journal:
         return journal
     if cluster.has_terminal:
         journal.session, journal.downloads = open_terminal(cluster), True
-    cluster.remote_journal = journal
+    others.remote = journal
     return journal
 
 

@@ -19,11 +19,19 @@ from kubelab.api.errors import ApiError
 SERVER = "192.168.0.2:6443"
 
 
+class CommandOutput(Exception):
+    """What a failed command printed on stdout. As the error's cause, it appears in tracebacks."""
+
+
 class KubectlError(Exception):
     """Raised when a kubectl command fails. It has the command's `stderr`, `stdout` and `code`."""
 
     def __init__(self, stderr: str, code: int = 1, stdout: str = "") -> None:
-        super().__init__(stderr.rstrip("\n"))
+        message, output = stderr.rstrip("\n"), stdout.rstrip("\n")
+        # `auth can-i` prints only "no", on stdout.
+        super().__init__(message or output or f"kubectl exited with code {code}")
+        if message and output:
+            self.__cause__ = CommandOutput(f"the command printed:\n{output}")
         self.stderr = stderr
         self.code = code
         self.stdout = stdout
@@ -33,8 +41,7 @@ class KubectlError(Exception):
 
     def _render_traceback_(self) -> list[str]:
         """Show kubectl's output in a notebook, without a traceback."""
-        # `auth can-i` prints "no" on stdout.
-        return (str(self) or self.stdout).splitlines()
+        return [*self.stdout.splitlines(), *self.stderr.splitlines()] or [str(self)]
 
 
 class CommandError(Exception):

@@ -12,6 +12,7 @@ from functools import wraps
 from numbers import Integral
 from typing import Any, Protocol, TypeVar, cast
 
+from kubelab.api.clusterlike import SimulationLike
 from kubelab.sim.interface import arguments, notices, usage
 from kubelab.sim.kernel import Event
 
@@ -76,7 +77,7 @@ def _warn_if_ambiguous(cluster: object, method: str, values: dict[str, object]) 
     number = max(doubtful.values(), default=0)
     if doubtful:
         advice = ", ".join(f"{name}={one}" for name, one in doubtful.items())
-        notices.show_notice(
+        cast(SimulationLike, cluster).caches.of(notices.Notices).show(
             method,
             f"Warning: {method}() takes {number} as the ID of an event, but it looks like an etcd "
             f"revision. For a revision, write {method}({advice}). "

@@ -39,6 +39,7 @@ from kubelab.cluster import nodes as machines
 from kubelab.cluster import provisioning
 from kubelab.cluster.builder import build_cluster, build_imported_cluster
 from kubelab.cluster.faults import Faults
+from kubelab.cluster.guesses import suggest_for_guess
 from kubelab.cluster.inspection import InspectionMixin
 from kubelab.cluster.listing import WatchEvents, build_list
 from kubelab.cluster.options import ClusterOptions
@@ -52,6 +53,7 @@ from kubelab.control_plane.apiserver.storage.snapshot import format_label_select
 from kubelab.control_plane.etcd.cluster import Etcd
 from kubelab.control_plane.scheduler.config import configuration as config
 from kubelab.network import podclient
+from kubelab.network.failed_results import mark_failed_request
 from kubelab.network.payloads import Exchange
 from kubelab.node.kubelet.hollow.hollow_nodes import HollowNodes
 from kubelab.node.kubelet.hollow.on_demand import OnDemandNodes
@@ -159,7 +161,6 @@ class Cluster(InspectionMixin):
     has_terminal = True
     _report: ImportReport | None = None
     _terminal: TerminalSession | None = None
-    _last_selector = ""
 
     def __init__(
         self,
@@ -200,6 +201,7 @@ class Cluster(InspectionMixin):
         if not control_plane and not are_hollow(manifests, options) and notices.is_called_by_user():
             provisioning.warn_about_reserved_labels(manifests)
         self._adopt(History(world))
+        self.startup.is_own = notices.is_called_by_user() and not notices.is_called_back()
         if control_plane:
             # Like `kubeadm init`, return only when the control plane is ready.
             self.settle()
@@ -626,14 +628,11 @@ class Cluster(InspectionMixin):
         return build_list(row, (Obj({**head, **item}) for item in body["items"]), self.world.now)
 
     def _warn_about_selector(self, kind: str, text: str) -> None:
-        # The condition of `run_until` repeats its call after every event.
-        if not (self._condition and text == self._last_selector):
-            self._last_selector = text
-            notices.show_notice(
-                "list",
-                f"Warning: list() takes {text!r} as a namespace, but it looks like a label "
-                f"selector. For a selector, write list({kind!r}, selector={text!r}).",
-            )
+        self.caches.of(notices.Notices).show(
+            "list",
+            f"Warning: list() takes {text!r} as a namespace, but it looks like a label "
+            f"selector. For a selector, write list({kind!r}, selector={text!r}).",
+        )
 
     @track_user_calls
     def delete(
@@ -883,7 +882,8 @@ class Cluster(InspectionMixin):
             >>> c.curl("pod/client", "http://web").status
             200
         """
-        return podclient.curl(self, pod, url, namespace)
+        result = podclient.curl(self, pod, url, namespace)
+        return mark_failed_request(result, self.caches.of(notices.Notices))
 
     @suggest_usage("'deploy/web', HOST, PORT")
     def connect(
@@ -916,7 +916,8 @@ class Cluster(InspectionMixin):
             >>> c.connect("pod/client", "web", 80).pod
             'default/web-...'
         """
-        return podclient.connect(self, pod, address, port, protocol, namespace)
+        result = podclient.connect(self, pod, address, port, protocol, namespace)
+        return mark_failed_request(result, self.caches.of(notices.Notices))
 
     def shell(self, node: str, command: str) -> str:
         """Run a shell command as root on a node.
@@ -1704,18 +1705,19 @@ class Cluster(InspectionMixin):
     if not TYPE_CHECKING:
 
         def __getattr__(self, name: str) -> object:
-            kind = name.removeprefix("get_").removeprefix("list_")
-            if kinds.resolve(kind) is None:
+            advice = suggest_for_guess(name)
+            if not advice:
                 return object.__getattribute__(self, name)
             # Without a `name`, Python adds no guess of its own.
-            raise AttributeError(f"a cluster has no {name!r}; write c.list({kind!r})", name=None)
+            raise AttributeError(f"a cluster has no {name!r}; {advice}", name=None)
 
     def __repr__(self) -> str:
         trace = self.world.trace
         seconds = (self.world.now - trace[0].ns) / SECOND if len(trace) else 0
+        nodes = len(self.machines) or len(self.moment().list("Node"))
         return (
-            f"<kubelab cluster: {len(trace)} events, t+{seconds:.3f} s, "
-            f"revision {self.moment().revision}>"
+            f"<kubelab cluster: {nodes} {'node' if nodes == 1 else 'nodes'}, {len(trace)} events, "
+            f"t+{seconds:.3f} s, revision {self.moment().revision}. To see it, call c.show().>"
         )
 
 

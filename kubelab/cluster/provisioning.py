@@ -103,7 +103,7 @@ def warn_about_reserved_labels(manifests: list[Obj]) -> None:
     """Tell the user about Node manifests with which a kubelet cannot register."""
     reserved = [key for node in manifests for key in labels_of(node) if is_forbidden_label(key)]
     if reserved:
-        notices.show_notice(
+        notices.Notices().show(
             "labels",
             f"Warning: a kubelet may not set the label {reserved[0]}, so a node that has it cannot "
             "join. Remove it from the manifest, and add it later with kubectl label node.",

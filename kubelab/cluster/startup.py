@@ -7,10 +7,11 @@ built-in setups and checks call the same methods from inside, and keep their exa
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
-from functools import wraps
+from functools import partial, wraps
 from typing import TYPE_CHECKING, TypeVar, cast
 
 from kubelab.api.client.user import asks_to_store
@@ -54,13 +55,20 @@ class Startup:
         nodes: The nodes that register during the boot.
         deadline_ns: The time after which nothing waits for them.
         rest: The number of events and the time at which the last request ended. It is None once
-            the user has run the clock, or has been told how to.
+            the user has been told how to run the clock.
+        is_own: Whether the user has created the cluster, rather than a lesson.
+        has_run: Whether the clock has ever run between two requests.
+        has_changes: Whether a request has left work to do since the clock last ran.
+        has_early_read: Whether the user has read the cluster while that work was pending.
     """
 
     nodes: tuple[str, ...] = ()
     deadline_ns: int = 0
     rest: tuple[int, int] | None = None
+    is_own: bool = False
+    has_run: bool = False
     has_changes: bool = False
+    has_early_read: bool = False
     call: _Call | None = field(default=None, repr=False)
 
     def fork(self) -> Startup:
@@ -70,7 +78,7 @@ class Startup:
     def track_call(self, cluster: Cluster) -> Iterator[None]:
         """Treat the requests of a block as the user's own."""
         self.check_clock(cluster.world)
-        is_over = self.rest is None and cluster.world.now >= self.deadline_ns
+        is_over = not self._may_notify(cluster) and cluster.world.now >= self.deadline_ns
         if is_over or self.call is not None:
             yield
             return
@@ -79,16 +87,32 @@ class Startup:
             yield
         finally:
             self.check_clock(cluster.world)
+            self.note_rest(cluster.world)
             self.call = None
-            if self._needs_notice(cluster.world, call):
-                self.rest = None
-                notices.show_notice("standing time", NOTICE)
+            if self._may_notify(cluster) and self._is_early_read(cluster.world, call):
+                self.has_early_read = True
+                write_notice = partial(self._write_notice, cluster)
+                cluster.caches.of(notices.Notices).show("standing time", write_notice)
 
-    def _needs_notice(self, world: World, call: _Call) -> bool:
-        if self.rest is None or call.has_written or not call.has_read:
+    def _may_notify(self, cluster: Cluster) -> bool:
+        if self.rest is None or cluster.history.is_served:
+            return False
+        # Lessons show pending work on purpose, and their stored outputs must stay as they are.
+        return not self.has_run or (self.is_own and not os.environ.get("KUBELAB_STILL"))
+
+    def _write_notice(self, cluster: Cluster) -> str:
+        """Return the notice, unless the clock has run since the read that called for it."""
+        self.check_clock(cluster.world)
+        if not self.has_early_read:
+            return ""
+        self.rest = None
+        return NOTICE
+
+    def _is_early_read(self, world: World, call: _Call) -> bool:
+        if call.has_written or not call.has_read:
             return False
         # The rest of the boot does not change the answer to a question about nodes.
-        misses_boot = world.now < self.deadline_ns and not call.has_waited
+        misses_boot = world.now < self.deadline_ns and not (call.has_waited or self.has_run)
         if not (self.has_changes or misses_boot):
             return False
         return next_work_time(world) is not None and not notices.is_called_back()
@@ -99,7 +123,9 @@ class Startup:
             events, ns = self.rest
             # A shell handles the events that are already due, even if no time passes.
             if world.now != ns or (self.call is None and len(world.trace) != events):
-                self.rest = None
+                self.has_run = True
+                self.has_changes = self.has_early_read = False
+                self.note_rest(world)
 
     def note_rest(self, world: World) -> None:
         """Record how far a request has advanced the simulation."""
@@ -109,12 +135,18 @@ class Startup:
     def prepare_request(self, cluster: Cluster, request: Request) -> None:
         """Record a request that is about to be sent, and wait for the nodes if it is about them."""
         is_write = request.method != "GET" and asks_to_store(request)
-        self.has_changes |= is_write
+        self.check_clock(cluster.world)
+        self.has_changes |= is_write and not self.has_run
         if self.call is None:
             return
         route = routes.parse(request)
         self.call.has_written |= is_write
-        self.call.has_read |= request.path.startswith("/api") and not routes.is_watch(request)
+        if not self.has_run:
+            self.call.has_read |= request.path.startswith("/api") and not routes.is_watch(request)
+        elif route is not None:
+            # From now on, only lists count, after a change that a controller has to carry out.
+            self.has_changes |= is_write and "status" in route.kind.subresources
+            self.call.has_read |= route.verb == "list"
         # A watch sees the nodes arrive.
         if route is not None and route.kind.kind == "Node" and not routes.is_watch(request):
             self.wait_for_nodes(cluster)

@@ -12,6 +12,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import EMPTY, Obj
 from kubelab.api.references import CLIENT, NameOrObject, choose_client
+from kubelab.network.failed_results import mark_failed_lookup
 from kubelab.network.payloads import Exchange, Resolution
 from kubelab.sim.interface import arguments, notices
 from kubelab.sim.interface.public import PublicApi
@@ -164,7 +165,7 @@ class DnsClient(PublicApi):
             pod = CLIENT if key == f"{namespace or 'default'}/{CLIENT}" else f"pod/{key}"
             if pod != CLIENT and notices.is_called_by_user():
                 text = f"Note: the lookup runs in the pod {key}. To choose another, pass pod=."
-                notices.show_notice("resolve", text)
+                self._cluster.caches.of(notices.Notices).show("resolve", text)
         try:
             pod_key, node = _locate_pod(self._cluster, pod, namespace)
         except ApiError as error:
@@ -175,7 +176,7 @@ class DnsClient(PublicApi):
             )
             raise NoClientError(Obj(error.status, message=message)) from None
         result: Resolution = _run(self._cluster, node, "resolve", pod_key, name, record_type)
-        return result
+        return mark_failed_lookup(result, self._cluster.caches.of(notices.Notices))
 
     def query(self, wire: bytes, protocol: str = "UDP") -> bytes:
         """Send a raw DNS message to the cluster's DNS Service from the first running node.

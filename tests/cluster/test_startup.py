@@ -163,9 +163,12 @@ def test_the_notice_changes_nothing(capsys):
         lambda c: c.kubectl("wait node/node-1 --for=jsonpath={.status.images}"),
     ],
 )
-def test_there_is_no_notice_once_the_clock_has_run(run, capsys):
+def test_once_the_clock_has_run_only_a_new_change_gets_the_notice(run, capsys, monkeypatch):
+    monkeypatch.delenv("KUBELAB_STILL", raising=False)
     c = Cluster(nodes=1)
     run(c)
-    c.kubectl(CREATE)
     c.kubectl("get pods")
     assert NOTICE not in capsys.readouterr().err
+    c.kubectl(CREATE)
+    c.kubectl("get pods")
+    assert NOTICE in capsys.readouterr().err

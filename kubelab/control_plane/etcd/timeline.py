@@ -139,7 +139,7 @@ class Timeline(PublicApi):
 
         Kubernetes finds failures through periodic checks, so a cluster can settle before it has
         noticed one. A stopped node stays Ready for about 50 seconds, and keeps its pods for five
-        more minutes. In a notebook, `settle` prints a note if such a reaction is still to come.
+        more minutes. `settle` prints a note if such a reaction is still to come.
 
         Args:
             timeout: How long to wait, in simulated seconds. With `wait_for_failures`, the default
@@ -164,8 +164,9 @@ class Timeline(PublicApi):
                 return self._wait_for_failures(FAILURE_TIMEOUT_SECONDS if is_default else timeout)
             has_settled = self.history.settle(timeout)
             # In an incident, finding the failure is the task.
-            if has_settled and self.history.hidden_until < 0 and notices.is_called_by_cell():
-                self._note_failure_waits()
+            if has_settled and self.history.hidden_until < 0 and notices.is_called_by_user():
+                if not notices.is_called_back() and self._write_failure_note():
+                    self.caches.of(notices.Notices).show("settle", self._write_failure_note)
             return has_settled
 
     def _describe_failure_waits(self, *, with_recovery: bool) -> list[str]:
@@ -174,14 +175,16 @@ class Timeline(PublicApi):
             return []
         return ["etcd has not elected a new leader"]
 
-    def _note_failure_waits(self) -> None:
-        if waits := self._describe_failure_waits(with_recovery=False):
-            others = f", and {len(waits) - 1} more like this" if len(waits) > 1 else ""
-            notices.show_notice(
-                "settle",
-                f"Note: the cluster has yet to react to a failure: {waits[0]}{others}. "
-                "To wait for that, call settle(wait_for_failures=True).",
-            )
+    def _write_failure_note(self) -> str:
+        with self.lock:
+            waits = self._describe_failure_waits(with_recovery=False)
+        if not waits:
+            return ""
+        others = f", and {len(waits) - 1} more like this" if len(waits) > 1 else ""
+        return (
+            f"Note: the cluster has yet to react to a failure: {waits[0]}{others}. "
+            "To wait for that, call settle(wait_for_failures=True)."
+        )
 
     def _wait_for_failures(self, timeout: float) -> bool:
         deadline = self.world.now + round(arguments.validate_number(timeout, "timeout") * SECOND)

@@ -1,21 +1,25 @@
 """Advice for the user about a call that succeeds, but may not do what was meant.
 
-A notice goes to stderr, as the API server's warnings do. Python's own warnings would stop programs
-that treat them as errors, and would store the kernel's process ID in the notebook.
+In a notebook, a notice is printed when the cell ends, because the rest of the cell may follow its
+advice. It goes to stdout, since Jupyter shows stderr like an error. A script gets it at once on
+stderr, but only once for each topic and cluster. Python's own warnings would stop programs that
+treat them as errors, and would store the kernel's process ID in the notebook.
 """
 
 from __future__ import annotations
 
 import contextlib
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable
 from types import FrameType
 
-from kubelab.sim.host import reruns
 from kubelab.sim.interface import usage
 
-# For each topic, the execution of a cell in which it last came up.
-_last_runs: dict[str, str] = {}
+# A notice, or a function that returns it when it is due, and "" if it is no longer needed.
+Text = str | Callable[[], str]
+
+# The running cell's notices. For each topic, it has the first one of each cluster.
+_pending: dict[str, dict[Notices, Text]] = {}
 
 
 def _is_library(frame: FrameType) -> bool:
@@ -30,36 +34,43 @@ def is_called_by_user() -> bool:
     return frame is None or not _is_library(frame)
 
 
-def is_called_by_cell() -> bool:
-    """Check whether a notebook cell called the calling function, with no kubelab code between."""
-    frame, has_cell = sys._getframe(1).f_back, False
-    while frame is not None:
-        if _is_library(frame):
-            return False
-        # IPython keeps its output history among the variables of the cells.
-        has_cell = has_cell or "_oh" in frame.f_globals
-        frame = frame.f_back
-    return has_cell
-
-
-def _iter_outer_modules() -> Iterator[str]:
-    """Yield the module of each frame, from the code that has called kubelab outward."""
+def is_called_back() -> bool:
+    """Check whether the user's code that has called kubelab was itself called by kubelab."""
     frame: FrameType | None = sys._getframe(1)
     while frame is not None and (_is_library(frame) or frame.f_globals is vars(contextlib)):
         frame = frame.f_back
-    while frame is not None:
-        yield str(frame.f_globals.get("__name__"))
+    while frame is not None and not _is_library(frame):
         frame = frame.f_back
+    return frame is not None
 
 
-def is_called_back() -> bool:
-    """Check whether the user's code that has called kubelab was itself called by kubelab."""
-    return any(name.startswith("kubelab.") for name in _iter_outer_modules())
+class Notices:
+    """Shows the notices about one cluster, which keeps this object among its caches."""
+
+    def __init__(self) -> None:
+        self._shown_topics: set[str] = set()
+
+    def show(self, topic: str, text: Text) -> None:
+        """Print a notice when the running cell ends, or at once if no cell is running."""
+        shell = getattr(sys.modules.get("IPython"), "get_ipython", lambda: None)()
+        if shell and getattr(getattr(shell, "displayhook", None), "exec_result", None):
+            _pending.setdefault(topic, {}).setdefault(self, text)
+            # IPython ignores a callback that is already registered.
+            shell.events.register("post_run_cell", _on_cell_ended)
+        elif topic not in self._shown_topics and (line := _resolve(text)):
+            self._shown_topics.add(topic)
+            # In a kernel, the caller is a widget's callback.
+            stream = sys.stdout if hasattr(shell, "kernel") else sys.stderr
+            stream.write(f"{line}\n")
 
 
-def show_notice(topic: str, text: str) -> None:
-    """Print a notice, unless the running cell has already printed one on this topic."""
-    run = reruns.get_run_id()
-    if not run or _last_runs.get(topic) != run:
-        _last_runs[topic] = run
-        sys.stderr.write(f"{text}\n")
+def _resolve(text: Text) -> str:
+    return text if isinstance(text, str) else text()
+
+
+def _on_cell_ended(_outcome: object) -> None:
+    topics = list(_pending.values())
+    _pending.clear()
+    for texts in topics:
+        if line := next(filter(None, map(_resolve, texts.values())), ""):
+            sys.stdout.write(f"{line}\n")

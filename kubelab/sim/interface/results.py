@@ -31,11 +31,15 @@ class Text(str):
 class ResultList(list[T]):
     """A list whose slices keep its class and its attributes."""
 
+    _name_advice = ""
+
     @overload
     def __getitem__(self, index: SupportsIndex) -> T: ...
     @overload
     def __getitem__(self: _List, index: slice) -> _List: ...
     def __getitem__(self, index: SupportsIndex | slice) -> object:
+        if isinstance(index, str):
+            raise TypeError(f"a list's index must be a number, got {index!r}{self._name_advice}")
         if not isinstance(index, slice):
             return super().__getitem__(index)
         part = type(self).__new__(type(self))

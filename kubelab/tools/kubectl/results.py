@@ -76,6 +76,8 @@ class ListResult(Convertible, ResultList[Obj]):
     Its records have the namespace and the columns of `kubectl get -o wide`, in lowercase.
     """
 
+    _name_advice = "; to find an object by its name, write c.get(KIND, NAME)"
+
     def __init__(
         self, objects: Iterable[Obj], table: Callable[[list[Obj]], Obj] | None = None
     ) -> None:

@@ -31,7 +31,11 @@ def c():
         ("c.faults.stop_node('node-9')", "there is no node 'node-9'; there are: node-1"),
         ("c.etcd.range(b'x', revision=9999)", "etcdserver: mvcc: required revision is a future"),
         ("c.aply('web.yaml')", "Cluster has no attribute 'aply'; did you mean 'apply'?"),
-        ("c.pods()", "line 1 of this cell: a cluster has no 'pods'; write c.list('pods')."),
+        (
+            "c.pods()",
+            "line 1 of this cell: a cluster has no 'pods'; write c.list('pods') for all "
+            "namespaces, or c.list('pods', 'default').",
+        ),
         ("c.get_services()", "write c.list('services')"),
         ("c.run('x')", "line 1 of this cell: seconds must be a number, got 'x'."),
         ("c.apply(3)", "an argument has the wrong type: manifest must be a path, a YAML string"),

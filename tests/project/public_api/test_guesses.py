@@ -112,9 +112,10 @@ def test_a_bare_revision_stays_an_event_and_gets_a_warning(c, capsys):
 def test_the_advice_of_a_rewind_works_until_the_next_change(c, capsys):
     before, event = c.revision, c.why(revision=c.revision)[-1]
     c.delete("deploy/web")
-    for _ in range(2):
+    for warnings in 1, 0:
         c.rewind(before)
-        assert c.revision < before and "rewind(revision=" in capsys.readouterr().err
+        assert c.revision < before
+        assert capsys.readouterr().err.count("rewind(revision=") == warnings
     c.kubectl("get pods")
     c.settle()
     c.rewind(revision=before)
@@ -182,15 +183,16 @@ def test_a_guess_at_a_list_names_the_method(c):
 def test_a_selector_in_the_place_of_a_namespace_gets_a_warning(c, capsys):
     assert not c.run_until(lambda c: c.list("pods", "app=web"), 3)
     assert capsys.readouterr().err.count("list('pods', selector='app=web')") == 1
-    assert c.list("pods", "app in (web)") == [] and "selector=" in capsys.readouterr().err
+    assert c.fork().list("pods", "app in (web)") == [] and "selector=" in capsys.readouterr().err
 
 
-def test_settle_tells_only_a_cell_about_an_unnoticed_failure(c, capsys):
+def test_settle_tells_only_the_user_about_an_unnoticed_failure(c, capsys):
     run_cell("c.settle()", c)
     node = c.scheduler.explain("deploy/web").node
     c.faults.stop_node(node)
     twin = c.fork()
     assert twin.settle() is True
+    assert f"{node} sends no heartbeats" in capsys.readouterr().err
     run_cell("c.sweep(lambda fork, _: fork.settle(), [1], 1)", c)
     assert capsys.readouterr().err == ""
     run_cell("assert c.settle() is True", c)

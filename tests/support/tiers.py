@@ -9,9 +9,9 @@ TIERS = ("default", "rest", "sweep")
 
 def get_tier(item):
     markers = {marker.name for marker in item.iter_markers()}
-    if "sweep" in markers:
+    if "sweep" in markers and "promise" not in markers:
         return "sweep"
-    return "rest" if markers & {"slow", "browser"} else "default"
+    return "rest" if markers & {"slow", "browser", "sweep"} else "default"
 
 
 def sum_by_folder(reports):
@@ -31,9 +31,21 @@ def mark_others(cases, marker, keep):
     values of several arguments.
     """
     cases = list(cases)
-    kept = cases[:keep] if isinstance(keep, int) else keep
-    assert all(case in cases for case in kept), f"not all of these are cases: {kept}"
+    kept = _pick(cases, keep)
     return [case if case in kept else _add_marker(case, marker) for case in cases]
+
+
+def mark_promises(cases, chosen):
+    """Return cases for `parametrize`, with `promise` on those chosen (a list, or the first few)."""
+    cases = list(cases)
+    chosen = _pick(cases, chosen)
+    return [_add_marker(case, "promise") if case in chosen else case for case in cases]
+
+
+def _pick(cases, wanted):
+    picked = cases[:wanted] if isinstance(wanted, int) else wanted
+    assert all(case in cases for case in picked), f"not all of these are cases: {picked}"
+    return picked
 
 
 def _add_marker(case, marker):

@@ -168,6 +168,12 @@ class Story:
         return min(self.quiet_ns + WAVE_GAP_NS, first_ns + MAX_WAVE_NS)
 
     @property
+    def milestones(self) -> list[Milestone]:
+        """All milestones so far, including an action that has written nothing."""
+        told = [one for wave in self.waves for one in wave.milestones]
+        return [self._action, *told] if self._action else told
+
+    @property
     def outline(self) -> Outline:
         if self._outline is None:
             first = [Wave([self._action], self.start)] if self._action else []

@@ -87,7 +87,7 @@ class Outline:
         for draft in self._grouping.group(milestones):
             self._add(draft)
         # Each chapter needs a moment of its own.
-        limit = max([wave.limit, *(one.event for one in wave.milestones)])
+        limit = max([wave.limit, *(one.end for one in wave.milestones)])
         while self.chapters and self.chapters[-1].end > limit and self.chapters[-1].events:
             self.chapters.pop()
 
@@ -147,7 +147,7 @@ class Outline:
             label=write_label(first),
             kind=ACTION if first.is_user else CHANGE,
             start=start,
-            end=max(last.event, start),
+            end=max(last.end, start),
             ns=max(last.ns, earliest_ns),
             events=tuple(one.event for one in milestones),
         )

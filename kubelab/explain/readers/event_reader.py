@@ -14,6 +14,7 @@ from kubelab.explain.records.actions import (
     FORBIDDEN,
     NODE_COMMAND_VERBS,
     REJECTION_CODES,
+    find_prompt_effect,
     is_action,
 )
 from kubelab.explain.records.holds import find_subject
@@ -54,6 +55,7 @@ def read_action(cluster: ClusterLike, event: Event) -> Milestone:
         is_command=verb in (*NODE_COMMAND_VERBS, "write", "login_reply"),
         may_repair=verb in ("begin", "heal", "write_file", *NODE_COMMAND_VERBS),
         pod=find_target_pod(event),
+        effect_event=find_prompt_effect(cluster, event) if "runs" in event.detail else 0,
         replicated=replicated if event.target == "faults" else (),
     )
     is_tool = event.target.startswith("tools/")

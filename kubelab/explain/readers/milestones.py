@@ -91,6 +91,11 @@ class Milestone(NamedTuple):
         return Subject("Pod", self.values["pod"]) if self.values.get("pod") else self.subject
 
     @property
+    def end(self) -> int:
+        """The first event that its chapter can be drawn at. A command has to reach its pod."""
+        return max(self.event, int(self.values.get("effect_event", 0)))
+
+    @property
     def is_user(self) -> bool:
         return self.row.topic == USER
 

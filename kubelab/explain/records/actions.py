@@ -193,6 +193,17 @@ def has_actions(cluster: ClusterLike, after: int) -> bool:
     return any(event > after for event in get_action_log(cluster).actions[-1:])
 
 
+def find_prompt_effect(cluster: ClusterLike, command: Event) -> int:
+    """Return the event in which a command had its effect, or 0 if it took time to have one."""
+    trace, effects = cluster.trace, get_action_log(cluster).effects
+    for effect in effects[bisect_right(effects, command.id) :]:
+        if trace[effect - 1].ns - command.ns > REQUEST_BURST_NS:
+            break
+        if trace.get_root_cause_id(effect) == command.id:
+            return effect
+    return 0
+
+
 def is_action(cluster: ClusterLike, event: Event) -> bool:
     """Check whether an event is something that the user did, and so can begin a story."""
     if event.actor != "you" and event.verb not in REQUEST_VERBS:

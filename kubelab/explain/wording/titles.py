@@ -130,7 +130,9 @@ def _write_shared_reason(group: Group) -> str:
     if is_sequence and len(reasons) == 2 and len("".join(reasons)) < MAX_REASON_LENGTH:
         return join_sentences([reasons[0], f"Then {to_lower(reasons[1])}"])
     example = next(one for reason, one in examples.items() if reason)
-    names_object = example.effects or example.source not in (None, example.subject)
+    names_object = example.source not in (None, example.subject) or any(
+        "name" in get_placeholders(SERVER_EFFECTS[effect]) for effect in example.effects
+    )
     if not others or (names_object and not has_pronoun):
         fits = others and len(reasons) == 2 and len("".join(reasons)) < MAX_REASON_LENGTH
         return join_sentences(reasons) if fits else reasons[0]

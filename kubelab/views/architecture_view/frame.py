@@ -8,6 +8,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get, name_of
+from kubelab.control_plane.controllers.nodelifecycle.condition_taints import CORDONED
 from kubelab.control_plane.controllers.podautoscaler.horizontal import HorizontalController
 from kubelab.explain.cut import Cut
 from kubelab.explain.index import Index, index_of
@@ -94,7 +95,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     hops = [steps.describe_hop(trace, message, is_brief=is_whole) for message in messages]
     if event and is_refusal(event):
         hops[-1]["failed"] = True
-    requests = traffic.list_recent_requests(trace, index, cursor.event)
+    requests = traffic.list_recent_requests(cluster, index, cursor.event)
     requests = requests or traffic.list_final_request(state)
     # etcd only passes a watch event on, so it stays quiet unless it stores something.
     involved = [hop["receiver"]["value"] for hop in hops]
@@ -389,6 +390,8 @@ def _describe_node(node: Obj, pods: list[Frame], outages: Outages) -> Frame:
     effects = {
         taint["key"].rpartition("/")[2]: taint.get("effect", "")
         for taint in get(node, "spec", "taints") or ()
+        # This taint only follows the cordon, a moment later.
+        if taint["key"] != CORDONED
     }
     taints = list(effects)
     if not has_failed and (is_cordoned or taints):
@@ -421,7 +424,7 @@ def _list_pressures(node: Obj) -> list[str]:
 
 def _describe_restrictions(effects: dict[str, str], *, is_cordoned: bool) -> list[str]:
     """Describe a node's cordon and taints, in wordings from longest to shortest."""
-    keys = [key for key in effects if not (is_cordoned and key == "unschedulable")]
+    keys = list(effects)
     if not keys:
         return ["cordoned"] * is_cordoned
     full = ", ".join(f"{key}:{effects[key]}" for key in keys)

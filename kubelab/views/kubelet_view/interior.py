@@ -10,9 +10,9 @@ from typing import TypedDict
 
 from kubelab.api.clusterlike import SnapshotLike
 from kubelab.api.objects import Obj, get
-from kubelab.explain.records.holds import describe_hold, get_reason, name_subject
+from kubelab.explain.records.holds import describe_hold, format_duration, get_reason, name_subject
 from kubelab.explain.sentences import to_upper
-from kubelab.sim.records.reasons import Hold
+from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.views.core.drawing.marks import GONE, NEW, REFUSED
 from kubelab.views.kubelet_view.containers import Container, iter_containers
 from kubelab.views.kubelet_view.life import PodLifecycle
@@ -41,18 +41,22 @@ def describe_interior(
     pod: Obj,
     store: SnapshotLike,
     holds: Sequence[Hold],
+    supplied: Sequence[Subject],
     *,
     earlier: Obj | None,
     start: int,
     now_ns: int,
 ) -> Interior:
-    """Describe a pod. `earlier` is the same pod before the event `start`, if it existed."""
+    """Describe a pod. `earlier` is the same pod before the event `start`, if it existed.
+
+    `supplied` has the objects that the pod waits for, and that have changed since its last try.
+    """
     mark = NEW if pod.get("status") and earlier is None else ""
     if life.station == "gone":
         mark = GONE
     elif life.rejection:
         mark = REFUSED
-    note, has_failed = _write_note(life, holds, now_ns)
+    note, has_failed = _write_note(life, holds, supplied, now_ns)
     if life.ending and not life.rejection and (message := get(pod, "status", "message")):
         note += f". {message.partition('. ')[0]}"
     return Interior(
@@ -60,7 +64,9 @@ def describe_interior(
         has_sandbox=life.has_sandbox,
         sandbox=_describe_sandbox(life, pod, earlier),
         containers=list(iter_containers(life, pod, earlier, holds, start)),
-        volumes=VolumeReader(life, pod, store, holds, start).list_volumes() if pod else [],
+        volumes=VolumeReader(life, pod, store, holds, supplied, start).list_volumes()
+        if pod
+        else [],
         images=_describe_images(life, holds, is_new=mark == NEW),
         note=to_upper(note),
         has_failed=has_failed,
@@ -92,10 +98,17 @@ def _describe_images(life: PodLifecycle, holds: Sequence[Hold], *, is_new: bool)
     return lines[-2:]
 
 
-def _write_note(life: PodLifecycle, holds: Sequence[Hold], now_ns: int) -> tuple[str, bool]:
+def _write_note(
+    life: PodLifecycle, holds: Sequence[Hold], supplied: Sequence[Subject], now_ns: int
+) -> tuple[str, bool]:
     if life.rejection:
         return f"the kubelet refused the pod. {life.rejection}", True
     for hold in holds if life.node else ():
+        if hold.on and hold.on in supplied:
+            delay = (
+                f", in {format_duration(hold.until_ns - now_ns)}" if hold.until_ns > now_ns else ""
+            )
+            return f"the kubelet reads {name_subject(hold.on)} at its next try{delay}", False
         if hold.reason in FAILURES or get_reason(hold).is_retry:
             return _describe_hold(hold, now_ns), True
     for hold in holds:

@@ -26,7 +26,7 @@ from kubelab.explain.records.holds import list_holds
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.story import Story, get_story
 from kubelab.sim.kernel import Event
-from kubelab.sim.records.reasons import Subject
+from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import EMPTY
 from kubelab.views.architecture_view.facts.pod_rows import get_pod_state
@@ -271,6 +271,15 @@ def _select_on_one_node(events: Sequence[Event], cursor: Cursor) -> list[int]:
     ]
 
 
+def _is_supplied(cluster: ClusterLike, hold: Hold, store: SnapshotLike) -> bool:
+    """Check whether the settings that a pod waits for were written after the kubelet's last try."""
+    if hold.on is None or hold.on.kind not in ("ConfigMap", "Secret"):
+        return False
+    source = find_object(store, *hold.on)
+    tried = cluster.at(event=max(hold.event, cluster.trace.begins))
+    return source is not None and source != find_object(tried, *hold.on)
+
+
 def _find_start(cluster: ClusterLike, cursor: Cursor) -> int:
     """Return the first event whose changes are marked. A set-up is not part of any story."""
     journal, experiment = get_journal(cluster), get_desk(cluster).experiment
@@ -379,9 +388,17 @@ def _replay_lifecycle(
     if obj and get(earlier, "metadata", "uid") != get(obj, "metadata", "uid"):
         earlier = None
     holds = list_holds(cluster, until, Subject("Pod", pod))
+    supplied = [one.on for one in holds if one.on and _is_supplied(cluster, one, store)]
     return {
         "interior": describe_interior(
-            life, obj or EMPTY, store, holds, earlier=earlier, start=marked_from, now_ns=now_ns
+            life,
+            obj or EMPTY,
+            store,
+            holds,
+            supplied,
+            earlier=earlier,
+            start=marked_from,
+            now_ns=now_ns,
         ),
         "stored_before": list(get_pod_state(earlier)) if earlier else None,
         "node": life.node,

@@ -62,9 +62,16 @@ class VolumeReader:
     """Compares what a pod has with the store. Marks are relative to the event `start`."""
 
     def __init__(
-        self, life: PodLifecycle, pod: Obj, store: SnapshotLike, holds: Sequence[Hold], start: int
+        self,
+        life: PodLifecycle,
+        pod: Obj,
+        store: SnapshotLike,
+        holds: Sequence[Hold],
+        supplied: Sequence[Subject],
+        start: int,
     ) -> None:
         self.life, self.pod, self.store, self.holds, self.start = life, pod, store, holds, start
+        self.supplied = supplied
 
     def list_volumes(self) -> list[Volume]:
         """List the pod's own volumes, the sources of its variables, and then its token."""
@@ -129,6 +136,8 @@ class VolumeReader:
         row["source"] = list(source) if stored else []
         if row["state"] == "failed" and not stored:
             row["text"] = "does not exist"
+        elif row["state"] == "failed" and source in self.supplied:
+            row["state"], row["text"] = "working", "not read yet"
         elif row["state"] == "ready" and not (stored or copy or self.life.is_restored):
             # The reference is optional.
             row["state"], row["text"] = "absent", "does not exist"

@@ -9,6 +9,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.helpers.podresources import get_pod_requests, parse_amounts, to_node_units
 from kubelab.api.objects import Obj, get, key_of, name_of
+from kubelab.control_plane.controllers.nodelifecycle.condition_taints import CORDONED
 from kubelab.control_plane.scheduler.backend.cache import ZONE_LABELS
 from kubelab.control_plane.scheduler.config.configuration import load_settings
 from kubelab.control_plane.scheduler.framework.interface import CycleState
@@ -174,9 +175,10 @@ def _describe_labels(node: Obj, requirements: Requirements) -> list[str]:
     labels = node["metadata"].get("labels") or {}
     keys = [key for key in requirements.label_keys if key in labels]
     parts = [f"{shorten_key(key)}={labels[key]}".rstrip("=") for key in keys]
-    for taint in get(node, "spec", "taints") or ():
-        key = shorten_key(taint["key"])
-        parts.append("cordoned" if key == "unschedulable" else f"taint {key}")
+    if get(node, "spec", "unschedulable"):
+        parts.append("cordoned")
+    taints = [taint["key"] for taint in get(node, "spec", "taints") or ()]
+    parts += [f"taint {shorten_key(key)}" for key in taints if key != CORDONED]
     parts += [f"zone={labels[key]}" for key in ZONE_LABELS[:1] if key in labels]
     parts += [f"{key}={value}".rstrip("=") for key, value in labels.items() if "/" not in key]
     return list(dict.fromkeys(parts))

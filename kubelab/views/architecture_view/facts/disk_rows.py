@@ -10,11 +10,9 @@ from kubelab.explain.apps.disks import (
     FileRecords,
     Source,
     compare_disks,
-    find_command_pod,
     get_pod_app,
     name_files,
 )
-from kubelab.explain.story import get_story
 from kubelab.views.architecture_view.facts.pod_rows import PodRow
 from kubelab.views.architecture_view.facts.story_state import StoryState, read_kind
 from kubelab.views.core.drawing.marks import GONE, NEW
@@ -43,7 +41,7 @@ def list_disks(pods: list[PodRow], story: StoryState, topic: Topic) -> list[Disk
     old, new = compare_disks(
         lambda kind: story.list_originals(kind).values(),
         lambda kind: read_kind(story.snapshot, kind).values(),
-        _list_apps(story, topic),
+        {app for app in topic.apps if not app.startswith("kube-system/")},
         filter(None, (*story.mentioned, topic.subject)),
         records,
     )
@@ -88,14 +86,6 @@ def list_disks(pods: list[PodRow], story: StoryState, topic: Topic) -> list[Disk
         if pod["name"] in users and not pod["has_news"]:
             pod["note"] = []
     return rows
-
-
-def _list_apps(story: StoryState, topic: Topic) -> set[str]:
-    cluster, apps = story.cluster, list(topic.apps)
-    start = get_story(cluster, topic.cursor.event).start if topic.cursor.event else 0
-    if start > cluster.history.hidden_until and (pod := find_command_pod(cluster, start)):
-        apps += topic.list_apps(pod)
-    return {app for app in apps if not app.startswith("kube-system/")}
 
 
 def _drop_idle_directories(

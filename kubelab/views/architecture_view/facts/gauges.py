@@ -67,6 +67,9 @@ def _is_in_force(check: Check, story: StoryState) -> bool:
     if not check.reading.counted or (edit and edit.event > check.event.id):
         return False
     replicas = get(read_subject(story.snapshot, check.target), "spec", "replicas")
+    if check.event.id <= story.origin and check.reading.counted != replicas:
+        # It explains an earlier story's scaling, and counts pods that the picture does not have.
+        return False
     return bool(replicas == check.reading.desired)
 
 

@@ -9,13 +9,14 @@ from __future__ import annotations
 from itertools import islice, takewhile
 from typing import TypedDict
 
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, namespace_of
 from kubelab.explain.endings.record import Connection, Reach
 from kubelab.explain.health.problems import Problem
 from kubelab.explain.index import Index
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.traffic.loads import get_host, read_switches
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.trace import Trace
 from kubelab.views.architecture_view.facts.story_state import StoryState
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_object, compute
 
@@ -80,11 +81,25 @@ def is_finished_request(event: Event) -> bool:
     return is_over and event.target.startswith("tools/") and not event.detail.get("for_load")
 
 
-def list_recent_requests(trace: Trace, index: Index, moment: int) -> list[Event]:
-    """Return the events in which requests have just finished, newest first."""
+def list_recent_requests(cluster: ClusterLike, index: Index, moment: int) -> list[Event]:
+    """Return the events in which requests have just finished, newest first.
+
+    A load's start stands for its first second, and a load that has stopped has no requests.
+    """
+    trace, switches = cluster.trace, read_switches(cluster, moment)
+
+    def is_recent(event: Event) -> bool:
+        return trace[moment - 1].ns - event.ns <= WINDOW_NS
+
+    def is_current(event: Event) -> bool:
+        switch = switches.get(event.detail.get("load", ""))
+        return switch is None or (switch.verb == "begin" and switch.id < event.id)
+
     numbers = islice(index.iter_backward("request", moment), MAX_REQUESTS)
     events = (trace[number - 1] for number in numbers)
-    return list(takewhile(lambda event: trace[moment - 1].ns - event.ns <= WINDOW_NS, events))
+    requests = list(filter(is_current, takewhile(is_recent, events)))
+    requests += [one for one in switches.values() if one.verb == "begin" and is_recent(one)]
+    return sorted(requests, key=lambda one: one.id, reverse=True)
 
 
 def _has_failed(request: Event) -> bool:
@@ -102,7 +117,7 @@ def find_flows(requests: list[Event]) -> list[Flow]:
                     "server": cite(event, "flows", row, 1),
                     "failed": failed,
                 }
-                for row, (*_, failed) in enumerate(event.detail["flows"])
+                for row, (*_, failed) in enumerate(event.detail.get("flows", ()))
             ]
         else:
             client, server = cite(event, "pod"), cite(event, "answered_by")
@@ -164,13 +179,17 @@ def _summarize_requests(requests: list[Event]) -> Clients:
     latest = {event.detail.get("load"): event for event in reversed(requests)}
     event = next((one for one in latest.values() if one.detail.get("errors")), requests[0])
     detail = event.detail
-    if event.target == "load":
+    host = str(detail.get("host") or detail.get("name") or "")
+    facts: list[Fact] = []
+    if event.verb == "begin":
+        title, note, failed, host = "Clients", "no reply yet", False, get_host(event)
+    elif event.target == "load":
         title, failed = "Clients", bool(detail["errors"])
         facts = [cite(event, "requests"), cite(event, "errors")]
         note = f"{detail['requests']} a second, OK" if detail["requests"] else "no reply yet"
         note = f"{detail['errors']} of {detail['requests']} fail" if failed else note
-        working = [name for name, one in latest.items() if name and not one.detail["errors"]]
-        if failed and working and latest[working[0]].detail["requests"]:
+        working = [name for name, one in latest.items() if name and not one.detail.get("errors")]
+        if failed and working and latest[working[0]].detail.get("requests"):
             title, note = f"{detail['load']} fails", f"{working[0]} works"
     else:
         title, failed = str(detail.get("pod") or "Client").rpartition("/")[2], _has_failed(event)
@@ -181,7 +200,7 @@ def _summarize_requests(requests: list[Event]) -> Clients:
         "load": str(detail.get("load", "")),
         "title": title,
         "note": note,
-        "host": str(detail.get("host") or detail.get("name") or ""),
+        "host": host,
         "backend": str(detail.get("failed_at", "")),
         "failed": failed,
         "fails_lookup": detail.get("failure") == "dns" or event.verb == "resolved",

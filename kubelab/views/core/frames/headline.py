@@ -20,6 +20,7 @@ from kubelab.explain.health.problems import Problem
 from kubelab.explain.health.summary import Summary, summarize
 from kubelab.explain.readers.bystanders import WORKLOAD_KINDS
 from kubelab.explain.readers.milestone_kinds import DETAIL
+from kubelab.explain.records.holds import list_holds
 from kubelab.explain.records.outages import find_last_link_change, list_faults_until
 from kubelab.explain.records.waits import DEADLINES, Wait, format_duration, list_pending_waits
 from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper
@@ -144,10 +145,13 @@ def _describe_absence(view: View) -> str:
     if chapter.kind == ENDING and view.player.stepper.is_bystander:
         waves = get_story(view.cluster, view.cursor.event).waves
         milestones, part = [one for wave in waves for one in wave.milestones], "story"
+    holds = list_holds(view.cluster, view.cursor.event)
+    awaited = {hold.on for hold in holds if hold.holder.startswith(actor)}
     # A fault has no kind, and can affect any component.
     takes_part = any(
         one.target.kind in ("", "Key", *WORKLOAD_KINDS, *kinds)
         or is_system(one.target)
+        or one.target in awaited
         or one.actor.startswith(actor)
         for one in milestones
     )

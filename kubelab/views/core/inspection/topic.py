@@ -14,6 +14,7 @@ from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.health.inference import Stored, is_active
 from kubelab.explain.past import find_object, split_name
 from kubelab.explain.readers.bystanders import WORKLOAD_KINDS
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import (
     Milestone,
     get_workload,
@@ -21,6 +22,7 @@ from kubelab.explain.readers.milestones import (
     strip_schedule_time,
 )
 from kubelab.explain.story import get_story
+from kubelab.explain.traffic.loads import list_loaded_services
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
@@ -129,7 +131,7 @@ class Topic:
         # The steps that set up an incident would give its cause away.
         if story.start <= self.cluster.history.hidden_until:
             return []
-        return [one for wave in story.waves for one in wave.milestones if cut.includes(one.event)]
+        return [one for one in story.milestones if cut.includes(one.event)]
 
     @cached_property
     def _workloads(self) -> dict[Subject, str]:
@@ -139,6 +141,10 @@ class Topic:
     def _told(self) -> list[Subject]:
         told = sorted(self._milestones, key=lambda one: (not one.is_user, is_system(one.target)))
         subjects = [get_subject(self.cursor), *(one.target for one in told)]
+        for one in told:
+            if one.kind is MilestoneKind.ACTION:
+                action = self.cluster.trace[one.event - 1]
+                subjects += list_loaded_services(self.cluster, action, self.moment)
         return list(dict.fromkeys(one for one in subjects if one and one.kind))
 
     @property

@@ -64,7 +64,11 @@ def find_beginning(view: View, start: int) -> Arrival | None:
     """Return the first step of what the user did after an event."""
     if view.by != BY_CHAPTER:
         stop = _find_own_stop(view, start) if has_actions(view.cluster, start) else None
-        return Arrival(cursors.at_first_part(view, stop)) if stop else None
+        if not stop:
+            return None
+        # Even if this step is the latest, the other tabs must show it, and not the present.
+        cursor = cursors.at_first_part(view, stop)
+        return Arrival(cursor, view.player.stepper.share(cursor))
     return by_story.arrive_at_action(view, start) if view.player.stepper.tells_story else None
 
 

@@ -31,7 +31,8 @@ function clearFreeMemory(module) {
 // download. Times and random bytes end up in Python's memory, so it gets fixed ones.
 function fixClockAndRandomness() {
   let ticks = 0;
-  performance.now = () => ++ticks;
+  // In Node.js 18, this method cannot be assigned to.
+  Object.defineProperty(performance, "now", { value: () => ++ticks });
   Date.now = () => Date.UTC(2026, 0) + performance.now();
   const stream = crypto.createCipheriv("aes-128-ctr", Buffer.alloc(16), Buffer.alloc(16));
   crypto.randomFillSync = crypto.webcrypto.getRandomValues = (bytes) => {

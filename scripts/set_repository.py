@@ -2,13 +2,15 @@
 
     python scripts/set_repository.py https://github.com/OWNER/NAME
 
-Run it again if the repository moves. The site reads the URL from pyproject.toml.
+Run it again if the repository moves, and for each release, because the link to Binder names the
+version's tag. The site reads the URL from pyproject.toml.
 """
 
 from __future__ import annotations
 
 import argparse
 import re
+import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -28,10 +30,18 @@ def format_site_url(slug: str) -> str:
     return f"https://{host}" if name.lower() == host else f"https://{host}/{name}"
 
 
-def format_links(slug: str) -> str:
+def read_tag(root: Path) -> str:
+    """Return the Git tag of the current version."""
+    source = (root / "kubelab/__init__.py").read_text("utf-8")
+    (version,) = re.findall(r'(?m)^__version__ = "(.+)"$', source)
+    return f"v{version}"
+
+
+def format_links(slug: str, tag: str) -> str:
     """Return the README's first links. Badges would make the site load from other hosts."""
     site = format_site_url(slug)
-    binder = f"https://mybinder.org/v2/gh/{slug}/HEAD?urlpath=lab/tree/notebooks/0-start.ipynb"
+    # With a branch, Binder would build a new image after every push.
+    binder = f"https://mybinder.org/v2/gh/{slug}/{tag}?urlpath=lab/tree/notebooks/0-start.ipynb"
     colab = f"https://colab.research.google.com/github/{slug}/blob/main/{COLAB_NOTEBOOK}"
     return f"""\
 <!-- badges -->
@@ -75,7 +85,7 @@ def set_repository(url: str, root: Path = ROOT) -> None:
     pages = [readme, notebook, *root.glob("docs/**/*.md")]
     texts = {path: fill_in(path.read_text("utf-8"), url, previous) for path in pages}
 
-    texts[readme], count = BADGES.subn(format_links(slug), texts[readme])
+    texts[readme], count = BADGES.subn(format_links(slug, read_tag(root)), texts[readme])
     if not count:
         raise ValueError("README.md needs the markers <!-- badges --> and <!-- /badges -->")
     texts[pyproject] = set_urls(settings, slug)
@@ -93,6 +103,7 @@ def main() -> None:
         set_repository(parser.parse_args().url)
     except ValueError as error:
         parser.error(str(error))
+    sys.stdout.write(f"Commit the changes. The link to Binder needs the tag {read_tag(ROOT)}.\n")
 
 
 if __name__ == "__main__":

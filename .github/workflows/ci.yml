@@ -93,6 +93,10 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: azure/setup-helm@v5
       - uses: astral-sh/setup-uv@v7
+      # This version builds the published site. The weekly sweep has Debian's, which is 18.
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
       - run: .ci/install-system
       - run: uv venv --seed --python /usr/bin/python3 && uv pip install -c constraints.txt -e '.[dev]'
       - run: . .venv/bin/activate && .ci/test --tier=${{ matrix.tier }} ${{ matrix.tests }}

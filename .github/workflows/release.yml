@@ -1,4 +1,5 @@
-# Pushing the tag `v1.2.3` tests that version and publishes it to PyPI. This workflow must be
+# Pushing the tag `v1.2.3` tests that version and builds its wheel and sdist. They are uploaded only
+# if the repository's variable PUBLISH_TO_PYPI is `true`, which requires this workflow to be
 # registered on PyPI as a trusted publisher for the project.
 name: release
 on:
@@ -33,6 +34,7 @@ jobs:
           path: dist
   publish:
     needs: build
+    if: vars.PUBLISH_TO_PYPI == 'true'
     runs-on: ubuntu-latest
     environment: pypi
     permissions:

@@ -1,5 +1,5 @@
-# Run the default tier and the site's tests on Linux, then publish the site to GitHub Pages. In the
-# repository's settings, set the source of Pages to "GitHub Actions".
+# Build the site once, test that folder, and publish it to GitHub Pages. In the repository's
+# settings, set the source of Pages to "GitHub Actions".
 name: site
 on:
   push:
@@ -11,22 +11,40 @@ concurrency:
   group: pages
   cancel-in-progress: true
 jobs:
-  test:
+  build:
+    permissions:
+      contents: read
+      pages: read
     runs-on: ubuntu-latest
+    # The job uses Debian's Python 3.11 and Chromium, as .ci/run does.
     container: debian:12
     timeout-minutes: 120
     steps:
+      - name: Check that Pages is turned on in the repository's settings
+        id: pages
+        uses: actions/configure-pages@v6
       - run: apt-get update -qq && apt-get install -y -qq git ca-certificates
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
       - run: .ci/install-system
       - run: /usr/bin/python3 -m venv .venv && .venv/bin/pip install -c constraints.txt -e '.[dev]'
       - run: /usr/bin/python3 scripts/start.py test
-      - run: . .venv/bin/activate && .ci/test tests/project/site
-  site:
-    needs: test
+      - run: . .venv/bin/activate && python -m website _site
+        env:
+          KUBELAB_SITE_URL: ${{ steps.pages.outputs.base_url }}
+      - run: . .venv/bin/activate && .ci/test --tier=rest tests/project/site tests/project/test_manual.py
+        env:
+          KUBELAB_TEST_SITE: _site
+          KUBELAB_TEST_PROCESSES: 0
+      - uses: actions/upload-pages-artifact@v5
+        with:
+          path: _site
+  deploy:
+    needs: build
     permissions:
-      contents: read
       pages: write
       id-token: write
     runs-on: ubuntu-latest
@@ -34,21 +52,5 @@ jobs:
       name: github-pages
       url: ${{ steps.deploy.outputs.page_url }}
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-python@v6
-        with:
-          python-version: "3.13"
-      - uses: actions/setup-node@v5
-        with:
-          node-version: 22
-      - run: pip install -c constraints.txt -e '.[site]'
-      - id: pages
-        uses: actions/configure-pages@v6
-      - run: python -m website _site
-        env:
-          KUBELAB_SITE_URL: ${{ steps.pages.outputs.base_url }}
-      - uses: actions/upload-pages-artifact@v5
-        with:
-          path: _site
       - id: deploy
         uses: actions/deploy-pages@v5

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import os
 import re
+from pathlib import Path
 
 import pytest
 
@@ -22,6 +24,8 @@ pytestmark = pytest.mark.slow
 
 @pytest.fixture(scope="module")
 def built(tmp_path_factory):
+    if site := os.environ.get("KUBELAB_TEST_SITE"):
+        return Path(site) / "manual"
     folder = tmp_path_factory.mktemp("manual")
     manual.build(folder)
     return folder

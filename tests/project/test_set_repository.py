@@ -7,10 +7,13 @@ import shutil
 import pytest
 import yaml
 
+from kubelab import __version__
 from scripts.set_repository import FILES, set_repository
 from tests.support.tidy import ROOT
 
 pytestmark = pytest.mark.slow
+
+BINDER_REF = re.compile(r"mybinder\.org/v2/gh/[^/]+/[^/]+/([^?]+)")
 
 
 @pytest.fixture
@@ -88,9 +91,30 @@ def test_every_link_of_the_package_description_is_absolute_and_has_a_target(clon
     assert "LICENSE" in files and all((ROOT / name).exists() for name in files)
 
 
+def test_the_link_to_binder_names_the_current_release(clone):
+    set_repository("https://github.com/owner/lab", clone)
+    assert BINDER_REF.findall((clone / "README.md").read_text("utf-8")) == [f"v{__version__}"]
+    published = set(BINDER_REF.findall((ROOT / "README.md").read_text("utf-8")))
+    assert published <= {f"v{__version__}"}, "run scripts/set_repository.py again"
+
+
+def test_the_site_is_built_once_and_that_folder_is_tested_and_uploaded():
+    jobs = read_jobs("site.yml")
+    first, *_, build, test, upload = jobs[jobs["deploy"]["needs"]]["steps"]
+    assert "configure-pages" in first["uses"]
+    assert str(jobs).count("-m website") == 1 and "KUBELAB_SITE_DRAFT" not in str(jobs)
+    folder = upload["with"]["path"]
+    assert build["run"].endswith(f"-m website {folder}")
+    assert "tests/project/site" in test["run"] and test["env"]["KUBELAB_TEST_SITE"] == folder
+
+
+def test_a_tag_needs_no_account_on_pypi():
+    conditions = [job.get("if") for job in read_jobs("release.yml").values() if "pypi" in str(job)]
+    assert conditions == ["vars.PUBLISH_TO_PYPI == 'true'"]
+
+
 def test_an_untried_system_blocks_neither_the_site_nor_a_release():
     site = read_jobs("site.yml")
     assert all(job.get("runs-on") == "ubuntu-latest" for job in site.values())
-    assert "tests/project/site" in str(site[site["site"]["needs"]])
     for job in read_jobs("ci.yml").values():
         assert job["runs-on"] == "ubuntu-latest" or "!= 'ubuntu-latest'" in job["continue-on-error"]

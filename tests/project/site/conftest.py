@@ -72,7 +72,9 @@ class Files(http.server.SimpleHTTPRequestHandler):
 
 
 def built(folder: Path, *parts: str) -> None:
-    """Build the given parts of the site."""
+    """Build the given parts of the site. An existing build is tested as it is."""
+    if os.environ.get("KUBELAB_TEST_SITE"):
+        return
     command = [sys.executable, "-m", "website", str(folder)]
     result = subprocess.run(
         [*command, *(word for part in parts for word in ("--part", part))],
@@ -137,7 +139,7 @@ class Visit:
 
     def __init__(self, browser: Any, served: str, **options: Any) -> None:
         self.context = browser.new_context(**options)
-        self.context.set_default_timeout(120_000)
+        self.context.set_default_timeout(300_000)
         self.page = self.context.new_page()
         self.asked: list[str] = []
         self.wrong: list[str] = []

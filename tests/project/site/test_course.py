@@ -66,8 +66,7 @@ GUESS = f"from kubelab.learn import predict; predict('00.b', 'b'); {REPORT}"
 
 @pytest.fixture(scope="module", autouse=True)
 def course(site, fetched):
-    if not (site / "some/where/course").exists():
-        fetched(built, site / "some/where", "course")
+    fetched(built, site / "some/where", "course")
 
 
 def run_first_cells(page, count=1, start=0):

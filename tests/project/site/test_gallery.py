@@ -94,6 +94,7 @@ def test_each_page_has_its_own_preview_and_no_broken_link(site):
                 assert (path.parent / url.path).exists(), f"{path}: {link}"
     index = (top / "gallery/index.html").read_text("utf-8")
     previews = [top / "preview.png"]
+    public = re.search(r'og:image" content="(.*?)preview\.png"', pages[0].read_text("utf-8"))[1]
     for name in (name for group in GROUPS.values() for name in group.questions):
         assert f'href="{name}/"' in index
         markup, item = (top / f"gallery/{name}/index.html").read_text("utf-8"), load(name)
@@ -104,7 +105,9 @@ def test_each_page_has_its_own_preview_and_no_broken_link(site):
         assert item.lettered[QUESTIONS[name]].says in answer
         for file in re.findall(r"-f (\S+\.yaml)", " ".join(one.shown for one in item.broken.steps)):
             assert (item.folder / file).read_text("utf-8").rstrip() in unescape(markup)
-        previews.append(top / "gallery" / name / tags["image"])
+        # A published site names the image by its public address.
+        assert tags["image"] == f"{public or '../../../'}gallery/{name}/preview.png"
+        previews.append(top / f"gallery/{name}/preview.png")
     images = {path.read_bytes() for path in previews}
     assert len(images) == len(previews)
     assert {struct.unpack(">II", image[16:24]) for image in images} == {(1200, 630)}

@@ -73,6 +73,10 @@ BUNDLED = (
 FONT = "@fontsource/m-plus-1-code/files/m-plus-1-code-latin-400-normal.woff2"
 
 
+def is_draft() -> bool:
+    return bool(os.environ.get("KUBELAB_SITE_DRAFT"))
+
+
 def write_assets(site: Path) -> None:
     """Write the scripts and the stylesheet that all pages share."""
     for source in (HERE / "web").glob("*.*"):
@@ -102,7 +106,7 @@ def cluster(site: Path, work: Path) -> None:
         shutil.copy(HERE / f"{name}.py", libraries / "website")
     memory.compile_libraries(site, libraries)
     lock = site / "pyodide/pyodide-lock.json"
-    level = memory.LEVEL if os.environ.get("KUBELAB_SITE_DRAFT") else memory.BEST
+    level = memory.LEVEL if is_draft() else memory.BEST
     # Stripping docstrings makes the snapshot about 7% smaller.
     env = "PYTHONNODEBUGRANGES=1", "PYTHONOPTIMIZE=2", "KUBELAB_STILL=1"
     script = "begin_playground.py"
@@ -165,10 +169,11 @@ def pages(site: Path, work: Path) -> None:
 
 
 def decks(site: Path, work: Path) -> None:
-    """Run every lesson, and add its slides and its plan to the manual."""
+    """Run every lesson, and add its slides and its plan to the manual. A draft has the first."""
     folder = site / "manual/teaching/slides"
     folder.mkdir(parents=True, exist_ok=True)
-    for key, name in reference.list_deck_names().items():
+    names = list(reference.list_deck_names().items())
+    for key, name in names[:1] if is_draft() else names:
         lesson = choose_lesson(key)
         settings = read_lesson_file(lesson.folder) if lesson.folder else None
         pages = slides.build_pages(lesson.find_notebook(), settings)

@@ -27,3 +27,13 @@ def test_search_and_earlier_addresses_work_offline(visit, site):
     }.items():
         page.goto(f"{visitor.served}manual/{old}", wait_until="commit")
         page.wait_for_url(f"{visitor.served}manual/{new}")
+
+
+def test_the_manual_leads_to_a_lessons_slides_and_plan(visit):
+    visitor = visit()
+    page = visitor.page
+    for name, part in (("1-tour", "section figure"), ("1-tour-plan", "h2")):
+        page.goto(visitor.served + "manual/teaching/slides.html")
+        page.click(f"a[href='slides/{name}.html']")
+        page.wait_for_url(f"**/slides/{name}.html")
+        assert page.locator(part).count() > 1

@@ -92,6 +92,7 @@ def describe_cluster(cluster):
     return cluster.now.isoformat(), nodes
 
 
+@pytest.mark.promise
 @pytest.mark.native
 @pytest.mark.slow
 @pytest.mark.parametrize("name", HAND_INS)

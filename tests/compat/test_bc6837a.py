@@ -38,6 +38,7 @@ def folder(tmp_path, monkeypatch):
     return tmp_path
 
 
+@pytest.mark.promise
 @pytest.mark.native
 @pytest.mark.slow
 def test_a_notebook_a_work_file_and_a_link_keep_their_marks(tmp_path):

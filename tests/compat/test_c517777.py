@@ -33,6 +33,7 @@ def folder(tmp_path, monkeypatch):
     return folder
 
 
+@pytest.mark.promise
 @pytest.mark.native
 @pytest.mark.slow
 def test_notebooks_links_work_files_and_progress_files_keep_their_marks(tmp_path):

@@ -13,6 +13,7 @@ from tests.learn.grading.hand_ins import read_grades
 FOLDER = Path(__file__).parent / "9db6b6d" / "grading"
 
 
+@pytest.mark.promise
 @pytest.mark.native
 @pytest.mark.skipif(sys.platform == "win32", reason="grading needs Unix")
 def test_the_class_gets_the_same_grades(tmp_path):

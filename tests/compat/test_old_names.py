@@ -30,6 +30,7 @@ def is_kubelab_class(cls):
     return cls.__module__.startswith("kubelab.")
 
 
+@pytest.mark.promise
 def test_every_released_name_still_resolves():
     missing = []
     for path, names in RELEASED.items():

@@ -58,7 +58,8 @@ def test_a_notebook_brings_its_solved_attempts(path):
     assert solved <= set(attempts.read_progress(progress.get_progress_store().entries))
 
 
-@pytest.mark.sweep
+@pytest.mark.promise
+@pytest.mark.slow
 @pytest.mark.native
 @pytest.mark.skipif(sys.platform == "win32", reason="grading needs Unix")
 @pytest.mark.parametrize("path", WORK_FILES, ids=name_case)

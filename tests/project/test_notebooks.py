@@ -41,6 +41,7 @@ def cells(name: str) -> list[dict]:
     return [cell for cell in notebook["cells"] if cell["cell_type"] == "code"]
 
 
+@pytest.mark.promise
 @pytest.mark.parametrize("name", mark_others(NOTEBOOKS, "slow", keep=["1-tour.ipynb"]))
 def test_a_notebook_gives_its_outputs_verdicts_and_deck(name, tmp_path, monkeypatch, capsys):
     path, copy = FOLDER / name, tmp_path / "executed.ipynb"

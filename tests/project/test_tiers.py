@@ -15,22 +15,70 @@ from kubelab.learn.packs.course import MAIN_LESSONS
 from tests.support.make_outputs import list_notebooks
 from tests.support.tidy import ROOT
 
-pytestmark = [pytest.mark.slow, pytest.mark.native]
+pytestmark = [pytest.mark.slow, pytest.mark.native, pytest.mark.promise]
 
-# List each test with its tier and fixtures, as if only the `test` extra were installed.
+# List each test with its tier, fixtures and `promise`, as if only the `test` extra were installed.
 COLLECT = """
 import json, pathlib, sys, pytest
 from tests.support.tiers import get_tier
 
 class Listing:
     def pytest_collection_finish(self, session):
-        rows = [(one.nodeid, get_tier(one), one.fixturenames) for one in session.items]
+        rows = [
+            (one.nodeid, get_tier(one), one.fixturenames, bool(one.get_closest_marker("promise")))
+            for one in session.items
+        ]
         pathlib.Path(sys.argv[1]).write_text(json.dumps(rows))
 
 absent = "jupyterlite_core jupytext kopf kr8s kubernetes lightkube mkdocs playwright zstandard"
 sys.modules.update(dict.fromkeys(absent.split()))
 sys.exit(pytest.main(["--collect-only", "-qq", "--disable-plugin-autoload"], [Listing()]))
 """
+# Each of these tests keeps at least one case in `.ci/run`. Replace a test here, but never drop one.
+PROMISES = {
+    "the site": [
+        "test_each_page_has_its_own_preview_and_no_broken_link",
+        "test_a_page_has_its_notebooks_contents_and_is_small",
+        "test_a_question_steps_to_its_verdict_and_opens_live",
+        "test_a_lesson_is_finished_on_its_page_with_a_reload_and_a_second_tab",
+        "test_a_lesson_reloads_and_saves_without_a_server_or_python",
+        "test_the_second_visit_needs_no_network_and_offers_the_last_ones_work",
+        "test_a_notebook_runs_and_keeps_what_was_done",
+        "test_the_manual_leads_to_a_lessons_slides_and_plan",
+        "test_archives_and_snapshots_do_not_depend_on_when_they_are_built",
+    ],
+    "Pyodide": [
+        "test_the_suite_passes_in_pyodide",
+        "test_trace_is_the_same_in_pyodide",
+    ],
+    "students' work": [
+        "test_work_comes_back_from_the_browser_and_from_the_download",
+        "test_text_outlives_the_kernel_and_the_server",
+        "test_a_notebook_carries_its_task",
+        "test_an_interrupted_write_leaves_the_previous_version",
+        "test_an_upgrade_that_was_killed_is_completed",
+        "test_work_that_is_saved_without_python_opens_in_python",
+        "test_nothing_is_lost",
+        "test_the_latest_work_follows_the_student",
+    ],
+    "old formats": [
+        "test_a_restored_work_file_gets_the_points_of_its_release",
+        "test_links_from_b8b38ae_open",
+        "test_an_unedited_copy_of_a_release_becomes_the_current_course",
+        "test_an_old_cluster_is_whole_after_an_upgrade_and_after_a_restart",
+        "test_a_hand_in_keeps_its_marks",
+        "test_a_notebook_a_work_file_and_a_link_keep_their_marks",
+        "test_notebooks_links_work_files_and_progress_files_keep_their_marks",
+        "test_the_hand_ins_keep_their_marks",
+        "test_the_class_gets_the_same_grades",
+        "test_every_released_name_still_resolves",
+    ],
+    "grading": [
+        "test_endless_loops_are_stopped_and_the_rest_is_graded",
+        "test_every_alternative_passes_and_every_cheat_fails",
+        "test_a_solution_is_marked_correctly",
+    ],
+}
 # These fixtures need a browser or a download.
 EXTERNAL_FIXTURES = {"chromium", "fetched", "npm"}
 # The tests of the packages that have no test folder of the same name.
@@ -53,11 +101,19 @@ def listing(tmp_path_factory):
 @pytest.fixture(scope="module")
 def collected(listing):
     """The IDs of the default tier, one on each line."""
-    return "\n".join(name for name, tier, _ in listing if tier == "default")
+    return "\n".join(name for name, tier, *_ in listing if tier == "default")
+
+
+@pytest.fixture(scope="module")
+def promised(listing):
+    """The IDs of the cases that `.ci/run` runs whatever they cost."""
+    return {name for name, tier, _, is_promise in listing if is_promise and tier != "sweep"}
 
 
 def test_the_default_tier_needs_no_browser_and_no_download(listing):
-    external = {name: tier for name, tier, used in listing if EXTERNAL_FIXTURES.intersection(used)}
+    external = {
+        name: tier for name, tier, used, _ in listing if EXTERNAL_FIXTURES.intersection(used)
+    }
     assert external
     assert [name for name, tier in external.items() if tier == "default"] == []
 
@@ -78,9 +134,15 @@ def test_the_default_tier_needs_no_browser_and_no_download(listing):
         "test_responses_match_the_recordings_except_for_accepted_differences",
     ],
 )
-def test_no_content_is_left_to_the_sweep(listing, test):
-    tiers = {tier for name, tier, _ in listing if f"::{test}[" in name}
-    assert tiers and "sweep" not in tiers
+def test_no_content_is_left_to_the_sweep(listing, promised, test):
+    cases = {name for name, *_ in listing if f"::{test}[" in name}
+    assert cases and cases <= promised
+
+
+@pytest.mark.parametrize("promise", PROMISES)
+def test_every_promise_has_its_cases(promised, promise):
+    tests = {re.search(r"::(\w+)", name)[1] for name in promised}
+    assert [test for test in PROMISES[promise] if test not in tests] == []
 
 
 def test_every_package_is_tested(collected):

@@ -66,6 +66,7 @@ def test_trace_is_the_same_on_other_python_versions(reference, version, fetched)
     assert run([other, "-B", "-m", "tests.support.trace_hash"], PYTHONPATH=path) == reference
 
 
+@pytest.mark.promise
 @pytest.mark.pyodide
 def test_trace_is_the_same_in_pyodide(reference, node, npm, fetched):
     assert run(fetched(prepare.command, node, npm, "tests.support.trace_hash")) == reference

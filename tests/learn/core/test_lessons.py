@@ -113,6 +113,7 @@ def test_each_experiment_soon_reaches_its_verdict(lesson):
         assert heads[-1]["experiment"]["answer"] == answer.says
 
 
+@pytest.mark.promise
 @for_each_lesson
 def test_the_task_accepts_only_its_solutions(lesson):
     pack = packs.load_pack(lesson)

@@ -18,7 +18,7 @@ from kubelab import learn
 from kubelab.learn.packs.running.checks import iter_checks
 from kubelab.learn.playground.practice import describe_results
 from tests.support.checklist import assert_one_visible_failure
-from tests.support.tiers import mark_others
+from tests.support.tiers import mark_others, mark_promises
 from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
@@ -54,14 +54,21 @@ def iter_solutions():
                     yield pytest.param(task, label, solutions[name], feedback, id=case)
 
 
+def list_cases():
+    """Promise a wrong solution of every task, and those that once got the wrong mark."""
+    cases = list(iter_solutions())
+    wrong = {case.values[0]: case for case in cases if case.values[1] == "wrong"}
+    regressions = [case for case in cases if case.id.startswith("regressions")]
+    return mark_promises(cases, [*wrong.values(), *regressions])
+
+
 @pytest.fixture(autouse=True)
 def nothing_kept(monkeypatch):
     monkeypatch.setenv("KUBELAB_STILL", "1")
 
 
-@pytest.mark.parametrize(
-    ("id", "label", "lines", "feedback"), mark_others(list(iter_solutions()), "sweep", keep=6)
-)
+@pytest.mark.sweep
+@pytest.mark.parametrize(("id", "label", "lines", "feedback"), list_cases())
 def test_a_solution_is_marked_correctly(id, label, lines, feedback):
     task = learn.challenge(id)
     for line in lines.splitlines() if isinstance(lines, str) else lines:

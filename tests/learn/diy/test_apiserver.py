@@ -4,7 +4,7 @@ import pytest
 
 from kubelab import ApiError, Cluster, diy, editable
 from tests.learn.diy.sweep import assert_caught, assert_passes, define, mutate
-from tests.support.tiers import mark_others
+from tests.support.tiers import mark_others, mark_promises
 
 pytestmark = pytest.mark.slow
 
@@ -135,7 +135,8 @@ def test_wrong_solution_is_caught(name):
     assert result.stages[stage - 1].outcome == "failed", result
 
 
-@pytest.mark.parametrize("program", mark_others([SOLUTION, define(READS_FIRST)], "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("program", mark_promises([SOLUTION, define(READS_FIRST)], 1))
 def test_correct_solution_passes(program):
     assert_passes(program)
 

@@ -4,7 +4,7 @@ import pytest
 
 from kubelab import diy
 from tests.learn.diy.sweep import assert_caught, assert_passes, mutate
-from tests.support.tiers import mark_others
+from tests.support.tiers import mark_others, mark_promises
 
 pytestmark = pytest.mark.slow
 
@@ -137,8 +137,9 @@ def test_a_condition_that_is_none_counts_as_false():
     diy.test(program, stage=3).assert_passed()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
-    "program", mark_others([diy.get_lab("endpoints").solution, Remembering], "sweep", keep=1)
+    "program", mark_promises([diy.get_lab("endpoints").solution, Remembering], 1)
 )
 def test_a_correct_solution_passes(program):
     assert_passes(program)

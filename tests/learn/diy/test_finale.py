@@ -15,6 +15,7 @@ def test_all_reference_solutions_together():
         diy.finale(SOLUTIONS, seed=seed).assert_passed()
 
 
+@pytest.mark.promise
 @pytest.mark.parametrize("lab", diy.LABS, ids=lambda lab: lab.name)
 def test_a_single_reference_solution(lab):
     for seed in list_seeds(10):

@@ -4,7 +4,7 @@ import pytest
 
 from kubelab import diy
 from tests.learn.diy.sweep import assert_caught, assert_passes, mutate
-from tests.support.tiers import mark_others
+from tests.support.tiers import mark_others, mark_promises
 
 pytestmark = pytest.mark.slow
 
@@ -169,8 +169,9 @@ def test_a_wrong_solution_is_caught_in_its_stage(name):
     assert words in result.violation, result
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
-    "program", mark_others([diy.get_lab("kubelet").solution, WithHistory], "sweep", keep=1)
+    "program", mark_promises([diy.get_lab("kubelet").solution, WithHistory], 1)
 )
 def test_a_correct_solution_passes(program):
     assert_passes(program)

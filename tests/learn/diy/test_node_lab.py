@@ -4,7 +4,7 @@ import pytest
 
 from kubelab import diy
 from tests.learn.diy.sweep import assert_caught, assert_passes, mutate
-from tests.support.tiers import mark_others
+from tests.support.tiers import mark_others, mark_promises
 
 pytestmark = pytest.mark.slow
 
@@ -150,8 +150,7 @@ def test_an_eviction_mistake_does_not_fail_an_earlier_stage():
     diy.test(program, stage=2, seed=6).assert_passed()
 
 
-@pytest.mark.parametrize(
-    "program", mark_others([diy.get_lab("node").solution, ByTimestamps], "sweep", keep=1)
-)
+@pytest.mark.sweep
+@pytest.mark.parametrize("program", mark_promises([diy.get_lab("node").solution, ByTimestamps], 1))
 def test_a_correct_solution_passes(program):
     assert_passes(program)

@@ -6,7 +6,7 @@ from kubelab import diy
 from kubelab.learn.diy.labs.replicaset.stages import ReplicaSetTrial
 from kubelab.learn.diy.search import Step, play_story
 from tests.learn.diy.sweep import assert_caught, assert_passes, mutate
-from tests.support.tiers import mark_others
+from tests.support.tiers import mark_others, mark_promises
 
 pytestmark = pytest.mark.slow
 
@@ -136,9 +136,8 @@ def test_a_stage_catches_a_wrong_solution(name):
     assert words in result.violation, result
 
 
-@pytest.mark.parametrize(
-    "program", mark_others([diy.get_lab("replicaset").solution, Patient], "sweep", keep=1)
-)
+@pytest.mark.sweep
+@pytest.mark.parametrize("program", mark_promises([diy.get_lab("replicaset").solution, Patient], 1))
 def test_a_correct_solution_passes(program):
     assert_passes(program)
 

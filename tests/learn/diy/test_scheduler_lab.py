@@ -6,7 +6,7 @@ from kubelab import diy
 from kubelab.learn.diy.labs.scheduler.stages import SchedulerTrial, build_sized_pod
 from kubelab.learn.diy.solutions.scheduler import is_allowed
 from tests.learn.diy.sweep import MAX_STORY_STEPS, assert_caught, assert_passes, mutate
-from tests.support.tiers import mark_others
+from tests.support.tiers import mark_others, mark_promises
 
 pytestmark = pytest.mark.slow
 
@@ -206,9 +206,9 @@ def test_a_wrong_solution_fails_its_stage(name):
     assert len(result.story) <= MAX_STORY_STEPS, result
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
-    "program",
-    mark_others([diy.get_lab("scheduler").solution, Packer, RunningTotals], "sweep", keep=1),
+    "program", mark_promises([diy.get_lab("scheduler").solution, Packer, RunningTotals], 1)
 )
 def test_a_correct_solution_passes(program):
     assert_passes(program)

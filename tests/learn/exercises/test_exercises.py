@@ -52,6 +52,7 @@ def test_unmodified_start_fails(number):
         assert not found.passed and found.plain()
 
 
+@pytest.mark.promise
 @pytest.mark.parametrize(("number", "way"), mark_others(RIGHT, "slow", keep=QUICK))
 def test_every_solution_passes(number, way):
     for seed in SEEDS:

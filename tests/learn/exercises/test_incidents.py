@@ -70,6 +70,7 @@ def test_a_cheat_fails(number, way):
         assert found.saw or found.todo
 
 
+@pytest.mark.promise
 @pytest.mark.parametrize("number", INCIDENTS)
 def test_the_solution_in_the_yaml_file_passes(number):
     case = incident(number, SEEDS[-1])

@@ -29,6 +29,7 @@ def untouched() -> Cluster:
     return c
 
 
+@pytest.mark.promise
 @pytest.mark.parametrize(
     "moment", mark_others(MOMENTS, "slow", keep=FIRST_MOMENTS), ids=lambda one: one.id
 )

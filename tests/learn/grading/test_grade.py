@@ -146,7 +146,7 @@ def test_overview_groups_mistakes_and_escapes_names(graded):
     assert re.search(r"<summary><b>\d students.</b> Expected: [^\n]*<b>wrong</b>", page)
 
 
-@pytest.mark.sweep
+@pytest.mark.promise
 def test_endless_loops_are_stopped_and_the_rest_is_graded(tmp_path):
     quick = "check('07.3', why_not)"
     files = {

@@ -15,6 +15,7 @@ from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import QUESTION
 from kubelab.learn.packs.running import helm
 from kubelab.learn.tasks.selftest import check_item
+from tests.support.tiers import mark_promises
 
 pytestmark = pytest.mark.slow
 
@@ -32,6 +33,7 @@ def run_self_test(item):
     return check_item(*packs.resolve_location(item), seeds=[ITEMS.index(item) % SEEDS])
 
 
+@pytest.mark.promise
 @pytest.mark.parametrize("item", ITEMS)
 def test_item_passes_only_when_solved(item, monkeypatch):
     load_item = packs.load_item
@@ -45,7 +47,9 @@ def test_item_passes_only_when_solved(item, monkeypatch):
 
 
 @pytest.mark.sweep
-@pytest.mark.parametrize("item", ITEMS)
+@pytest.mark.parametrize(
+    "item", mark_promises(ITEMS, ["cka/refused", "cka/drain", "ckad/cron-job", "ckad/canary"])
+)
 def test_every_alternative_passes_and_every_cheat_fails(item):
     found = run_self_test(item)
     assert not found.problems + found.remarks, "\n".join(found.lines())

@@ -42,6 +42,7 @@ def iter_solutions():
         yield from cases if EVERY else random.Random(1).sample(cases, 1)
 
 
+@pytest.mark.promise
 @pytest.mark.parametrize("seed", range(20) if EVERY else [7])
 def test_one_shop_grows_through_all_parts(seed):
     learn.set_seed(seed)

@@ -24,11 +24,13 @@ SCRIPTS = {
 }
 
 
+@pytest.mark.promise
 @pytest.mark.parametrize("name", ["drafts", "copies", "answers"])
 def test_under_node(node, tmp_path, name):
     run_under_node(node, tmp_path, name)
 
 
+@pytest.mark.promise
 def test_work_that_is_saved_without_python_opens_in_python(node, tmp_path):
     run_under_node(node, tmp_path, "stored")
     stored, joined, alone = (
@@ -41,6 +43,7 @@ def test_work_that_is_saved_without_python_opens_in_python(node, tmp_path):
     assert joined == stored and joined.files
 
 
+@pytest.mark.promise
 def test_the_service_worker(node, tmp_path):
     for version in ("old", "new"):
         site = tmp_path / version

@@ -48,6 +48,7 @@ def list_events(cluster):
     return [(event.ns, event.target, event.verb) for event in cluster.trace]
 
 
+@pytest.mark.promise
 @pytest.mark.parametrize("id", BUILT_IN)
 def test_built_in_challenge_accepts_only_its_solutions(id):
     report = selftest.check_item(*packs.resolve_location(id), seeds=1)

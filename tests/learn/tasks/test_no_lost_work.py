@@ -569,7 +569,7 @@ WITH_TRIPS = [*TRIPS * 2, *(one for one in EVERY if one not in ("come_back", "sa
 @pytest.mark.parametrize(
     ("seed", "steps"),
     [
-        pytest.param(0, SHORT, id="0"),
+        pytest.param(0, SHORT, id="0", marks=pytest.mark.promise),
         *(pytest.param(n, EVERY, id=str(n), marks=pytest.mark.slow) for n in range(1, 4)),
         *(pytest.param(n, EVERY * 2, id=str(n), marks=pytest.mark.sweep) for n in range(4, 60)),
     ],
@@ -581,7 +581,9 @@ def test_nothing_is_lost(seed, steps, play):
 @pytest.mark.parametrize(
     ("seed", "steps"),
     [
-        pytest.param(0, [*TRIPS, "solve", "start_over", "rename_folder"], id="0"),
+        pytest.param(
+            0, [*TRIPS, "solve", "start_over", "rename_folder"], id="0", marks=pytest.mark.promise
+        ),
         pytest.param(1, WITH_TRIPS, id="1", marks=pytest.mark.slow),
         *(pytest.param(n, WITH_TRIPS, id=str(n), marks=pytest.mark.sweep) for n in range(2, 40)),
     ],

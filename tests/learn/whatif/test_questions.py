@@ -50,6 +50,7 @@ def test_a_question_gives_its_answer_on_two_more_seeds(id):
     ] * 2
 
 
+@pytest.mark.promise
 @pytest.mark.slow
 @pytest.mark.parametrize("id", list_cases(QUESTIONS))
 def test_the_story_ends_in_the_verdict_and_the_suggestion_runs(id):

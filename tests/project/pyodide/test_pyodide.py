@@ -17,6 +17,7 @@ import pytest
 
 from tests.project.pyodide import prepare
 from tests.support.tidy import ROOT
+from tests.support.tiers import mark_promises
 
 EVERY = int(os.environ.get("KUBELAB_EVERY", "9"))
 
@@ -24,7 +25,7 @@ EVERY = int(os.environ.get("KUBELAB_EVERY", "9"))
 @pytest.mark.sweep
 @pytest.mark.pyodide
 @pytest.mark.slow
-@pytest.mark.parametrize("tier", ["default", "rest"])
+@pytest.mark.parametrize("tier", mark_promises(["default", "rest"], 1))
 def test_the_suite_passes_in_pyodide(tier, node, npm, fetched):
     """Tests that need sockets, processes, front ends or external tools are excluded."""
     args = f"--share 0/{EVERY} -q --tier={tier} -p no:cacheprovider -p no:faulthandler"

@@ -107,6 +107,7 @@ def test_the_site_links_to_a_working_sandbox(visit):
     assert "node-4" in page.evaluate(ASK, "print(c.machines)")
 
 
+@pytest.mark.promise
 def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any) -> None:
     """The first view steps, and the prediction and still images survive an offline reload."""
     for path in (ROOT / "notebooks").glob("**/[0-9a-z]*.ipynb"):

@@ -77,6 +77,7 @@ def test_the_front_page_asks_three_questions_on_its_first_screen(visit):
     assert plain.locator(".player img:visible").count() == 1
 
 
+@pytest.mark.promise
 def test_each_page_has_its_own_preview_and_no_broken_link(site):
     top = site / BELOW
     pages = [top / "index.html", *top.glob("gallery/**/index.html"), *top.glob("views/*.html")]
@@ -126,6 +127,7 @@ def test_the_pictures_of_earlier_releases_keep_their_addresses(site):
         assert "<svg" in (site / BELOW / f"views/{name}.svg").read_text("utf-8")
 
 
+@pytest.mark.promise
 def test_a_question_steps_to_its_verdict_and_opens_live(visit):
     name = "scheduler/too-big"
     item, visitor = load(name), visit(viewport=LAPTOP, reduced_motion="reduce")

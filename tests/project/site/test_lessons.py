@@ -19,6 +19,7 @@ new MutationObserver(() => amounts.add(document.getElementById("loaded")?.textCo
   .observe(document, {subtree: true, childList: true});"""
 
 
+@pytest.mark.promise
 @pytest.mark.parametrize("lesson", MAIN_LESSONS)
 def test_a_page_has_its_notebooks_contents_and_is_small(site, lesson):
     page = site / BELOW / f"lessons/{lesson}/index.html"

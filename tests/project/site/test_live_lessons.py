@@ -110,6 +110,7 @@ def hand_in(page):
     return work_file.read_work(download.value.path().read_bytes(), "the hand-in")
 
 
+@pytest.mark.promise
 def test_a_lesson_is_finished_on_its_page_with_a_reload_and_a_second_tab(visit):
     Files.sent.clear()
     other = visit()

@@ -29,6 +29,7 @@ def test_search_and_earlier_addresses_work_offline(visit, site):
         page.wait_for_url(f"{visitor.served}manual/{new}")
 
 
+@pytest.mark.promise
 def test_the_manual_leads_to_a_lessons_slides_and_plan(visit):
     visitor = visit()
     page = visitor.page

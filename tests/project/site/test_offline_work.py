@@ -33,6 +33,7 @@ def answer(player):
     return player.get_attribute("id")
 
 
+@pytest.mark.promise
 def test_a_lesson_reloads_and_saves_without_a_server_or_python(site, visit):
     Files.sent.clear()
     visitor = visit(viewport=LAPTOP, reduced_motion="reduce")

@@ -232,6 +232,7 @@ def test_the_terminal_the_editor_and_a_link_to_a_past_step(visit):
     assert other.locator("#editor img").count() == 0
 
 
+@pytest.mark.promise
 def test_links_from_b8b38ae_open(visit):
     page = visit(reduced_motion="reduce").live("play/" + OLD_LINKS["deployment"])
     assert page.inner_text(".kl-tabs [aria-pressed=true]") == "Scheduler"
@@ -349,6 +350,7 @@ def test_a_pack_stays_in_the_browser(visit, site):
         page.wait_for_selector("text=does not allow cross-origin requests (CORS)")
 
 
+@pytest.mark.promise
 def test_the_second_visit_needs_no_network_and_offers_the_last_ones_work(visit):
     """The service worker caches the files as they load, so nothing is downloaded twice."""
     Files.sent.clear()

@@ -15,6 +15,7 @@ AS_IN_NODE_18 = (
 )
 
 
+@pytest.mark.promise
 def test_archives_and_snapshots_do_not_depend_on_when_they_are_built(site, tmp_path, monkeypatch):
     from website import memory
     from website.__main__ import write_archive

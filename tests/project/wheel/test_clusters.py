@@ -11,6 +11,7 @@ import time
 import pytest
 
 from tests.support.tidy import ROOT
+from tests.support.tiers import mark_promises
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")]
 
@@ -49,7 +50,7 @@ def shell(user, script):
 
 
 @pytest.mark.sweep
-@pytest.mark.parametrize("release", ["9db6b6d", "c517777"])
+@pytest.mark.parametrize("release", mark_promises(["9db6b6d", "c517777"], 1))
 def test_an_old_cluster_is_whole_after_an_upgrade_and_after_a_restart(user, folder, release):
     shutil.copytree(ROOT / "tests/compat" / release / "background", folder)
     for _ in range(2):

@@ -17,7 +17,7 @@ from kubelab.cli import lab
 from kubelab.learn.workspace import course_files
 from kubelab.learn.workspace.course_copy import update_copy
 from tests.support.tidy import ROOT
-from tests.support.tiers import mark_others
+from tests.support.tiers import mark_others, mark_promises
 
 pytestmark = pytest.mark.slow
 
@@ -99,7 +99,7 @@ def test_every_link_leads_to_a_file_in_the_copy(folder, course):
 
 
 @pytest.mark.sweep
-@pytest.mark.parametrize("release", ["94d5b90", "b8b38ae", "9db6b6d"])
+@pytest.mark.parametrize("release", mark_promises(["94d5b90", "b8b38ae", "9db6b6d"], ["9db6b6d"]))
 def test_an_unedited_copy_of_a_release_becomes_the_current_course(user, folder, course, release):
     unpack_release(release, folder)
     report = launch(user).stdout
@@ -172,7 +172,7 @@ def test_a_folder_that_cannot_be_updated(user, folder):
     assert read_files(folder) == {lab.START_PAGE: b"newer"}
 
 
-@pytest.mark.sweep
+@pytest.mark.promise
 @needs_limits
 def test_an_upgrade_that_was_killed_is_completed(user, folder, course):
     unpack_release("b8b38ae", folder)

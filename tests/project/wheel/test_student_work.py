@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from tests.compat.test_progress_file import RECORDED
+from tests.support.tiers import mark_promises
 
 pytestmark = [pytest.mark.native, pytest.mark.slow]
 
@@ -48,7 +49,9 @@ def test_two_kernels_lose_no_update(user):
 
 
 @pytest.mark.sweep
-@pytest.mark.parametrize("call", ["predict('00.b', 'a')", "save_work()", "restore_work()"])
+@pytest.mark.parametrize(
+    "call", mark_promises(["predict('00.b', 'a')", "save_work()", "restore_work()"], 2)
+)
 def test_an_interrupted_write_leaves_the_previous_version(user, call):
     def read_files():
         return {path.name: path.read_bytes() for path in user.home.glob("[!.]*")}

@@ -19,6 +19,7 @@ STORIES = playing.stories()
 LIVE = "server-side-apply"
 
 
+@pytest.mark.promise
 @pytest.mark.parametrize("name", STORIES)
 def test_responses_match_the_recordings_except_for_accepted_differences(name: str) -> None:
     found, _ = playing.play(name, STORIES[name])

@@ -26,6 +26,7 @@ def work_and_save(lab, page, name):
     return lab.folder / name / "part.ipynb"
 
 
+@pytest.mark.promise
 def test_a_notebook_carries_its_task(lab):
     for name in ("class", "home"):
         (lab.folder / name).mkdir()

@@ -85,7 +85,7 @@ def has_saved_text(data):
     return bool(data) and SAVED.encode() in work_file.read_work(data, "the copy").files.values()
 
 
-@pytest.mark.sweep
+@pytest.mark.promise
 def test_text_outlives_the_kernel_and_the_server(tmp_path, chromium, browser):
     with Binder(tmp_path / "monday", chromium, browser=browser, reduced_motion=True) as binder:
         page = binder.open("project.ipynb", run=False)

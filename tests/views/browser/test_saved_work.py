@@ -63,7 +63,7 @@ def wait_for_copy(page, name, text, entries=0, file="lesson.ipynb"):
     pytest.fail(f"the browser's copy does not contain {text!r}")
 
 
-@pytest.mark.sweep
+@pytest.mark.promise
 def test_work_comes_back_from_the_browser_and_from_the_download(lab, tmp_path):
     page = launch(lab, "monday")
     wait_for_text(page, ".jp-Cell:first-child [data-work]", "This Binder session is temporary")

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import wraps
 from numbers import Integral
+from types import FunctionType
 from typing import Any, Protocol, TypeVar, cast
 
 from kubelab.api.clusterlike import SimulationLike
@@ -63,7 +64,7 @@ def warn_about_revisions(
                     on_warning(self, number)
             return call(self, *args, **kwargs)
 
-        usage.WRAPPERS.add(checked.__code__)
+        usage.WRAPPERS.add(cast(FunctionType, checked).__code__)
         return cast(_Method, checked)
 
     return decorate

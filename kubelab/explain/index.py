@@ -31,7 +31,7 @@ class Readings:
         self.actions: list[ActionLog] = []
         self.logs: dict[type[Scan], list[Scan]] = {}
         # What `inspect_at` has read at the present, by event ID: the function, event and result.
-        self.inspected: dict[int, tuple[object, Event, object]] = {}
+        self.inspected: dict[int, tuple[object, Event | None, object]] = {}
         self.replay: ReplayCache | None = None
         self.starts: StoryStarts | None = None
         # The stories that were read most recently, by their first event.

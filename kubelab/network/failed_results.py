@@ -20,7 +20,7 @@ class _Failure:
 
 
 class FailedResolution(_Failure, Resolution):
-    __doc__ = Resolution.__doc__
+    __doc__ = Resolution.__doc__ or ""
     _advice = (
         "Note: this lookup failed, but a lookup's result is always true. "
         "Test its .answers or its .rcode instead."
@@ -28,7 +28,7 @@ class FailedResolution(_Failure, Resolution):
 
 
 class FailedExchange(_Failure, Exchange):
-    __doc__ = Exchange.__doc__
+    __doc__ = Exchange.__doc__ or ""
     _advice = (
         "Note: this request failed, but a request's result is always true. "
         "Test its .status == 200 or its .error instead."

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import wraps
-from types import CodeType
+from types import CodeType, FunctionType
 from typing import TypeVar, cast
 
 _Method = TypeVar("_Method")
@@ -31,7 +31,7 @@ def suggest_usage(*examples: str) -> Callable[[_Method], _Method]:
                 advice = " or ".join(f"{call.__name__}({example})" for example in examples)
                 raise TypeError(f"{problem}; write {advice}") from None
 
-        WRAPPERS.add(checked.__code__)
+        WRAPPERS.add(cast(FunctionType, checked).__code__)
         return cast(_Method, checked)
 
     return decorate

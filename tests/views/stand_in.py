@@ -16,6 +16,7 @@ from kubelab.api.objects import Obj, freeze, get
 from kubelab.control_plane.scheduler.decision import Decision, PluginScores
 from kubelab.control_plane.scheduler.framework.interface import Status
 from kubelab.control_plane.scheduler.narration import build_event_detail
+from kubelab.sim.host.cache import Caches
 from kubelab.sim.kernel import EPOCH_NS, SECOND, Event
 from kubelab.sim.links import Links
 from kubelab.sim.records.differences import DifferenceLog
@@ -132,6 +133,7 @@ class StandIn:
 
     def __init__(self) -> None:
         self.trace = Trace()
+        self.caches = Caches()
         self.future: list[Event] = []
         self.writes: list[tuple[int, int, str, Any]] = []
         self.world = Parts(self)

@@ -3,7 +3,7 @@
 Each machine announces its own address and its pod CIDR. A sender looks up the destination's machine
 by longest prefix and sends the packet there. Cut links are handled by `sim/links.py`. A load
 balancer's address belongs to no machine, so its packets go unchanged to one of the nodes that pass
-its health check.
+its health check. The machine outside the cluster has no route to the pods.
 
 In a real cluster, this is the job of a cloud router, of routes installed by a CNI plugin, or of ARP
 within one network segment. Here, a single table replaces all of them.
@@ -14,6 +14,7 @@ from __future__ import annotations
 import zlib
 from typing import TYPE_CHECKING, NamedTuple
 
+from kubelab._compat.corrections import use_correction
 from kubelab.network import addresses, narration
 from kubelab.sim.kernel import Component, Event
 
@@ -21,6 +22,8 @@ if TYPE_CHECKING:
     from kubelab.network.kernel import Kernel
 
 FABRIC = "network"
+OUTSIDE_MACHINE = "kernel/internet"
+NO_POD_ROUTE = "a pod IP works only inside the cluster"
 
 
 class LoadBalancer(NamedTuple):
@@ -107,6 +110,14 @@ class Fabric(Component):
                 if machine is not None:
                     return machine
         return self.default
+
+    def hides_pod(self, sender: str, address: str) -> bool:
+        """Check whether a machine is outside the cluster, and an address is in its pod network."""
+        if sender != OUTSIDE_MACHINE or address in self.hosts or address in self.balancers:
+            return False
+        if self.registry and self.world.components[self.registry].is_node_address(address):
+            return False
+        return self.lookup(address) != self.default and use_correction()
 
     def list_machines(self, address: str) -> list[str]:
         """Return every machine that `lookup` can return for an address."""

@@ -19,7 +19,7 @@ from typing import Any, NamedTuple
 
 from kubelab.network import addresses, narration
 from kubelab.network import packet as packets
-from kubelab.network.fabric import FABRIC, Fabric
+from kubelab.network.fabric import FABRIC, NO_POD_ROUTE, Fabric
 from kubelab.network.interfaces import Interfaces
 from kubelab.network.ipsets import IpSets
 from kubelab.network.ipvs import Ipvs
@@ -330,6 +330,11 @@ class Kernel(Interfaces, Component):
     def _forward(self, packet: Packet, *, is_untranslated: bool = False) -> None:
         """Send a packet to the machine that owns its destination."""
         fabric = self.world.components.get(FABRIC)
+        if packet.kind == "request" and isinstance(fabric, Fabric):
+            if fabric.hides_pod(self.name, packet.destination):
+                self.note(is_pod_address=True)
+                self._lose(packet, NO_POD_ROUTE)
+                return
         flow = (packet.source, packet.source_port)
         target = fabric.lookup(packet.destination, flow) if isinstance(fabric, Fabric) else ""
         if not target or target == self.name:
@@ -338,13 +343,7 @@ class Kernel(Interfaces, Component):
                 # No host ever has a ClusterIP, so what is missing may be the rule for this port.
                 where = addresses.join_host_port(packet.destination, packet.destination_port)
                 why = f"no Service rule or host matches {where}"
-            self.note(verdict="lost", why=why)
-            socket = self.sockets.get(packet.request) if packet.kind == "request" else None
-            if socket is not None:
-                lost = Hop(
-                    self.node, "route", why, "DROP", packet.format_ends(), packet.format_ends()
-                )
-                self.sockets[packet.request] = socket._replace(hops=(*packet.hops, lost))
+            self._lose(packet, why)
             return
         self.note(verdict="forwarded", to=target)
         ends = packet.format_ends()
@@ -358,6 +357,14 @@ class Kernel(Interfaces, Component):
         ):
             self.sockets[packet.request] = socket._replace(hops=sent.hops)
         self.send(target, "packet", sent)
+
+    def _lose(self, packet: Packet, why: str) -> None:
+        """Drop a packet for which there is no route."""
+        self.note(verdict="lost", why=why)
+        socket = self.sockets.get(packet.request) if packet.kind == "request" else None
+        if socket is not None:
+            lost = Hop(self.node, "route", why, "DROP", packet.format_ends(), packet.format_ends())
+            self.sockets[packet.request] = socket._replace(hops=(*packet.hops, lost))
 
     def _deliver(self, packet: Packet, since: int = 0) -> None:
         """Deliver a packet to the listening process, or to the process that awaits the response."""

@@ -44,6 +44,7 @@ def folder(tmp_path, monkeypatch):
     return tmp_path
 
 
+@pytest.mark.promise
 @pytest.mark.native
 @pytest.mark.slow
 def test_the_hand_ins_keep_their_marks(folder):

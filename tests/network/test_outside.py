@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from kubelab import Cluster
+from kubelab import Cluster, views
 from kubelab.api.objects import get
 from tests.network.dns.zoo import deployment, pod, service
 
@@ -166,3 +166,68 @@ def test_proxy_mode_is_read_from_the_config_map(settled: Cluster) -> None:
         done = cluster.curl("default/client", "http://open/")
         assert done.status == 200
         assert not any(hop.chain.startswith("KUBE-SVC") for hop in done.hops)
+
+
+def pod_address(cluster: Cluster) -> str:
+    return str(cluster.list("Pod", "default", {"app": "web"})[0]["status"]["podIP"])
+
+
+def test_a_pod_ip_works_only_inside_the_cluster(settled: Cluster) -> None:
+    cluster = settled.fork()
+    address = pod_address(cluster)
+    for command in (f"curl -s {address}", f"nc -z -w 1 {address} 80", f"ping -c1 {address}"):
+        assert "reached" not in cluster.terminal(f"{command} && echo reached")
+        assert "reached" in cluster.terminal(f"ssh node-2 {command} && echo reached")
+    cluster.load.start(f"http://{address}/", 5, source=OUTSIDE)
+    cluster.run(15)
+    assert "a pod IP works only inside" in cluster.load.stats().failures[0].reason
+    assert cluster.curl("client", "http://example.com/").status == 200
+
+
+def test_a_request_that_never_enters_the_cluster_says_why(settled: Cluster) -> None:
+    cluster = settled.fork()
+    cluster.apply(service("empty", "none", {"port": 80}, externalIPs=["198.51.100.7"]))
+    cluster.settle()
+    served, empty = (cluster.get("Service", one)["spec"]["clusterIP"] for one in ("open", "empty"))
+    cluster.faults.stop_node(node_of(cluster, "web")["metadata"]["name"])
+    causes = {
+        balancer(cluster, "near"): "the load balancer of Service near has no healthy node",
+        **dict.fromkeys([served, f"{served}:81", empty], "a ClusterIP works only inside"),
+        pod_address(cluster): "a pod IP works only inside",
+        f"{pod_address(cluster)}:30080": "a pod IP works only inside",
+        "198.51.100.7": "no machine has the address 198.51.100.7",
+        "198.51.100.8:30080": "no machine has the address 198.51.100.8",
+    }
+    for address, cause in causes.items():
+        assert "timed out" in cluster.curl(OUTSIDE, f"http://{address}/").error
+        assert cause in views.traffic(cluster, OUTSIDE, f"http://{address}/").told
+
+
+@pytest.mark.parametrize("nodes", [2, 300])
+def test_the_terminal_reaches_every_way_into_the_cluster(nodes: int) -> None:
+    cluster = Cluster(nodes=nodes)
+    cluster.settle()
+    on_host = {"hostNetwork": True, "containers": [{"name": "web", "image": "nginx"}]}
+    cluster.apply(
+        [
+            deployment("web", 1),
+            service("open", "web", {"port": 80, "nodePort": 30080}, type="LoadBalancer"),
+            {**pod("host"), "spec": on_host},
+        ]
+    )
+    cluster.settle()
+    assert "timed out" in cluster.terminal(f"curl {pod_address(cluster)}")
+    targets = [
+        f"{address_of(cluster.list('Node')[-1])}:30080",
+        "localhost:30080",
+        balancer(cluster, "open"),
+        cluster.get("Pod", "host")["status"]["podIP"],
+        "localhost:8000",
+    ]
+    cluster.terminal("kubectl port-forward service/open 8000:80 & sleep 2")
+    for target in targets:
+        assert "Welcome to nginx" in cluster.terminal(f"curl {target}"), target
+    cluster.terminal("minikube addons enable ingress")
+    cluster.kubectl("create ingress web --class=nginx --rule=web.test/*=open:80")
+    cluster.settle()
+    assert "Welcome to nginx" in cluster.terminal("curl web.test")

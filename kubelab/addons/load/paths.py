@@ -12,7 +12,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from kubelab.network import packet as packets
-from kubelab.network.fabric import FABRIC, Fabric
+from kubelab.network.fabric import FABRIC, NO_POD_ROUTE, Fabric
 from kubelab.network.ipvs import HASH_SCHEDULERS, Ipvs, Key, RealServer
 from kubelab.network.kernel import FIRST_EPHEMERAL_PORT, LOOPBACK, Kernel
 from kubelab.network.nat import RuleMatch
@@ -203,6 +203,9 @@ class PathFinder:
         """Continue a path on the machines to which the network can deliver a packet."""
         world, here = self.world, path.nodes[-1]
         fabric: Fabric = world.components[FABRIC]
+        if fabric.hides_pod(f"kernel/{here}", packet.destination):
+            yield path._replace(error="timeout", reason=NO_POD_ROUTE)
+            return
         machines = [name for name in fabric.list_machines(packet.destination) if name]
         if not machines or machines == [f"kernel/{here}"] or len(path.nodes) > MAX_NODES:
             reason = f"no pod or machine has the address {packet.destination}"

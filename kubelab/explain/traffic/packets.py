@@ -11,6 +11,7 @@ from kubelab.explain.health.faults import COMPONENT, describe_partition
 from kubelab.explain.health.problems import Problem, Problems, build_problem
 from kubelab.explain.past import find_object
 from kubelab.explain.traffic.policies import explain_drop, name_policies
+from kubelab.network.fabric import NO_POD_ROUTE, OUTSIDE_MACHINE
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
@@ -125,6 +126,9 @@ class Failure:
         why = str(detail.get("why", ""))
         if detail.get("denied_by"):
             return self._explain_denial(detail["gates"][-1], noun)
+        if stop and stop.target == OUTSIDE_MACHINE and detail.get("verdict") == "lost":
+            if cause := self._explain_outside(is_pod_address="is_pod_address" in detail):
+                return cause
         if self.service and (cause := self._explain_service(detail.get("verdict", ""), why)):
             return cause
         if "listening" in detail:
@@ -140,6 +144,27 @@ class Failure:
         if len(gate["selecting"]) > 1:
             return problem._replace(brief=f"{name_policies(gate['selecting'])} drop the {noun}")
         return problem._replace(brief=f"NetworkPolicy {shorten(policy)} drops the {noun}")
+
+    def _explain_outside(self, *, is_pod_address: bool) -> Problem | None:
+        """Explain a packet that never entered the cluster, unless its Service is at fault."""
+        subject = Subject("Node", self.node)
+        advice = "From outside, use a node port, a LoadBalancer or kubectl port-forward."
+        if is_pod_address:
+            return build_problem(subject, "no route", NO_POD_ROUTE, advice)
+        title = f"no machine has the address {self.address}"
+        if not self.service or self.is_node_port:
+            return build_problem(subject, "no route", title)
+        spec = get(find_object(self.moment, "Service", self.service), "spec")
+        if self.address in (spec.get("clusterIP"), *(spec.get("clusterIPs") or ())):
+            title = "a ClusterIP works only inside the cluster"
+            return build_problem(self.subject, "no route", title, advice)
+        if self.address in (spec.get("externalIPs") or ()):
+            why = "Kubernetes creates no route for the externalIPs of a Service."
+            return build_problem(self.subject, "no route", title, why)
+        if self.lacks_endpoints:
+            return None
+        title = f"the load balancer of {self.name} has no healthy node"
+        return build_problem(self.subject, "no healthy node", title)
 
     def _explain_service(self, verdict: str, why: str) -> Problem | None:
         """Recognize a Service that cannot take the packet, and rules that no longer match it."""

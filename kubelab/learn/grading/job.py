@@ -14,6 +14,7 @@ from pathlib import Path
 
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.checks import USED_SOLUTION, describe_exception
+from kubelab.learn.grading.former_commands import keep_former_mark
 from kubelab.learn.grading.handins import Format
 from kubelab.learn.grading.limits import TimeLimitExceeded, limit_time
 from kubelab.learn.grading.results import Mark, Outcome, flag_item
@@ -59,7 +60,7 @@ class Job:
         `seed` is the one with which the student started the task.
         """
         if item.id not in self.passed:
-            mark = self.run_check(item, check)
+            mark = keep_former_mark(lambda: self.run_check(item, check))
             self.record(mark if seed is None else self._check_seed(item, seed, mark))
 
     def run_check(self, item: GradedItem, check: Callable[[], Mark]) -> Mark:

@@ -12,12 +12,12 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.network.dns import narration, wire
-from kubelab.network.fabric import FABRIC
+from kubelab.network.fabric import FABRIC, OUTSIDE_MACHINE
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import HttpRequest, HttpResponse, ResourceRecord
 from kubelab.sim.kernel import Component, Event, World
 
-MACHINE = "kernel/internet"
+MACHINE = OUTSIDE_MACHINE
 NAME = "internet"
 SERVER = "192.0.2.53"
 PUBLIC_RESOLVERS = ("1.0.0.1", "1.1.1.1", "8.8.4.4", "8.8.8.8", "9.9.9.9")

@@ -18,7 +18,7 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from kubelab.api.client.sharedinformers import SharedInformers
-from kubelab.api.objects import Obj, name_of
+from kubelab.api.objects import Obj, get, name_of
 from kubelab.network.fabric import FABRIC, Fabric
 from kubelab.sim.kernel import SECOND, World
 
@@ -71,6 +71,12 @@ class OnDemandNodes(SharedInformers):
         """Return the kernel of the node that hosts an IP address, or an empty string."""
         node = self.addresses.get(address, "")
         return f"kernel/{node}" if node else ""
+
+    def is_node_address(self, address: str) -> bool:
+        """Check whether an IP address is that of a node, as opposed to one of its pods."""
+        node = self.informers["nodes"].get(self.addresses.get(address, ""))
+        rows = get(node, "status", "addresses", default=())
+        return any(row["address"] == address for row in rows)
 
     def makes(self, part: str) -> bool:
         """Check whether a component is missing only because its node is not instantiated yet."""

@@ -33,6 +33,15 @@ NO_PROVISIONER = "kubernetes.io/no-provisioner"
 SELECTED_NODE = "volume.kubernetes.io/selected-node"
 OLD_CLASS = "volume.beta.kubernetes.io/storage-class"
 DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
+DIRECTORY_PROVISIONER = "kubelab.dev/directory"
+# The provisioners of other local clusters are served too, so that their manifests work here.
+SUPPORTED_PROVISIONERS = (
+    DIRECTORY_PROVISIONER,
+    "rancher.io/local-path",
+    "k8s.io/minikube-hostpath",
+    "docker.io/hostpath",
+    "microk8s.io/hostpath",
+)
 
 
 def get_storage_class_name(obj: Obj) -> str:

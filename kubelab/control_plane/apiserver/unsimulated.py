@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from kubelab.api.helpers.podspecs import make_empty_check
+from kubelab.api.helpers.volumes import SUPPORTED_PROVISIONERS, get_storage_class_name
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.api.objects import EMPTY, NOTHING, Obj, annotations_of, controller_of, get
 
@@ -26,6 +27,7 @@ VOLUMES = (
     "persistentVolumeClaim",
     "ephemeral",
 )
+SHARED_MODES = ("ReadWriteMany", "ReadOnlyMany")
 NO_CSI_NODES = "kubelab does not simulate CSI drivers, so its kubelets create no CSINode objects"
 POD_FIELDS = {
     "hostPID": "process and IPC namespaces are not modeled",
@@ -45,7 +47,7 @@ def get_deprecation_warnings(kind: Kind) -> list[str]:
 
 
 def get_unsimulated_warnings(
-    kind: Kind, obj: Obj, ingress_classes: Callable[[str], Obj | None]
+    kind: Kind, obj: Obj, get_cached: Callable[[str, str], Obj | None]
 ) -> list[str]:
     """Return a warning for each requested feature that is not simulated."""
     messages: list[str] = []
@@ -55,7 +57,7 @@ def get_unsimulated_warnings(
         name = get(obj, "spec", "ingressClassName") or annotations_of(obj).get(
             LEGACY_CLASS_ANNOTATION, ""
         )
-        ingress_class = ingress_classes(name) if name else None
+        ingress_class = get_cached("/registry/ingressclasses/", name) if name else None
         if get(ingress_class, "spec", "controller") not in SIMULATED_INGRESS_CONTROLLERS:
             reason = (
                 f"no ingress controller is installed for class {name!r}"
@@ -63,6 +65,8 @@ def get_unsimulated_warnings(
                 else "it has no class"
             )
             messages.append(f"kubelab stores this Ingress, but does not act on it: {reason}")
+    if kind.kind == "PersistentVolumeClaim" and not get(obj, "spec", "volumeName"):
+        messages += _get_sharing_warnings(obj, get_cached)
     messages += get_webhook_warnings(kind, obj)
     spec, path = _find_pod_spec(kind, obj)
     if spec is not None and not _is_fully_simulated(spec):
@@ -70,6 +74,20 @@ def get_unsimulated_warnings(
             f"kubelab does not simulate {text}" for text in _iter_unsimulated_fields(spec, path)
         ]
     return messages
+
+
+def _get_sharing_warnings(claim: Obj, get_cached: Callable[[str, str], Obj | None]) -> list[str]:
+    """Warn of a claim for many nodes, which the provisioner serves with a local directory."""
+    name = get_storage_class_name(claim)
+    modes = [one for one in get(claim, "spec", "accessModes") or () if one in SHARED_MODES]
+    storage_class = get_cached("/registry/storageclasses/", name) if name and modes else None
+    if get(storage_class, "provisioner") not in SUPPORTED_PROVISIONERS:
+        return []
+    return [
+        f"kubelab does not simulate {mode} for StorageClass {name}: it provisions a directory on "
+        "one node, which pods on other nodes cannot share"
+        for mode in modes
+    ]
 
 
 def get_image_warnings(

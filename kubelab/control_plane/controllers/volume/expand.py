@@ -20,7 +20,7 @@ from kubelab.api.objects import EMPTY, Obj, annotations_of, get, key_of, name_of
 from kubelab.api.rest import Response
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.pods import is_terminating
-from kubelab.control_plane.controllers.volume.provisioner import PROVISIONER, SUPPORTED_PROVISIONERS
+from kubelab.control_plane.controllers.volume.provisioner import PROVISIONER
 
 EXTERNAL_EXPANDING_MESSAGE = "waiting for an external controller to expand this PVC"
 
@@ -83,7 +83,7 @@ class VolumeExpandController(Controller):
         self._mark_resize_finished(claim)
 
     def _is_supported_volume(self, volume: Obj) -> bool:
-        return annotations_of(volume).get(rules.PROVISIONED_BY) in SUPPORTED_PROVISIONERS
+        return annotations_of(volume).get(rules.PROVISIONED_BY) in rules.SUPPORTED_PROVISIONERS
 
     def _mark_resizing(self, claim: Obj) -> None:
         new = {

@@ -15,20 +15,13 @@ from typing import Any
 
 from kubelab.api.client.controller import Controller
 from kubelab.api.helpers import volumes as rules
+from kubelab.api.helpers.volumes import SUPPORTED_PROVISIONERS
 from kubelab.api.objects import NOTHING, Obj, annotations_of, freeze, get, key_of, name_of, uid_of
 from kubelab.api.rest import Response
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.sim.records.reasons import Subject
 
-PROVISIONER = "kubelab.dev/directory"
-# The provisioners of other local clusters are served too, so that their manifests work here.
-SUPPORTED_PROVISIONERS = (
-    PROVISIONER,
-    "rancher.io/local-path",
-    "k8s.io/minikube-hostpath",
-    "docker.io/hostpath",
-    "microk8s.io/hostpath",
-)
+PROVISIONER = rules.DIRECTORY_PROVISIONER
 DIRECTORY = "/var/lib/kubelab/volumes"
 
 

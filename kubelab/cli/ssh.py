@@ -74,11 +74,14 @@ def _post(server: remote.RemoteClient, path: str, fields: dict[str, object]) -> 
 
 
 def _run(arguments: argparse.Namespace) -> int:
+    from kubelab.tools.nodetools.ssh import parse_arguments
+
     try:
         server, _ = remote.from_kubeconfig("")
-        if arguments.words:
-            stdin = "" if arguments.no_stdin else _read_stdin()
-            text, status = run_on_node(server, arguments.node, " ".join(arguments.words), stdin)
+        options = parse_arguments([arguments.node, *arguments.words])
+        if words := options.operands[1:]:
+            stdin = "" if arguments.no_stdin or "n" in options else _read_stdin()
+            text, status = run_on_node(server, arguments.node, " ".join(words), stdin)
             sys.stdout.write(text)
             return status
         return _run_shell(server, arguments.node)

@@ -19,7 +19,7 @@ from typing import Any
 
 from kubelab.api.errors import ApiError
 from kubelab.sim.host import storage
-from kubelab.tools.kubectl import help, options
+from kubelab.tools.kubectl import filesystem, help, options
 from kubelab.tools.kubectl.errors import (
     CommandError,
     KubectlError,
@@ -175,7 +175,8 @@ def execute(
         for flag in filter(flags.has, help.load_help_sections()[name].unsimulated):
             session.warn(f"kubelab: --{flag} is not simulated, so it has no effect")
         flags.args[:0] = inner.split()
-        _load_command(verb)(session, flags.args)
+        with filesystem.with_stdin(stdin):
+            _load_command(verb)(session, flags.args)
         session.print_deferred_errors()
     except CommandError as error:
         return _finish_with_error(session, error.code, error.text)

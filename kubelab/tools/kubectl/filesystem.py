@@ -16,6 +16,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Protocol, runtime_checkable
 
+from kubelab._compat.corrections import use_correction
 from kubelab.api import links
 from kubelab.api.formats import manifests
 from kubelab.tools.kubectl.errors import CommandError, make_command_error
@@ -58,6 +59,8 @@ class ExportableFiles(Protocol):
 
 _FENCE: ContextVar[Sandbox | None] = ContextVar("fence", default=None)
 _MACHINE: ContextVar[MachineFiles | None] = ContextVar("machine", default=None)
+_STDIN: ContextVar[str] = ContextVar("stdin", default="")
+STDIN_PATH = "/dev/stdin"
 
 
 @contextmanager
@@ -82,14 +85,34 @@ def on_machine(files: MachineFiles) -> Iterator[None]:
         _MACHINE.reset(token)
 
 
+@contextmanager
+def with_stdin(text: str) -> Iterator[None]:
+    """Let a command read its input as the file /dev/stdin."""
+    token = _STDIN.set(text)
+    try:
+        yield
+    finally:
+        _STDIN.reset(token)
+
+
+def _is_stdin(path: str) -> bool:
+    # Without a given input, the real computer has a /dev/stdin of its own.
+    has_input = bool(_STDIN.get()) or _MACHINE.get() is not None
+    return path == STDIN_PATH and has_input and use_correction()
+
+
 def is_directory(path: str) -> bool:
     """Check whether a path is a directory. Raises CommandError if it is outside the sandbox."""
+    if _is_stdin(path):
+        return False
     machine = _MACHINE.get()
     return machine.is_directory(path) if machine else os.path.isdir(resolve_path(path))
 
 
 def is_file(path: str) -> bool:
     """Check whether a path is a file. Raises CommandError if it is outside the sandbox."""
+    if _is_stdin(path):
+        return True
     machine = _MACHINE.get()
     if machine is None:
         return os.path.isfile(resolve_path(path))
@@ -101,6 +124,8 @@ def is_file(path: str) -> bool:
 
 def exists(path: str) -> bool:
     """Check whether a path exists. Raises CommandError if it is outside the sandbox."""
+    if _is_stdin(path):
+        return True
     machine = _MACHINE.get()
     if machine is None:
         return os.path.exists(resolve_path(path))
@@ -115,6 +140,8 @@ def list_directory(path: str) -> list[str]:
 
 def read_file(path: str) -> bytes:
     """Read the file at a user-supplied path. Raises OSError or CommandError."""
+    if _is_stdin(path):
+        return _STDIN.get().encode("utf-8", "surrogateescape")
     machine = _MACHINE.get()
     if machine is None:
         return read_bytes(resolve_path(path))
@@ -203,7 +230,7 @@ def read_manifest(path: str) -> str:
     """Read a manifest from a user-supplied path. Raises OSError, CommandError or ManifestError."""
     return (
         read_manifest_text(resolve_path(path))
-        if _MACHINE.get() is None
+        if _MACHINE.get() is None and not _is_stdin(path)
         else manifests.decode_text(read_file(path))
     )
 

@@ -7,7 +7,7 @@ decides how kubectl reaches its cluster.
 from __future__ import annotations
 
 from collections.abc import Callable
-from itertools import takewhile
+from itertools import pairwise, takewhile
 from typing import NamedTuple
 
 from kubelab.node.programs.shell import dispatch
@@ -16,9 +16,12 @@ from kubelab.node.programs.shell.language.script import Script
 from kubelab.node.runtime.filesystem.modes import EXECUTE
 from kubelab.tools.kubectl import options
 from kubelab.tools.kubectl.errors import CommandError
+from kubelab.tools.kubectl.filesystem import STDIN_PATH
 from kubelab.tools.nodetools.requests import ProgramExit, ProgramRun, run_program
 
 STDIN_WORDS = ("-", "-f-", "-f=-", "--filename=-")
+# To these flags, `-` is an ordinary file name.
+PATH_FLAGS = ("--patch-file", "--from-file", "--from-env-file", "--custom", "--cert", "--key")
 ATTACH_WORDS = ("-i", "-it", "-ti", "--stdin", "--stdin=true")
 PLUGIN_PREFIX = "kubectl-"
 
@@ -44,7 +47,10 @@ def run_kubectl(
     With `streams_input`, `execute` reads the input of `exec -i` and `run -i` as it arrives.
     """
     end = args.index("--") if "--" in args else len(args)
-    words = ["-" if word == "/dev/stdin" else word for word in args[:end]]
+    words = [
+        "-" if word == STDIN_PATH and previous not in PATH_FLAGS else word
+        for previous, word in pairwise(["", *args[:end]])
+    ]
     verb = options.find_command(args)[0].partition(" ")[0]
     if not verb and (plugin := _find_plugin(script, args)):
         return dispatch.splice_command(script, plugin)
@@ -52,7 +58,7 @@ def run_kubectl(
         script.write("\n".join(["The following compatible plugins are available:\n", *paths, ""]))
         return 0
     if not script.heard:
-        reads_stdin = any(word in STDIN_WORDS for word in words)
+        reads_stdin = any(word in STDIN_WORDS or word.endswith(STDIN_PATH) for word in words)
         if any(word in ATTACH_WORDS for word in words):
             reads_stdin = not streams_input and not script.reads_terminal
         stdin = script.take_all() if reads_stdin else ""

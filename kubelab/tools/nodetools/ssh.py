@@ -5,9 +5,11 @@ Upstream: OpenSSH, with keys that are already in place as they are in the exams.
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
-from kubelab.api.command_line import Syntax
+from kubelab._compat.corrections import use_correction
+from kubelab.api.command_line import Options, Syntax
 from kubelab.node.programs.shell.language import control
 from kubelab.node.runtime.cri.api import CallResult
 from kubelab.node.runtime.host_shell import HOST
@@ -18,16 +20,27 @@ SSH = Syntax("n t", harmless="i= o= p= l= F= J= q T A C 4", stops_after=1)
 MAX_SESSIONS = 50
 
 
+def parse_arguments(args: list[str]) -> Options:
+    """Parse ssh's command line, whose options can also follow the host. Raises ValueError."""
+    options = SSH.parse(args)
+    command = options.operands[1:]
+    if command[:1] == ["--"]:
+        del options.operands[1]
+    elif command and command[0].startswith("-") and use_correction():
+        return replace(SSH, stops_after=2).parse(args)
+    return options
+
+
 def ssh(script: Any, args: list[str]) -> Any:
     """Run `ssh [USER@]NODE [COMMAND…]`. Without a command, stdin is the script to run."""
     runtime = script.process.runtime
-    options = SSH.parse(args)
+    options = parse_arguments(args)
     operands = options.operands
     if not operands:
         script.error("usage: ssh [user@]destination [command [argument ...]]")
         return CONNECTION_FAILED
     node, command = operands[0].rpartition("@")[2], " ".join(operands[1:])
-    command, target = command.removeprefix("-- "), f"runtime/{node}"
+    target = f"runtime/{node}"
     if script.heard:
         result = script.heard[0]
         return int(result) if isinstance(result, str) else _print_result(script, node, result)

@@ -65,7 +65,7 @@ UNAVAILABLE = {
     "diagnose": 'Use `kubectl describe` here, or c.diagnose("deployment/NAME") in a Python cell.',
     "bc": "Calculate with $((…)) or awk.",
     "kubeadm crictl systemctl journalctl": "Run it on a node, after `ssh NODE`.",
-    " ".join([*KERNEL_COMMANDS, "nslookup dig host hey ab stress stress-ng"]): (
+    " ".join([*KERNEL_COMMANDS, "nslookup dig host getent hey ab stress stress-ng"]): (
         "Run it in a pod with `kubectl exec`, or on a node after `ssh NODE`."
     ),
 }

@@ -7,7 +7,7 @@ from kubelab.api.objects import get, name_of
 from kubelab.node.programs.shell.language import control
 from kubelab.node.programs.shell.language.script import Script
 from kubelab.node.runtime.login import CONNECTION_FAILED, NodeLogin
-from kubelab.tools.nodetools.ssh import SSH
+from kubelab.tools.nodetools.ssh import parse_arguments
 from kubelab.tools.terminal import editor
 from kubelab.tools.terminal.computer import RemoteShell, Wait, get_computer
 
@@ -18,7 +18,7 @@ def ssh(script: Script, args: list[str]) -> Outcome:
     """Run `ssh [-nt] [USER@]NODE [COMMAND…]`."""
     if script.heard:
         return continue_session(script)
-    options = SSH.parse(args)
+    options = parse_arguments(args)
     if not options.operands:
         script.error("usage: ssh NODE [COMMAND]")
         return CONNECTION_FAILED
@@ -26,7 +26,7 @@ def ssh(script: Script, args: list[str]) -> Outcome:
     for node in cluster.moment().list("Node"):
         if any(row["address"] == host for row in get(node, "status", "addresses", default=())):
             host = name_of(node)
-    command = " ".join(options.operands[1:]).removeprefix("-- ")
+    command = " ".join(options.operands[1:])
     return open_session(
         script, cluster, host, command, reads_stdin="n" not in options, wants_tty="t" in options
     )

@@ -59,6 +59,12 @@ def lacks_command(process: Process, word: str) -> bool:
     return base_images.lacks_bash(process.image) and "bash" not in process.packages
 
 
+def has_getent(image: ImageReference) -> bool:
+    """Check whether an image has getent, which comes with the C library and not with BusyBox."""
+    is_busybox = base_images.get_base_system(image) is base_images.BUSYBOX
+    return not (is_busybox and image.last in base_images.IMAGES)
+
+
 def has_bind_tools(process: Process) -> bool:
     """Check whether a container's nslookup is BIND's.
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from functools import cache, partial
 from typing import TYPE_CHECKING, Any
 
@@ -92,12 +93,20 @@ def create_script(argv: tuple[str, ...], key: str) -> ShellScript:
     return script
 
 
+def _find_command(name: str, image: ImageReference) -> Callable[[Script, list[str]], object] | None:
+    if name == "getent" and not availability.has_getent(image):
+        return None
+    return load_commands().get(name)
+
+
 def is_supported(argv: tuple[str, ...], image: ImageReference) -> bool:
     """Check whether a command is implemented by the shell or by one of the image's clients."""
     from kubelab.node.programs.shell.commands import clients
 
     name = basename(argv[0])
-    return name in SHELLS or name in load_commands() or clients.has_client(image, name, argv)
+    return (
+        name in SHELLS or bool(_find_command(name, image)) or clients.has_client(image, name, argv)
+    )
 
 
 def run_program(script: Script, argv: list[str]) -> Any:
@@ -105,7 +114,7 @@ def run_program(script: Script, argv: list[str]) -> Any:
     from kubelab.node.programs.shell.commands import clients
 
     name = basename(argv[0])
-    command = script.process.commands.get(name) or load_commands().get(name)
+    command = script.process.commands.get(name) or _find_command(name, script.process.image)
     if "/" in argv[0] or (command is None and name not in SHELLS):
         status = _run_script_file(script, argv)
         if status is not None:

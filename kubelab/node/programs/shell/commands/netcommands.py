@@ -18,7 +18,7 @@ from urllib.parse import quote_plus, urljoin, urlsplit
 from kubelab.api.command_line import NotSimulated, Syntax
 from kubelab.network.addresses import join_host_port
 from kubelab.network.payloads import Exchange, Resolution, get_note
-from kubelab.node.programs.shell.commands import benchmarks, clients, dnscommands, ping
+from kubelab.node.programs.shell.commands import benchmarks, clients, dnscommands, getent, ping
 from kubelab.node.programs.shell.commands.nc import finish_nc, nc
 from kubelab.node.programs.shell.commands.textcommands import NO_SUCH_FILE, resolve_path
 from kubelab.node.programs.shell.language.control import READ, WAIT, parse_seconds
@@ -224,6 +224,8 @@ def on_network_result(script: Script, result: Any) -> Any:
         return 0
     _, tool, *words = script.pending
     script.pending = ()
+    if tool == "getent":
+        return getent.on_resolved(script, result, *words)
     if isinstance(result, Resolution):
         return dnscommands.on_resolved(script, result, tool, *words)
     if tool in benchmarks.COMMANDS:
@@ -398,6 +400,7 @@ COMMANDS: dict[str, Any] = {
     "curl": curl,
     "ping": ping.ping,
     "nc": nc,
+    "getent": getent.getent,
     "nslookup": dnscommands.nslookup,
     "dig": dnscommands.dig,
     "host": dnscommands.host,

@@ -8,7 +8,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.status_conditions import is_ready
-from kubelab.api.objects import get, labels_of, name_of, namespace_of
+from kubelab.api.objects import get, key_of, labels_of, name_of, namespace_of
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.health.problems import Problem, Problems, blame_setting
 from kubelab.explain.records.writers import iter_causes
@@ -87,9 +87,18 @@ def _get_searched_domain(start: Event) -> str:
     return next((one.removeprefix("svc.") for one in searches if one.startswith("svc.")), "")
 
 
+def _describe_record(record: str) -> str:
+    """Put a recorded answer, such as `A 10.96.0.1`, into words."""
+    match record.removesuffix(".").split(" "):
+        case ["SRV", _, _, port, target]:
+            return target if port == "0" else f"port {port} of {target}"
+        case _:
+            return record.partition(" ")[2].removesuffix(".")
+
+
 def describe_response(response: Detail) -> str:
     """Return the records in a response, or else its code."""
-    answers = [record.partition(" ")[2].removesuffix(".") for record in response.get("answers", ())]
+    answers = list(map(_describe_record, response.get("answers", ())))
     if not answers:
         return "no record" if response["rcode"] == "NOERROR" else str(response["rcode"])
     # The trace keeps only the first few records.
@@ -177,8 +186,8 @@ class LookupRecord:
         response = self._find_response(end["name"])
         source, kind = response.get("source") or {}, self.start.detail["type"]
         results = [one for one in self.results if one["name"] == end["name"]]
-        records = [record.split(" ", 1) for one in results for record in one.get("answers", ())]
-        values = [data.removesuffix(".") for type_, data in records if type_ in kind.split("+")]
+        records = [record for one in results for record in one.get("answers", ())]
+        values = [_describe_record(one) for one in records if one.split()[0] in kind.split("+")]
         sent = sum(
             len(one.detail.get("sent", ()))
             for one in self.events
@@ -265,6 +274,9 @@ class LookupRecord:
         searched = [wanted] if wanted else own
         if here := next((one for one in searched if one in services), ""):
             return self._explain_unasked(f"{here}/{labels[-1]}", zone)
+        if ("." in short or not services) and (ingress := _find_ingress(problems, self.name)):
+            why = f"Send the request to the address of Ingress {ingress}, with this Host header."
+            return Caption("an Ingress creates no DNS record", why)
         if services:
             where = f"This pod searches {join_names(own, empty='no namespace')}"
             why = f"{f'The name says {wanted}' if wanted else where}, and the Service is in "
@@ -293,6 +305,15 @@ class LookupRecord:
             return Caption(f"CoreDNS does not serve Service {shorten(service)}")
         why = f"No search domain was added that would turn it into {full}."
         return Caption("the resolver never tries its full name", why)
+
+
+def _find_ingress(problems: Problems, host: str) -> str:
+    """Return the name of an Ingress that has a rule for a host, if there is one."""
+    patterns = host.lower(), f"*.{host.lower().partition('.')[2]}"
+    for ingress in problems.stored.list_kind("Ingress"):
+        if any(rule.get("host") in patterns for rule in get(ingress, "spec", "rules", default=())):
+            return shorten(key_of(ingress))
+    return ""
 
 
 def _explain_empty_service(problems: Problems, response: Detail) -> Caption:

@@ -231,3 +231,22 @@ def test_a_write_says_what_it_means_and_whom_it_wakes():
     labeled = views.etcd(c, "/registry/pods/default/", by="decision").told
     assert "You set labels.tier=front on" in labeled and "This is revision" in labeled
     assert "kubelet" not in labeled
+
+
+@pytest.mark.parametrize("host", ["web.test", "shop.example.org", "a.apps.test"])
+def test_the_host_of_an_ingress_has_no_record(host):
+    c = shop().fork()
+    assert "Ingress" not in read_headline(look_up(c, host))[0]
+    run(c, f"create ingress site --rule={host.replace('a.apps', '*.apps')}/=web:80")
+    title, why = read_headline(look_up(c, host))
+    assert title == f"{host} is not found, because an Ingress creates no DNS record."
+    assert "Ingress site" in why
+
+
+def test_an_srv_record_is_told_as_a_port_and_a_name():
+    c, name = shop().fork(), "_https._tcp.kubernetes"
+    c.dns.resolve(name, "SRV", pod="client")
+    chapters = read_chapters(views.dns(c, name, type="SRV"))
+    answer = "port 443 of kubernetes.default.svc.cluster.local"
+    assert chapters["Query 1"].startswith(f"CoreDNS answers {answer}")
+    assert chapters["Result"].startswith(f"{name} resolves to {answer}.")

@@ -225,7 +225,9 @@ class DnsControls:
                 "look-up", "Look up", run=self._look_up(), then=self._show, submits="name"
             )
             action = self._suggest_action()
-            card["action"] = replace(action or look_up, style="primary", submits="name")
+            card["action"] = replace(
+                action or look_up, style="primary", submits="name", text=look_up.label
+            )
             others += [look_up] if action else []
             others += self._list_cluster_changes(action)
         if self.pod and self.view.game is None:

@@ -124,6 +124,10 @@ def test_look_up_one_name_from_two_namespaces(look_up):
     assert bench.python("c.get('service/api')['spec']['clusterIP']") in bench.drawn
     bench.use("pod", "shop/client").finish()
     assert get_lookup(bench, "result") == "NXDOMAIN"
+    field, button = (bench.page.locator(f'[data-input="{one}"]') for one in ("name", "remedy"))
+    field.fill("other")
+    assert button.inner_text() == "Look up"
+    field.fill("api")
     bench.press("Try api.default")
     assert (get_lookup(bench, "result"), get_lookup(bench, "questions")) == ("NOERROR", 2)
 

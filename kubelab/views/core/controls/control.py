@@ -50,7 +50,7 @@ class Control:
         keeps_failure: Whether a command that fails is a result to look at, and is not rolled back.
         previews: Whether a range runs its commands on a fork while it is dragged.
         submits: The name of a text field. If the user has edited it, this button submits that
-            field instead, as Enter would.
+            field instead, as Enter would, and shows its `text` as its label.
         style: `primary` for a solid blue button, `link` for a blue text button, `strong` for a
             bold note, and `plain` for a menu without an arrow. A button or toggle with the style
             `piece` is not drawn. Instead, a click or Enter on the piece that `at` names uses it.

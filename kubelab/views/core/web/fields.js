@@ -65,17 +65,27 @@ function setOptions(list, options = []) {
 function buildButton(get, host) {
   const node = button("", () => {
     const { type, submits } = get();
-    const field = submits && node.closest(".kl").querySelector(`[data-input="${submits}"]`);
+    const field = findEditedField();
     if (type === "form") host.open(get());
-    else if (field && field.value !== field.dataset.applied)
-      host.use({ name: submits }, field.value);
+    else if (field) host.use({ name: submits }, field.value);
     else host.use(get(), "");
   });
-  function update({ label, title, disabled = false }) {
+  function findEditedField() {
+    const { submits } = get();
+    const field = submits && node.closest(".kl")?.querySelector(`[data-input="${submits}"]`);
+    return field && field.value !== field.dataset.applied ? field : null;
+  }
+  function showLabel() {
+    const label = (findEditedField() && get().text) || get().label;
+    if (node.textContent !== label) node.textContent = label;
+  }
+  listen(node, "kl-edited", showLabel);
+  function update({ label, title, submits, disabled = false }) {
+    if (submits) node.dataset.submits = submits;
     if (disabled && document.activeElement === node)
       node.closest(".kl").focus({ preventScroll: true });
     node.disabled = disabled;
-    if (node.textContent !== label) node.textContent = label;
+    showLabel();
     if (label.length < 2 && title) node.setAttribute("aria-label", title);
   }
   return { node, update };
@@ -95,8 +105,13 @@ function buildText(get, host) {
     isEdited = false;
     host.use(get(), field.value);
   };
+  const relabelButtons = () => {
+    for (const one of field.closest(".kl")?.querySelectorAll("[data-submits]") ?? [])
+      one.dispatchEvent(new Event("kl-edited"));
+  };
   listen(field, "input", () => {
     isEdited = true;
+    relabelButtons();
     if (get().runs || host.submit) host.change(get(), field.value);
   });
   // Leaving a field applies a setting, but only Enter runs a command.
@@ -105,6 +120,7 @@ function buildText(get, host) {
   function update({ value, options }) {
     if (!isEdited || document.activeElement !== field) field.value = value ?? "";
     field.dataset.applied = value ?? "";
+    relabelButtons();
     if (options) field.setAttribute("list", list.id);
     setOptions(list, options);
   }

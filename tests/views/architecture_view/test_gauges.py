@@ -72,3 +72,14 @@ def test_the_countdown_ends_when_the_autoscaler_scales_down():
     start, end = (view.cluster.trace[event - 1].ns for *_, event in chapters[at : at + 2])
     seconds = int(re.search(r"another (\d+) s", chapters[at][0])[1])
     assert seconds == pytest.approx((end - start) / 1e9, abs=1)
+
+
+def test_the_reason_for_scaling_begins_with_the_figure_that_kubectl_shows():
+    c = prepare(WEB + "skip 40s\nstop scheduler").fork()
+    c.terminal(f"kubectl scale deployment web --replicas=3; {AUTOSCALE} web --cpu=30% --max=6")
+    assert c.run_until(lambda c: c.get("deployment/web")["spec"]["replicas"] > 3)
+    c.run(1)
+    assert "90%/30%" in c.kubectl("get hpa")
+    reason = "of 2 pods averaged 90% of the request (60% with 1 unmeasured pod counted as idle)"
+    check = next(one for one in c.trace if "autoscaler_reading" in one.detail)
+    assert reason in check.detail["decision_record"]["values"]["rule"]

@@ -250,6 +250,7 @@ def _read_pods(
         usage=target.calculate_current_usage(counted),
         counted=len(counted),
         assumed=len(counted) - len(measured),
+        measured=target.calculate_current_usage(measured),
         is_tolerated=size is None,
         proposed=scene.current if size is None else size,
     )

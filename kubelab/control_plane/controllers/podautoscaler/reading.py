@@ -30,6 +30,7 @@ class Reading(NamedTuple):
         usage: The usage that was compared with the target.
         counted: The number of pods by which their ratio was multiplied.
         assumed: How many of those had no usable metric, so that their usage was assumed.
+        measured: The usage of the other pods alone, which is the figure that kubectl shows.
         is_tolerated: Whether the difference was too small or too uncertain to act on.
         proposed: The number of replicas that the metric calls for.
         desired: That number after all limits, or None if the check has failed.
@@ -50,6 +51,7 @@ class Reading(NamedTuple):
     desired: int | None = None
     limit: str = ""
     unrequested: tuple[str, ...] = ()
+    measured: int = 0
 
     @property
     def label(self) -> str:
@@ -64,16 +66,18 @@ class Reading(NamedTuple):
 
     def describe(self) -> str:
         """Put the calculation and its limit into one sentence."""
-        usage, target = self.format_amount(self.usage), self.format_amount(self.target)
+        target = self.format_amount(self.target)
+        usage = self.format_amount(self.measured if self.assumed else self.usage)
         usage += " of the request" if self.is_percent else ""
-        pods = format_count(self.counted, "pod")
+        pods = format_count(self.counted - self.assumed, "pod")
         if self.metric in ("cpu", "memory"):
             text = f"the {self.label} usage of {pods} averaged {usage}"
         else:
             text = f"the metric {self.metric} was at {usage} with {pods}"
         if self.assumed:
-            is_idle = self.usage * len(self.pods) < sum(self.pods.values())
-            text += f" ({self.assumed} unmeasured, counted as {'idle' if is_idle else 'busy'})"
+            others = format_count(self.assumed, "unmeasured pod")
+            state = "idle" if self.usage < self.measured else "busy"
+            text += f" ({self.format_amount(self.usage)} with {others} counted as {state})"
         if not self.is_tolerated:
             text += f", so the target of {target} calls for {self.proposed}"
         elif self.assumed:

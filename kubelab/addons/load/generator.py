@@ -479,6 +479,8 @@ class LoadGenerator(Component):
             host=re.split("[:/?]", load.spec.url.split("://", 1)[-1])[0],
             **to_record(second),
         )
+        if load.client is not None:
+            self.note(client_node=load.client.node)
         if second.failures:
             commonest = max(second.failures, key=lambda failure: failure[1])[0]
             self.note(failure=load.recorder.failures[commonest].error)

@@ -122,13 +122,16 @@ class FileRecords:
 
 def name_files(listing: Listing) -> list[str]:
     """Return wordings for what a disk holds, from the longest to the shortest."""
-    names = [" ".join(format_printable(name).split()) for name in listing.names]
-    wordings = [join_names(names)] if listing.total == len(names) else []
+    files = [name for name in listing.names if name not in listing.databases]
+    names = [" ".join(format_printable(name).split()) for name in files]
+    if count := len(listing.databases):
+        names.append("a database" if count == 1 else "databases")
+    wordings = [join_names(names)] if listing.total == len(listing.names) else []
     if listing.total > 1:
         wordings.append(f"{names[0]} and {listing.total - 1} more")
     noun = "folder" if names and names[0].endswith("/") else "file"
     fitting = [one for one in wordings if 0 < len(one) <= MAX_NAMES_LENGTH]
-    return [*fitting, format_count(listing.total, noun)]
+    return [*fitting, "data" if count else format_count(listing.total, noun)]
 
 
 def get_pod_app(pod: Obj) -> str:

@@ -212,6 +212,8 @@ class DataComparison:
 def _describe_files(listing: Listing) -> str:
     if not listing.total:
         return ""
+    if listing.databases:
+        return name_files(listing)[0]
     *names, count = name_files(listing)
     noun = "folder" if listing.names[0].endswith("/") else "file"
     return f"the {noun}{'s' * (listing.total > 1)} {names[0]}" if names else count

@@ -30,7 +30,7 @@ from kubelab.node.runtime.arguments import (
     report_unused_arguments,
 )
 from kubelab.node.runtime.filesystem import base_images
-from kubelab.node.runtime.filesystem.disk import normalize_path
+from kubelab.node.runtime.filesystem.disk import ACCOUNTS_FILE, normalize_path
 from kubelab.node.runtime.filesystem.tar import write_entry
 from kubelab.node.runtime.process import Deferred, Process, Server
 
@@ -39,7 +39,6 @@ DUMP_FILE = "dump.rdb"
 DEFAULT_SAVE_POINTS = "3600 1 300 100 60 10000"
 # The key under which a dump holds the expiration times.
 DEADLINES = "\0deadlines"
-ACCOUNTS_FILE = ".kubelab-accounts"
 DATA_DIRECTORIES = {
     "postgres": "/var/lib/postgresql/data",
     "mysql": "/var/lib/mysql",

@@ -17,7 +17,7 @@ def count_labels(page, text):
 def test_the_old_pod_goes_after_the_probe_succeeds_and_no_request_fails():
     page, headlines = take_page("app-releases/rolling")
     assert_in_order(headlines, "probe succeeds", "adds 1 ready endpoint", "deletes", "preStop")
-    assert count_labels(page, "Clients") == 1
+    assert count_labels(page, "Clients on node-1") == 1
     stats = page.live.view.cluster.load.stats()
     assert stats.requests > 100 and stats.errors == 0
 

@@ -30,6 +30,10 @@ ON_NODE = app("wiki", pages={"hostPath": {"path": "/mnt/wiki"}}) + (
     "skip 10s\nkubectl exec deploy/wiki -- touch /pages/home\n"
     "kubectl cordon $(kubectl get pods -o jsonpath='{.items[0].spec.nodeName}')"
 )
+DATABASE = """kubectl run db --image=mongo --override-type=strategic --overrides='{"spec": {
+"containers": [{"name": "db", "volumeMounts": [{"name": "data", "mountPath": "/data/db"}]}],
+"volumes": [{"name": "data", "emptyDir": {}}]}}'
+skip 1m"""
 ORDERS = "claim data-db-0, orders"
 
 
@@ -58,6 +62,12 @@ def slow(*values):
             [ORDERS, "claim data-db-1, empty, new"],
         ),
         (LOCAL, "delete sts db", "its disk are kept, with the file orders", [ORDERS]),
+        slow(
+            DATABASE,
+            "exec db -- touch /data/db/mine",
+            "now holds mine and a database",
+            ["emptyDir data, mine and a database"],
+        ),
         slow(LOCAL, "delete pod db-0", "db-0 found the file orders", [ORDERS]),
         slow(
             LOCAL,

@@ -38,6 +38,8 @@ KERNEL_VERSION = "6.12.0-kubelab"
 # The key under which an event's detail has a `Listing` for each place whose file names it changes.
 FILES_KEY = "volume_files"
 MAX_LISTED_NAMES = 3
+# A simulated database writes only this file, which stands for all that a real one stores.
+ACCOUNTS_FILE = ".kubelab-accounts"
 # The node fills these directories without writing files, so a record of them would be wrong.
 SYSTEM_DIRECTORIES = (
     "/bin/", "/dev/", "/etc/", "/lib/", "/proc/", "/run/", "/sys/", "/usr/", "/var/lib/etcd/",
@@ -52,6 +54,11 @@ class Listing(NamedTuple):
     names: tuple[str, ...]
     is_mount: bool = False
     is_removal: bool = False
+
+    @property
+    def databases(self) -> list[str]:
+        """The names that stand for a database."""
+        return [name for name in self.names if name.rpartition("/")[2] == ACCOUNTS_FILE]
 
 
 class MachineResources(NamedTuple):

@@ -35,7 +35,7 @@ def add_notes(
         revision = get_revision(pod)
         if revision and (version := versions.get(revision)):
             row["is_old"] = version.is_old
-            notes.insert(1, version.names or ([] if notes else version.numbers))
+            notes.insert(1, version.names + ([] if notes else version.numbers))
         if row["note"] and row["state"] == "ready":
             notes.insert(0, row["note"])
         if notes := list(filter(None, notes)):

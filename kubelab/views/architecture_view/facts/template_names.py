@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 
 from kubelab.api.objects import Obj, get
@@ -13,6 +14,8 @@ Fields = dict[Path, object]
 IGNORED = ("pod-template-hash", "creationTimestamp", "$patch")
 RESTARTED_AT = "kubectl.kubernetes.io/restartedAt"
 MAX_VALUE_LENGTH = 24
+# Such a value means nothing without the name of its field.
+BARE_VALUE = re.compile(r'-?\d+|true|false|yes|no|on|off|""', re.IGNORECASE)
 # The fields that say most about a release come first.
 TELLING_FIELDS = ("image", "env", "envFrom", "command", "args", "resources", "spec", "metadata")
 
@@ -44,6 +47,7 @@ def name_templates(templates: Sequence[Fields], *, is_image_only: bool) -> list[
         if values.count(values[0]) == len(values) or (is_image_only and path[-1] != "image"):
             continue
         names = [_name_value(path, value, values) for value in values]
+        names = [[one for one in own if not BARE_VALUE.fullmatch(one)] for own in names]
         # A wording that two templates share would hide their difference.
         names = [[one for one in own if sum(one in row for row in names) == 1] for own in names]
         if sum(map(bool, names)) > sum(map(bool, best)):
@@ -72,7 +76,7 @@ def _name_value(path: Path, value: object, values: list[object]) -> list[str]:
         name = f"{name} {blocks[-1].removesuffix('s')}"
     names = [name, "probe" if name.endswith("Probe") else name.rpartition(" ")[2]]
     if value is None:
-        return [f"no {one}" for one in names] + ["not set"]
+        return [f"no {one}" for one in names]
     if value is ... or ("valueFrom" in path and None in values):
         return names
     if path[-1] == "image":

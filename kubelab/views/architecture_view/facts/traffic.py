@@ -16,6 +16,7 @@ from kubelab.explain.health.problems import Problem
 from kubelab.explain.index import Index
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.traffic.loads import get_host, read_switches
+from kubelab.network.podclient import OUTSIDE
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.views.architecture_view.facts.story_state import StoryState
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_object, compute
@@ -147,6 +148,13 @@ def describe_clients(requests: list[Event], story: StoryState) -> Clients | None
     return _describe_connection(min(news, key=lambda one: one.rank)) if news else latest
 
 
+def _add_node(title: str, node: str) -> str:
+    """Say whose rules a client uses, because its card is drawn apart from the nodes."""
+    if node == OUTSIDE:
+        return f"{title} outside"
+    return f"{title} on {node}" if node else title
+
+
 def _describe_connection(connection: Connection) -> Clients:
     namespace, _, name = connection.subject.key.partition("/")
     is_lookup, has_failed = connection.subject.key == DNS_SERVICE, connection.problem is not None
@@ -156,7 +164,7 @@ def _describe_connection(connection: Connection) -> Clients:
         "load": "",
         "title": connection.client.key.rpartition("/")[2]
         if connection.has_called
-        else "Test client",
+        else _add_node("Test client", connection.node),
         "note": "sometimes fails" if connection.after is Reach.SOME else note,
         "host": f"{name}.{namespace}",
         "backend": "",
@@ -184,7 +192,8 @@ def _summarize_requests(requests: list[Event]) -> Clients:
     if event.verb == "begin":
         title, note, failed, host = "Clients", "no reply yet", False, get_host(event)
     elif event.target == "load":
-        title, failed = "Clients", bool(detail["errors"])
+        title = _add_node("Clients", detail.get("client_node", ""))
+        failed = bool(detail["errors"])
         facts = [cite(event, "requests"), cite(event, "errors")]
         note = f"{detail['requests']} a second, OK" if detail["requests"] else "no reply yet"
         note = f"{detail['errors']} of {detail['requests']} fail" if failed else note

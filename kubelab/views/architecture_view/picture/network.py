@@ -28,6 +28,7 @@ from kubelab.views.core.drawing.shapes import draw_service_outline
 from kubelab.views.core.frames.words import plural
 
 CLIENTS_WIDTH, REQUEST_WIDTH, INTERNET_WIDTH = 130, 54, 76
+MAX_CLIENTS_WIDTH = 210
 # The width that the Service in focus keeps for itself, and that of the link to the others.
 MAIN_WIDTH, MORE_WIDTH = 240, 124
 # The least width of that Service, and the distance between Services with requests between them.
@@ -67,7 +68,7 @@ def draw_network(picture: Picture, layout: Layout, data: Frame, ports: Ports) ->
         )
     if clients:
         is_short = layout.stacked or (len(services) > 1 and not clients["fails_lookup"])
-        left = CLIENTS_WIDTH + (REQUEST_WIDTH / 2 if is_short else REQUEST_WIDTH)
+        left = _measure_clients(row, clients) + (REQUEST_WIDTH / 2 if is_short else REQUEST_WIDTH)
     if not services:
         if clients:
             _draw_clients(picture, row, clients, left, is_connected=False)
@@ -245,14 +246,19 @@ def draw_service(
     )
 
 
+def _measure_clients(row: Box, clients: Clients) -> float:
+    wanted = round(measure_text(clients["title"], 13, True)) + 22
+    return max(CLIENTS_WIDTH, min(wanted, MAX_CLIENTS_WIDTH, row.w * 0.4))
+
+
 def _draw_clients(
     picture: Picture, row: Box, clients: Clients, end: float, *, is_connected: bool
 ) -> None:
-    has_failed = clients["failed"]
-    body = draw_card(0, 0, CLIENTS_WIDTH, row.h, failed=has_failed)
-    body += draw_label(12, 17, clients["title"], CLIENTS_WIDTH - 20, bold=True)
+    has_failed, width = clients["failed"], _measure_clients(row, clients)
+    body = draw_card(0, 0, width, row.h, failed=has_failed)
+    body += draw_label(12, 17, clients["title"], width - 20, bold=True)
     body += draw_label(
-        12, 33, clients["note"], CLIENTS_WIDTH - 16, fill="deep-alarm" if has_failed else "muted"
+        12, 33, clients["note"], width - 16, fill="deep-alarm" if has_failed else "muted"
     )
     fields = {"kind": "load", "name": clients["load"]} if clients["load"] else {}
     state, label = "failed" if has_failed else "ready", f"{clients['title']}: {clients['note']}"
@@ -261,7 +267,7 @@ def _draw_clients(
         "clients",
         0,
         row.y,
-        CLIENTS_WIDTH,
+        width,
         row.h,
         body,
         state=state,
@@ -270,17 +276,17 @@ def _draw_clients(
         **fields,
     )
     if clients["fails_lookup"]:
-        points = [(CLIENTS_WIDTH, row.cy + 5), (end - 10, row.cy + 5)]
+        points = [(width, row.cy + 5), (end - 10, row.cy + 5)]
         add_flow(picture, "clients", points, has_failed=True)
         words = draw_label(
-            0, 0, "look up", end - CLIENTS_WIDTH, size=12, fill="deep-alarm", anchor="middle"
+            0, 0, "look up", end - width, size=12, fill="deep-alarm", anchor="middle"
         )
-        if end - CLIENTS_WIDTH >= REQUEST_WIDTH:
-            picture.add("lookup", (CLIENTS_WIDTH + end) / 2, row.cy - 6, words)
+        if end - width >= REQUEST_WIDTH:
+            picture.add("lookup", (width + end) / 2, row.cy - 6, words)
     elif is_connected:
         # If no pod was tried, the request failed at the Service's rules.
         is_refused = has_failed and not any(key.startswith("flow/") for key in picture.keys)
-        points = [(CLIENTS_WIDTH, row.cy), (end - 10 * is_refused, row.cy)]
+        points = [(width, row.cy), (end - 10 * is_refused, row.cy)]
         add_flow(picture, "clients", points, has_failed=is_refused)
 
 

@@ -10,7 +10,7 @@ import builtins
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from datetime import datetime
-from typing import Any, Protocol, TypeVar
+from typing import Any, NamedTuple, Protocol, TypeVar
 
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj
@@ -74,6 +74,22 @@ class CompletionLike(Protocol):
     def _asdict(self) -> dict[str, object]: ...
 
 
+class Attempt(NamedTuple):
+    """A terminal's latest try at a write or a request, which may leave nothing in the trace.
+
+    Attributes:
+        after: The length of the trace at the time.
+        host: The host of a request that the terminal has answered itself. A write has none.
+        status: The HTTP status of that request, if it got one.
+        error: Why that request failed otherwise.
+    """
+
+    after: int
+    host: str = ""
+    status: int = 0
+    error: str = ""
+
+
 class TerminalLike(Protocol):
     """A terminal, as the views use it. `TerminalSession` documents the members."""
 
@@ -85,6 +101,8 @@ class TerminalLike(Protocol):
     def edited_path(self) -> str | None: ...
     @property
     def missed_downloads(self) -> int: ...
+    @property
+    def last_attempt(self) -> Attempt | None: ...
     @property
     def cluster(self) -> ClusterLike: ...
     @property

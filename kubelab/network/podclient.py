@@ -97,7 +97,9 @@ def run_node_command(cluster: ClusterLike, node: str, command: str) -> str:
     return run(cluster, node, command)[0]
 
 
-def run(cluster: ClusterLike, node: str, command: str, stdin: str = "") -> tuple[str, int]:
+def run(
+    cluster: ClusterLike, node: str, command: str, stdin: str = "", *, is_setup: bool = False
+) -> tuple[str, int]:
     """Run a command as root on a machine and return its output and exit code."""
     cluster.make_whole(node)
     if f"runtime/{node}" not in cluster.world.components:
@@ -107,7 +109,7 @@ def run(cluster: ClusterLike, node: str, command: str, stdin: str = "") -> tuple
     arguments.validate_text(command, "command", "systemctl status kubelet")
     with cluster.lock:
         token = cluster.new_token()
-        cluster.act(f"runtime/{node}", "shell", "you", token, command, *([stdin] if stdin else []))
+        cluster.act(f"runtime/{node}", "shell", "you", token, command, stdin, is_setup)
         answer = cluster.await_answer(token, COMMAND_TIMEOUT_MINUTES)
     if not answer.ok:
         return f"{answer.error}\n", 127

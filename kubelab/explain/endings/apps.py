@@ -143,7 +143,19 @@ def list_background(story: Comparison, app: App) -> list[Fact]:
         return [] if story.is_unrelated(app.subject) else list(runs.Runs(story, app).iter_details())
     if app.subject.kind == "Job":
         return runs.list_attempt_facts(app.obj)
-    return releases.list_release_facts(story, app)
+    return [*_iter_evictions(story, app), *releases.list_release_facts(story, app)]
+
+
+def _iter_evictions(story: Comparison, app: App) -> Iterator[Fact]:
+    """Yield the evictions that leave a healthy app short of pods until the new ones are Ready."""
+    old = story.before.apps.get(app.subject)
+    if old is None or old.problem or not app.problem or app.subject.kind == "Pod":
+        return
+    if not (app.problem.is_passing or app.problem.root.reason == "probe fails"):
+        return
+    evicted = {one.subject for one in story.milestones if one.kind is MilestoneKind.USER_EVICTED}
+    if count := sum(get_subject(pod) in evicted for pod in old.active):
+        yield Fact("evicted", {"count": count})
 
 
 def _iter_evidence(story: Comparison, root: Problem) -> Iterator[Fact]:

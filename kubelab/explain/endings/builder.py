@@ -13,7 +13,7 @@ from kubelab.explain.endings.effects import list_effects
 from kubelab.explain.endings.record import Clients, Effect, EffectKind, Ending, Rank
 from kubelab.explain.endings.scaling import iter_scaling_effects
 from kubelab.explain.endings.storage import list_data_effects
-from kubelab.explain.endings.traffic import EndpointHistory, measure_traffic
+from kubelab.explain.endings.traffic import EndpointHistory, is_own_outage, measure_traffic
 from kubelab.explain.endings.wording import MAX_LISTED
 from kubelab.explain.health.problems import Problem, RootCause
 from kubelab.explain.readers.bystanders import Bystanders
@@ -67,6 +67,12 @@ class EndingBuilder:
         traffic = measure_traffic(cluster, action.id if action else 0, len(cluster.trace))
         cause = self.endpoints.find_interruption(story, traffic)
         clients = self._probe(story, new_faults)._replace(traffic=traffic, interruption=cause)
+        if (
+            action
+            and traffic
+            and is_own_outage(story.now.problems.stored.moment, traffic, milestones)
+        ):
+            clients = clients._replace(has_outage=True)
         change = find_change(story, repeated)
         has_recovered = traffic and not (traffic.failing_share or traffic.has_stopped)
         if action and traffic and traffic.failed and has_recovered and change.rank is Rank.CHANGE:

@@ -158,6 +158,7 @@ class Traffic(NamedTuple):
         cut_off: The loads whose latest requests all failed, unless another fails only in part.
         spared: The loads whose latest requests all succeeded.
         has_stopped: Whether a load that lost requests has stopped, so no recovery is known.
+        is_new: Whether a load fails that did not fail just before the story.
     """
 
     failed: int
@@ -166,6 +167,7 @@ class Traffic(NamedTuple):
     cut_off: tuple[str, ...] = ()
     spared: tuple[str, ...] = ()
     has_stopped: bool = False
+    is_new: bool = False
 
 
 class Clients(NamedTuple):
@@ -176,12 +178,14 @@ class Clients(NamedTuple):
         untested: What the probes left out.
         traffic: The results of the running loads.
         interruption: Why requests failed on the way, or else what a Service went through.
+        has_outage: Whether requests still fail, and the story has to do with that.
     """
 
     connections: tuple[Connection, ...] = ()
     untested: Fact | None = None
     traffic: Traffic | None = None
     interruption: Fact | None = None
+    has_outage: bool = False
 
     @property
     def lost(self) -> list[Connection]:
@@ -217,6 +221,12 @@ class Ending(NamedTuple):
     def headline(self) -> Finding:
         findings: list[Finding] = [self.change, *self.effects, *self.clients.connections]
         return min(findings, key=lambda one: one.rank)
+
+    @property
+    def leads_with_outage(self) -> bool:
+        """Whether failing requests come before the headline's finding, which says less."""
+        rank = self.headline.rank
+        return self.clients.has_outage and rank > Rank.OUTAGE and rank is not Rank.RESPONSE
 
     @property
     def subject(self) -> Subject | None:

@@ -11,6 +11,7 @@ from __future__ import annotations
 CAUSES = {
     "cause": "{reason}",
     "undoer": "{step}",
+    "evicted": "You evicted {count:pod} of {app}, and an eviction does not wait for a replacement",
     "log": "Its log says: {line}",
     "inferred": "This is inferred from the stored objects",
     "suspected": "That cause is inferred",

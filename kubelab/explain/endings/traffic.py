@@ -4,15 +4,16 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections import Counter
+from collections.abc import Iterable
 from itertools import pairwise
 from typing import TYPE_CHECKING
 
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import get, labels_of, namespace_of
 from kubelab.explain.endings.comparison import Comparison
 from kubelab.explain.endings.record import Fact, Traffic
 from kubelab.explain.health.inference import count_restarts, is_active
-from kubelab.explain.readers.milestones import read_object
+from kubelab.explain.readers.milestones import Milestone, read_object
 from kubelab.explain.readers.transitions import list_ready_endpoints
 from kubelab.explain.traffic.packets import find_service
 from kubelab.explain.traffic.probes import DNS_SERVICE
@@ -28,7 +29,7 @@ RECENT_SECONDS = 3
 
 def measure_traffic(cluster: ClusterLike, start: int, end: int) -> Traffic | None:
     """Return how the requests of the loads fared between two events, if there were any."""
-    recent, has_stopped = 0, False
+    recent, has_stopped, is_new = 0, False, False
     errors: Counter[FailureOrigin] = Counter()
     failures: Counter[FailureOrigin] = Counter()
     shares: dict[str, float] = {}
@@ -42,6 +43,8 @@ def measure_traffic(cluster: ClusterLike, start: int, end: int) -> Traffic | Non
             shares[load.name] = sum(second.errors for second in latest) / requests
         recent += requests
         errors += load.recorder.count_origins(latest)
+        was_failing = any(one.errors for one in seconds[max(first - RECENT_SECONDS, 0) : first])
+        is_new |= not was_failing and any(one.errors for one in latest)
         # An outage that was under way at the start counts from its own beginning.
         while any(one.errors for one in seconds[max(first - RECENT_SECONDS, 0) : first]):
             first -= 1
@@ -54,7 +57,15 @@ def measure_traffic(cluster: ClusterLike, start: int, end: int) -> Traffic | Non
     failing = tuple(name for name, share in shares.items() if share)
     cut_off = failing if all(shares[name] >= 1 for name in failing) else ()
     share = errors.total() / max(recent, 1)
-    return Traffic(failures.total(), share, origin, cut_off, spared, has_stopped)
+    return Traffic(failures.total(), share, origin, cut_off, spared, has_stopped, is_new)
+
+
+def is_own_outage(store: SnapshotLike, traffic: Traffic, milestones: Iterable[Milestone]) -> bool:
+    """Check whether requests still fail, since a story's action or at a Service that it changed."""
+    if not (traffic.failing_share and traffic.origin):
+        return False
+    service = Subject("Service", find_service(store, traffic.origin.address, 0)[0])
+    return traffic.is_new or any(one.subject == service for one in milestones)
 
 
 class EndpointHistory:

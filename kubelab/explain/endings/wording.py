@@ -136,6 +136,8 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     title, cause = split_title(headline)
     if ending.preemption and ending.headline.rank in (Rank.BROKEN, Rank.APP):
         title, cause = ending.preemption.describe(), headline
+    if ending.leads_with_outage and (traffic := ending.clients.traffic):
+        title, cause = describe_requests(traffic).rstrip("."), headline
     parts = [(Need.CAUSE, cause), *details, *_iter_results(ending)]
     parts += [(Need.OUTAGE, describe_fact(one)) for one in ending.change.access]
     parts += _iter_policy_results(ending)
@@ -372,13 +374,16 @@ def _name_services(services: list[Subject]) -> str:
 
 def _iter_clients(ending: Ending) -> Iterator[Sentence]:
     clients, headline, traffic = ending.clients, ending.headline, ending.clients.traffic
+    if traffic and traffic.origin and ending.leads_with_outage:
+        yield from _iter_outage_causes(ending, traffic.origin.reason)
+        return
     if traffic and traffic.origin and traffic.failing_share:
         is_elsewhere = traffic.origin.is_indirect and not isinstance(headline, Connection)
         is_told = headline.problem is not None and not is_elsewhere
-        yield Need.OUTAGE, _describe_requests(traffic, "" if is_told else traffic.origin.reason)
+        yield Need.OUTAGE, describe_requests(traffic, "" if is_told else traffic.origin.reason)
         return
     if traffic and traffic.failed and clients.interruption:
-        yield Need.OUTAGE, _describe_requests(traffic)
+        yield Need.OUTAGE, describe_requests(traffic)
         yield Need.OUTAGE, describe_fact(clients.interruption)
     if clients.lost:
         yield Need.OUTAGE, _describe_loss(ending)
@@ -387,11 +392,19 @@ def _iter_clients(ending: Ending) -> Iterator[Sentence]:
         if spared := [one for one in tested if one.has_called and one.client not in failing]:
             yield Need.TRAFFIC, _describe_connections(spared[0], spared)
     elif traffic:
-        yield Need.TRAFFIC, _describe_requests(traffic)
+        yield Need.TRAFFIC, describe_requests(traffic)
     elif clients.interruption:
         yield Need.TRAFFIC, describe_fact(clients.interruption)
     elif clients.restored and not isinstance(headline, Connection):
         yield Need.TRAFFIC, _describe_connections(clients.restored[0], clients.restored)
+
+
+def _iter_outage_causes(ending: Ending, error: str) -> Iterator[Sentence]:
+    """Yield the faults that are in force while requests fail, and then the clients' error."""
+    for problem in _list_other_problems(ending, *ending.earlier):
+        if problem.subject.kind == COMPONENT:
+            yield Need.OUTAGE, problem.text
+    yield Need.OUTAGE, f"The error is: {truncate_words(error, MAX_ERROR_WORDS)}"
 
 
 def _describe_loss(ending: Ending) -> str:
@@ -417,10 +430,10 @@ def _is_told(problem: Problem, other: Problem | None) -> bool:
 def describe_traffic(cluster: ClusterLike, start: int, end: int) -> str:
     """Say in a sentence how the requests of the running loads fared between two events."""
     traffic = measure_traffic(cluster, start, end)
-    return _describe_requests(traffic) if traffic else ""
+    return describe_requests(traffic) if traffic else ""
 
 
-def _describe_requests(traffic: Traffic, error: str = "") -> str:
+def describe_requests(traffic: Traffic, error: str = "") -> str:
     if traffic.failing_share:
         reason = f": {truncate_words(error, MAX_ERROR_WORDS)}" if error else ""
         if traffic.spared and traffic.cut_off:

@@ -78,6 +78,7 @@ BRIEFS = {
     "cannot start": "container {container} cannot start: {message:…}",
     "crash back-off": "container {container} keeps exiting with code {exit_code}",
     "out of memory": "container {container} keeps running out of memory (OOMKilled)",
+    "slow start": "its program is still starting",
     "probe fails": "the {probe} probe fails: {message:…}",
     "probe kills": "the {probe} probe keeps failing ({message:…}), so the kubelet keeps killing "
     "container {container}",
@@ -609,7 +610,18 @@ class Problems:
             if hold.reason == "unschedulable":
                 message = message.split(". ")[0].split("available: ")[-1]
             hold = hold._replace(values=Obj({**hold.values, "message": message}))
-        return _from_hold(hold, self.find(hold.on) if hold.on else None)
+        problem = _from_hold(hold, self.find(hold.on) if hold.on else None)
+        return problem._replace(brief=BRIEFS["slow start"]) if self._is_early(hold) else problem
+
+    def _is_early(self, probe: Hold) -> bool:
+        """Check for a probe that is meant to fail, because its container's program is starting."""
+        if probe.reason != "probe fails" or probe.values.get("probe") == "liveness":
+            return False
+        return any(
+            (one.reason, one.values.get("goal")) == ("program", "start")
+            and one.values["container"] == probe.values.get("container")
+            for one in self.holds.get(probe.subject, ())
+        )
 
     def _find_kill(self, pod: Obj, state: Inference | None) -> Problem | None:
         """Recognize a container that exits, or is about to again, because the kubelet kills it."""

@@ -197,6 +197,19 @@ class MilestoneKind(Enum):
     )
     ESTABLISHED = Row("Established", "{actor} begin{v} to serve {who}", "{message}")
     ADDRESS = Row("Address", "{actor} give{v} {who} the address {note}")
+    NODE_SELECTED = Row(
+        "Node chosen",
+        {
+            "several_subjects": "{actor} choose{v} {nodes} for {who}",
+            "": "{actor} choose{v} {note} for the pod that uses {who}",
+        },
+        "Each pod goes to the node with the best score among those that fit it",
+        importance=DETAIL,
+        lists_notes=True,
+        note_is_news=False,
+        is_general=True,
+        addendum="{placement}",
+    )
     CLAIM_BOUND = Row(
         "Bound",
         "{actor} bind{v} {who}",
@@ -231,12 +244,15 @@ class MilestoneKind(Enum):
             "several_notes": "{actor} spread{v} {who} across {nodes}",
             "": "{actor} assign{v} {who} to {note}",
         },
-        "Each pod goes to the node with the best score among those that fit it",
+        {
+            "is_decision_told": "The node was chosen earlier, and the pod only waited for its disk",
+            "": "Each pod goes to the node with the best score among those that fit it",
+        },
         importance=DETAIL,
         lists_notes=True,
         note_is_news=False,
         is_general=True,
-        addendum="{placement}",
+        addendum={"is_decision_told": "", "": "{placement}"},
     )
     BLOCKED = Row(
         "Blocked",

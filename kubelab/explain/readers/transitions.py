@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 from kubelab.api.helpers.podstatus import PodSummary, is_true
 from kubelab.api.helpers.status_conditions import get_condition
-from kubelab.api.helpers.volumes import BIND_COMPLETED
+from kubelab.api.helpers.volumes import BIND_COMPLETED, SELECTED_NODE
 from kubelab.api.objects import Obj, get
 from kubelab.control_plane.controllers.deployment.rolling import REVISION
 from kubelab.control_plane.controllers.util.pods import is_terminating
@@ -125,6 +125,9 @@ def _read_node_condition(node: Obj, name: str) -> Transition:
 
 def iter_other_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
     yield from _iter_scaling(old, new)
+    node = get(new, "metadata", "annotations", SELECTED_NODE)
+    if node and has_changed(old, new, "metadata", "annotations", SELECTED_NODE):
+        yield Transition(MilestoneKind.NODE_SELECTED, node)
     if new["kind"] == "PersistentVolumeClaim" and is_bound(new) and not is_bound(old):
         is_pending = get(new, "status", "phase") == "Pending"
         yield Transition(MilestoneKind.CLAIM_BOUND, values=Obj(is_pending=is_pending))

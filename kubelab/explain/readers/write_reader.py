@@ -70,6 +70,8 @@ class WriteReader:
     def __init__(self) -> None:
         self.new_pods: set[str] = set()
         self._growing_workloads: set[str] = set()
+        # The scheduler's decisions that a claim has told, before the pod is bound.
+        self._early_choices: set[int] = set()
         self._exits: dict[tuple[str, str], Obj] = {}
 
     def read(self, cluster: ClusterLike, event: Event, record: Obj, key: str) -> list[Milestone]:
@@ -125,6 +127,10 @@ class WriteReader:
             container = transition.values["container"]
             return explain_exit(pod, container, self._exits.get((key_of(pod), container), EMPTY))
         if transition.kind is MilestoneKind.SCHEDULED and decision:
+            is_told = decision.event in self._early_choices
+            return Obj(_read_attempt(cluster, decision), is_decision_told=is_told)
+        if transition.kind is MilestoneKind.NODE_SELECTED and decision:
+            self._early_choices.add(decision.event)
             return _read_attempt(cluster, decision)
         if pod["kind"] == "Pod" and write.old is None and not is_static(pod):
             return Obj(has_node=bool(get(pod, "spec", "nodeName")))

@@ -127,12 +127,13 @@ class ActionLog(Scan):
         self.effects.append(event.id)
         if is_change:
             _add(self.changes, command.id)
-        if command.actor == "you":
+        if command.actor == "you" and "is_setup" not in command.detail:
             _add(self.actions, command.id)
 
     def _read_request(self, trace: Trace, event: Event) -> None:
         # A node's own tools, such as kubectl, send requests from a pod without a namespace.
-        if event.cause and not str(event.detail.get("pod", "")).partition("/")[0]:
+        is_from_node = event.cause and not str(event.detail.get("pod", "")).partition("/")[0]
+        if is_from_node and "tool" not in event.detail:
             return
         command = _find_command(trace, event.id)
         if command is None or command.actor != "you" or "has_answer" in event.detail:

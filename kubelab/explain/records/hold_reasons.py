@@ -516,7 +516,7 @@ HOLD_REASONS = {
         "Readiness gate", "{subject} is not Ready: {message:…}", "for a readiness gate"
     ),
     "program": _timer(
-        "Program", "the program in {subject} is still running", "for the program to finish"
+        "Program", "the program in {subject} has yet to {goal}", "for the program to {goal}"
     ),
     "pod deadline": _timer(
         "Pod deadline",

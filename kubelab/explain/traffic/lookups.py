@@ -35,6 +35,10 @@ PLUGIN_FAILURES = {
     "template": "The template plugin returns {rcode}.",
     "forward": "CoreDNS reports: {problem}.",
 }
+OTHER_SEARCH_NAMES = (
+    "NXDOMAIN for the other search domains is harmless, although BusyBox's nslookup then exits "
+    "with code 1."
+)
 ADDRESS_TYPES = ("A", "AAAA", "A+AAAA")
 
 Detail = Mapping[str, Any]
@@ -196,6 +200,8 @@ class LookupRecord:
         # BusyBox's nslookup makes a lookup of each query, so this is only one of several.
         is_partial = self.start.detail.get("completed_by") == "busybox"
         count = "" if is_partial else f"The lookup took {format_count(sent, 'query')}."
+        if "tries_others" in self.start.detail or "typed" in self.start.detail:
+            count = OTHER_SEARCH_NAMES
         if not values:
             alias = str(end["found"][-1]).removesuffix(".")
             return Caption(f"{self.name} is an alias for {alias}, which has no such record", count)

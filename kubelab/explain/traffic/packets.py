@@ -10,6 +10,7 @@ from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.health.faults import COMPONENT, describe_partition
 from kubelab.explain.health.problems import Problem, Problems, build_problem
 from kubelab.explain.past import find_object
+from kubelab.explain.records.writers import iter_causes
 from kubelab.explain.traffic.policies import explain_drop, name_policies
 from kubelab.network.fabric import NO_POD_ROUTE, OUTSIDE_MACHINE
 from kubelab.node.runtime.pod_clients import get_depth_change
@@ -23,12 +24,18 @@ def list_consequences(cluster: ClusterLike, root: Event, until: int) -> list[Eve
     events, depths = [root], {root.id: 0}
     for index in range(root.id, until):
         event = cluster.trace[index]
+        cause = event.cause or 0
+        if event.verb == "response" and "packet" in event.detail:
+            # The API server's reply returns to the network, after steps that are left out.
+            cause = next(
+                (one.id for one in iter_causes(cluster.trace, event) if one.id in depths), 0
+            )
         # The first packet to a node of a large cluster starts components that call the API server.
-        if event.cause in depths and not event.target.startswith("apiserver"):
-            depth = depths[event.id] = depths[event.cause] + get_depth_change(event)
+        if cause in depths and not event.target.startswith("apiserver"):
+            depth = depths[event.id] = depths[cause] + get_depth_change(event)
             if depth < 0:
                 break
-            if 0 in (depth, depths[event.cause]):
+            if 0 in (depth, depths[cause]):
                 events.append(event)
     return events
 

@@ -71,7 +71,11 @@ def describe_reason(milestone: Milestone, *, is_plural: bool = False) -> str:
 
 def _describe_decision(milestone: Milestone, *, has_rule: bool, is_plural: bool) -> str:
     decision = milestone.decision
-    if decision is None or not milestone.row.uses_decision:
+    if (
+        decision is None
+        or not milestone.row.uses_decision
+        or milestone.values.get("is_decision_told")
+    ):
         return ""
     if is_plural and (plural := REASONS[decision.reason].plural):
         return fill_decision(plural, decision)

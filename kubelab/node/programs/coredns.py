@@ -22,7 +22,7 @@ class CoreDns(HostedProgram):
             process.exit(0)
             return
         process.log(f"[INFO] plugin/health: Going into lameduck mode for {seconds:g}s")
-        process.after(seconds, "lameduck")
+        process.after(seconds, "lameduck", goal="shut down")
 
     def timer(self, process: Process, name: str) -> None:
         process.exit(0)

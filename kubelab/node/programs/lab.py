@@ -58,7 +58,7 @@ class LabProgram(Program):
         except BadSetting:
             delay = 0
         if delay:
-            process.after(delay, "terminate")
+            process.after(delay, "terminate", goal="shut down")
         else:
             process.exit(0)
 
@@ -74,9 +74,9 @@ class HttpProgram(LabProgram):
         crash_after = read_number(process, "CRASH_AFTER")
         start_delay = read_number(process, "START_DELAY", 0)
         if crash_after is not None:
-            process.after(crash_after, "crash")
+            process.after(crash_after, "crash", goal="exit")
         if start_delay:
-            process.after(start_delay, "listen")
+            process.after(start_delay, "listen", goal="start")
         else:
             self.timer(process, "listen")
 
@@ -117,7 +117,7 @@ class CrashProgram(LabProgram):
         self.code = int(read_number(process, "EXIT_CODE", 1) or 0)
         delay = read_number(process, "CRASH_AFTER", 0)
         if delay:
-            process.after(delay, "crash")
+            process.after(delay, "crash", goal="exit")
         else:
             self.timer(process, "crash")
 

@@ -99,9 +99,16 @@ class HostShellMixin(Component):
             self, caller: str, call_id: int, answer: CallResult, seconds: float = 0.0
         ) -> None: ...
 
-    def shell(self, caller: str, call_id: int, command: str, stdin: str = "") -> None:
-        """Run a command line as root, and respond with `cri_answered`."""
+    def shell(
+        self, caller: str, call_id: int, command: str, stdin: str = "", is_setup: bool = False
+    ) -> None:
+        """Run a command line as root, and respond with `cri_answered`.
+
+        A command that `is_setup` only prepares for one of the user's, so no story tells it.
+        """
         self.note(command=command, node=self.node)
+        if is_setup:
+            self.note(is_setup=True)
         container = self._enter_host(command)
         result = self.execute_command(container, ("bash", "-c", command), caller, call_id, stdin)
         if result is not None:

@@ -236,10 +236,13 @@ class Process:
 
     # Actions for programs.
 
-    def after(self, seconds: float, name: str, *, background: bool | None = None) -> None:
+    def after(
+        self, seconds: float, name: str, *, background: bool | None = None, goal: str = "finish"
+    ) -> None:
         """Set a timer that calls the program's `timer(process, name)` method when it expires.
 
         Mark a repeating timer as `background`, so that the simulation does not wait for it.
+        `goal` says what the program does then, as in "waits 10 s for the program to start".
         """
         self.runtime.cancel(self.timers.get(name))
         self.timers[name] = self.runtime.after(
@@ -258,6 +261,7 @@ class Process:
                 slot=f"{self.container_id}/{name}",
                 uid=pod.uid,
                 container=self.config.name,
+                goal=goal,
             )
 
     def note_effect(self, effect: str) -> None:

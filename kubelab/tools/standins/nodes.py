@@ -48,7 +48,7 @@ def write_node_file(local: LocalCluster, node: str, path: str, text: str) -> Non
 def install_docker(local: LocalCluster, node: str) -> None:
     """Give a node a `docker` command, unless it has one."""
     command = f"[ -e {DOCKER_PATH} ] || {{ cat > {DOCKER_PATH} && chmod +x {DOCKER_PATH}; }}"
-    podclient.run(local.cluster, node, command, DOCKER_SCRIPT)
+    podclient.run(local.cluster, node, command, DOCKER_SCRIPT, is_setup=True)
 
 
 def set_power(local: LocalCluster, node: str, *, is_on: bool) -> None:

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from kubelab.api.client.user import UserClient
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import Attempt, ClusterLike
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj
 from kubelab.node.programs.shell.commands import netcommands
@@ -231,6 +231,7 @@ class Computer:
         # The URLs of the last typed input that failed, and how often kubectl has advised pasting.
         self.download_failures: dict[str, DownloadFailure] = {}
         self.missed_downloads = 0
+        self.last_attempt: Attempt | None = None
         # Whether a task's folder holds the home directory, so that Undo leaves its files alone.
         self.keeps_task_files = False
         # What the commands exchange with the front end.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import Attempt, ClusterLike
 from kubelab.node.programs.shell.language import control
 from kubelab.node.programs.shell.language.script import Script
 from kubelab.tools.kubectl import commands, filesystem, remote
@@ -20,6 +20,17 @@ START_SECONDS = 0.05
 PROXY_PORT = "8001"
 # The exit status after SIGPIPE.
 BROKEN_PIPE = 141
+WRITING_VERBS = (
+    *("annotate", "apply", "autoscale", "cordon", "create", "delete", "drain", "edit", "expose"),
+    *("label", "patch", "replace", "rollout", "run", "scale", "set", "taint", "uncordon"),
+)
+# With one of these, such a command only prints something.
+PRINTING_FLAGS = ("--dry-run", "--list", "--local")
+PRINTING_SUBCOMMANDS = {
+    "apply": ("view-last-applied",),
+    "create": ("token",),
+    "rollout": ("history", "status"),
+}
 
 
 def kubectl(script: Script, args: list[str]) -> object:
@@ -41,6 +52,8 @@ def _run(run: ProgramRun, call: KubectlCall) -> int:
     config, computer = Kubeconfig(script, words), get_computer(script)
     cluster = run.call_once(lambda: computer.cluster if is_local else config.select_cluster())
     if not script.again:
+        if not is_local and cluster is computer.cluster and _is_meant_to_write(call):
+            computer.last_attempt = Attempt(len(cluster.trace))
         script.process.after(START_SECONDS, script.key)
         raise run.suspend()
     user = User() if is_local else config.select_user()
@@ -59,6 +72,12 @@ def _run(run: ProgramRun, call: KubectlCall) -> int:
     finally:
         console.files.close()
     return status
+
+
+def _is_meant_to_write(call: KubectlCall) -> bool:
+    printing = (*PRINTING_FLAGS, *PRINTING_SUBCOMMANDS.get(call.verb, ()))
+    is_printing = any(word.partition("=")[0] in printing for word in call.words)
+    return call.verb in WRITING_VERBS and not is_printing
 
 
 def _start_proxy(script: Script, cluster: ClusterLike, user: User, words: list[str]) -> None:

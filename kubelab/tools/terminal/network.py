@@ -13,11 +13,11 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import Attempt, ClusterLike
 from kubelab.api.objects import EMPTY, Obj, name_of, namespace_of
 from kubelab.network import httpwire
 from kubelab.network.addresses import is_address, join_host_port
-from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse, Resolution
+from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
 from kubelab.network.plugin_manifests import serve_manifest
 from kubelab.network.podclient import OUTSIDE
 from kubelab.node.programs.shell.language.script import Script
@@ -95,7 +95,7 @@ def send_request(
     computer: Computer, script: Script, verb: str, name: str, more: tuple[Any, ...]
 ) -> None:
     """Start the request of a network command. `more` holds the arguments of `PodClients`."""
-    outcome: Wait | Exchange | Resolution
+    outcome: Wait | Exchange
     target = Target(name, 0, resolve_host(computer, name))
     if verb == "curl":
         target, outcome = _send_http_request(computer, name, more)
@@ -124,6 +124,8 @@ def send_request(
         computer.results[script.key] = target
         computer.waits[script.key] = outcome
     else:
+        size = len(computer.cluster.trace)
+        computer.last_attempt = Attempt(size, target.host, outcome.status, outcome.error)
         computer.results[script.key] = outcome
         script.process.after(CONNECT_SECONDS, script.key)
 

@@ -16,7 +16,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import Attempt, ClusterLike
 from kubelab.node.programs.shell.language import jobs
 from kubelab.node.programs.shell.language.parser import CommandBuffer
 from kubelab.node.programs.shell.language.streams import OutOfMemory
@@ -237,6 +237,11 @@ class TerminalSession:
         return self._computer.missed_downloads
 
     @property
+    def last_attempt(self) -> Attempt | None:
+        """The write or request that the latest line has tried last, if any."""
+        return self._computer.last_attempt
+
+    @property
     def has_exited(self) -> bool:
         """Whether `exit` or `set -e` has ended the last script."""
         return self._computer.shell.has_exited
@@ -386,6 +391,7 @@ class TerminalSession:
         self._finish_command()
         self._echo(line)
         self.last_error, self.last_hints = "", []
+        computer.last_attempt = None
         if not shell.paused:
             if self.prompt and computer.is_interactive and remarks.has_pasted_syntax(line):
                 self._report(" ".join(remarks.name_pasted_characters(line)))

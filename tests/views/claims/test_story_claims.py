@@ -331,7 +331,7 @@ def test_a_pod_on_a_hollow_node_starts_without_etcd():
     assert "running, API says" not in repr(views.architecture(c))
     c.run(8)
     assert "default/late" in c.world.components["kubelets"].unwritten
-    assert "pod late is running, but still reported as" in repr(views.architecture(c))
+    assert "Pod late is running, but still reported as" in repr(views.architecture(c))
 
 
 @pytest.mark.slow
@@ -341,7 +341,8 @@ def test_traffic_does_not_separate_a_wait_from_its_reason():
     c.run(2)
     view = views.architecture(c).select("component", "etcd-1").use("selected-stop")
     c.run(6)
-    why = view.now().state()["head"]["sentence"]["why"]
+    view.now().play(0.1)
+    why = view.state()["head"]["sentence"]["why"]
     assert why.startswith("Without a renewal") and why.endswith("requests to the app succeed.")
 
 

@@ -62,7 +62,7 @@ class DescribedServer(Server):
         if self.description.leak_per_second:
             process.runtime.start_leak(process, self.description.leak_per_second)
         if self.description.startup or not self.ports:
-            process.after(self.description.startup, "started")
+            process.after(self.description.startup, "started", goal="start")
         else:
             self.timer(process, "started")
 
@@ -133,7 +133,7 @@ class DescribedServer(Server):
                 route = Route(route.path, status=status, body="error\n", delay=route.delay)
         self.pending[flow] = PendingRequest(route, payload, process.peer[0])
         if route.delay:
-            process.after(route.delay, str(flow))
+            process.after(route.delay, str(flow), goal="respond")
         else:
             self._next_call(process, flow)
 
@@ -185,7 +185,7 @@ class DescribedServer(Server):
             if pending.retries < call.retries:
                 process.log(f"warning: {problem}; retrying")
                 self.pending[flow] = pending._replace(retries=pending.retries + 1)
-                process.after(call.backoff * 2**pending.retries, str(flow))
+                process.after(call.backoff * 2**pending.retries, str(flow), goal="retry its call")
                 return
             process.log(f"{'error' if call.required else 'warning'}: {problem}")
             if call.required:

@@ -24,7 +24,7 @@ from kubelab.views.core.controls.plain import add_plain_control
 from kubelab.views.core.drawing.picture import Picture, Piece
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP
 from kubelab.views.core.stepping import moves
-from kubelab.views.core.stepping.verdicts import find_verdict
+from kubelab.views.core.stepping.verdicts import Verdict, find_verdict
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -246,7 +246,7 @@ def type_input(view: View, kind: str, text: str | None, *, in_notebook: bool) ->
     has_effect, is_ahead = len(view.cluster.trace) > start, False
     # A request through a forwarded port is a look, which leaves a user who is stepping in place.
     keeps_place = view.pinned or (journal.was_look and note)
-    verdict = None if keeps_place or not _tells_story(view) else find_verdict(view.cluster, start)
+    verdict = None if keeps_place or not _tells_story(view) else _find_verdict(view, journal)
     if verdict:
         player.show_verdict(verdict)
     elif has_effect and not journal.was_look:
@@ -264,6 +264,14 @@ def type_input(view: View, kind: str, text: str | None, *, in_notebook: bool) ->
         journal.screen += note
         return True
     return is_ahead
+
+
+def _find_verdict(view: View, journal: Journal) -> Verdict | None:
+    session, entry = journal.get_session(), journal.entries[-1]
+    # A line that has let time pass was typed for what happens meanwhile.
+    is_prompt = entry.kind == "feed" and not entry.has_waited
+    attempt = session.last_attempt if session and session.is_idle and is_prompt else None
+    return find_verdict(view.cluster, journal.input_start.events, attempt, journal.last_error)
 
 
 def note_if_ahead(view: View, start: int) -> bool:

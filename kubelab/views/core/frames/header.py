@@ -92,14 +92,15 @@ def build_header(
         out["sentence"]["why"] = PRESS_STEP
     elif view.has_acted and kind.related and cursor.shows != STEP:
         sentence, story = out["sentence"], get_story(cluster, cursor.event)
-        if cursor.shows == CHAPTER and view.is_present and not out["chapters"]["at"]:
+        is_first = cursor.shows == CHAPTER and view.is_present and not out["chapters"]["at"]
+        if is_first and "tone" not in sentence:
             sentence["why"] = PRESS_STEP
         elif (traffic := describe_traffic(cluster, story.start, cursor.event)) and (
             traffic[:-1] not in sentence["text"] and "details" not in sentence
         ):
             # The reason for a wait continues its headline.
             why = sentence["why"]
-            parts = (why, traffic) if headline.find_wait(view) else (traffic, why)
+            parts = (why, traffic) if headline.find_countdown(view) else (traffic, why)
             sentence["why"] = " ".join(parts).strip()
     out |= _describe_end(view)
     out["outage"] = "" if swept or is_hypothetical else _find_outage(view, frame)

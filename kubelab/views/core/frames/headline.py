@@ -9,27 +9,30 @@ from kubelab.explain.chapters.chapter import CHAPTER, ENDING, STEP, WAIT, Chapte
 from kubelab.explain.chapters.grouping import MAX_TOLD_WORKLOADS
 from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.endings.record import Rank
+from kubelab.explain.endings.traffic import is_own_outage, measure_traffic
 from kubelab.explain.endings.wording import (
     MAX_LENGTH,
     MAX_SENTENCES,
     SENTENCE_END,
     describe_cause,
+    describe_requests,
     list_details,
 )
 from kubelab.explain.health.problems import Problem
 from kubelab.explain.health.summary import Summary, summarize
 from kubelab.explain.readers.bystanders import WORKLOAD_KINDS
 from kubelab.explain.readers.milestone_kinds import DETAIL
-from kubelab.explain.records.holds import list_holds
+from kubelab.explain.records.holds import describe_hold, list_holds
 from kubelab.explain.records.outages import find_last_link_change, list_faults_until
 from kubelab.explain.records.waits import DEADLINES, Wait, format_duration, list_pending_waits
 from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper
-from kubelab.explain.story import get_story
+from kubelab.explain.story import find_latest_start, get_story
 from kubelab.explain.wording.decisions import describe_actor
 from kubelab.explain.wording.naming import name_leader
 from kubelab.explain.wording.titles import MAX_REASON_LENGTH
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Subject
+from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.controls.pauses import TYPING_SECONDS
 from kubelab.views.core.cursor import get_time_ns
 from kubelab.views.core.drawing.palette import get_actor
@@ -37,7 +40,7 @@ from kubelab.views.core.inspection.topic import Topic
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.stepping import moves
 from kubelab.views.core.stepping.landing import is_part_of
-from kubelab.views.core.stepping.verdicts import is_verdict
+from kubelab.views.core.stepping.verdicts import is_refusal, is_verdict
 
 if TYPE_CHECKING:
     from kubelab.views.core.frames.words import Words
@@ -107,6 +110,14 @@ def find_wait(view: View) -> Wait | None:
     return get_story(cluster, cursor.event).find_wait_at(cluster, cursor.event, now_ns)
 
 
+def find_countdown(view: View) -> Wait | None:
+    """Return the running timer if it takes the headline, which is only while the user steps."""
+    # An export goes through the chapters without moving the position.
+    chapter = view.player.shared.chapter
+    is_at_wait = chapter is not None and chapter.kind == WAIT
+    return find_wait(view) if is_at_wait or view.position.is_stepping else None
+
+
 def describe_moment(view: View, words: Words) -> dict[str, str]:
     """Describe the chapter that a view shows, or else the state of its cluster."""
     chapters, index = moves.locate(view)
@@ -117,8 +128,11 @@ def describe_moment(view: View, words: Words) -> dict[str, str]:
     if chapter is not None and view.cursor.shows == CHAPTER:
         headline = _describe_aside(view, chapter) or _describe_chapter(view, chapter, words)
     elif chapter is not None and chapter.kind == ENDING and chapter.end == view.cursor.event:
-        headline = _describe_ending(view, chapter)
-    elif wait := find_wait(view):
+        is_old = is_refusal(chapter) and _has_looked_since(view)
+        headline = (
+            _describe_state(view, words, chapter) if is_old else _describe_ending(view, chapter)
+        )
+    elif wait := find_countdown(view):
         headline = _describe_wait(view, wait)
     else:
         headline = _describe_state(view, words, chapters[index - 1] if index else None)
@@ -126,6 +140,14 @@ def describe_moment(view: View, words: Words) -> dict[str, str]:
         cause = _describe_cause(view.cursor.chapter) if headline.is_failure else ""
         headline = Headline(aside, f"{headline.what}. {cause}".strip(), details=headline.details)
     return headline.to_sentence()
+
+
+def _has_looked_since(view: View) -> bool:
+    """Check whether a later line has only looked, and must not seem to be the story's action."""
+    journal, start = get_journal(view.cluster), find_latest_start(view.cluster)
+    if view.position.is_stepping or not (view.has_acted and view.is_present):
+        return False
+    return journal.was_look and journal.input_start.events > start
 
 
 def _describe_cause(chapter: Chapter) -> str:
@@ -201,7 +223,8 @@ def _describe_ending(view: View, ending: Chapter) -> Headline:
     if details and view.kind.answer:
         # The details continue the story's own ending, which this view replaces with its answer.
         details = ""
-    return Headline(ending.title, why, is_failure=ending.is_failure, details=details)
+    is_outage = bool(ending.ending and ending.ending.leads_with_outage and not view.kind.answer)
+    return Headline(ending.title, why, is_failure=ending.is_failure or is_outage, details=details)
 
 
 def _describe_wait(view: View, wait: Wait) -> Headline:
@@ -216,19 +239,34 @@ def _describe_wait(view: View, wait: Wait) -> Headline:
 
 def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
     latest = last.title if last else ""
+    is_over = last is not None and is_refusal(last)
     summary = _summarize(view)
     troubles = summary.describe_troubles()
-    if view.kind.name == "etcd" and words.result:
+    story, wait = get_story(view.cluster, view.cursor.event), find_wait(view)
+    traffic = measure_traffic(view.cluster, story.start, view.cursor.event)
+    if traffic and is_own_outage(view.cursor.read_store(view.cluster), traffic, story.milestones):
+        why = join_sentences([summary.describe_troubles(1)])
+        return Headline(describe_requests(traffic).rstrip("."), why, is_failure=True)
+    if view.kind.name == "etcd" and words.result and not (wait or is_over):
         return Headline(words.result.title, f"{describe_age(view)} {_introduce(troubles)}".strip())
-    if last and summary.is_aside:
+    countdown = wait.describe(get_time_ns(view.cluster.trace, view.cursor)) if wait else ""
+    is_fine = not troubles or (summary.is_aside and not summary.faults)
+    if wait and wait.hold and is_fine:
+        title, cause = split_title(describe_hold(wait.hold))
+        return Headline(to_upper(title), join_sentences([cause, countdown]))
+    if last and summary.is_aside and not is_over:
         why = _introduce(summary.describe_troubles(1))
         return Headline(latest, why, is_failure=last.is_failure)
     if troubles:
         # What is wrong matters more than the counts, which can hide a stopped component.
         first, _, rest = troubles.partition("; ")
         title, cause = split_title(first)
-        return Headline(to_upper(title), join_sentences([cause, rest, summary.counts]))
-    why = f"Latest: {to_lower(latest)}." if 0 < len(latest) < MAX_REASON_LENGTH else ""
+        why = join_sentences([cause, rest, countdown or summary.counts])
+        if countdown and len(why) > MAX_REASON_LENGTH:
+            why = join_sentences([cause, rest])
+        return Headline(to_upper(title), why)
+    when = "Earlier," if is_over else "Latest:"
+    why = f"{when} {to_lower(latest)}." if 0 < len(latest) < MAX_REASON_LENGTH else ""
     return Headline(to_upper(summary.counts), why)
 
 

@@ -14,6 +14,7 @@ from kubelab.explain.story import Story, get_story
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.stepping import cursors, search
 from kubelab.views.core.stepping.position import build_chapter_cursor, get_subject
+from kubelab.views.core.stepping.verdicts import is_refusal, is_verdict
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -36,6 +37,12 @@ def tell(view: View, story: Story, pod: str) -> list[Chapter]:
 
 def _answer(view: View, story: Story, chapter: Chapter, pod: str) -> Chapter:
     if chapter.kind != ENDING or view.kind.answer is None:
+        return chapter
+    if (
+        view.follows_story
+        and not view.desk.experiment
+        and (is_refusal(chapter) or is_verdict(chapter))
+    ):
         return chapter
     title = view.kind.answer(view.cluster, {**view.options, "followed_pod": pod})
     if isinstance(title, Caption):

@@ -1,25 +1,34 @@
-"""Find the place in a story that tells how the user's own request or lookup went."""
+"""Find the result of a typed line that has no story to step through, or that was refused."""
 
 from __future__ import annotations
 
 from typing import NamedTuple
 
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import Attempt, ClusterLike
 from kubelab.api.objects import get
 from kubelab.explain.captions import Caption
 from kubelab.explain.chapters.chapter import Chapter
+from kubelab.explain.endings.record import Fate
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
-from kubelab.explain.records.actions import MAX_COMMAND_EVENTS, get_action_log
+from kubelab.explain.records.actions import (
+    MAX_COMMAND_EVENTS,
+    get_action_log,
+    has_actions,
+    has_changes,
+)
 from kubelab.explain.records.writers import iter_causes
+from kubelab.explain.sentences import shorten_note
 from kubelab.explain.story import get_story
 from kubelab.explain.traffic.requests import describe_request, describe_routed_request
 from kubelab.explain.traffic.routing import find_routing
+from kubelab.explain.wording.titles import MAX_REASON_LENGTH
 from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.stepping.position import build_chapter_cursor
 
 ANSWER_KINDS = (MilestoneKind.RESPONSE, MilestoneKind.RESOLVED)
+UNWRITTEN = "Nothing was written"
 FORWARDED = "kubectl port-forward carries it through the API server and the kubelet to that pod."
 
 
@@ -32,14 +41,63 @@ class Verdict(NamedTuple):
     caption: Caption | None
 
 
-def find_verdict(cluster: ClusterLike, start: int) -> Verdict | None:
-    """Return the verdict, if the commands since the event `start` were given for a request."""
-    request, size = get_action_log(cluster).last_request, len(cluster.trace)
-    if request is None or request.id <= start:
-        caption = _describe_forwarded_request(cluster, start)
-        return caption and Verdict(size, None, caption)
-    if not _is_purpose(cluster, request, start):
+def find_verdict(
+    cluster: ClusterLike, start: int, attempt: Attempt | None, error: str
+) -> Verdict | None:
+    """Return the verdict on the commands since the event `start`, unless they only change or look.
+
+    `attempt` and `error` are the terminal's records, for a command that the trace does not tell.
+    """
+    request = get_action_log(cluster).last_request
+    if refusal := _find_refusal(cluster, start):
+        return refusal
+    if request and request.id > max(start, attempt.after if attempt and attempt.host else 0):
+        return _find_response(cluster, request) if _is_purpose(cluster, request, start) else None
+    caption = _describe_forwarded_request(cluster, start)
+    if attempt and not (caption or has_changes(cluster, start)):
+        caption = _describe_attempt(cluster, attempt, error)
+    return caption and Verdict(len(cluster.trace), None, caption)
+
+
+def _find_refusal(cluster: ClusterLike, start: int) -> Verdict | None:
+    """Return the API server's refusal, unless a retry or a later command has succeeded."""
+    if not has_actions(cluster, start):
         return None
+    story, log = get_story(cluster, len(cluster.trace)), get_action_log(cluster)
+    own = [one for one in story.milestones if one.actor == "you" and one.event > start]
+    refusals = [one for one in own if one.kind is MilestoneKind.REFUSED]
+    # After a refusal, `kubectl apply` goes on with the other manifests.
+    has_gone_on = "earlier_refusal" in log.events[log.actions[-1]].detail
+    if not refusals or not (own[-1] is refusals[-1] or has_gone_on):
+        return None
+    chapters = story.list_chapters(cluster)
+    for index, chapter in reversed(list(enumerate(chapters))):
+        if is_refusal(chapter) or any(one in refusals for one in chapter.milestones[:1]):
+            return Verdict(story.start, build_chapter_cursor(cluster, story, chapters, index), None)
+    return None
+
+
+def _describe_attempt(cluster: ClusterLike, attempt: Attempt, error: str) -> Caption | None:
+    if attempt.host:
+        request = f"The request to {attempt.host}"
+        if attempt.error:
+            return Caption(f"{request} fails", _quote_error(attempt.error), is_failure=True)
+        outcome = f"gets HTTP {attempt.status}" if attempt.status else "connects"
+        return Caption(f"{request} {outcome}", is_failure=attempt.status >= 400)
+    if not error:
+        return Caption(UNWRITTEN, "The cluster already matches what your command asks for.")
+    if has_actions(cluster, attempt.after):
+        # A request that has timed out may still be stored.
+        return Caption("Your command failed", _quote_error(error), is_failure=True)
+    return Caption(UNWRITTEN, _quote_error(error), is_failure=True)
+
+
+def _quote_error(error: str) -> str:
+    return shorten_note(" ".join(error.split()), MAX_REASON_LENGTH)
+
+
+def _find_response(cluster: ClusterLike, request: Event) -> Verdict:
+    size = len(cluster.trace)
     story = get_story(cluster, size)
     chapters = story.list_chapters(cluster)
     if chapters and is_verdict(chapters[-1]):
@@ -59,6 +117,15 @@ def is_verdict(chapter: Chapter) -> bool:
     """Check whether a chapter is an ending that leads with the user's request."""
     facts = chapter.ending.headline.facts if chapter.ending else ()
     return any(fact.name == "response" for fact in facts)
+
+
+def is_refusal(chapter: Chapter) -> bool:
+    """Check whether a chapter is an ending that has nothing to tell but a refusal."""
+    ending = chapter.ending
+    if ending is None or ending.headline is not ending.change:
+        return False
+    change = ending.change
+    return change.fate is Fate.REFUSED and not (change.written or change.problem)
 
 
 def _is_purpose(cluster: ClusterLike, request: Event, start: int) -> bool:

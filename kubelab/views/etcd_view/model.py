@@ -224,7 +224,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     is_rejected = entry and entry.type in REJECTIONS and entry.event >= story.story.start
     is_refused = ending and ending["is_refused"]
     data["has_story"] = bool(story.keys or is_rejected or is_refused) and prefix == "/registry/"
-    is_story = data["has_story"] and not options.get("noise")
+    is_story = data["has_story"] and not (options.get("everything") or options.get("noise"))
     data["is_story"] = is_story and not data["owner"]
     by_writer = is_story and bool(options.get("folds") or ending)
     step = (entry, _choose_key(entry, focus, options)) if entry else None
@@ -375,7 +375,7 @@ def _choose_keys(story: StoryKeys, data: dict[str, Any], kvs: dict[str, Any]) ->
         keys += sorted(sorted(one["key"] for one in data["ribbon"] if one["key"]), key=rank_key)
         # Most keys of a cluster are its built-in roles, which would crowd out the user's objects.
         is_long = len(kvs) > scrolling.MAX_ROWS and data["prefix"] in ("", "/registry/")
-        if data["owner"] or not (is_long and keys):
+        if story.options.get("everything") or data["owner"] or not (is_long and keys):
             others = list(kvs)
             if is_long:
                 others.sort(key=lambda key: (key.startswith(NOISE), -kvs[key].create_revision))

@@ -409,3 +409,16 @@ def test_a_new_cluster_opens_on_its_latest_write():
 def test_the_menu_of_a_row_leads_to_its_history():
     view = play("scale deployment web --replicas=2").innermost.select("Deployment", "default/web")
     assert view.use("selected-history").frame["history"]["is_detail"]
+
+
+def test_everything_gives_rows_to_keys_outside_the_story():
+    cluster = Cluster(nodes=1)
+    for name in ("older", "newer"):
+        cluster.run(5)
+        cluster.kubectl(f"create configmap {name}")
+    view = views.etcd(cluster)
+    assert len(view.frame["rows"]) == 1
+    keys = [row["key"] for row in view.change(everything=True).frame["rows"]]
+    assert "/registry/configmaps/default/older" in keys
+    assert len(keys) > 20
+    assert len(view.change(everything=False).frame["rows"]) == 1

@@ -148,7 +148,7 @@ def test_a_projector_has_large_words(notebook: Notebook) -> None:
     view = notebook.play(
         "c = Cluster(nodes=3, seed=7, dns=False)\nc.settle()\nviews.cluster(c, projector=True)"
     )
-    # This cell is too small to enlarge the view.
+    assert view.evaluate("root => Number(root.style.getPropertyValue('--zoom'))") > 1.1
     notebook.press(view, "Full screen")
     notebook.page.wait_for_selector(".kl[data-projector]:fullscreen")
     notebook.lab.idle(notebook.page)

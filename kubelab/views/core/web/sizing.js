@@ -24,10 +24,12 @@ const ONE_COLUMN_PX = 620;
 const STACK_BELOW = 720,
   STACKED_PX = [420, 760];
 
+const findPane = (root) =>
+  document.fullscreenElement ? null : root.closest(".jp-WindowedPanel-outer");
+
 // Return the height that can be in sight at once.
 function measureRoom(root) {
-  const pane = document.fullscreenElement ? null : root.closest(".jp-WindowedPanel-outer");
-  return (pane?.clientHeight ?? innerHeight) - 12;
+  return (findPane(root)?.clientHeight ?? innerHeight) - 12;
 }
 
 // `large` returns whether projector mode is on.
@@ -46,6 +48,8 @@ export function createSizing({ root, parts, send }, large) {
   };
   // A recording's later steps do not mention its question.
   const noteQuestion = (head) => (hasQuestion ||= Boolean(head.experiment));
+  // A projected cell has little room, so its picture takes what is kept free for commands' output.
+  const fillsPane = () => large() && !hasQuestion && !parts.task && Boolean(findPane(root));
   // Without tabs, a verdict or large text gets their room.
   function chooseDockHeight() {
     const hasPrompt = !parts.controls.commandLine.hidden;
@@ -58,7 +62,8 @@ export function createSizing({ root, parts, send }, large) {
     const least = TRACK_PX * zoom + (parts.controls.commandLine.hidden ? 0 : PROMPT_PX);
     const usual = Math.max(chooseDockHeight(), least);
     // A task's own row comes out of the dock if the window has no other room for it.
-    const dock = parts.task ? Math.max(least, Math.min(usual, room - PICTURE_PX * zoom)) : usual;
+    const isTight = parts.task || fillsPane();
+    const dock = isTight ? Math.max(least, Math.min(usual, room - PICTURE_PX * zoom)) : usual;
     const lengths = {
       "--room": measureRoom(root),
       "--least-dock": least,
@@ -83,7 +88,7 @@ export function createSizing({ root, parts, send }, large) {
     if (large()) root.dataset.projector = "true";
     else delete root.dataset.projector;
     // JupyterLab's menus, or the top of a page, take a part of the window.
-    const pane = document.fullscreenElement ? null : root.closest(".jp-WindowedPanel-outer");
+    const pane = findPane(root);
     const top = document.fullscreenElement ? 0 : root.getBoundingClientRect().top + scrollY;
     const taskHeight = parts.task ? parts.header.offsetTop : 0;
     const height = (pane ? pane.clientHeight - 16 : innerHeight - top) - taskHeight;
@@ -92,13 +97,14 @@ export function createSizing({ root, parts, send }, large) {
     root.toggleAttribute("data-beside", !editor.hidden && hasTwoColumns);
     root.toggleAttribute("data-narrow", root.offsetWidth < ONE_COLUMN_PX);
     const width = showsFiles() ? commandLine.offsetWidth : parts.holder.offsetWidth;
-    const below = height - TABS_PX - EDGES_PX;
+    const fills = fillsPane();
+    const below = height - (fills && parts.header.hidden ? 0 : TABS_PX) - EDGES_PX;
     const largest = Math.min(
-      width / USUAL_PX,
-      (below - DOCK_PX) / PICTURE_PX,
+      width / (fills ? STACK_BELOW : USUAL_PX),
+      (below - (fills ? 0 : DOCK_PX)) / PICTURE_PX,
       (below - PROMPT_PX) / (PICTURE_PX + TRACK_PX),
     );
-    const zoom = largest < MIN_ZOOM || showsFiles() ? 1 : largest;
+    const zoom = largest < (fills ? 1 : MIN_ZOOM) || showsFiles() ? 1 : largest;
     root.style.setProperty("--zoom", zoom);
     setFrameHeight(zoom);
     parts.tools.fullScreen.hidden = !large() || !pane;

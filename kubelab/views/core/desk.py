@@ -107,7 +107,7 @@ class Desk:
     def on_view_moved(self, mover: View) -> None:
         """Move the other views to the same moment as `mover`, and redraw all of them."""
         for view in self.iter_views():
-            if view is not mover and not view.pinned and not mover.pinned:
+            if view is not mover and view.position is mover.position:
                 view.player.follow()
                 if view.game is not None:
                     view.game.begin(view)

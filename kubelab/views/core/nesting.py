@@ -14,6 +14,7 @@ class Nesting:
     """The part of `View` that links views into a chain. A widget displays the innermost one."""
 
     _internal: tuple[str, ...] = (
+        "bring_output",
         "describe_tabs",
         "end_preview",
         "follow_terminal",
@@ -78,9 +79,15 @@ class Nesting:
         """Redraw the view if it is displayed."""
         view: Nesting | None = self if self.inner is None or self.inner.is_preview else None
         while view is not None:
-            if view.live is not None:
+            if view.live is not None and (view.live.root is view or not view.live.is_earlier):
                 view.live.refresh()
             view = view.outer
+
+    def bring_output(self) -> None:
+        """Take the view's output along, after Python has moved or changed the view."""
+        root = self.outermost
+        if root.live is not None and not root.live.is_answering:
+            root.live.follow_python()
 
     # The workbench overrides these methods.
 

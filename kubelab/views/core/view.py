@@ -82,6 +82,7 @@ class View(Nesting, PublicApi):
         "deselect_deleted",
         "desk",
         "drawn_controls",
+        "duplicate",
         "follows_story",
         "forget_trace",
         "game",
@@ -522,6 +523,17 @@ class View(Nesting, PublicApi):
         is_plain = self.is_plain and by == BY_CHAPTER
         return View(cluster, self.kind, dict(self.options), by=None if is_plain else by)
 
+    def duplicate(self, cluster: ClusterLike) -> View:
+        """Copy this view at its current step, for a cluster that has the same past."""
+        twin = copy(self)
+        twin.cluster, twin.desk = cluster, get_desk(cluster)
+        twin.options, twin.game = dict(self.options), copy(self.game)
+        twin.live = twin.inner = twin.outer = twin.twin = None
+        twin.drawn_controls, twin._stops, twin._stop_options = {}, {}, {}
+        twin._renderer, twin.player = Renderer(twin), self.player.copy_for(twin)
+        twin.desk.join(twin)
+        return twin
+
     def open_twin(self, fork: ClusterLike) -> View:
         """Open this view, with its selection, on a fork of its cluster."""
         self.twin = self.copy_for(fork)
@@ -581,6 +593,7 @@ class View(Nesting, PublicApi):
         if self.game is not None:
             self.game.begin(self)
         self.desk.refresh()
+        self.bring_output()
         return self
 
     def select(self, kind: str, name: str) -> View:
@@ -604,6 +617,7 @@ class View(Nesting, PublicApi):
             picked = self.kind.pick is not None and bool(kind) and self.kind.pick(self, kind, name)
             if not picked:
                 self.desk.refresh()
+        self.bring_output()
         return self
 
     def deselect_deleted(self) -> None:
@@ -633,6 +647,7 @@ class View(Nesting, PublicApi):
         if not self.pinned:
             self.player.follow()
         self.refresh()
+        self.bring_output()
         return self
 
     @warn_about_revisions(since="revision")
@@ -662,6 +677,7 @@ class View(Nesting, PublicApi):
         with lock_of(self.cluster):
             self.desk.since = number
             self.desk.refresh()
+        self.bring_output()
         return self
 
     @warn_about_revisions(start="start_revision", end="end_revision")
@@ -708,6 +724,7 @@ class View(Nesting, PublicApi):
         self.game.commit(answer, sure)
         self.alert = ""
         self.refresh()
+        self.bring_output()
         return self
 
     def use(self, name: str, value: Value = "") -> View:
@@ -722,6 +739,7 @@ class View(Nesting, PublicApi):
                 target = dispatch.COPY if needs_fork else dispatch.NOW
                 where, _ = dispatch.run_control(self, control, value, target)
             where.refresh()
+        self.bring_output()
         return where
 
     def descend(self, value: str) -> View:
@@ -750,6 +768,8 @@ class View(Nesting, PublicApi):
         self._stops = {}
         self.player.catch_up()
         self.player.show_subject()
+        if notices.is_called_by_user():
+            self.bring_output()
         return self
 
     @property

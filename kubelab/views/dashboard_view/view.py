@@ -96,16 +96,17 @@ class Workbench(View):
     def select(self, kind: str, name: str) -> View:
         if kind == "question":
             self._ask(questions.open_question(name))
-            return self
-        if kind != "tab":
+        elif kind != "tab":
             with lock_of(self.cluster):
                 super().select(kind, name)
                 if (content := self.get_content()) is not self:
                     content.player.follow_subject()
                     content.refresh()
-            return self
-        with lock_of(self.cluster):
-            self._switch_to(require_one_of(MAP if name == "cluster" else name, list(TABS), "a tab"))
+        else:
+            tab = require_one_of(MAP if name == "cluster" else name, list(TABS), "a tab")
+            with lock_of(self.cluster):
+                self._switch_to(tab)
+        self.bring_output()
         return self
 
     def follow_terminal(self) -> View:
@@ -133,7 +134,7 @@ class Workbench(View):
             shown._host, shown.steps_by_chapter = self._host, self.steps_by_chapter
         shown.projector, shown.has_acted, shown.alert = previous.projector, True, ""
         shown.resize(previous.width)
-        shown.select("tab", previous.home)
+        shown._switch_to(previous.home)
 
     def _announce_context(self) -> None:
         """Open on the cluster's state, rather than on the last step of the tool that made it."""
@@ -159,6 +160,9 @@ class Workbench(View):
         previous = self._get_tab_view()
         previous.player.catch_up()
         shown = self.innermost.owner
+        if self._views is None and previous is not self:
+            # A duplicate begins with only the tab that was open.
+            self._views = {self.tab: (previous, None)}
         if self._views and self.tab in NARROWING_TABS:
             # What was selected inside a tab is no reason to open that tab afresh.
             self._views[self.tab] = previous, self.desk.click
@@ -211,6 +215,14 @@ class Workbench(View):
 
     def copy_for(self, cluster: ClusterLike) -> View:
         return dashboard(cluster, by=None if self.steps_by_chapter else self.by)
+
+    def duplicate(self, cluster: ClusterLike) -> View:
+        twin = super().duplicate(cluster)
+        assert isinstance(twin, Workbench)
+        twin._views = twin._stand_in = None
+        if cluster is not self.cluster:
+            twin._host = cluster
+        return twin
 
     def forget_trace(self) -> None:
         super().forget_trace()

@@ -68,6 +68,14 @@ class Player:
         self._action = 0
         self._trail = Trail()
 
+    def copy_for(self, view: View) -> Player:
+        """Return a player that stands at the same step, for a copy of the view."""
+        twin = copy(self)
+        twin.view, twin.stepper = view, choose_stepper(view)
+        twin.pinned_position, twin.is_fresh = None, False
+        twin.forget_steps()
+        return twin
+
     @property
     def position(self) -> Position:
         return self.pinned_position or self.view.desk.position
@@ -112,6 +120,7 @@ class Player:
             if view.game is not None and not keeps_quiz:
                 view.game.begin(view)
             view.desk.on_view_moved(view)
+        view.bring_output()
 
     def go(self, arrival: Arrival, *, is_news: bool = False) -> None:
         """Jump to a place that has already happened."""
@@ -282,7 +291,7 @@ class Player:
     def open(self) -> None:
         """Show the position in a tab, on the story's subject. This does not move the position."""
         self.catch_up()
-        if not self._trail:
+        if not self._trail or self.shared != self.position.cursor:
             self.show_subject()
         self.opening = self.view.cursor
 
@@ -300,12 +309,14 @@ class Player:
 
     def follow_action(self) -> None:
         """Turn a tab to the new subject, if an action has been taken or undone."""
+        if self.view.pinned:
+            return
         if self.narrow and self._action != find_latest_start(self.view.cluster):
             self.follow_subject()
 
     def follow_subject(self) -> None:
         view = self.view
-        if self.narrow is None or view.pinned:
+        if self.narrow is None:
             return
         self._action = find_latest_start(view.cluster)
         options = self.narrow(view)

@@ -7,6 +7,7 @@ the user has come, so that the picture still counts as the present and later cha
 from __future__ import annotations
 
 from collections.abc import Sequence
+from copy import copy
 from itertools import takewhile
 from typing import NamedTuple
 
@@ -52,6 +53,15 @@ class Position:
         # The first events of the first and the last story whose chapters a command has passed.
         self._passed = (0, 0)
         self.reset()
+
+    def copy_for(self, fork: ClusterLike) -> Position:
+        """Return the same position in a fork. If that has run further, this is its past."""
+        twin = copy(self)
+        twin.cluster = fork
+        if len(fork.trace) > len(self.cluster.trace):
+            twin.reset()
+            twin.move(self.cursor)
+        return twin
 
     def reset(self) -> None:
         """Go to the cluster's latest event."""

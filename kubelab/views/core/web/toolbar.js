@@ -175,8 +175,8 @@ export function controls(send, toggle, playback) {
     replay.hidden = !hasStory || head.is_recording;
     const states = [
       (head.searching || head.is_waiting) && "running…",
-      head.pinned && "pinned",
-      head.projector && `seed ${head.seed}`,
+      head.is_earlier ? "earlier moment" : head.pinned && "pinned",
+      head.projector && !head.is_earlier && `seed ${head.seed}`,
     ];
     const wholeSeconds = head.clock.split(".")[0];
     place.textContent = [wholeSeconds, ...states.filter(Boolean)].join(" · ");
@@ -189,15 +189,18 @@ export function controls(send, toggle, playback) {
       textContent: left,
       ariaLabel: left,
     });
-    now.hidden = head.mode !== "past" || head.is_recording;
+    const isPast = head.mode === "past";
+    now.hidden = !(isPast || head.is_earlier) || head.is_recording;
     const steps = head.chapters?.note ?? "";
-    now.textContent = head.can_leave || steps ? "Go to now" : "In the past · Go to now";
+    const isBrief = head.can_leave || steps || head.is_earlier;
+    now.textContent = isBrief ? "Go to now" : "In the past · Go to now";
     // Before a question is answered, the latest story is only its setup.
     const isAsking = Boolean(head.experiment?.options);
-    again.hidden = !head.is_over || isAsking || !now.hidden || head.is_recording;
-    if (!again.hidden) leave.textContent = left.split(" ")[0];
+    const isCrowded = head.is_earlier ? head.can_leave : isPast;
+    again.hidden = !head.is_over || isAsking || isCrowded || head.is_recording;
+    if (!again.hidden || head.is_earlier) leave.textContent = left.split(" ")[0];
     // There is no room beside Replay, and the command line also marks a preview.
-    const preview = head.preview && again.hidden ? "This is a preview" : "";
+    const preview = head.preview && again.hidden && !head.is_earlier ? "This is a preview" : "";
     const state = isFork ? "This is a fork" : preview;
     note.textContent = head.can_leave || isAsking ? "" : state || steps;
     output.hidden = !head.console;
@@ -205,7 +208,7 @@ export function controls(send, toggle, playback) {
     timeline.hidden = !head.tabs;
     Object.assign(act, { hidden: !head.action, textContent: head.action });
     versus.hidden = !isFork || !head.comparable;
-    rewind.hidden = head.mode !== "past";
+    rewind.hidden = !(isPast || head.is_earlier);
     if (rewind.hidden) confirmRewind(false);
     pin.ariaPressed = String(Boolean(head.pinned));
     pin.textContent = head.pinned ? "Unpin this view" : "Pin this view";

@@ -11,7 +11,8 @@ If anywidget is not installed or KUBELAB_STILL is set, only the static form is d
 from __future__ import annotations
 
 import sys
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager, suppress
 from copy import copy as shallow_copy
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
@@ -29,7 +30,15 @@ from kubelab.views.core.drawing.picture import Picture, diff_order, diff_pieces
 from kubelab.views.core.errors import describe_internal_error, is_internal
 from kubelab.views.core.exports import still
 from kubelab.views.core.inspection import causes
-from kubelab.views.core.widgets import commands, page
+from kubelab.views.core.widgets import commands, earlier_output, page
+from kubelab.views.core.widgets.bookmark import (
+    GONE,
+    Bookmark,
+    iter_bookmarks,
+    list_companions,
+    pin_earlier_outputs,
+    take_bookmark,
+)
 from kubelab.views.core.widgets.saved_output import (
     TASK_ADVICE,
     Still,
@@ -47,6 +56,8 @@ MAX_EVENTS_PER_UPDATE = 1_000
 REDRAWING_COMMANDS = ("here", "fit", "whole")
 # Any other command stops a long wait.
 WAITING_COMMANDS = (*REDRAWING_COMMANDS, "wait", "open", "complete", "check")
+# Any other command moves the output's bookmark to what the output then shows.
+READING_COMMANDS = (*REDRAWING_COMMANDS, *earlier_output.SESSION_COMMANDS, "open", "save", "story")
 
 _HOOKED: list[bool] = []
 
@@ -69,10 +80,12 @@ def show(view: View) -> dict[str, str]:
     if get_widget_class() is None:
         view.prepare_display()
         return still.render_bundle(view.follow_terminal().innermost.state())
+    _leave_earlier_outputs(view)
     is_new = view.live is None
     live = _connect(view)
     reruns.track_output(live)
     live.hold_picture(redraws=not is_new)
+    live.bookmark = take_bookmark(live)
     if live.still is None:
         is_task = get_journal(view.cluster).is_task
         advice = TASK_ADVICE if is_task else advise_on_cluster(view.cluster)
@@ -83,11 +96,20 @@ def show(view: View) -> dict[str, str]:
 def embed(view: View) -> Any:
     """Return a view's widget for a container. Raises RuntimeError without anywidget."""
     optional.require("anywidget", "view.widget", RuntimeError)
+    if view.live is None or not view.live.is_embedded:
+        _leave_earlier_outputs(view)
     live = _connect(view)
     if not live.is_embedded:
         live.is_embedded = True
         reruns.track_output(live)
     return live.widget
+
+
+def _leave_earlier_outputs(view: View) -> None:
+    """Prepare to display a view. If an output of its own stays behind, it needs a new widget."""
+    pin_earlier_outputs(view.follow_terminal())
+    if view.live is not None and view.live.is_earlier:
+        view.live.release_source()
 
 
 def _connect(view: View) -> LiveView:
@@ -109,8 +131,12 @@ class LiveView:
         view.prepare_display()
         # Only in a notebook can a typed command name the computer's files.
         self.in_notebook = in_notebook
-        # The view that Python holds, and the one that is displayed for it.
-        self.source, self.root = view, view.follow_terminal()
+        # The view that Python holds, and the one that shows the cluster that kubectl uses.
+        self.source, self.following = view, view.follow_terminal()
+        # The view that is displayed: the one that follows, or else the bookmark's pinned copy.
+        self.root = self.following
+        self.bookmark: Bookmark | None = None
+        self._shows_gone = False
         if self.root is not view:
             self.root.live = self
         # What the answer to the current command holds besides the picture.
@@ -156,12 +182,49 @@ class LiveView:
     def follow_terminal(self) -> None:
         """Display the cluster that kubectl uses now."""
         root = self.source.follow_terminal()
-        if root is self.root:
-            return
+        was_earlier, self.following = self.is_earlier, root
+        if root is not self.root and not was_earlier:
+            self.display(root)
+
+    @property
+    def is_earlier(self) -> bool:
+        """Whether the output has stopped following its cluster, and shows its bookmark."""
+        return self.root is not self.following
+
+    def display(self, root: View) -> None:
+        """Display another view in this widget."""
+        root.resize(self.root.width)
         if self.root is not self.source:
             self.root.live = None
         self.root, root.live = root, self
         self.refresh()
+
+    def follow_python(self) -> None:
+        """Show the view that Python has moved, and remember where it is."""
+        if self.is_earlier:
+            self.display(self.following)
+        if self.bookmark is not None:
+            self.bookmark = take_bookmark(self)
+
+    def release_source(self) -> None:
+        """Go on with a copy of Python's view, so that the view can have another output."""
+        source, twin = self.source, self.source.duplicate(self.source.cluster)
+        source.resize(self._first_width)
+        self.source = self.following = twin
+        source.live, twin.live = None, self
+
+    def _move_bookmarks(self) -> None:
+        """Remember where the user has left this output, and those that have moved with it."""
+        if self.bookmark is None or self.is_earlier:
+            return
+        self.bookmark = take_bookmark(self)
+        for other, _ in list_companions(self):
+            other.bookmark = take_bookmark(other)
+
+    def check_history(self) -> None:
+        """Redraw an earlier output if its story has been undone or redone."""
+        if self.is_earlier and self.bookmark and self.bookmark.is_gone != self._shows_gone:
+            self.refresh()
 
     def link_traits(self) -> None:
         """Keep the widget's `selection` and `step` in agreement with the view."""
@@ -261,6 +324,11 @@ class LiveView:
         head = {**state["head"], "tables": tables, **self.root.describe_tabs()}
         head["is_waiting"] = self.wait is not None
         head["can_leave"] = self._can_leave()
+        if self.is_earlier and self.bookmark is not None:
+            self._shows_gone = self.bookmark.is_gone
+            if self.view.owner.cluster is self.root.cluster:
+                head |= {"is_earlier": True, "pinned": True}
+                head["alert"] = GONE if self._shows_gone else head["alert"]
         if self.opened.get("passed") and head["between"]:
             before = head["focus"] - head["between"] - 1
             head["passed"] = causes.describe_skipped_events(
@@ -363,11 +431,13 @@ class LiveView:
                 self.reply |= self._build_failure(error)
             widget.send(self.reply | self._take_screen() | self._take_task())
             self._update_traits()
+            if command not in READING_COMMANDS and not content.get("phase"):
+                self._move_bookmarks()
+                for output, _ in iter_bookmarks():
+                    output.check_history()
 
     def _handle(self, content: dict[str, Any]) -> None:
         view, command = self.view, content.get("command")
-        # The page continues a long search by itself, but not one that a control has begun.
-        view.player.max_events = sys.maxsize if command == "control" else MAX_EVENTS_PER_UPDATE
         self.is_answering, self._is_outdated = True, False
         try:
             if command not in WAITING_COMMANDS and not content.get("phase"):
@@ -380,7 +450,10 @@ class LiveView:
                     self._sent_task, self._is_task_outdated = {}, True
             else:
                 try:
-                    commands.handle_command(self, content)
+                    if self.is_earlier and self.bookmark is not None:
+                        earlier_output.handle_command(self, self.bookmark, content)
+                    else:
+                        self.run_command(content)
                 finally:
                     # A refused action is rolled back, which replaces the terminal's clusters too.
                     self.follow_terminal()
@@ -400,7 +473,23 @@ class LiveView:
             else:
                 self.view.alert = f"Error: {error}"
         finally:
-            view.player.max_events, self.is_answering = None, False
+            self.is_answering = False
+
+    def run_command(self, content: commands.Content) -> None:
+        """Carry out a command in the view that is displayed."""
+        with self.limiting_moves(content):
+            commands.handle_command(self, content)
+
+    @contextmanager
+    def limiting_moves(self, content: commands.Content) -> Iterator[None]:
+        """Give the moves in a block the limits of a command from the page."""
+        player, is_control = self.view.player, content.get("command") == "control"
+        # The page continues a long search by itself, but not one that a control has begun.
+        player.max_events = sys.maxsize if is_control else MAX_EVENTS_PER_UPDATE
+        try:
+            yield
+        finally:
+            player.max_events = None
 
     def stop_waiting(self) -> None:
         """End a long wait at the time that it has reached."""
@@ -427,9 +516,10 @@ class LiveView:
         """Close the widget, which clears its output and frees its memory."""
         if self.source.live is not self:
             return
-        self.source.live = self.root.live = None
+        self.source.live = self.root.live = self.bookmark = None
         for view in (self.source, self.root, self.view):
             view.desk.leave(view)
+        self.root = self.following
         # The page keeps the state of closed widgets, so make that state as small as possible.
         self.widget.whole = {}
         self.widget.close()
@@ -470,7 +560,15 @@ def refresh_stale_views(*_: Any) -> None:
     """Redraw every displayed view whose cluster has advanced since it was last drawn."""
     for desk in list_desks():
         for view in desk.iter_views():
-            if view.live is not None:
-                view.live.follow_terminal()
-            if view.live is not None and view.live.view.is_stale:
-                view.live.refresh()
+            live = view.live
+            if live is None:
+                continue
+            live.follow_terminal()
+            if live.is_earlier:
+                # The view that Python holds keeps following, although it is not drawn. If that
+                # fails, the error is reported once the view is used.
+                with suppress(Exception):
+                    live.following.innermost.player.catch_up()
+                live.check_history()
+            elif live.view.is_stale:
+                live.refresh()

@@ -5,9 +5,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.apps.reach import ActionReach
 from kubelab.explain.endings import forks
 from kubelab.explain.endings.comparison import State
 from kubelab.explain.endings.traffic import measure_traffic
+from kubelab.explain.readers.milestones import Milestone
 from kubelab.sim import fork
 from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.sim.kernel import SECOND
@@ -28,28 +30,34 @@ class Outlook(NamedTuple):
 
     news_ns: int = 0
     is_quiet: bool = False
+    # What happened there beyond the action's reach.
+    omitted: tuple[Milestone, ...] = ()
 
 
 @pause_gc()
 def look_ahead(cluster: ClusterLike, story: Story) -> Outlook:
     twin, now = forks.fork_disposable(cluster), cluster.world.now
-    reader, bystanders = fork.copy(story.reader), fork.copy(story.bystanders)
+    reader, reach = fork.copy(story.reader), fork.copy(story.reach)
+    omitted: list[Milestone] = []
     is_retrying, run = bool(story.list_waits(cluster)), idle.QuietRun(twin.world, MAX_EVENTS)
     end_ns = now + CHECK_SECONDS[-1] * SECOND
-    states = [_summarize(cluster, story, end_ns)]
+    states = [_summarize(cluster, story, reach, end_ns)]
     for seconds in CHECK_SECONDS:
         for event in run.iter_until(now + seconds * SECOND):
             if "zone_changes" in event.detail and _is_catching_up(cluster, story, event.ns):
                 return Outlook(event.ns + 1)
-            for milestone in filter(bystanders.admit, reader.read(twin, event)):
-                if story.cycles.is_news(milestone, is_retrying=is_retrying):
+            reach.read(twin, event)
+            for milestone in reader.read(twin, event):
+                if not reach.admit(twin, milestone):
+                    omitted.append(milestone)
+                elif story.cycles.is_news(milestone, is_retrying=is_retrying):
                     return Outlook(event.ns + 1)
-        states.append(_summarize(twin, story, end_ns))
+        states.append(_summarize(twin, story, reach, end_ns))
         if run.is_spent:
             break
     if states[0] != states[-1] == states[-2]:
         return Outlook(now + CHECK_SECONDS[states.index(states[-1]) - 1] * SECOND)
-    return Outlook(is_quiet=not run.is_spent and states[0] == states[-1])
+    return Outlook(0, not run.is_spent and states[0] == states[-1], tuple(omitted))
 
 
 def _is_catching_up(cluster: ClusterLike, story: Story, ns: int) -> bool:
@@ -58,12 +66,17 @@ def _is_catching_up(cluster: ClusterLike, story: Story, ns: int) -> bool:
     return bool(action.verb == "heal" and ns - action.ns < CATCH_UP_NS)
 
 
-def _summarize(cluster: ClusterLike, story: Story, end_ns: int) -> object:
+def _summarize(cluster: ClusterLike, story: Story, reach: ActionReach, end_ns: int) -> object:
     """Return what is wrong, whether requests fail, and the waits that outlast the look."""
     state, traffic = State(cluster), measure_traffic(cluster, story.start, len(cluster.trace))
     causes = {(state.get_owner(key), one.root_cause.reason) for key, one in state.failures.items()}
     # These come and go with a CronJob's runs, or with the rounds of a crash loop.
     causes = {one for one in causes if one[0].kind not in ("CronJob", "Service")}
-    waits = [one.timer for one in story.list_waits(cluster) if one.until_ns > end_ns]
+    causes = {one for one in causes if reach.includes(one[0])}
+    waits = [
+        one.timer
+        for one in story.list_waits(cluster)
+        if one.until_ns > end_ns and one.hold and reach.includes(one.hold.subject)
+    ]
     timers = {one for one in waits if not one.recurs and one.reason != "program"}
     return causes, traffic and (traffic.cut_off, traffic.spared), timers

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from itertools import filterfalse, islice, pairwise
+from collections.abc import Iterator
+from contextlib import contextmanager
+from itertools import islice, pairwise
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.apps.reach import ActionReach, AppReach
 from kubelab.explain.chapters.chapter import ENDING, Chapter
 from kubelab.explain.chapters.outline import (
     ROOMY_CHAPTERS,
@@ -21,7 +24,6 @@ from kubelab.explain.endings.wording import write_ending, write_label
 from kubelab.explain.health.cycles import CycleDetector
 from kubelab.explain.index import MAX_SCANNED_EVENTS, get_readings
 from kubelab.explain.lookahead import Outlook, look_ahead
-from kubelab.explain.readers.bystanders import Bystanders
 from kubelab.explain.readers.event_reader import read_action
 from kubelab.explain.readers.milestone_kinds import NODE, MilestoneKind
 from kubelab.explain.readers.milestone_reader import MilestoneReader
@@ -39,7 +41,7 @@ from kubelab.explain.records.outages import Outages
 from kubelab.explain.records.waits import MIN_WAIT_NS, Wait
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.records.hold_log import HoldChange
-from kubelab.sim.records.reasons import Hold
+from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.sim.running import idle
 from kubelab.sim.trace import Trace
 
@@ -75,8 +77,9 @@ class Story:
         self.waves: list[Wave] = []
         # The user's pods may wait out a toleration while the cluster's own are already evicted.
         self.is_latest, self._has_own_pods = True, False
-        self.bystanders = Bystanders()
-        self.cycles, self._ending = CycleDetector(), EndingBuilder(start, self.bystanders)
+        self.reach, self.cycles = ActionReach(), CycleDetector()
+        # The user's waits within the events that have been read.
+        self._user_waits: tuple[range, ...] = ()
         # The action, until a milestone has told what it did.
         self._action: Milestone | None = None
         self._outline: Outline | None = None
@@ -88,14 +91,23 @@ class Story:
         self.quiet_ns = trace[start - 1].ns if start <= len(trace) else cluster.world.now
         if start <= len(trace) and is_action(cluster, trace[start - 1]):
             self._action = read_action(cluster, trace[start - 1])
-            self.bystanders.begin(cluster, self._action)
+            if "apiserver-1" in cluster.world.components:
+                self.reach = AppReach(cluster, self._action)
+        self._ending = EndingBuilder(start, self.reach)
 
-    def is_valid(self, trace: Trace) -> bool:
+    def is_valid(self, cluster: ClusterLike) -> bool:
         """Check whether the trace still has the events that were read. A rewind removes them."""
+        trace = cluster.trace
         return (
             trace.begins < self.start <= self.seen <= len(trace)
             and trace[self.seen - 1] == self.newest
+            and self._user_waits == self._list_user_waits(cluster, self.seen)
         )
+
+    def _list_user_waits(self, cluster: ClusterLike, end: int) -> tuple[range, ...]:
+        """Return the waits that begin by an event. One without events applies just after it."""
+        spans = cluster.history.user_waits
+        return tuple(one for one in spans if self.start <= one.start <= end)
 
     def read_until(self, cluster: ClusterLike, end: int) -> None:
         """Read the events up to `end` that are new."""
@@ -109,6 +121,8 @@ class Story:
         for change in list_hold_changes(cluster, self.seen, end) if self.seen < end else ():
             if not (change.before and change.after and change.before.reason == change.after.reason):
                 changes.setdefault(change.event, []).append(change)
+        self._user_waits = self._list_user_waits(cluster, end)
+        continuations = [one.start for one in self._user_waits if not one]
         for index in range(max(self.seen, end - MAX_SCANNED_EVENTS), end):
             event = self.newest = trace[index]
             self.seen = event.id
@@ -120,16 +134,27 @@ class Story:
                     begun.append(change.after)
                     if change.after.reason == "toleration" and not is_system(change.after.subject):
                         self._has_own_pods = True
+            self.reach.read(cluster, event, begun)
             for milestone in self.reader.read(cluster, event, begun):
-                if not self.cycles.is_echo(milestone):
+                if not self.cycles.is_echo(milestone) and self._admit(cluster, milestone):
                     self._add(cluster, milestone)
+            if event.id in continuations:
+                self.reach.follow_earlier_work()
             if self.waves and event.id <= self.waves[-1].milestones[-1].event + SPARE_EVENTS:
                 if event.ns <= self.wave_ends_ns:
                     self.waves[-1].limit, self._outline = event.id, None
 
+    def _admit(self, cluster: ClusterLike, milestone: Milestone) -> bool:
+        """Check whether a milestone is told. While the user waits, those of all apps are."""
+        if not self.reach.admit(cluster, milestone):
+            if not any(milestone.event in one for one in self._user_waits):
+                return False
+            self.reach.follow_earlier_work(milestone.target)
+        if self.reach.includes(milestone.target):
+            self.cycles.add(milestone)
+        return True
+
     def _add(self, cluster: ClusterLike, milestone: Milestone) -> None:
-        if not self.bystanders.admit(milestone):
-            return
         trace = cluster.trace
         gap, pause = milestone.ns - self.quiet_ns, None
         if milestone.is_user:
@@ -142,7 +167,6 @@ class Story:
         if not self.waves or milestone.ns > self.wave_ends_ns:
             self.waves.append(Wave([], milestone.event, pause))
         self.waves[-1].milestones.append(milestone)
-        self.cycles.add(milestone)
         if milestone.subject.kind == "Service":
             self._ending.endpoints.read(cluster, trace[milestone.event - 1])
         self.quiet_ns, self._outline = milestone.ns, None
@@ -191,7 +215,12 @@ class Story:
 
     def list_waits(self, cluster: ClusterLike) -> list[Wait]:
         """Return the running timers, each counted from the latest milestone."""
-        pending = list(filterfalse(self.bystanders.owns, waits.list_pending_waits(cluster.world)))
+        pending = [
+            wait
+            for wait in waits.list_pending_waits(cluster.world)
+            if wait.hold and self.reach.includes(wait.hold.subject)
+            if not self.reach.is_long_run(wait.hold)
+        ]
         if any(wait.controller for wait in pending) and idle.is_disturbed(cluster.world):
             # A controller manager that cannot write will lose its Lease, and its timers with it.
             outages = Outages(cluster, len(cluster.trace))
@@ -294,11 +323,26 @@ class Story:
             if idle.is_within_reach(cluster.world, wait.until_ns)
         )
 
+    def _find_unfinished(self, cluster: ClusterLike, outlook: Outlook) -> Subject | None:
+        """Return an app or a node on which an earlier action's work has yet to come to its end."""
+        subjects = [
+            wait.hold.subject
+            for wait in waits.list_pending_waits(cluster.world)
+            if wait.hold and idle.is_within_reach(cluster.world, wait.until_ns)
+            if not (wait.timer.recurs or wait.is_background or self.reach.is_long_run(wait.hold))
+        ]
+        subjects += [one.target for one in outlook.omitted if one.ns > cluster.world.now]
+        for subject in sorted(subjects, key=is_system):
+            if not (self.reach.includes(subject) or self.reach.is_endless(subject)):
+                return self.reach.get_workload(subject)
+        return None
+
     def _build_ending(self, cluster: ClusterLike, pending: list[Wait], outlook: Outlook) -> Chapter:
         milestones = [one for wave in self.waves for one in wave.milestones]
         repeated = self.cycles.repeated if self.is_cycling(cluster) else None
         ending = self._ending.build(cluster, milestones, repeated)
-        ending = ending._replace(has_looked_ahead=outlook.is_quiet)
+        unfinished = self._find_unfinished(cluster, outlook)
+        ending = ending._replace(has_looked_ahead=outlook.is_quiet, unfinished=unfinished)
         title, why, _ = write_ending(ending)
         label = write_label(ending, is_waiting=bool(pending))
         chapters, upcoming = self.outline.chapters, pending[0] if pending else None
@@ -341,7 +385,7 @@ def get_story(cluster: ClusterLike, event: int) -> Story:
     story = stories.pop(start, None)
     # A command is known to begin a story only once it has had an effect.
     has_overrun = story is not None and at < len(starts) and story.seen >= starts[at]
-    if story is None or has_overrun or not story.is_valid(trace):
+    if story is None or has_overrun or not story.is_valid(cluster):
         story = Story(cluster, start)
     stories[start] = story
     for old in list(stories)[:-MAX_CACHED_STORIES]:
@@ -349,6 +393,19 @@ def get_story(cluster: ClusterLike, event: int) -> Story:
     story.is_latest = at == len(starts)
     story.read_until(cluster, len(trace) if story.is_latest else starts[at] - 1)
     return story
+
+
+@contextmanager
+def following_earlier_work(cluster: ClusterLike) -> Iterator[None]:
+    """Within a block, let the latest story last until the work of earlier actions is over too."""
+    own, stories = get_story(cluster, len(cluster.trace)), get_readings(cluster).stories
+    wider = stories[own.start] = Story(cluster, own.start)
+    try:
+        wider.reach.follow_earlier_work()
+        wider.read_until(cluster, len(cluster.trace))
+        yield
+    finally:
+        stories[own.start] = own
 
 
 def find_story_span(cluster: ClusterLike, event: int) -> tuple[int, int]:

@@ -140,7 +140,11 @@ def list_failure_facts(story: Comparison, problem: Problem) -> tuple[Fact, ...]:
 def list_background(story: Comparison, app: App) -> list[Fact]:
     """Return what an app's release, settings or earlier runs add to its result or its problem."""
     if app.subject.kind == "CronJob":
-        return [] if story.is_unrelated(app.subject) else list(runs.Runs(story, app).iter_details())
+        return (
+            []
+            if story.keeps_old_trouble(app.subject)
+            else list(runs.Runs(story, app).iter_details())
+        )
     if app.subject.kind == "Job":
         return runs.list_attempt_facts(app.obj)
     return [*_iter_evictions(story, app), *releases.list_release_facts(story, app)]

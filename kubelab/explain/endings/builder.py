@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.apps.reach import ActionReach
 from kubelab.explain.endings import components, remedies
 from kubelab.explain.endings.change import find_change
 from kubelab.explain.endings.comparison import Comparison, State, find_action
@@ -16,7 +17,6 @@ from kubelab.explain.endings.storage import list_data_effects
 from kubelab.explain.endings.traffic import EndpointHistory, is_own_outage, measure_traffic
 from kubelab.explain.endings.wording import MAX_LISTED
 from kubelab.explain.health.problems import Problem, RootCause
-from kubelab.explain.readers.bystanders import Bystanders
 from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.wording.preemptions import find_preemption
 
@@ -34,8 +34,8 @@ def _list_deciders(story: Comparison, effects: list[Effect]) -> list[Effect]:
 class EndingBuilder:
     """Builds the ending of one story, and keeps its experiments' results while time passes."""
 
-    def __init__(self, start: int, bystanders: Bystanders) -> None:
-        self.bystanders = bystanders
+    def __init__(self, start: int, reach: ActionReach) -> None:
+        self.reach = reach
         self.start, self.endpoints = start, EndpointHistory()
         self._before: State | None = None
         # The probes are repeated only when what they depend on has changed.
@@ -54,7 +54,7 @@ class EndingBuilder:
             # etcd may have compacted that revision since it was last read.
             self._before.problems.stored.moment = cluster.at(event=self.start - 1)
         before = self._before if action else None
-        story = Comparison(cluster, action, before, milestones, self.bystanders)
+        story = Comparison(cluster, action, before, milestones, self.reach)
         new_faults, old_faults = components.split_faults(story)
         effects, earlier = list_effects(story), []
         for trouble in story.list_troubles():
@@ -85,7 +85,9 @@ class EndingBuilder:
 
     def _probe(self, story: Comparison, new_faults: list[Problem]) -> Clients:
         own = [
-            one for one in story.milestones if not story.is_unrelated(story.get_owner(one.subject))
+            one
+            for one in story.milestones
+            if not story.keeps_old_trouble(story.get_owner(one.subject))
         ]
         inputs = len(own), story.cluster.world.differences.list_all()
         if inputs != self._probed:

@@ -5,12 +5,11 @@ from __future__ import annotations
 from collections import defaultdict
 
 from kubelab.api.objects import Obj, get, name_of, namespace_of
+from kubelab.explain.apps.dependencies import identify_call
 from kubelab.explain.endings.comparison import Comparison
 from kubelab.explain.index import index_of
-from kubelab.explain.records.actions import REQUEST_VERBS
 from kubelab.explain.traffic.probes import DNS_SERVICE
 from kubelab.network.addresses import is_address
-from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
 
 
@@ -20,7 +19,7 @@ class Callers:
     def __init__(self, story: Comparison) -> None:
         self.story = story
         self.hosts: dict[Subject, set[str]] = defaultdict(set)
-        for call in index_of(story.cluster, "calls", _identify_call).ids:
+        for call in index_of(story.cluster, "calls", identify_call).ids:
             pod, _, host = call.partition(" ")
             self.hosts[story.get_owner(Subject("Pod", pod))].add(host)
 
@@ -32,14 +31,6 @@ class Callers:
         service = self.story.now.find(subject) or self.story.before.find(subject)
         namespace = client.key.partition("/")[0]
         return service is not None and any(_is_name_of(service, one, namespace) for one in hosts)
-
-
-def _identify_call(event: Event) -> str:
-    """Return the pod and the host of a request or a lookup that starts in an event."""
-    if event.verb not in REQUEST_VERBS or not event.target.startswith("tools/"):
-        return ""
-    host = event.detail.get("host") or event.detail.get("name")
-    return f"{event.detail.get('pod')} {host}" if host else ""
 
 
 def _is_name_of(service: Obj, host: str, namespace: str) -> bool:

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import cached_property
+from itertools import filterfalse
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, controller_of, get, uid_of
+from kubelab.explain.apps.reach import ActionReach
 from kubelab.explain.health.inference import count_restarts, get_subject, is_active, is_deleted
 from kubelab.explain.health.problems import WORKLOADS, Problem, Problems
 from kubelab.explain.health.summary import list_troubles
-from kubelab.explain.readers.bystanders import Bystanders
 from kubelab.explain.readers.field_changes import list_changed_fields
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import BOOT_NS, Milestone, is_well_formed
@@ -109,9 +110,10 @@ class Comparison:
         action: Event | None,
         before: State | None,
         milestones: Sequence[Milestone],
-        bystanders: Bystanders,
+        reach: ActionReach,
     ) -> None:
-        self.bystanders = bystanders
+        self.reach = reach
+        milestones = [one for one in milestones if reach.includes(one.target)]
         self.cluster, self.action, self.milestones = cluster, action, milestones
         self.now = State(cluster)
         self.before = before or self.now
@@ -143,8 +145,11 @@ class Comparison:
         return problem if problem and problem.is_lasting else None
 
     def is_unchanged(self, problem: Problem) -> bool:
-        """Check whether a problem, or its app's, had the same root cause before the story."""
-        if self.action and self.is_flapping(problem.root.subject):
+        """Check whether a problem, or its app's, had the same root cause before the story.
+
+        That of an object beyond the action's reach is never news.
+        """
+        if not self.reach.includes(problem.subject):
             return True
         if self.action and problem.reason == "left over":
             return self.get_owner(problem.subject) not in self._mentioned
@@ -152,20 +157,30 @@ class Comparison:
         earlier = filter(None, map(self.find_earlier_problem, subjects))
         return any(_identify_cause(one) == _identify_cause(problem) for one in earlier)
 
-    def is_unrelated(self, subject: Subject) -> bool:
-        """Check for a bystander, or an object with an earlier problem, that was left alone."""
+    def keeps_old_trouble(self, subject: Subject) -> bool:
+        """Check for an object whose earlier problem or cycle the action was not meant to end.
+
+        The action may well have reached it, as when a drain moves a crashing pod.
+        """
         if subject in self.touched or self.action is None:
             return False
         if earlier := self.find_earlier_problem(subject):
             if setting := earlier.root.setting:
                 return setting in self.now.problems.settings.changed
             return earlier.root.subject not in self.touched
-        return self.bystanders.changes_by_itself(subject)
+        return self.reach.is_endless(subject)
 
-    def is_flapping(self, subject: Subject) -> bool:
-        """Check for a pod or an app whose crash loop goes on, with no part in the story."""
-        owner = self.get_owner(subject)
-        return owner not in self._mentioned and self.bystanders.was_crashing(owner)
+    @cached_property
+    def restless(self) -> set[Subject]:
+        """The apps beyond the action's reach that change by themselves."""
+        outside = filterfalse(self.reach.includes, self.before.apps)
+        return {
+            one
+            for one in outside
+            if self.reach.is_endless(one)
+            or one not in self.now.apps
+            or self.before.apps[one].state != self.now.apps[one].state
+        }
 
     @cached_property
     def _mentioned(self) -> set[Subject]:
@@ -199,13 +214,15 @@ class Comparison:
             or self.before.apps[subject].state != app.state
             or not told.isdisjoint(map(get_subject, app.active))
         ]
-        changed = [app for app in changed if not self.is_flapping(app.subject)]
+        changed = [app for app in changed if self.reach.includes(app.subject)]
         changed = [app for app in changed if app.subject not in self.booted]
         changed.sort(key=lambda app: (app.subject not in self.writes, app.obj["kind"] == "Pod"))
         return changed
 
     def measure_delay(self, subject: Subject, kinds: Sequence[MilestoneKind] = ()) -> int:
         """Return the time from the action to the last milestone of an object or of its pods."""
+        if not self.reach.is_caused(subject):
+            return 0
         namespace, _, name = subject.key.rpartition("/")
         for one in reversed(self.milestones):
             is_part = one.workload == name and one.subject.key.startswith(f"{namespace}/")

@@ -43,6 +43,8 @@ def split_faults(story: Comparison) -> tuple[list[Problem], list[Problem]]:
     # A load that fails belongs to what the clients notice.
     for fault in (one for one in now.faults if one.reason != "requests fail"):
         keys = _list_keys(fault, now.outages)
+        if fault.subject.kind == "Node" and not story.is_fault:
+            known |= {key for key in keys if not story.reach.includes(Subject("Node", key[1]))}
         added = [name for reason, name in keys if (reason, name) not in known]
         kept = [name for reason, name in keys if (reason, name) in known]
         if added:

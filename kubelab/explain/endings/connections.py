@@ -63,7 +63,6 @@ class Prober:
 
     def __init__(self, story: Comparison, new_faults: list[Problem]) -> None:
         self.story = story
-        self._flapping = set(filter(story.is_flapping, story.now.apps))
         self.affected = _find_affected(story, new_faults)
 
     @cached_property
@@ -111,7 +110,8 @@ class Prober:
         clients = [one for one in own if self._find_sender(story.now, one)]
         callers = self._callers.hosts
         clients.sort(key=lambda one: (one not in self.affected, one not in callers, one in servers))
-        return [one for one in clients if not story.is_unrelated(one)] or clients
+        steady = [one for one in clients if one not in story.restless]
+        return [one for one in steady if not story.keeps_old_trouble(one)] or clients
 
     def _list_ports(self) -> list[tuple[Subject, int, str]]:
         """Return the ports that the Services had or have, those of affected Services first."""
@@ -127,12 +127,14 @@ class Prober:
         return sorted(dict.fromkeys(own), key=lambda one: one[0] not in self.affected)
 
     def _is_worth_testing(self, service: Subject) -> bool:
-        """Leave out the cluster's own Services, and those that come and go with a crash loop."""
+        """Leave out the cluster's own Services, and those whose apps come and go by themselves."""
         story = self.story
         if service == API_SERVICE or is_system(service):
             return False
-        flapping = self._flapping and self._flapping & _list_servers(story.now, service)
-        return service in story.writes or not flapping
+        if service in story.writes or not story.restless:
+            return True
+        servers = _list_servers(story.before, service) | _list_servers(story.now, service)
+        return story.restless.isdisjoint(servers)
 
     def _choose_routes(
         self, clients: list[Subject], ports: list[tuple[Subject, int, str]]
@@ -206,7 +208,7 @@ class Prober:
         event = story.before.problems.event
         is_fine = all(_measure_reach(results) is Reach.ALL for results in after.values())
         has_result = any(
-            not is_system(app.subject) and not story.is_unrelated(app.subject)
+            not is_system(app.subject) and not story.keeps_old_trouble(app.subject)
             for app in story.changed
         )
         cost = forks.count_replayed_events(story.cluster, event)
@@ -328,7 +330,7 @@ def _may_affect_clients(story: Comparison) -> bool:
         return True
     subjects = dict.fromkeys(one.subject for one in story.milestones)
     relevant = (one for one in subjects if one.kind in NETWORK_KINDS or is_system(one))
-    return any(not story.is_unrelated(story.get_owner(one)) for one in relevant)
+    return any(not story.keeps_old_trouble(story.get_owner(one)) for one in relevant)
 
 
 def _list_servers(state: State, subject: Subject) -> set[Subject]:

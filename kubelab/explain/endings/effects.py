@@ -38,7 +38,7 @@ def list_effects(story: Comparison) -> list[Effect]:
 
 
 def _rank_app(story: Comparison, subject: Subject, *, is_repaired: bool = False) -> Rank:
-    if story.is_unrelated(subject) and not is_repaired:
+    if story.keeps_old_trouble(subject) and not is_repaired:
         return Rank.ASIDE
     return Rank.SYSTEM_APP if is_system(subject) else Rank.APP
 
@@ -76,7 +76,9 @@ def _list_arrival_facts(story: Comparison, old: App | None, app: App) -> tuple[F
     # An autoscaler may resize it long after that.
     scaled_ns = ready_ns and story.measure_delay(app.subject, [MilestoneKind.SCALED])
     delay_ns = max(ready_ns, scaled_ns) or story.measure_delay(app.subject)
-    result = _add_delay(story, apps.find_result(old, app), delay_ns)
+    result = apps.find_result(old, app)
+    if not (old and _was_under_way(story, old, app)):
+        result = _add_delay(story, result, delay_ns)
     if result.name == "new template" and is_rolled_back(story, app):
         result = result._replace(name="earlier template")
     turnover = apps.find_turnover(story, old, app) if old else None
@@ -84,6 +86,16 @@ def _list_arrival_facts(story: Comparison, old: App | None, app: App) -> tuple[F
     if earlier and app.pods and earlier.root.reason != "paused":
         return result, *filter(None, [Fact("unstuck", {"reason": earlier.root.brief}), turnover])
     return result, *filter(None, [turnover])
+
+
+def _was_under_way(story: Comparison, old: App, app: App) -> bool:
+    """Check whether an app has only finished what an earlier command began."""
+    if story.is_fault or story.find_earlier_problem(app.subject):
+        return False
+    if app.subject.kind == "Job":
+        return bool(old.pods)
+    has_same_pods = list(map(uid_of, old.pods)) == list(map(uid_of, app.pods))
+    return bool(story.writes) and has_same_pods and old.obj.get("spec") == app.obj.get("spec")
 
 
 def _iter_removals(story: Comparison) -> Iterator[Effect]:
@@ -94,7 +106,7 @@ def _iter_removals(story: Comparison) -> Iterator[Effect]:
             inside = [gone.pop(one) for one in list(gone) if one.key.startswith(f"{subject.key}/")]
             yield _build_removal(story, subject, [pod for app in inside for pod in app.pods])
     for subject, app in gone.items():
-        if subject in story.writes or not is_system(subject):
+        if subject in story.writes or (story.reach.includes(subject) and not is_system(subject)):
             yield _build_removal(story, subject, app.pods)
 
 
@@ -139,7 +151,7 @@ def _list_failures(story: Comparison, results: list[Effect]) -> list[Effect]:
         for one in story.now.failures.values()
         if one.subject.kind not in (*OWNERS, "Pod") or one.reason == "retry"
     ]
-    changed = {app.subject for app in story.changed if not story.is_unrelated(app.subject)}
+    changed = {app.subject for app in story.changed if not story.keeps_old_trouble(app.subject)}
     changed |= {one.subject for one in results if one.rank is not Rank.ASIDE}
     is_about_node = any(one.kind == "Node" for one in story.writes)
     effects = []
@@ -155,7 +167,7 @@ def _list_failures(story: Comparison, results: list[Effect]) -> list[Effect]:
 
 def _is_incidental(story: Comparison, subject: Subject, changed: set[Subject]) -> bool:
     """Check whether an object's new problem is beside the point of the story."""
-    if story.is_unrelated(subject):
+    if story.keeps_old_trouble(subject):
         return True
     outages, app = story.now.problems.outages, story.now.apps.get(subject)
     if app and lacks_majority(outages) and get_pod_component(app.obj) in outages.servers:
@@ -175,7 +187,7 @@ def _iter_other_objects(story: Comparison, known: set[Subject]) -> Iterator[Effe
         old, new = story.before.find(subject), story.now.find(subject)
         if new and story.find_earlier_problem(subject) and subject not in story.now.failures:
             yield Effect(EffectKind.REPAIRED, subject, fields=story.list_fields(subject))
-        elif story.is_unrelated(story.get_owner(subject)):
+        elif story.keeps_old_trouble(story.get_owner(subject)):
             continue
         elif old and not new:
             yield Effect(EffectKind.GONE, subject)

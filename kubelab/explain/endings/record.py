@@ -207,6 +207,7 @@ class Ending(NamedTuple):
         has_remedy: Whether the remedy for the headline's problem has helped on a fork.
         has_looked_ahead: Whether it has lasted on a fork. Otherwise it only describes the present.
         preemption: The pods that had to make room for others, which explains the apps' results.
+        unfinished: An object beyond the action's reach on which earlier work is still going on.
     """
 
     change: Change
@@ -216,6 +217,7 @@ class Ending(NamedTuple):
     has_remedy: bool = False
     has_looked_ahead: bool = False
     preemption: Preemption | None = None
+    unfinished: Subject | None = None
 
     @property
     def headline(self) -> Finding:

@@ -78,7 +78,7 @@ class DataComparison:
         told = {story.get_owner(one.target) for one in story.milestones}
         if pod := find_command_pod(story.cluster, start):
             told.add(story.get_owner(pod))
-        own = {one for one in told if not (is_system(one) or story.is_unrelated(one))}
+        own = {one for one in told if not (is_system(one) or story.keeps_old_trouble(one))}
         apps = {one.key for one in own if one in story.now.apps or one in story.before.apps}
         self.old, self.new = compare_disks(
             story.before.list_kind, story.now.list_kind, apps, own, self.records

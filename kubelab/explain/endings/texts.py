@@ -78,6 +78,7 @@ TEXTS = {
     "load running": "the load is running",
     "load stopped": "the load has stopped",
     "counts": "{counts}",
+    "unfinished": "An earlier action is still affecting {app}: press Step or End to continue",
     "no pod changed": "No pod changed",
     "no pod changed because": "no pod changed, because {rule}",
     "settings": "pods are not restarted when their settings change",

@@ -66,6 +66,7 @@ class Need(IntEnum):
 
     CAUSE = auto()
     OUTAGE = auto()
+    UNFINISHED = auto()
     REMEDY = auto()
     LINK = auto()
     PROBLEM = auto()
@@ -146,6 +147,8 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     parts += [(Need.PROBLEM, one.text) for one in _list_other_problems(ending)]
     if ending.has_remedy and ending.headline.problem:
         parts.append((Need.REMEDY, ending.headline.problem.remedy))
+    if ending.unfinished:
+        parts.append((Need.UNFINISHED, describe_fact(Fact("unfinished"), ending.unfinished)))
     passages = [(need, join_sentences([text])) for need, text in parts if text]
     sentences = [(need, one) for need, text in passages for one in SENTENCE_END.split(text)]
     return to_upper(title), sentences

@@ -12,6 +12,7 @@ from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Decision, Hold, Subject
 from kubelab.sim.tree import EMPTY
 
+WORKLOAD_KINDS = ("Pod", "ReplicaSet", "Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob")
 # A cycle does not produce these, so a change to one never repeats the change to another.
 UNIQUE_KINDS = ("Pod", "Deployment", "StatefulSet", "DaemonSet", "Service")
 # Each node has one of these, and they can share a chapter.

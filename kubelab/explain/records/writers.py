@@ -7,7 +7,7 @@ from itertools import islice
 
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event
-from kubelab.sim.records.reasons import DECISION_KEY, Decision
+from kubelab.sim.records.reasons import DECISION_KEY, Decision, Subject
 from kubelab.sim.trace import Trace
 
 MAX_CAUSES = 60
@@ -48,6 +48,14 @@ def get_decision(event: Event) -> Decision | None:
     """Return the decision that led to a write, or the last one that was made in an event."""
     record = event.detail.get(DECISION_KEY)
     return Decision.from_record(record) if record else None
+
+
+def find_event_subject(event: Event) -> Subject | None:
+    """Return the object that a component was working on in an event, if it has recorded that."""
+    if decision := get_decision(event):
+        return decision.subject
+    pod = event.detail.get("pod") or event.detail.get("bound")
+    return Subject("Pod", pod) if isinstance(pod, str) else None
 
 
 def get_request(trace: Trace, write: Event) -> Event | None:

@@ -59,6 +59,9 @@ class History:
     hidden_until = -1
     # The end of what a tool such as minikube did to create the cluster, which the user did not do.
     created_at = 0
+    # The events for which the user has deliberately waited, in which a story tells of every app.
+    # An empty range marks the event at which the user has gone on beyond a story's ending.
+    user_waits: tuple[range, ...] = ()
     # The budget of the waits that may end early, which are a terminal's pauses and watches.
     wait_budget: Budget | None = None
     _enforced: Budget | None = None
@@ -154,6 +157,17 @@ class History:
             deadline,
             quick=time_skip.skips_by_default(self.world, seconds) if quick is None else quick,
         )
+
+    def note_wait(self, after: int) -> None:
+        """Record that the user has waited from an event until now."""
+        events = range(after + 1, len(self.world.trace) + 1)
+        if events and events not in self.user_waits[-1:]:
+            self.user_waits += (events,)
+
+    def note_continuation(self) -> None:
+        """Record that the user goes on from here until the work of earlier actions is over."""
+        size = len(self.world.trace)
+        self.user_waits += (range(size, size),)
 
     def run_to(self, deadline: int, *, quick: bool = False) -> None:
         """Advance to the given time. With `quick`, skip routine timers (see `time_skip.py`)."""
@@ -311,7 +325,7 @@ class History:
         """Return an independent copy of the current state that shares the past with this one."""
         twin = History(self.world.fork())
         twin.hidden_until, twin.created_at = self.hidden_until, self.created_at
-        twin.inputs = self.inputs.fork()
+        twin.inputs, twin.user_waits = self.inputs.fork(), self.user_waits
         twin.snapshots = list(self.snapshots)
         twin.next_snapshot = self.next_snapshot
         return twin
@@ -361,12 +375,16 @@ class History:
     def restore(self, past: History) -> None:
         """Take over the state of an earlier fork, which must not be used afterward."""
         with self.shield:
-            self.world, self.inputs = past.world, past.inputs
+            self.world, self.inputs, self.user_waits = past.world, past.inputs, past.user_waits
             self.snapshots, self.next_snapshot = past.snapshots, past.next_snapshot
             self.copied, self._recalled_past = 0, None
 
     def _truncate(self, twin: History, number: int) -> History:
         twin.inputs = self.inputs.copy_prefix(number)
+        size = len(twin.world.trace)
+        twin.user_waits = tuple(
+            range(one.start, min(one.stop, size + 1)) for one in self.user_waits if one.start < size
+        )
         twin.next_snapshot = twin.snapshots[-1][0] + SNAPSHOT_EVENTS
         return twin
 

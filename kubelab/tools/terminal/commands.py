@@ -112,11 +112,12 @@ def run_verb(name: str, script: Script, args: list[str]) -> Any:
     if stdin is None:
         return control.READ
     computer = get_computer(script)
-    start_ns = computer.elapsed_ns
+    start_ns, size = computer.elapsed_ns, len(computer.cluster.trace)
     try:
         verbs.run_verb(computer.cluster, name, args, stdin)
         if name in verbs.TIME_USAGE:
             computer.waited_ns += computer.elapsed_ns - start_ns
+            computer.cluster.history.note_wait(size)
     except (ValueError, LookupError, TimeoutError, ApiError) as error:
         script.error(f"{name}: {error}")
         return 1

@@ -302,6 +302,8 @@ class View(Nesting, PublicApi):
     def end(self) -> View:
         """Skip to the end of the story, advancing the cluster as far as that takes.
 
+        Unlike the End button, this also lets the unfinished work of earlier actions run its course.
+
         Returns:
             This view.
 
@@ -313,7 +315,7 @@ class View(Nesting, PublicApi):
         with self.player.moving():
             if experiment := get_open_experiment(self):
                 experiment.run(self)
-            self.player.run(moves.skip_to_end)
+            self.player.end()
         return self
 
     def play(self, seconds: float = 1) -> View:

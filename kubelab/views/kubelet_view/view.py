@@ -19,8 +19,8 @@ from kubelab.explain.captions import Caption
 from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP, Chapter
 from kubelab.explain.cut import Cut
 from kubelab.explain.past import find_object
-from kubelab.explain.readers.bystanders import WORKLOAD_KINDS
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestones import WORKLOAD_KINDS
 from kubelab.explain.readers.transitions import explain_unschedulable
 from kubelab.explain.records.holds import list_holds
 from kubelab.explain.records.outages import Outages

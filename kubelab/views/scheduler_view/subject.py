@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.index import index_of
 from kubelab.explain.past import find_object
-from kubelab.explain.readers.bystanders import WORKLOAD_KINDS
+from kubelab.explain.readers.milestones import WORKLOAD_KINDS
 from kubelab.views.core.inspection.topic import get_app
 from kubelab.views.scheduler_view.record import get_event_pod
 

@@ -221,7 +221,7 @@ def test_a_story_that_never_comes_to_rest_still_ends(c, command, phrase):
 def test_an_ending_outlasts_the_compaction_of_its_start(c):
     first, _ = finish(c, "scale deployment web --replicas=3")
     story = get_story(c, len(c.trace))
-    builder = EndingBuilder(story.start, story.bystanders)
+    builder = EndingBuilder(story.start, story.reach)
     builder.build(c, [], None)
     c.terminal(f"etcdctl compact {c.revision}")
     assert builder.build(c, [], None).subject == first.subject

@@ -175,6 +175,8 @@ class Cards:
         """Leave out what the nodes already show, and the ReplicaSets of earlier rollouts."""
         obj = self._find_latest(subject)
         is_owned = bool(get(obj, "metadata", "ownerReferences"))
+        if not (mark or subject in self.now or self.story.tells(subject)) and obj:
+            return False
         if subject.kind == "Node" and obj:
             # The nodes of a new cluster register during its first story.
             return bool(mark) and (mark != NEW or bool(self.story.list_originals("Node")))

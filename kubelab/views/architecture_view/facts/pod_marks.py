@@ -52,6 +52,7 @@ def mark_pods(
         has_arrived = is_new or (old is not None and not get(old, "spec", "nodeName"))
         arrival = arrivals.get(subject, story.cut.end) if has_arrived else 0
         row["place"] = [arrival, str(get(pod, "metadata", "creationTimestamp")), row["name"]]
+        is_new = is_new and story.tells(subject)
         row["mark"], row["note"] = GONE if row["state"] == GONE else NEW if is_new else "", []
         row["is_featured"] = row["app"] in featured
         if row["name"].startswith("kube-system/") and not row["is_featured"]:
@@ -116,6 +117,7 @@ def list_gone_pods(
         build_pod_row(pod) | {"key": f"gone/{subject.key}", "state": GONE, "status": GONE}
         for subject, pod in story.list_originals("Pod").items()
         if uid_of(pod) not in uids
+        and story.tells(subject)
         and get(pod, "spec", "nodeName") in nodes
         and (namespace_of(pod) != "kube-system" or get_app(pod) in featured)
         and subject.key not in still_running

@@ -104,7 +104,7 @@ class StoryState:
     ) -> None:
         self.cluster, self.cut, self.ending = cluster, cut, ending
         self.snapshot = cut.read_store(cluster)
-        self.has_begun = story is not None
+        self.has_begun, self._story = story is not None, story
         self.origin = story.start - 1 if story else cut.end
         self._originals = _ORIGINALS.setdefault(story, {}) if story else {}
         told = (one for wave in story.waves for one in wave.milestones) if story else ()
@@ -133,9 +133,15 @@ class StoryState:
             return read_subject(self._first_snapshot, subject)
         return self.list_originals(subject.kind).get(subject)
 
+    def tells(self, subject: Subject) -> bool:
+        """Check whether an object's changes belong to the story, and so are marked."""
+        if self._story is None:
+            return False
+        return subject in self.mentioned or self._story.reach.includes(subject, self.cut.end)
+
     def find_mark(self, subject: Subject, new: Obj | None) -> str:
         """Compare an object, or its absence, with the start of the story."""
-        if not self.has_begun:
+        if not self.tells(subject):
             return ""
         old = self.find_original(subject)
         if new is None:

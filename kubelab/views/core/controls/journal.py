@@ -247,7 +247,11 @@ class Journal:
         line = "\n".join(shown)
         with self._record_action(line, restore_view):
             for command in commands:
+                user_waits = self.cluster.history.user_waits
                 output, status = self.perform("run", command)
+                if command not in shown:
+                    # The control waits for its own result, and not for the other apps.
+                    self.cluster.history.user_waits = user_waits
                 if status:
                     error = output.strip() or f"The command exited with status {status}."
                     if keeps_failure:
@@ -373,6 +377,8 @@ class Journal:
         entry = Entry(kind, text, start, end, is_whole, has_waited, mode)
         self.entries.append(self._record_early_end(entry))
         events = self.input_start.events
+        if has_waited and current is self.cluster and not self.has_sent(start):
+            current.history.note_wait(events)
         self.was_look = not (
             has_waited or has_actions(current, events) or has_changes(current, events)
         )

@@ -18,10 +18,9 @@ from kubelab.explain.endings.wording import (
     describe_requests,
     list_details,
 )
-from kubelab.explain.health.problems import Problem
 from kubelab.explain.health.summary import Summary, summarize
-from kubelab.explain.readers.bystanders import WORKLOAD_KINDS
 from kubelab.explain.readers.milestone_kinds import DETAIL
+from kubelab.explain.readers.milestones import WORKLOAD_KINDS
 from kubelab.explain.records.holds import describe_hold, list_holds
 from kubelab.explain.records.outages import find_last_link_change, list_faults_until
 from kubelab.explain.records.waits import DEADLINES, Wait, format_duration, list_pending_waits
@@ -36,7 +35,6 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.controls.pauses import TYPING_SECONDS
 from kubelab.views.core.cursor import get_time_ns
 from kubelab.views.core.drawing.palette import get_actor
-from kubelab.views.core.inspection.topic import Topic
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.stepping import moves
 from kubelab.views.core.stepping.landing import is_part_of
@@ -186,10 +184,10 @@ def _describe_aside(view: View, chapter: Chapter) -> Headline | None:
         return None
     if view.kind.aside and view.kind.aside(view):
         return None
-    topic = Topic(view.cluster, view.cursor._replace(chapter=chapter))
+    reach = get_story(view.cluster, chapter.end).reach
     pod = view.options.get("pod") if view.player.narrow else None
-    subject = Subject("Pod", pod) if pod else topic.clicked
-    if subject is None or not topic.is_aside(subject):
+    subject = Subject("Pod", pod) if pod else view.desk.clicked
+    if subject.kind not in (*WORKLOAD_KINDS, "Service") or reach.includes(subject, chapter.end):
         return None
     name = f"{subject.kind} {subject.key.removeprefix('default/')}"
     return Headline(f"{name} has no part in this step", f"{chapter.title}.")
@@ -271,14 +269,10 @@ def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
 
 
 def _summarize(view: View) -> Summary:
-    """Summarize the moment, with the problems of the subject before those of other apps."""
-    topic = Topic(view.cluster, view.cursor)
-
-    def is_aside(problem: Problem) -> bool:
-        apps = topic.list_apps(problem.subject)
-        return bool(apps and topic.subject) and set(apps).isdisjoint(topic.apps)
-
-    return summarize(view.cluster, view.cursor.event, is_aside)
+    """Summarize the moment, with the story's problems before those of other apps."""
+    event = view.cursor.event
+    reach = get_story(view.cluster, event).reach
+    return summarize(view.cluster, event, lambda one: not reach.includes(one.subject, event))
 
 
 def _introduce(troubles: str) -> str:

@@ -13,9 +13,9 @@ from kubelab.explain.apps.autoscalers import AUTOSCALER, get_target
 from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.health.inference import Stored, is_active
 from kubelab.explain.past import find_object, split_name
-from kubelab.explain.readers.bystanders import WORKLOAD_KINDS
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import (
+    WORKLOAD_KINDS,
     Milestone,
     get_workload,
     is_well_formed,
@@ -92,12 +92,6 @@ class Topic:
     def clicked_pod(self) -> str:
         """The key of the clicked pod, or of a pod of the clicked workload, Service or node."""
         return self._find_pod(self.clicked) if self.clicked else ""
-
-    def is_aside(self, subject: Subject) -> bool:
-        """Check whether the chapter is only about other apps than those of an object."""
-        chapter, own = self.cursor.chapter, self.list_apps(subject)
-        told = [self.list_apps(one.target) for one in chapter.milestones] if chapter and own else []
-        return bool(told) and all(apps and set(own).isdisjoint(apps) for apps in told)
 
     def list_apps(self, subject: Subject) -> list[str]:
         """Return the app that an object is part of, or the apps that a Service selects."""

@@ -8,7 +8,7 @@ from copy import copy
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.explain.chapters.chapter import STATE, STEP
-from kubelab.explain.story import find_latest_start
+from kubelab.explain.story import find_latest_start, following_earlier_work
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.running import time_skip
 from kubelab.sim.running.budget import Budget, BudgetSpent
@@ -88,6 +88,12 @@ class Player:
     def has_reached_ending(self) -> bool:
         """Whether a move has led to the ending. One that a view merely opens on may be early."""
         return self.shared.is_ending and self.view.is_present
+
+    @property
+    def can_continue(self) -> bool:
+        """Whether the ending that is shown leaves the work of an earlier action unfinished."""
+        chapter = self.shared.chapter if self.has_reached_ending else None
+        return bool(chapter and chapter.ending and chapter.ending.unfinished)
 
     @property
     def is_partway(self) -> bool:
@@ -175,6 +181,16 @@ class Player:
         else:
             self.run(moves.step)
 
+    def end(self) -> None:
+        """Go to the ending. For Python, the cluster also finishes the work of earlier actions."""
+        self.run(moves.skip_to_end)
+        if self.max_events is None and self.can_continue:
+            cluster = self.view.cluster
+            with following_earlier_work(cluster):
+                search.complete(search.run_story(cluster, lambda: False))
+            self.go_to_present()
+            self.run(moves.skip_to_end)
+
     def begin_after(self, event: int) -> None:
         """Take the first step after an event, although commands have run the cluster further."""
         with self.moving():
@@ -199,6 +215,9 @@ class Player:
         # An interrupt ends the move.
         self.pending = None
         if pending is None or pending.move != move:
+            if self.can_continue:
+                view.cluster.history.note_continuation()
+                self.go_to_present()
             steps, budget = self._extend(move(view), move), budgets.create_budget(view.cluster)
             size = len(view.cluster.trace)
             pending = Pending(move, steps, self.arrival, size, view.is_present, budget)

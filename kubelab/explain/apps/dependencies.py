@@ -1,0 +1,189 @@
+"""What each app uses or waits for, from its spec, its holds and the requests that it has sent."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj, get, namespace_of
+from kubelab.explain.apps.autoscalers import AUTOSCALER
+from kubelab.explain.apps.relations import CLAIM, VOLUME, Relations, any_of, get_owner
+from kubelab.explain.health.inference import get_subject, is_active
+from kubelab.explain.index import index_of
+from kubelab.explain.past import split_name
+from kubelab.explain.readers.milestones import SYSTEM
+from kubelab.explain.readers.transitions import list_container_statuses
+from kubelab.explain.records.actions import REQUEST_VERBS
+from kubelab.explain.records.holds import get_reason
+from kubelab.explain.traffic.probes import DNS_SERVICE
+from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.records.reasons import Hold, Subject
+from kubelab.sim.times import parse_timestamp
+
+# Apps also depend on things that are no objects. A quota's key is its namespace.
+SHARED, QUOTA = "shared", "quota"
+ROUTING, PERMISSIONS, ROOM, SCHEDULER, ADD_ONS, ADMISSION, REPAIR = (
+    Subject(SHARED, name)
+    for name in ("routing", "permissions", "room", "scheduler", "add-ons", "admission", "repair")
+)
+# What can end a hold, besides the object that it names.
+HOLD_NEEDS = {
+    "refused": (ADMISSION, PERMISSIONS, REPAIR),
+    "retry": (ADMISSION, PERMISSIONS, REPAIR),
+    "forbidden": (PERMISSIONS,),
+    "unschedulable": (any_of("Node"),),
+    "unneeded": (ROOM,),
+    "no free address": (any_of("Service"),),
+    **dict.fromkeys(("mount", "sandbox", "devices", "network"), (ADD_ONS, REPAIR)),
+}
+# A program that runs for longer is not in a crash loop, and no other story waits for its end.
+SHORT_RUN_NS = 120 * SECOND
+# A status gives its times in whole seconds, and a probe's period shifts them further.
+RUN_TOLERANCE_NS = 10 * SECOND
+
+
+class Dependencies:
+    """The apps at the moment of an action, and those that appear later.
+
+    Here, an app is any object without an owner, together with what it owns. Each Job of a CronJob
+    is an app of its own, because what happens to one run does not affect the next.
+
+    Attributes:
+        needs: What each known app uses, selects, routes to or waits for.
+        users: The apps that a change to each subject may affect.
+        nodes: The nodes on which each app has pods. The key of an unscheduled pod's node is empty.
+        endless: The apps that would never come to rest, such as a crash loop or a CronJob.
+        long_runs: The apps whose programs have much longer to run.
+    """
+
+    def __init__(self, cluster: ClusterLike, event: int) -> None:
+        self.relations = Relations(cluster.at(event=event))
+        self.needs: dict[Subject, set[Subject]] = {}
+        self.users: dict[Subject, set[Subject]] = {}
+        self.nodes: dict[Subject, set[Subject]] = {}
+        self.endless: set[Subject] = set()
+        self.long_runs: set[Subject] = set()
+        objects, now_ns = self.relations.objects, cluster.trace[event - 1].ns
+        self.owners = {get_subject(obj): get_owner(obj) for obj in objects}
+        self._read_objects()
+        for pod in filter(is_active, self.relations.pods):
+            self._read_pod(pod, now_ns)
+        for hold in cluster.world.holds.list_open(event):
+            self.add_hold(cluster, hold)
+            if get_reason(hold).is_retry:
+                self.endless.add(self.get_app(hold.subject))
+            elif hold.reason == "program" and hold.until_ns > now_ns + SHORT_RUN_NS:
+                self.long_runs.add(self.get_app(hold.subject))
+        self.endless = {one for one in self.endless if split_name(one.key)[0] != SYSTEM}
+        for call, events in index_of(cluster, "calls", identify_call).ids.items():
+            if events and events[0] < event:
+                self.add_call(call)
+
+    def get_app(self, subject: Subject) -> Subject:
+        lineage = [subject]
+        while (owner := self.owners.get(lineage[-1])) and owner not in lineage:
+            if owner.kind == "CronJob":
+                break
+            lineage.append(owner)
+        return lineage[-1]
+
+    def get_workload(self, subject: Subject) -> Subject:
+        """Like `get_app`, but return the CronJob for one of its runs."""
+        app = self.get_app(subject)
+        return self.owners.get(app) or app
+
+    def add(self, subject: Subject, needs: Iterable[Subject]) -> None:
+        app = self.get_app(subject)
+        known = self.needs.setdefault(app, set())
+        for need in map(self.get_app, needs):
+            known.add(need)
+            # An Ingress stays as it is, whatever becomes of its backends.
+            if (app.kind, need.kind) != ("Ingress", "Service"):
+                self.users.setdefault(need, set()).add(app)
+
+    def add_hold(self, cluster: ClusterLike, hold: Hold) -> None:
+        if hold.subject.kind == "Lease" and (pod := find_host_pod(cluster, hold.holder)):
+            self.owners[hold.subject] = pod
+        if self.get_app(hold.subject) not in self.needs:
+            return
+        self.add(hold.subject, HOLD_NEEDS.get(hold.reason, ()))
+        if hold.on:
+            self.add(hold.subject, [hold.on])
+        if hold.reason == "refused":
+            self.add(hold.subject, [Subject(QUOTA, split_name(hold.subject.key)[0])])
+
+    def add_call(self, call: str) -> Subject:
+        """Record a result of `identify_call`, and return the app that has called."""
+        pod, _, host = call.partition(" ")
+        app = self.get_app(Subject("Pod", pod))
+        if app in self.needs:
+            destinations = self.relations.list_destinations(host, split_name(pod)[0])
+            self.add(app, [ROUTING, DNS_SERVICE, REPAIR, *destinations])
+            if Subject("Service", "default/kubernetes") in destinations:
+                self.add(app, [PERMISSIONS])
+        return app
+
+    def _read_objects(self) -> None:
+        replicated: set[Subject] = set()
+        for obj in self.relations.objects:
+            subject = get_subject(obj)
+            owner = self.owners[subject]
+            # Replicas refer to the same objects, except for the claims of a StatefulSet's pods.
+            if owner and subject.kind == "Pod" and owner.kind != "StatefulSet":
+                if owner in replicated:
+                    continue
+                replicated.add(owner)
+            self._read_object(subject, obj)
+
+    def _read_object(self, subject: Subject, obj: Obj) -> None:
+        targets = self.relations.list_targets(obj)
+        self.add(subject, [*targets, Subject("Namespace", namespace_of(obj) or subject.key)])
+        if subject.kind == AUTOSCALER:
+            self.add(targets[0], [subject])
+            self.add(subject, [ADD_ONS])
+        elif subject.kind == "CronJob":
+            self.endless.add(subject)
+        elif subject.kind == "Ingress":
+            self.add(subject, [any_of("IngressClass")])
+        elif subject.kind == CLAIM and not get(obj, "spec", "volumeName"):
+            self.add(subject, [any_of(VOLUME), any_of("StorageClass"), ADD_ONS])
+        if namespace_of(obj) == SYSTEM:
+            self.add(subject, [ADD_ONS, PERMISSIONS])
+
+    def _read_pod(self, pod: Obj, now_ns: int) -> None:
+        app, node = self.get_app(get_subject(pod)), get(pod, "spec", "nodeName") or ""
+        self.nodes.setdefault(app, set()).add(Subject("Node", str(node)))
+        if not node:
+            self.add(app, [SCHEDULER])
+        if any(_is_crashing(one, now_ns) for one in list_container_statuses(pod)):
+            self.endless.add(app)
+
+
+def identify_call(event: Event) -> str:
+    """Return the pod and the host of a request or a lookup that starts in an event."""
+    if event.verb not in REQUEST_VERBS or not event.target.startswith("tools/"):
+        return ""
+    host = event.detail.get("host") or event.detail.get("name")
+    return f"{event.detail.get('pod')} {host}" if host else ""
+
+
+def find_host_pod(cluster: ClusterLike, component: str) -> Subject | None:
+    """Return the pod that runs a component, such as an Ingress controller."""
+    key = getattr(dict(cluster.world.components.peek_items()).get(component), "pod", "")
+    return Subject("Pod", key) if key and isinstance(key, str) else None
+
+
+def _is_crashing(status: Obj, now_ns: int) -> bool:
+    """Check whether a container has been restarted, and has not outlived its previous run."""
+    last, running = get(status, "lastState", "terminated"), get(status, "state", "running")
+    if not last or not running:
+        # An init container is ready once it has succeeded.
+        return bool(last) and not status.get("ready")
+    times = last.get("startedAt"), last.get("finishedAt"), running.get("startedAt")
+    if not all(times) or last.get("reason") == "Unknown":
+        return False
+    started_ns, finished_ns, restarted_ns = map(parse_timestamp, times)
+    # One kill from outside is not a loop.
+    is_loop = status.get("restartCount", 0) > 1 or last.get("exitCode") != 137
+    expected_ns = finished_ns - started_ns + RUN_TOLERANCE_NS
+    return is_loop and now_ns - restarted_ns <= expected_ns <= SHORT_RUN_NS

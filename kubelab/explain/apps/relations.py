@@ -1,0 +1,124 @@
+"""How the objects of a cluster belong together, by their owners, references and selectors."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator
+
+from kubelab.api.clusterlike import SnapshotLike
+from kubelab.api.objects import Obj, get, labels_of, namespace_of
+from kubelab.api.selectors import compile_selector
+from kubelab.explain.apps.autoscalers import AUTOSCALER, get_target
+from kubelab.explain.health.inference import Stored, get_subject, is_active
+from kubelab.explain.readers.milestones import WORKLOAD_KINDS
+from kubelab.network.addresses import is_address
+from kubelab.sim.records.reasons import Subject
+from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
+
+CLAIM, VOLUME, BUDGET = "PersistentVolumeClaim", "PersistentVolume", "PodDisruptionBudget"
+# Objects of these kinds can go on changing long after the action that began it.
+CHANGING_KINDS = (
+    *WORKLOAD_KINDS,
+    *("Service", "Ingress", AUTOSCALER, BUDGET, CLAIM, VOLUME, "VolumeAttachment"),
+    *("Node", "Namespace"),
+)
+# The fields of a spec that refer to an object, with its kind.
+REFERENCES = {
+    **dict.fromkeys(("configMap", "configMapRef", "configMapKeyRef"), "ConfigMap"),
+    **dict.fromkeys(("secret", "secretRef", "secretKeyRef", "secretName"), "Secret"),
+    **dict.fromkeys(("service", "backendRefs"), "Service"),
+    **dict.fromkeys(("claimName", "claimRef"), CLAIM),
+    **dict.fromkeys(("volumeName", "persistentVolumeName"), VOLUME),
+    "imagePullSecrets": "Secret",
+    "serviceAccountName": "ServiceAccount",
+    "priorityClassName": "PriorityClass",
+    "runtimeClassName": "RuntimeClass",
+    "storageClassName": "StorageClass",
+}
+CLUSTER_KINDS = (VOLUME, "PriorityClass", "RuntimeClass", "StorageClass")
+
+
+def any_of(kind: str) -> Subject:
+    """Return the subject that stands for any object of a kind."""
+    return Subject(kind, "")
+
+
+def get_owner(obj: Obj) -> Subject | None:
+    """Return the owner of an object. A static pod is no part of the Node that owns its mirror."""
+    reference = get(obj, "metadata", "ownerReferences", 0)
+    if not reference or get(reference, "kind") == "Node":
+        return None
+    key = f"{namespace_of(obj)}/{get(reference, 'name')}".lstrip("/")
+    return Subject(str(get(reference, "kind")), key)
+
+
+def _iter_references(value: object, field: str, namespace: str) -> Iterator[Subject]:
+    if isinstance(value, (list, tuple)):
+        for item in value:
+            yield from _iter_references(item, field, namespace)
+        return
+    name = value
+    if isinstance(value, dict):
+        name, namespace = value.get("name"), value.get("namespace") or namespace
+        for key, item in value.items():
+            if key in REFERENCES or not isinstance(item, (str, int)):
+                yield from _iter_references(item, key, namespace)
+    if name and field in REFERENCES:
+        kind = REFERENCES[field]
+        yield Subject(kind, str(name) if kind in CLUSTER_KINDS else f"{namespace}/{name}")
+
+
+def _list_references(obj: Obj) -> list[Subject]:
+    return list(_iter_references(obj.get("spec"), "spec", namespace_of(obj)))
+
+
+list_references = memoize_by_identity(_list_references, VIEW_CACHE_LIMIT)
+
+
+class Relations:
+    """The objects that can change by themselves, at one moment."""
+
+    def __init__(self, moment: SnapshotLike) -> None:
+        stored = Stored(moment, 0)
+        self.objects = [obj for kind in CHANGING_KINDS for obj in stored.list_kind(kind)]
+        self.pods = stored.list_kind("Pod")
+        # A workload without pods is selected by the labels of its template.
+        self._labeled: dict[str, list[tuple[Subject, Obj]]] = defaultdict(list)
+        self._addresses: dict[str, Subject] = {}
+        for obj in self.objects:
+            if obj["kind"] == "Pod":
+                labels, address = labels_of(obj), is_active(obj) and get(obj, "status", "podIP")
+            else:
+                labels = get(obj, "spec", "template", "metadata", "labels")
+                address = get(obj, "spec", "clusterIP")
+            if labels is not None:
+                self._labeled[namespace_of(obj)].append((get_subject(obj), labels))
+            if address:
+                self._addresses[str(address)] = get_subject(obj)
+
+    def fork(self) -> Relations:
+        return self
+
+    def list_targets(self, obj: Obj) -> list[Subject]:
+        """Return what an object refers to, selects or scales."""
+        kind, selector = obj["kind"], get(obj, "spec", "selector")
+        if kind == AUTOSCALER:
+            return [get_target(obj)]
+        if kind == "Service":
+            selector = Obj(matchLabels=selector) if selector else None
+        elif kind == "NetworkPolicy":
+            selector = get(obj, "spec", "podSelector") or Obj()
+        elif kind != BUDGET:
+            return list_references(obj)
+        matches = compile_selector(selector).matches
+        return [one for one, labels in self._labeled[namespace_of(obj)] if matches(labels)]
+
+    def list_destinations(self, host: str, namespace: str) -> list[Subject]:
+        """Return what a client in a namespace may mean by a host, whether or not that exists."""
+        if is_address(host):
+            return [self._addresses.get(host) or any_of("Service")]
+        labels = host.lower().removesuffix(".").partition(".svc")[0].split(".")
+        keys = [f"{namespace}/{labels[-1]}"]
+        if len(labels) > 1:
+            keys.append(f"{labels[-1]}/{labels[-2]}")
+        return [Subject("Service", key) for key in keys]

@@ -39,6 +39,7 @@ from kubelab.explain.records.holds import get_reason, list_hold_changes
 from kubelab.explain.records.invocations import is_same_invocation
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.records.waits import MIN_WAIT_NS, Wait
+from kubelab.explain.records.writers import find_event_subject
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.records.hold_log import HoldChange
 from kubelab.sim.records.reasons import Hold, Subject
@@ -153,6 +154,13 @@ class Story:
         if self.reach.includes(milestone.target):
             self.cycles.add(milestone)
         return True
+
+    def includes(self, event: Event) -> bool:
+        """Check whether a component's step or write belongs to the story."""
+        subject = find_event_subject(event)
+        if subject is None or self.reach.includes(subject):
+            return True
+        return any(event.id in one for one in self._user_waits)
 
     def _add(self, cluster: ClusterLike, milestone: Milestone) -> None:
         trace = cluster.trace

@@ -69,7 +69,11 @@ class Dependencies:
         for pod in filter(is_active, self.relations.pods):
             self._read_pod(pod, now_ns)
         for hold in cluster.world.holds.list_open(event):
-            self.add_hold(cluster, hold)
+            if hold.subject.kind == "Lease" and find_host_pod(cluster, hold.holder):
+                # An election that is under way goes on, whatever happens to the app's requests.
+                self.add(hold.subject, [])
+            else:
+                self.add_hold(cluster, hold)
             if get_reason(hold).is_retry:
                 self.endless.add(self.get_app(hold.subject))
             elif hold.reason == "program" and hold.until_ns > now_ns + SHORT_RUN_NS:

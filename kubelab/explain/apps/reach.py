@@ -363,8 +363,9 @@ def _find_concerned(cluster: ClusterLike, milestone: Milestone) -> Subject:
             return Subject("Pod", request.detail["pod"])
     if milestone.kind is MilestoneKind.RULES or milestone.is_user:
         return milestone.subject
-    component = milestone.subject.key or milestone.actor
-    return milestone.source or find_host_pod(cluster, component) or milestone.subject
+    if milestone.decision:
+        return milestone.decision.subject
+    return milestone.source or find_host_pod(cluster, milestone.actor) or milestone.subject
 
 
 def _find_written(cluster: ClusterLike, subject: Subject, event: int) -> Obj | None:

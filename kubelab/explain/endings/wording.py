@@ -144,7 +144,8 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     parts += _iter_policy_results(ending)
     if ending.headline.rank not in (Rank.RESPONSE, Rank.INTERRUPTION):
         parts += _iter_clients(ending)
-    parts += [(Need.PROBLEM, one.text) for one in _list_other_problems(ending)]
+    for one in _list_other_problems(ending):
+        parts.append((Need.LINK if one.subject.kind == "Node" else Need.PROBLEM, one.text))
     if ending.has_remedy and ending.headline.problem:
         parts.append((Need.REMEDY, ending.headline.problem.remedy))
     if ending.unfinished:

@@ -17,6 +17,7 @@ from kubelab.explain.records.hold_reasons import Telling
 from kubelab.explain.records.holds import get_reason
 from kubelab.explain.records.outages import list_unstarted_components
 from kubelab.explain.records.waits import MIN_WAIT_NS
+from kubelab.explain.records.writers import iter_causes
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.sim.trace import Trace
@@ -111,6 +112,17 @@ class MilestoneReader:
         """Check whether a new cluster would also have written a key without any action."""
         return _is_system_key(key) and self._is_boot(cluster, event)
 
+    def is_boot_step(self, cluster: ClusterLike, event: Event) -> bool:
+        """Check whether an event only serves to start a new cluster's own objects."""
+        if not self._is_boot(cluster, event):
+            return False
+        # A component that is busy with the boot turns to the user's objects next.
+        keys = map(_get_handled_key, iter_causes(cluster.trace, event))
+        key = next(filter(None, keys), "")
+        if key.startswith("/registry/"):
+            return _is_system_key(key)
+        return f"/{SYSTEM}/" in f"/{key}" or key.endswith("/kubernetes")
+
     def _read_write(self, cluster: ClusterLike, event: Event, record: Obj) -> Iterator[Milestone]:
         # Every etcd member applies the same write, but only the first one counts.
         revision = int(record["revision"])
@@ -172,6 +184,12 @@ class MilestoneReader:
         pod = find_object(cluster.at(event=milestone.event), "Pod", milestone.subject.key) or EMPTY
         is_new = get(pod, "metadata", "uid") in self._write_reader.new_pods
         return milestone._replace(workload=get_workload(pod), age=NEW if is_new else "")
+
+
+def _get_handled_key(event: Event) -> str:
+    """Return the key or the path of the object that an event is about, if it has one."""
+    detail = event.detail
+    return str(detail.get("pod") or detail.get("key") or detail.get("path") or "")
 
 
 def _is_system_key(key: str) -> bool:

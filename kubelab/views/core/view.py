@@ -496,8 +496,10 @@ class View(Nesting, PublicApi):
 
     def _run_cluster(self, run: Callable[[], object], failure: str = "") -> View:
         with self.player.moving():
-            self.stops.mark(len(self.cluster.trace))
+            size = len(self.cluster.trace)
+            self.stops.mark(size)
             result = run()
+            self.cluster.history.note_wait(size)
             self.player.go_to_present()
             self.alert = "" if result else failure
         return self

@@ -12,7 +12,6 @@ from kubelab.explain.cut import Cut
 from kubelab.explain.endings.record import Ending, Fate
 from kubelab.explain.past import read_key_at
 from kubelab.explain.records.actions import USER_CLIENTS
-from kubelab.explain.records.writers import find_event_subject
 from kubelab.explain.story import get_story
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_key, count_events
@@ -122,10 +121,8 @@ class StoryKeys:
         actor = find_actor(self.cluster, self.journal, entry)
         return actor.startswith(USER_CLIENTS)
 
-    def is_reached(self, entry: Entry) -> bool:
-        """Check whether a component has written for an object that belongs to the story."""
-        subject = find_event_subject(self.cluster.trace[entry.event - 1])
-        return subject is None or self.story.reach.includes(subject, entry.event)
+    def _is_reached(self, entry: Entry) -> bool:
+        return self.story.includes(self.cluster.trace[entry.event - 1])
 
     def _is_boot_write(self, entry: Entry) -> bool:
         event = self.cluster.trace[entry.event - 1]
@@ -150,7 +147,7 @@ class StoryKeys:
         def is_notable(entry: Entry) -> bool:
             if entry.event in self.told or self._is_by_user(entry):
                 return True
-            if not self.is_reached(entry):
+            if not self._is_reached(entry):
                 return False
             if entry.event in self.story.reader.events:
                 return True
@@ -165,7 +162,7 @@ class StoryKeys:
         """Return a key's mark. Its `create_revision` is 0 if it does not exist."""
         if key not in self.writes or not self.has_begun:
             return ""
-        if not any(one.event in self.told or self.is_reached(one) for one in self.writes[key]):
+        if not any(one.event in self.told or self._is_reached(one) for one in self.writes[key]):
             return ""
         if not create_revision:
             return GONE

@@ -143,7 +143,8 @@ def _choose_pod(view: View, cursor: Cursor) -> str:
         return clicked if is_pod else _find_last_replica(cluster, cursor, clicked)
     start = find_story_span(cluster, cursor.event)[0]
     stops = takewhile(lambda stop: stop >= start, view.stops.iter_backward(cursor.event))
-    placed = (get_event_pod(cluster.trace[stop - 1]) for stop in stops)
+    own = (stop for stop in stops if not cursors.is_beyond_reach(view, stop))
+    placed = (get_event_pod(cluster.trace[stop - 1]) for stop in own)
     last = next((one for one in placed if not one.startswith("kube-system/")), "")
     if not (key or last or topic.apps) or health.describe_scheduler(cluster, cursor, {}):
         waiting = [key_of(pod) for pod in store.list("Pod") if not get(pod, "spec", "nodeName")]

@@ -53,10 +53,10 @@ def step(view: View, cursor: Cursor) -> Stepping:
         return stay_at_end(cursor, view.player.shared, notice)
     if not search.has_ended(cluster):
         yield from search.run_work(
-            cluster, cluster.world.now + SECOND, lambda: view.stops.next(size)
+            cluster, cluster.world.now + SECOND, lambda: cursors.find_next_stop(view, size)
         )
-        yield from search.run_story(cluster, lambda: view.stops.next(size))
-    if new_stop := view.stops.next(size):
+        yield from search.run_story(cluster, lambda: cursors.find_next_stop(view, size))
+    if new_stop := cursors.find_next_stop(view, size):
         return (yield from finish_stage(view, new_stop))
     return by_story.arrive_at_ending(view, cursor)
 
@@ -131,7 +131,7 @@ def find_previous(view: View, cursor: Cursor) -> Arrival | None:
 def _find_next_stop(view: View, cursor: Cursor) -> int:
     stops, focus = view.stops, cursor.focus
     if focus not in stops:
-        return stops.next(cursor.event) or 0
+        return cursors.find_next_stop(view, cursor.event)
     if successor := _find_successor(view, focus):
         return successor
     after = find_episode_start(view, focus) if cursor.event == focus else cursor.event
@@ -140,7 +140,8 @@ def _find_next_stop(view: View, cursor: Cursor) -> int:
 
 def _find_episode(view: View, stops: Iterable[int]) -> int:
     """Return the first of some stops that begins an episode, or 0."""
-    return next((stop for stop in stops if not _find_predecessor(view, stop)), 0)
+    starts = (stop for stop in stops if not _find_predecessor(view, stop))
+    return next((stop for stop in starts if not cursors.is_beyond_reach(view, stop)), 0)
 
 
 def find_episode_start(view: View, stop: int) -> int:

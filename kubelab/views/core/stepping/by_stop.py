@@ -61,8 +61,8 @@ def step_into_future(view: View) -> Stepping:
     size, start_ns = len(cluster.trace), cluster.world.now
     yield from advance(view)
     if kind.action is None and search.can_run_ahead(cluster):
-        yield from search.cross_waits(cluster, lambda: view.stops.next(size))
-    if stop := view.stops.next(size):
+        yield from search.cross_waits(cluster, lambda: cursors.find_next_stop(view, size))
+    if stop := cursors.find_next_stop(view, size):
         return arrive(view, stop)
     return _conclude(view, cluster.world.now - start_ns)
 
@@ -100,7 +100,7 @@ def advance(view: View) -> search.Search:
             if due is None:
                 return
             busy_until_ns = due + idle.AFTER_TIMER_NS
-        if not cluster.step(1) or view.stops.next(size):
+        if not cluster.step(1) or cursors.find_next_stop(view, size):
             return
         yield
 

@@ -6,6 +6,8 @@ from bisect import bisect_right
 from typing import TYPE_CHECKING
 
 from kubelab.explain.chapters.chapter import STATE, STEP
+from kubelab.explain.readers.milestones import BOOT_NS, SYSTEM
+from kubelab.explain.story import find_latest_start, get_story
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.stepping.landing import DecisionEffects
@@ -30,7 +32,8 @@ def at_event(view: View, event: int) -> Cursor:
     """Return the cursor for an event, focused on the last stop at or before it."""
     size = len(view.cluster.trace)
     event = max(min(event, size), view.cluster.trace.begins)
-    focus = view.stops.find_last_stop(event)
+    stops = view.stops.iter_backward(event)
+    focus = next((one for one in stops if not is_beyond_reach(view, one)), 0)
     cursor = focus_on(view, Cursor(event, 0), focus)
     if view.kind.find_result and 0 < focus < event and view.by == BY_CHAPTER:
         cursor = focus_on(view, cursor, view.kind.find_result(view, cursor) or focus)
@@ -61,8 +64,35 @@ def folds_stops(view: View) -> bool:
     return view.follows_story and view.step_size != "message"
 
 
+def is_beyond_reach(view: View, stop: int) -> bool:
+    """Check for a stop that the latest action has nothing to do with, which Step passes over.
+
+    A view that does not follow the story passes only the boot. One that the user has pointed at
+    an object keeps all of its stops.
+    """
+    cluster = view.cluster
+    if not 0 < find_latest_start(cluster) <= stop or view.desk.clicked:
+        return False
+    if any(isinstance(one, str) and SYSTEM in one for one in view.options.values()):
+        return False
+    event = cluster.trace[stop - 1]
+    is_in_story = view.follows_story and not (view.options.get("pod") or view.kind.action)
+    if not is_in_story and event.ns - cluster.trace[0].ns >= BOOT_NS:
+        return False
+    story = get_story(cluster, stop)
+    return story.reader.is_boot_step(cluster, event) or (is_in_story and not story.includes(event))
+
+
+def find_next_stop(view: View, after: int) -> int:
+    """Return the first stop after an event that Step does not pass over, or 0."""
+    stops = view.stops.iter_forward(after)
+    return next((stop for stop in stops if not is_beyond_reach(view, stop)), 0)
+
+
 def is_folded(view: View, stop: int) -> bool:
     """Check whether a stop is too routine to be a step of its own in a story."""
+    if is_beyond_reach(view, stop):
+        return True
     if not folds_stops(view) or view.kind.folds is None:
         return False
     return view.kind.folds(view.cluster, view.cluster.trace[stop - 1], view.options)

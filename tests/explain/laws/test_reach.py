@@ -1,0 +1,40 @@
+"""A story tells nothing that is unrelated to its action, and misses nothing that is related."""
+
+import os
+import random
+
+import pytest
+
+from tests.explain.laws import reach
+from tests.support.tiers import mark_others
+
+pytestmark = pytest.mark.slow
+
+EVERY = bool(os.environ.get("KUBELAB_EVERY"))
+NEIGHBORS = ["app-jobs/never", "app-jobs/overlap", "app-releases/no-rollback"]
+CHANGES = ["scheduler/preemption", "ckad/no-fifth-pod", "ckad/no-endpoints"]
+
+
+def choose(ids, kept):
+    others = [one for one in ids if one not in kept]
+    others = others if EVERY else random.Random(0).sample(others, 16)
+    return mark_others([*kept, *others], "sweep", keep=kept)
+
+
+@pytest.mark.parametrize("id", choose(reach.list_items("app-", "ckad/"), NEIGHBORS))
+def test_nothing_unrelated(id):
+    cluster = reach.start_beside(id)
+    if cluster is None and id not in NEIGHBORS:
+        pytest.skip("the item needs a special cluster, or sets rules for every app")
+    for action in reach.ACTIONS if EVERY else random.Random(id).sample(reach.ACTIONS, 2):
+        assert reach.tell(cluster, action) == reach.tell_alone(action), action
+
+
+@pytest.mark.parametrize("id", choose(reach.list_items(), CHANGES))
+def test_nothing_missed(id):
+    stories = [one for one in reach.iter_stories(id) if one[1]]
+    if not stories and id not in CHANGES:
+        pytest.skip("the item needs a special cluster, or changes no app")
+    assert stories
+    for command, changed, told in stories:
+        assert changed <= told, command

@@ -37,9 +37,9 @@ def test_an_ending_offers_to_continue(c, button):
     assert SLOW not in finish(page)[1] and not is_complete(c)
     assert "still affecting Job slow" in page.head["sentence"]["why"]
     press(page, button)
-    assert is_complete(c)
+    assert page.live.view.position.chapter.subject.key.startswith("default/slow")
     ending, told = finish(page)
-    assert SLOW in told and ending.unfinished is None
+    assert is_complete(c) and SLOW in told and ending.unfinished is None
 
 
 def test_a_further_end_continues_the_eviction_after_a_power_cut(c):

@@ -8,7 +8,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, namespace_of
 from kubelab.explain.apps.autoscalers import AUTOSCALER
 from kubelab.explain.apps.relations import CLAIM, VOLUME, Relations, any_of, get_owner
-from kubelab.explain.health.inference import get_subject, is_active
+from kubelab.explain.health.inference import get_subject
 from kubelab.explain.index import index_of
 from kubelab.explain.past import split_name
 from kubelab.explain.readers.milestones import SYSTEM
@@ -66,8 +66,9 @@ class Dependencies:
         objects, now_ns = self.relations.objects, cluster.trace[event - 1].ns
         self.owners = {get_subject(obj): get_owner(obj) for obj in objects}
         self._read_objects()
-        for pod in filter(is_active, self.relations.pods):
-            self._read_pod(pod, now_ns)
+        for pod in self.relations.pods:
+            if get(pod, "status", "phase") not in ("Succeeded", "Failed"):
+                self._read_pod(pod, now_ns)
         for hold in cluster.world.holds.list_open(event):
             if hold.subject.kind == "Lease" and find_host_pod(cluster, hold.holder):
                 # An election that is under way goes on, whatever happens to the app's requests.
@@ -141,7 +142,9 @@ class Dependencies:
 
     def _read_object(self, subject: Subject, obj: Obj) -> None:
         targets = self.relations.list_targets(obj)
-        self.add(subject, [*targets, Subject("Namespace", namespace_of(obj) or subject.key)])
+        self.add(subject, targets)
+        if namespace_of(obj):
+            self.add(subject, [Subject("Namespace", namespace_of(obj))])
         if subject.kind == AUTOSCALER:
             self.add(targets[0], [subject])
             self.add(subject, [ADD_ONS])

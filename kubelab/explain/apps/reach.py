@@ -48,7 +48,7 @@ SIDE_EFFECTS = {
 UNTRACED_KINDS = {"Key", *(one.kind for one in kinds.ALL)}.difference(
     CHANGING_KINDS, REFERENCES.values(), SIDE_EFFECTS
 )
-FREES_QUOTA = (
+ENDS_POD = (
     MilestoneKind.USER_DELETED,
     MilestoneKind.EVICTED,
     MilestoneKind.POD_COMPLETED,
@@ -334,6 +334,9 @@ class AppReach(ActionReach):
         if kind is MilestoneKind.SCHEDULED:
             was_pending = any_of("Node") in self._apps.nodes.get(app, ())
             return [ROOM] if was_pending else []
+        if kind in ENDS_POD and milestone.is_pod and milestone.role != "kubelet":
+            # A controller ends the pods of a failed node at its next periodic check.
+            return [] if self._is_run(app) else list(self._apps.nodes.get(app, ()))
         is_crowded = kind in (MilestoneKind.NO_NODE, MilestoneKind.PREEMPTED)
         is_crowded |= kind in (MilestoneKind.PRESSURE, MilestoneKind.PRESSURE_ENDED)
         is_crowded |= bool(values.get("is_oom") and not values.get("memory_limit"))
@@ -347,7 +350,7 @@ class AppReach(ActionReach):
             self._touch(app)
         if milestone.is_pod or app.kind == "Node":
             self._touch(ROOM)
-        if milestone.is_pod and milestone.kind in FREES_QUOTA:
+        if milestone.is_pod and milestone.kind in ENDS_POD:
             self._touch(Subject(QUOTA, split_name(milestone.subject.key)[0]))
         if milestone.kind is MilestoneKind.SCHEDULED:
             self._follow([Subject("Node", milestone.note)])

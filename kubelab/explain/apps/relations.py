@@ -91,7 +91,7 @@ class Relations:
             else:
                 labels = get(obj, "spec", "template", "metadata", "labels")
                 address = get(obj, "spec", "clusterIP")
-            if labels is not None:
+            if isinstance(labels, dict):
                 self._labeled[namespace_of(obj)].append((get_subject(obj), labels))
             if address:
                 self._addresses[str(address)] = get_subject(obj)
@@ -110,8 +110,12 @@ class Relations:
             selector = get(obj, "spec", "podSelector") or Obj()
         elif kind != BUDGET:
             return list_references(obj)
-        matches = compile_selector(selector).matches
-        return [one for one, labels in self._labeled[namespace_of(obj)] if matches(labels)]
+        try:
+            matches = compile_selector(selector).matches
+            return [one for one, labels in self._labeled[namespace_of(obj)] if matches(labels)]
+        except (AttributeError, KeyError, TypeError):
+            # A direct write to etcd can store anything as a selector.
+            return []
 
     def list_destinations(self, host: str, namespace: str) -> list[Subject]:
         """Return what a client in a namespace may mean by a host, whether or not that exists."""

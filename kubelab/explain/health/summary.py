@@ -41,7 +41,7 @@ def summarize(
     """Summarize the state just after an event. The problems that are aside come last."""
     problems = Problems(cluster, event)
     troubles = [one for one in list_troubles(problems) if one.reason != "left over"]
-    troubles.sort(key=is_aside)
+    troubles.sort(key=lambda one: (is_aside(one), one.subject.key.startswith("kube-system/")))
     texts, faults = [one.text for one in troubles], [one.text for one in problems.faults]
     return Summary(describe_counts(problems), texts, faults, any(map(is_aside, troubles[:1])))
 

@@ -121,7 +121,8 @@ class MilestoneReader:
         key = next(filter(None, keys), "")
         if key.startswith("/registry/"):
             return _is_system_key(key)
-        return f"/{SYSTEM}/" in f"/{key}" or key.endswith("/kubernetes")
+        is_node = f"kubelet/{key}" in cluster.world.components
+        return is_node or f"/{SYSTEM}/" in f"/{key}" or key.endswith("/kubernetes")
 
     def _read_write(self, cluster: ClusterLike, event: Event, record: Obj) -> Iterator[Milestone]:
         # Every etcd member applies the same write, but only the first one counts.

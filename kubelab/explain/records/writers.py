@@ -54,8 +54,14 @@ def find_event_subject(event: Event) -> Subject | None:
     """Return the object that a component was working on in an event, if it has recorded that."""
     if decision := get_decision(event):
         return decision.subject
-    pod = event.detail.get("pod") or event.detail.get("bound")
-    return Subject("Pod", pod) if isinstance(pod, str) else None
+    detail = event.detail
+    pod = detail.get("pod") or detail.get("bound")
+    if isinstance(pod, str):
+        return Subject("Pod", pod)
+    if detail.get("kind") and detail.get("name"):
+        key = f"{detail.get('namespace') or ''}/{detail['name']}"
+        return Subject(detail["kind"], key.lstrip("/"))
+    return None
 
 
 def get_request(trace: Trace, write: Event) -> Event | None:

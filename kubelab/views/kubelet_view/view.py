@@ -174,6 +174,11 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         if subject and subject.kind in (*WORKLOAD_KINDS, "Service", "Node") and not cursor.pod:
             return data | {"without_pods": f"{subject.kind} {subject.key.removeprefix('default/')}"}
         pod = cursor.pod or next(iter(lives.rank_pods(moment, outages)), "")
+        if pod.startswith("kube-system/") and not (cursor.pod or cursor.focus):
+            # On a new cluster, the only pods so far can be those of the boot.
+            told = get_story(cluster, cursor.event).milestones
+            if own := [one for one in told if one.subject.kind in WORKLOAD_KINDS]:
+                return data | {"without_pods": f"{own[0].subject.kind} {own[0].name}"}
         if cursor.focus and cursor.shows == STEP:
             stepped = get_pod(cluster.trace[cursor.focus - 1])
             is_aside = stepped.startswith("kube-system/") and cursor.focus < cursor.event

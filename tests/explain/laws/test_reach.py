@@ -12,7 +12,7 @@ pytestmark = pytest.mark.slow
 
 EVERY = bool(os.environ.get("KUBELAB_EVERY"))
 NEIGHBORS = ["app-jobs/never", "app-jobs/overlap", "app-releases/no-rollback"]
-CHANGES = ["scheduler/preemption", "ckad/no-fifth-pod", "ckad/no-endpoints"]
+CHANGES = ["scheduler/preemption", "ckad/private-registry", "ckad/no-endpoints"]
 
 
 def choose(ids, kept):

@@ -52,13 +52,15 @@ class LongWait:
             # A cell or another view has taken over.
             self.stop()
             return False
-        limit = len(cluster.trace) + events
+        size = len(cluster.trace)
         with cluster.history.batch_run():
             for _ in self._slices:
-                if len(cluster.trace) >= limit:
+                if len(cluster.trace) >= size + events:
+                    cluster.history.note_wait(size)
                     self._mark = journal.mark()
                     journal.last_output = f"Waiting: {self._describe_progress()}"
                     return True
+        cluster.history.note_wait(size)
         journal.entries[-1] = journal.entries[-1]._replace(text=self.line, end=journal.mark())
         journal.last_output = ""
         journal.on_change()

@@ -35,6 +35,7 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.controls.pauses import TYPING_SECONDS
 from kubelab.views.core.cursor import get_time_ns
 from kubelab.views.core.drawing.palette import get_actor
+from kubelab.views.core.inspection.topic import Topic
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.stepping import moves
 from kubelab.views.core.stepping.landing import is_part_of
@@ -187,7 +188,8 @@ def _describe_aside(view: View, chapter: Chapter) -> Headline | None:
     reach = get_story(view.cluster, chapter.end).reach
     pod = view.options.get("pod") if view.player.narrow else None
     subject = Subject("Pod", pod) if pod else view.desk.clicked
-    if subject.kind not in (*WORKLOAD_KINDS, "Service") or reach.includes(subject, chapter.end):
+    has_apps = Topic(view.cluster, view.cursor).list_apps(subject)
+    if not has_apps or reach.includes(subject, chapter.end):
         return None
     name = f"{subject.kind} {subject.key.removeprefix('default/')}"
     return Headline(f"{name} has no part in this step", f"{chapter.title}.")

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from kubelab.explain.chapters.chapter import STATE, STEP
 from kubelab.explain.readers.milestones import BOOT_NS, SYSTEM
 from kubelab.explain.story import find_latest_start, get_story
+from kubelab.sim.kernel import SECOND
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.stepping.landing import DecisionEffects
@@ -32,14 +33,21 @@ def at_event(view: View, event: int) -> Cursor:
     """Return the cursor for an event, focused on the last stop at or before it."""
     size = len(view.cluster.trace)
     event = max(min(event, size), view.cluster.trace.begins)
-    stops = view.stops.iter_backward(event)
-    focus = next((one for one in stops if not is_beyond_reach(view, one)), 0)
+    focus = _find_focus(view, event)
     cursor = focus_on(view, Cursor(event, 0), focus)
     if view.kind.find_result and 0 < focus < event and view.by == BY_CHAPTER:
         cursor = focus_on(view, cursor, view.kind.find_result(view, cursor) or focus)
     if event == focus or not view.player.stepper.is_past_step(event, focus):
         return cursor
     return cursor._replace(shows=STATE, ns=view.cluster.world.now if event == size else 0)
+
+
+def _find_focus(view: View, event: int) -> int:
+    """Return the last stop within reach. Without one, a finished boot is all there is to see."""
+    trace, last = view.cluster.trace, view.stops.find_last_stop(event)
+    own = (one for one in view.stops.iter_backward(event) if not is_beyond_reach(view, one))
+    is_old = last and trace[event - 1].ns - trace[last - 1].ns > SECOND
+    return next(own, last if is_old else 0)
 
 
 def at_present(view: View) -> Cursor:

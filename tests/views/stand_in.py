@@ -129,7 +129,9 @@ class StandIn:
 
     has_terminal = False
     journal = None
-    history = SimpleNamespace(hidden_until=-1, created_at=0, enforce=nullcontext)
+    history = SimpleNamespace(
+        hidden_until=-1, hides_causes=False, created_at=0, enforce=nullcontext
+    )
 
     def __init__(self) -> None:
         self.trace = Trace()

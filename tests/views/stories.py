@@ -105,7 +105,7 @@ STORIES = {
     ),
     "too big": (
         workload(resources={"requests": {"cpu": "3"}}, spec={"replicas": 41}),
-        "finds no node|Stuck|Insufficient cpu",
+        "finds no node|Stuck|no room for the requested 3 CPU",
     ),
     "quota": (
         run("create quota small --hard=pods=$N", "scale deployment web --replicas=50"),

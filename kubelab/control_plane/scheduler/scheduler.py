@@ -46,6 +46,7 @@ from kubelab.control_plane.scheduler.schedule_one import (
     schedule_pod,
     select_host,
 )
+from kubelab.control_plane.scheduler.tally import tally_decision
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.records.metrics import Family
 from kubelab.sim.records.reasons import Subject
@@ -383,10 +384,9 @@ class Scheduler(Candidate):
         self, queued: QueuedPodInfo, decision: Decision, reason: str, nominated: str | None
     ) -> None:
         self.record_decision(decision, queued)
-        failures = decision.failures if "TaintToleration" in decision.refused_by else ()
-        taints = {one.detail["taint"]["key"] for _, one in failures if "taint" in one.detail}
+        tally = tally_decision(decision)
         self.handle_scheduling_failure(
-            queued, decision.refused_by, reason, decision.message, nominated, taints=sorted(taints)
+            queued, decision.refused_by, reason, decision.message, nominated, tally=tally
         )
 
     def handle_scheduling_failure(
@@ -398,13 +398,13 @@ class Scheduler(Candidate):
         nominated: str | None = None,
         *,
         denied: bool = False,
-        taints: Sequence[str] = (),
+        tally: Sequence[Obj] = (),
     ) -> None:
         """Requeue a pod, and report the failure in an Event and in its status.
 
         `nominated` is the node that preemption made room on, "" to clear the nomination, or None to
         leave it unchanged. `denied` means that the scheduler lacked an RBAC permission, in which
-        case `settle` waits for the retry. `taints` are the keys that the pod does not tolerate.
+        case `settle` waits for the retry. `tally` has the faults of the nodes.
         """
         pod = queued.pod
         self.count_result(pod, "error" if reason == REASON_ERROR else "unschedulable")
@@ -422,6 +422,7 @@ class Scheduler(Candidate):
             "unschedulable",
             on=self._find_unusable_claim(pod),
             plugins=refused_by,
+            tally=tally,
             message=message.partition(". ")[0],
         )
         if nominated is not None:
@@ -430,13 +431,14 @@ class Scheduler(Candidate):
             pod, "Warning", "FailedScheduling", truncate_message(message), "Scheduling"
         )
         rivals = (one for pods in self.nominator.by_node.values() for one in pods.values())
+        tainted = [one for one in tally if one["plugin"] == "TaintToleration" and "taint" in one]
         is_reserved = any(one.priority > pod.priority for one in rivals)
         self.decide(
             Subject("Pod", pod.key),
             "report-unschedulable",
             message=message,
             is_reserved=is_reserved,
-            taints=taints,
+            taints=sorted({one["taint"]["key"] for one in tainted}),
         )
         self._patch_condition(current, reason, message, nominated)
         self._schedule_backoff_flush(background=None if denied else True)

@@ -9,14 +9,13 @@ from kubelab.api.objects import Obj, get, namespace_of
 from kubelab.explain.apps.autoscalers import AUTOSCALER
 from kubelab.explain.apps.relations import CLAIM, VOLUME, Relations, any_of, get_owner
 from kubelab.explain.health.inference import get_subject
-from kubelab.explain.index import index_of
 from kubelab.explain.past import split_name
 from kubelab.explain.readers.milestones import SYSTEM
 from kubelab.explain.readers.transitions import list_container_statuses
-from kubelab.explain.records.actions import REQUEST_VERBS
 from kubelab.explain.records.holds import get_reason
+from kubelab.explain.traffic.own_requests import index_calls
 from kubelab.explain.traffic.probes import DNS_SERVICE
-from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.sim.times import parse_timestamp
 
@@ -80,7 +79,7 @@ class Dependencies:
             elif hold.reason == "program" and hold.until_ns > now_ns + SHORT_RUN_NS:
                 self.long_runs.add(self.get_app(hold.subject))
         self.endless = {one for one in self.endless if split_name(one.key)[0] != SYSTEM}
-        for call, events in index_of(cluster, "calls", identify_call).ids.items():
+        for call, events in index_calls(cluster).ids.items():
             if events and events[0] < event:
                 self.add_call(call)
 
@@ -164,14 +163,6 @@ class Dependencies:
             self.add(app, [SCHEDULER])
         if any(_is_crashing(one, now_ns) for one in list_container_statuses(pod)):
             self.endless.add(app)
-
-
-def identify_call(event: Event) -> str:
-    """Return the pod and the host of a request or a lookup that starts in an event."""
-    if event.verb not in REQUEST_VERBS or not event.target.startswith("tools/"):
-        return ""
-    host = event.detail.get("host") or event.detail.get("name")
-    return f"{event.detail.get('pod')} {host}" if host else ""
 
 
 def find_host_pod(cluster: ClusterLike, component: str) -> Subject | None:

@@ -25,7 +25,6 @@ from kubelab.explain.apps.dependencies import (
     SCHEDULER,
     Dependencies,
     find_host_pod,
-    identify_call,
 )
 from kubelab.explain.apps.relations import BUDGET, CHANGING_KINDS, REFERENCES, any_of, get_owner
 from kubelab.explain.past import split_name
@@ -33,6 +32,7 @@ from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import OWN_CONTROLLERS, Milestone, is_well_formed
 from kubelab.explain.records.holds import find_subject
 from kubelab.explain.records.writers import find_request_start
+from kubelab.explain.traffic.own_requests import identify_call
 from kubelab.explain.traffic.probes import DNS_SERVICE
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Hold, Subject

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kubelab.api import kinds
-from kubelab.api.credentials.users import AUTHENTICATED, get_effective_groups
+from kubelab.api.credentials.users import AUTHENTICATED, SERVICE_ACCOUNT, get_effective_groups
 from kubelab.api.objects import Obj, key_of, labels_of, namespace_of
 from kubelab.api.rbac.rule_resolver import (
     PREFIXES,
@@ -21,6 +21,7 @@ from kubelab.explain.records.permissions import name_object, name_user
 from kubelab.node.kubelet.pod import env
 from kubelab.node.kubelet.volume import contents
 from kubelab.sim.interface.plurals import join_names
+from kubelab.sim.records.reasons import Subject
 
 # A user or a group, and the namespace in which it has a role. That is empty for the whole cluster.
 Holder = tuple[tuple[str, str], str]
@@ -93,7 +94,15 @@ def list_permission_facts(story: Comparison) -> tuple[Fact, ...]:
         if grant.binding in written or grant.role in written
     }
     news: list[Fact] = []
+    misplaced = [
+        fact
+        for holder, grant in list(affected.items())[:MAX_HOLDERS]
+        if grant in new.grants_by_subject.get(holder, ())
+        for fact in _iter_misplaced(story, holder, grant)
+    ]
     for holder, grant in list(affected.items())[:MAX_HOLDERS]:
+        if _locate_account(story, holder):
+            continue
         for name, wide, narrow in (("may now", new, old), ("may no longer", old, new)):
             if phrases := _describe_actions(_list_extra_actions(holder, wide, narrow)):
                 scope = f"in namespace {holder[1]}" if holder[1] else "across the cluster"
@@ -102,6 +111,8 @@ def list_permission_facts(story: Comparison) -> tuple[Fact, ...]:
                 if phrases[1:]:
                     rest = phrases[1] + (", among other things" if phrases[MAX_VERB_SETS:] else "")
                     news.append(Fact(f"{name} also", {"actions": rest}))
+    if misplaced:
+        return misplaced[0], *news
     if news:
         origin = [Fact("granted by", news[0].values)] if news[0].name == "may now" else []
         return *news, *origin
@@ -113,6 +124,26 @@ def list_permission_facts(story: Comparison) -> tuple[Fact, ...]:
         one for one in roles if one.kind == "Role" or not labels_of(story.now.find(one) or Obj())
     ]
     return tuple(Fact("unbound role", {"role": name_object(one)}) for one in roles)
+
+
+def _locate_account(story: Comparison, holder: Holder) -> str:
+    """Say where a ServiceAccount is, if it exists only in other namespaces."""
+    (kind, user), _ = holder
+    if kind != "User" or not user.startswith(SERVICE_ACCOUNT):
+        return ""
+    key = user.removeprefix(SERVICE_ACCOUNT).replace(":", "/")
+    return story.now.problems.locate_missing(Subject("ServiceAccount", key))
+
+
+def _iter_misplaced(story: Comparison, holder: Holder, grant: Grant) -> Iterator[Fact]:
+    """Yield the account or the role that a binding seeks in the wrong namespace."""
+    (_, user), _ = holder
+    values = _name_grant(holder, grant)
+    if place := _locate_account(story, holder):
+        account = f"ServiceAccount {user.rpartition(':')[2]}"
+        yield Fact("misplaced", {**values, "name": account, "place": place})
+    if place := story.now.problems.locate_missing(Subject(*identify(grant.role))):
+        yield Fact("misplaced", {**values, "name": values["role"], "place": place})
 
 
 def _name_grant(holder: Holder, grant: Grant) -> dict[str, object]:

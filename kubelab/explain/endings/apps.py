@@ -39,7 +39,7 @@ def find_result(old: App | None, new: App) -> Fact:
         name = "pod ready again" if was_ready else "pod ready"
         return Fact(name if count else "pod complete", {"node": get(obj, "spec", "nodeName")})
     if old is None:
-        return Fact("running", {"count": count})
+        return Fact("running" if count else "no pods", {"count": count})
     return _find_rollout(old, new) or _compare_sizes(old, new)
 
 

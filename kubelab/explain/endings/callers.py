@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections import defaultdict
 
 from kubelab.api.objects import Obj, get, name_of, namespace_of
-from kubelab.explain.apps.dependencies import identify_call
 from kubelab.explain.endings.comparison import Comparison
-from kubelab.explain.index import index_of
+from kubelab.explain.traffic.own_requests import index_calls
 from kubelab.explain.traffic.probes import DNS_SERVICE
 from kubelab.network.addresses import is_address
 from kubelab.sim.records.reasons import Subject
@@ -19,7 +18,7 @@ class Callers:
     def __init__(self, story: Comparison) -> None:
         self.story = story
         self.hosts: dict[Subject, set[str]] = defaultdict(set)
-        for call in index_of(story.cluster, "calls", identify_call).ids:
+        for call in index_calls(story.cluster).ids:
             pod, _, host = call.partition(" ")
             self.hosts[story.get_owner(Subject("Pod", pod))].add(host)
 

@@ -84,9 +84,9 @@ class Prober:
         before = self._test_past(after)
         connections = [self._compare(one, before.get(one, []), after[one]) for one in after]
         reached = {(one.subject, one.port) for one in connections if one.after is Reach.ALL}
+        mixed = reached & {(one.subject, one.port) for one in connections if one.problem}
         connections = [
-            one._replace(is_selective=bool(one.problem) and (one.subject, one.port) in reached)
-            for one in connections
+            one._replace(is_selective=(one.subject, one.port) in mixed) for one in connections
         ]
         connections = _put_admissions_first(connections)
         connections.sort(key=lambda one: not one.has_called)

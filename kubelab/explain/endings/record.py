@@ -129,7 +129,7 @@ class Connection(NamedTuple):
         node: The node of the tested pod, if the client's pods on other nodes may fare better.
         facts: What to say instead of who cannot reach what.
         has_called: Whether the client has used the Service itself. Otherwise it is never named.
-        is_selective: Whether it fails while that of another client to the same Service succeeds.
+        is_selective: Whether that of another client to the same Service fares differently.
         gates: The decisions of the NetworkPolicies on its way.
     """
 
@@ -208,6 +208,7 @@ class Ending(NamedTuple):
         has_looked_ahead: Whether it has lasted on a fork. Otherwise it only describes the present.
         preemption: The pods that had to make room for others, which explains the apps' results.
         unfinished: An object beyond the action's reach on which earlier work is still going on.
+        clues: The setting or the request behind the headline. A task's endings have none.
     """
 
     change: Change
@@ -218,6 +219,7 @@ class Ending(NamedTuple):
     has_looked_ahead: bool = False
     preemption: Preemption | None = None
     unfinished: Subject | None = None
+    clues: tuple[Fact, ...] = ()
 
     @property
     def headline(self) -> Finding:

@@ -10,6 +10,7 @@ from __future__ import annotations
 # These explain the headline, so they are the last to be dropped.
 CAUSES = {
     "cause": "{reason}",
+    "setting": "{text}",
     "undoer": "{step}",
     "evicted": "You evicted {count:pod} of {app}, and an eviction does not wait for a replacement",
     "log": "Its log says: {line}",
@@ -148,6 +149,7 @@ TEXTS = {
     "same permissions": "{user} may do the same as before",
     "other bindings": "Permissions only add up, and {names} still {names:applies|apply}",
     "missing role": "{binding} refers to {role}, which does not exist",
+    "misplaced": "{binding} refers to a missing object: {name} does not exist{place}",
     "wrong resource": "The rule would have to name {resource} in the API group “{group}”",
     "cluster resource": "A RoleBinding cannot grant {resource}, which are in no namespace",
     "unbound role": "{role} allows nothing until a binding grants it",
@@ -155,6 +157,7 @@ TEXTS = {
     "many arrived": "{count} workloads have reached their desired state",
     "many gone": "{count} {nouns} are gone",
     "running": "{app} is running with {count:Ready pod}{after}",
+    "no pods": "{app} has no pods",
     "resized": "{app} now has {count:pod} instead of {earlier}{took}",
     "recovered": "{app} now has {count:Ready pod}{took}",
     "healed": "{app} is back to {count:pod}{after}",

@@ -64,9 +64,11 @@ SYMPTOMS = {
 class Need(IntEnum):
     """How much a sentence is needed. The one that comes last here is dropped first."""
 
+    SETTING = auto()
     CAUSE = auto()
     OUTAGE = auto()
     UNFINISHED = auto()
+    QUOTATION = auto()
     REMEDY = auto()
     LINK = auto()
     PROBLEM = auto()
@@ -95,25 +97,35 @@ def write_label(ending: Ending, *, is_waiting: bool) -> str:
 def write_ending(ending: Ending) -> Caption:
     """Return the headline, and the most needed sentences that fit below it, in their order."""
     title, sentences = _list_sentences(ending)
-    room, kept = min(MAX_LENGTH - len(title), MAX_REASON_LENGTH), list[str]()
+    room = min(MAX_LENGTH - len(title), MAX_REASON_LENGTH)
+    return Caption(title, _fit_sentences(sentences, room))
+
+
+def _fit_sentences(sentences: list[Sentence], room: int) -> str:
+    kept: list[str] = []
     for need, text in sorted(sentences, key=lambda one: one[0]):
-        fits = len(" ".join([*kept, text])) <= room or (need is Need.CAUSE and not kept)
+        fits = len(" ".join([*kept, text])) <= room or (need <= Need.CAUSE and not kept)
         if fits and len(kept) < MAX_SENTENCES and text not in kept:
             kept.append(text)
     why = " ".join(dict.fromkeys(text for _, text in sentences if text in kept))
-    return Caption(title, shorten_note(why, MAX_REASON_LENGTH))
+    return shorten_note(why, MAX_REASON_LENGTH)
 
 
 def describe_cause(ending: Ending) -> str:
-    """Return the sentence that explains the headline, unless the headline explains itself."""
-    causes = [text for need, text in _list_sentences(ending)[1] if need is Need.CAUSE]
-    return shorten_note(causes[0], MAX_REASON_LENGTH) if causes else ""
+    """Return what explains the headline, unless the headline explains itself."""
+    needs = Need.SETTING, Need.CAUSE, Need.QUOTATION
+    causes = [one for one in _list_sentences(ending)[1] if one[0] in needs]
+    if ending.clues:
+        return _fit_sentences(causes, MAX_REASON_LENGTH)
+    return shorten_note(causes[0][1], MAX_REASON_LENGTH) if causes else ""
 
 
 def list_evidence(ending: Ending) -> list[str]:
     """Return what supports the headline's root cause, such as a line from a container's log."""
     finding = ending.headline
-    return [describe_fact(one, finding.subject) for one in finding.facts[1:] if one.name in CAUSES]
+    facts = [one for one in (*finding.facts[1:], *ending.clues) if one.name in CAUSES]
+    settings = [one for one in facts if one.name == "setting"]
+    return [describe_fact(one, finding.subject) for one in settings or facts]
 
 
 def list_details(ending: Ending) -> list[str]:
@@ -139,7 +151,7 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
         title, cause = ending.preemption.describe(), headline
     if ending.leads_with_outage and (traffic := ending.clients.traffic):
         title, cause = describe_requests(traffic).rstrip("."), headline
-    parts = [(Need.CAUSE, cause), *details, *_iter_results(ending)]
+    parts = [(Need.CAUSE, cause), *details, *_iter_clues(ending), *_iter_results(ending)]
     parts += [(Need.OUTAGE, describe_fact(one)) for one in ending.change.access]
     parts += _iter_policy_results(ending)
     if ending.headline.rank not in (Rank.RESPONSE, Rank.INTERRUPTION):
@@ -153,6 +165,12 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     passages = [(need, join_sentences([text])) for need, text in parts if text]
     sentences = [(need, one) for need, text in passages for one in SENTENCE_END.split(text)]
     return to_upper(title), sentences
+
+
+def _iter_clues(ending: Ending) -> Iterator[Sentence]:
+    """Yield the deciding setting. A mere quotation yields to what clients notice."""
+    for fact in ending.clues:
+        yield Need.SETTING if fact.name == "setting" else Need.QUOTATION, describe_fact(fact)
 
 
 # Facts.

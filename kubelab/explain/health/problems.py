@@ -18,13 +18,16 @@ from typing import NamedTuple
 
 from kubelab.api import quantity
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.errors import ApiError
 from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.helpers.status_conditions import get_condition
-from kubelab.api.objects import Obj, controller_of, get, labels_of, name_of, uid_of
+from kubelab.api.objects import Obj, controller_of, get, labels_of, name_of, namespace_of, uid_of
 from kubelab.api.selectors import compile_selector
 from kubelab.explain.health import faults, inference
 from kubelab.explain.health.faults import COMPONENT, Fault
 from kubelab.explain.health.inference import Inference, Stored, get_subject, is_active, is_ready
+from kubelab.explain.health.rejections import summarize_tally
+from kubelab.explain.past import split_name
 from kubelab.explain.readers import transitions
 from kubelab.explain.readers.milestones import is_well_formed
 from kubelab.explain.records import settings
@@ -33,6 +36,7 @@ from kubelab.explain.records.holds import fill_hold_text, find_subject, get_reas
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.records.settings import SETTING, Settings
 from kubelab.explain.sentences import shorten_message
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.links import get_role
 from kubelab.sim.records.differences import Difference
 from kubelab.sim.records.reasons import Hold, Subject
@@ -276,7 +280,7 @@ class Problems:
     """What is wrong with a cluster now, or was wrong just after an event.
 
     `store` replaces the objects at that event, for a chapter that is drawn at a cut.
-    `reveals` includes the settings that an incident has changed for the learner to find.
+    `reveals` includes the settings that a task or an incident leaves for the learner to find.
     """
 
     def __init__(
@@ -288,6 +292,7 @@ class Problems:
         reveals: bool = False,
     ) -> None:
         self.hidden_until = -1 if reveals else cluster.history.hidden_until
+        self.hides_causes = not reveals and cluster.history.hides_causes
         size = len(cluster.trace)
         self.cluster = cluster
         self.event = size if event is None else event
@@ -491,6 +496,20 @@ class Problems:
         """Like `find`, for an object of this moment."""
         return self.find(get_subject(obj), obj)
 
+    def locate_missing(self, subject: Subject) -> str:
+        """Return the words to follow "does not exist", if an object is only in other namespaces."""
+        namespace, name = split_name(subject.key)
+        if self.hides_causes or not namespace:
+            return ""
+        try:
+            objects = self.stored.list_kind(subject.kind)
+        except ApiError:
+            return ""  # The reference names an unknown kind.
+        homes = [namespace_of(one) for one in objects if name_of(one) == name]
+        if not homes or namespace in homes or "" in homes:
+            return ""
+        return f" in namespace {namespace}, only in {join_names(homes)}"
+
     def list_all(self) -> list[Problem]:
         """Return the problem of every object that has one, except for nodes (see `faults`)."""
         kinds = (*WORKLOADS, "Pod", "PersistentVolumeClaim", "Service", "Namespace", "ConfigMap")
@@ -529,7 +548,12 @@ class Problems:
                     return _from_state(subject, Inference("unregistered"))._replace(
                         reason="missing"
                     )
-            return _from_state(subject, Inference("missing"))
+            problem = _from_state(subject, Inference("missing"))
+            if place := self.locate_missing(subject):
+                name = name_subject(subject._replace(key=split_name(subject.key)[1]))
+                text = f"{name} does not exist{place}"
+                return problem._replace(text=text, brief=text)
+            return problem
         return self._classify_object(obj) if is_well_formed(obj) else None
 
     def _classify_object(self, obj: Obj) -> Problem | None:
@@ -611,6 +635,12 @@ class Problems:
                 message = message.split(". ")[0].split("available: ")[-1]
             hold = hold._replace(values=Obj({**hold.values, "message": message}))
         problem = _from_hold(hold, self.find(hold.on) if hold.on else None)
+        if hold.reason == "unschedulable" and hold.values.get("tally") and not self.hides_causes:
+            # A task keeps to the scheduler's own message, which names no label, taint or amount.
+            spec = get(find_subject(self.stored.moment, hold.subject), "spec", default=Obj())
+            nodes = summarize_tally(hold.values["tally"], spec)
+            text = f"no node fits {name_subject(hold.subject)}: {nodes}"
+            return problem._replace(text=text, brief=f"no node fits: {nodes}")
         return problem._replace(brief=BRIEFS["slow start"]) if self._is_early(hold) else problem
 
     def _is_early(self, probe: Hold) -> bool:

@@ -10,6 +10,12 @@ from kubelab.explain.sentences import unwrap_start_error
 
 MAX_READ_LINES = 20
 ERROR_LINE = re.compile(r"\b(error|forbidden|denied|refused|failed|unauthorized)\b", re.IGNORECASE)
+# How clients report a failed lookup or request, often without any of the words above.
+NETWORK_ERROR = re.compile(
+    r"bad address|(not|n't|unable to|failed to) (resolve|connect|find .*: )|connection refused"
+    r"|timed out|no route to host|name or service not known|returned error",
+    re.IGNORECASE,
+)
 
 
 def read_log(cluster: ClusterLike, node: str, space: str, pod: str, container: str) -> list[str]:
@@ -29,5 +35,9 @@ def read_errors(
 ) -> list[str]:
     """Return those of the last lines of a container's log that report an error."""
     place = get(pod, "spec", "nodeName"), namespace_of(pod), name_of(pod), container["name"]
-    lines = filter(ERROR_LINE.search, read_log(cluster, *place)[-last:])
-    return list(map(unwrap_start_error, lines))
+    lines = read_log(cluster, *place)[-last:]
+    errors = list(filter(ERROR_LINE.search, lines))
+    # A client's error names the host, which in a task may be what the learner has to find.
+    if not errors and not cluster.history.hides_causes:
+        errors = list(filter(NETWORK_ERROR.search, lines[-1:]))
+    return list(map(unwrap_start_error, errors))

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
 from kubelab.explain.captions import Caption, join_sentences
+from kubelab.explain.health.doubts import describe_unmapped_ports
 from kubelab.explain.health.faults import COMPONENT, describe_partition
 from kubelab.explain.health.problems import Problem, Problems, build_problem
 from kubelab.explain.past import find_object
@@ -248,8 +249,19 @@ class Failure:
         if self.service:
             title = f"the targetPort of {self.name} is {port}, where nothing is listening"
             why = f"P{name[1:]} listens on {ports}." if pod else ""
+        elif pod and not self.problems.hides_causes:
+            why = self._explain_headless(pod, port) or why
         problem = build_problem(subject, "closed port", title, why)
         return problem._replace(values={"port": port, "open_ports": list(open_ports), "pod": pod})
+
+    def _explain_headless(self, pod: Obj, port: int) -> str:
+        """Recognize the port of a headless Service, whose name leads straight to a pod."""
+        stored = self.problems.stored
+        for service in stored.list_kind("Service"):
+            text = describe_unmapped_ports(service, pod).get(port)
+            if text and get(service, "spec", "selector") and pod in stored.list_pods(service):
+                return f"{text}."
+        return ""
 
     def _explain_loss(self, noun: str) -> Problem | None:
         """Recognize a packet that was sent on to a machine that it cannot reach."""

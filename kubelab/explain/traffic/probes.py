@@ -6,7 +6,6 @@ meanwhile. `diagnose` and the endings of stories both find the cause of a failur
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from typing import NamedTuple
 
@@ -20,19 +19,13 @@ from kubelab.network.dns.resolver import PORT
 from kubelab.network.payloads import Exchange, Resolution
 from kubelab.network.podclient import OUTSIDE
 from kubelab.network.resolvconf import CLUSTER_DNS, CLUSTER_DOMAIN
-from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
 
 DNS_SERVICE = Subject("Service", "kube-system/kube-dns")
 # This allows for a resolver that retries each of several name servers.
 MAX_WAIT_SECONDS = 60
-# A pod's requests are recent for longer than the longest back-off between its restarts.
-RECENT_NS = 360 * SECOND
-MAX_SEARCHED_EVENTS = 30_000
-MAX_REPEATED = 4
 MAX_EXPLAINED = 8
-# The details in which each client program records its arguments.
-ARGUMENTS = {"curl": ("url",), "connect": ("host", "port", "protocol"), "resolve": ("name",)}
 # With these settings, a node looks up names as a pod would.
 POD_RESOLVER = freeze(
     {"nameservers": [CLUSTER_DNS], "searches": [f"svc.{CLUSTER_DOMAIN}"], "options": ["ndots:5"]}
@@ -183,27 +176,6 @@ def explain_failures(twin: ClusterLike, results: Sequence[Result]) -> dict[str, 
     for group in list(groups.values())[:MAX_EXPLAINED]:
         explained.setdefault(explain_failure(twin, group[0]), []).extend(group)
     return explained
-
-
-def list_recent_requests(cluster: ClusterLike, client: Client) -> list[Probe]:
-    """Return probes that repeat the latest requests and lookups that a pod has made."""
-    trace = cluster.trace
-    probes: dict[Probe, None] = {}
-    searches = rf"(((\.{client.pod.partition('/')[0]})?\.svc)?\.{CLUSTER_DOMAIN})?\.$"
-    for index in range(len(trace) - 1, max(trace.begins, len(trace) - MAX_SEARCHED_EVENTS), -1):
-        event = trace[index]
-        if event.ns < cluster.world.now - RECENT_NS or len(probes) == MAX_REPEATED:
-            break
-        is_own = event.target == f"tools/{client.node}" and event.detail.get("pod") == client.pod
-        if is_own and event.verb in ARGUMENTS and "has_answer" not in event.detail:
-            args = tuple(event.detail[key] for key in ARGUMENTS[event.verb])
-            if event.verb == "resolve":
-                # nslookup adds each search domain itself, and fails only if all of them do.
-                args = (re.sub(searches, "", args[0]),)
-            # The certificate is accepted, because the original request's options are unknown.
-            options = ("GET", (), "", 0.0, True) if event.verb == "curl" else ()
-            probes[Probe(client, event.verb, args + options)] = None
-    return list(probes)
 
 
 def get_client(pod: Obj) -> Client:

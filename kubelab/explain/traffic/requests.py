@@ -130,7 +130,8 @@ def explain_backend(problems: Problems, service: str, port: int | str) -> Captio
         find_object(problems.stored.moment, "Service", service),
     )
     if stored is None:
-        return Caption(f"its route leads to {name}, which does not exist")
+        place = problems.locate_missing(Subject("Service", service))
+        return Caption(f"its route leads to {name}, which does not exist{place}")
     if get(stored, "spec", "externalName"):
         return None
     rows = get(stored, "spec", "ports") or ()

@@ -126,7 +126,8 @@ class PracticeSession:
         return self.entry.item
 
     def _begin(self) -> Stage:
-        stage = Stage(self.item, self.seed, until=self.clock() if self.clock else None)
+        until = self.clock() if self.clock else None
+        stage = Stage(self.item, self.seed, until, in_exam=self.exam)
         self.changed(stage)
         self.entry.begun = True
         self._stages[self.at] = stage

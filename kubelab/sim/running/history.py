@@ -57,6 +57,8 @@ class History:
     trim_step = 0
     # The end of an incident's setup. The learner must find the settings that changed until then.
     hidden_until = -1
+    # Whether the cluster belongs to a task, an incident or an exam, whose endings stop at symptoms.
+    hides_causes = False
     # The end of what a tool such as minikube did to create the cluster, which the user did not do.
     created_at = 0
     # The events for which the user has deliberately waited, in which a story tells of every app.
@@ -325,6 +327,7 @@ class History:
         """Return an independent copy of the current state that shares the past with this one."""
         twin = History(self.world.fork())
         twin.hidden_until, twin.created_at = self.hidden_until, self.created_at
+        twin.hides_causes = self.hides_causes
         twin.inputs, twin.user_waits = self.inputs.fork(), self.user_waits
         twin.snapshots = list(self.snapshots)
         twin.next_snapshot = self.next_snapshot

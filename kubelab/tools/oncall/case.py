@@ -108,7 +108,7 @@ class Case:
     def explain(self, about: str, state: str, problem: Problem) -> Answer:
         """Build the answer that follows a problem to its root cause."""
         root = problem.root
-        evidence = list_evidence(self.cluster, problem)
+        evidence = list_evidence(self.problems, problem)
         links = [b.text for a, b in pairwise(problem.chain) if b.text not in a.text]
         reasons = (*(f"because {text}" for text in links), *evidence)
         sure, notes = CERTAIN, []

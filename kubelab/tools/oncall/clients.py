@@ -4,16 +4,19 @@ from __future__ import annotations
 
 from kubelab.api.objects import Obj, namespace_of
 from kubelab.explain.health.inference import is_active
+from kubelab.explain.traffic.own_requests import (
+    build_probes,
+    list_failures,
+    list_recent_calls,
+    recall_failure,
+)
 from kubelab.explain.traffic.packets import find_service
 from kubelab.explain.traffic.probes import (
     Probe,
     Result,
     explain_failure,
     get_client,
-    list_recent_requests,
-    send_probes,
 )
-from kubelab.network.payloads import Exchange
 from kubelab.tools.oncall.answer import Answer
 from kubelab.tools.oncall.case import Case
 
@@ -34,26 +37,25 @@ def follow_dns(case: Case, failed: list[Result]) -> tuple[Answer, ...]:
     return (Answer(f"service/{DNS_SERVICE}", "NoPods", f"service {DNS_SERVICE} does not exist."),)
 
 
-def _has_failed(result: Result) -> bool:
-    """Check for a request that got no response, or an error of the server."""
-    return result.has_failed or (isinstance(result.reply, Exchange) and result.reply.status >= 500)
-
-
 def replay_requests(
     case: Case, pod: Obj, *, test_dns: bool = False
 ) -> tuple[tuple[str, ...], tuple[Answer, ...]]:
     """Repeat a pod's recent requests. Return why some fail, and diagnoses of their Services."""
-    if case.facts is not None or not is_active(pod):
+    if case.facts is not None:
         return (), ()
+    calls = list_recent_calls(case.cluster, pod)
+    if not is_active(pod):
+        failure = recall_failure(case.cluster, calls)
+        return (f"when it ran: {failure}",) if failure else (), ()
     client = get_client(pod)
-    probes = list_recent_requests(case.cluster, client)
+    probes = build_probes(pod, calls)
     uses_cluster_dns = pod["spec"].get("dnsPolicy") != "Default"
     if test_dns and uses_cluster_dns and has_dns(case) and namespace_of(pod) != "kube-system":
         probes.append(Probe(client, "resolve", ("kubernetes.default.svc",)))
     if not probes:
         return (), ()
     twin = case.cluster.fork()
-    failed = [result for result in send_probes(twin, probes) if _has_failed(result)]
+    failed = list_failures(twin, probes)
     parts = follow_dns(case, failed)
     for result in failed:
         for detail in (one.detail for one in result.events if "connects" in one.detail):

@@ -1,25 +1,25 @@
-"""Read from a node what its API objects leave out: logs, commands and open ports."""
+"""Read from a node what its API objects leave out: logs and commands."""
 
 from __future__ import annotations
 
 import re
-import shlex
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
-from kubelab.explain.health.problems import Problem
+from kubelab.api.objects import get, name_of, namespace_of
+from kubelab.explain.health.clues import (
+    EXITS,
+    find_container,
+    format_command,
+    list_clues,
+    list_near_bindings,
+)
+from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.readers.transitions import (
     describe_memory_limit,
-    get_container,
-    list_container_statuses,
 )
 from kubelab.explain.records.holds import find_subject
 from kubelab.explain.records.logs import read_log
 from kubelab.explain.sentences import unwrap_start_error
-from kubelab.node.programs.fileserver import FileServer
-from kubelab.node.runtime.resource_usage import own_program
-from kubelab.node.runtime.work import LiveProgram
-from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.records.differences import CONTENTS, DATA, EMPTY_DATA
 
 MAX_LOG_LINES = 3
@@ -28,9 +28,10 @@ KLOG_ERROR = re.compile(r": [EF]\d{4} ")
 MANIFESTS = "/etc/kubernetes/manifests"
 
 
-def list_evidence(cluster: ClusterLike, problem: Problem) -> list[str]:
+def list_evidence(problems: Problems, problem: Problem) -> list[str]:
     """Return the facts that may show why a container or a component has a problem."""
-    facts, root = _read_symptom(cluster, problem.last_symptom), problem.root
+    symptom, root = problem.last_symptom, problem.root
+    facts = [*list_clues(problems, symptom), *_read_symptom(problems, symptom)]
     if setting := root.setting:
         if setting.setting not in (CONTENTS, DATA, EMPTY_DATA):
             old, new = (_shorten(one or "not set") for one in (setting.generated, setting.actual))
@@ -39,7 +40,8 @@ def list_evidence(cluster: ClusterLike, problem: Problem) -> list[str]:
     return facts
 
 
-def _read_symptom(cluster: ClusterLike, root: Problem) -> list[str]:
+def _read_symptom(problems: Problems, root: Problem) -> list[str]:
+    cluster = problems.cluster
     if root.setting:
         return []
     if root.subject.kind == "component":
@@ -52,75 +54,15 @@ def _read_symptom(cluster: ClusterLike, root: Problem) -> list[str]:
     name, facts = container["name"], []
     if root.values.get("exit_reason") == "OOMKilled":
         return [f"it runs out of memory (OOMKilled), and {describe_memory_limit(container)}"]
-    if probe := get(container, f"{root.values.get('probe')}Probe"):
-        delay = probe.get("initialDelaySeconds", 0)
-        facts.append(f"the probe starts after {delay} s and {_describe_probe(probe)}")
-        statuses = list_container_statuses(pod)
-        if any(one["name"] == name and get(one, "state", "running") for one in statuses):
-            facts += filter(None, [describe_open_ports(cluster, pod)])
-    elif root.reason in ("crash back-off", "restarts", "init container", "failed"):
-        if command := [*container.get("command", ()), *container.get("args", ())]:
-            facts.append(f"container {name} runs: {_shorten(shlex.join(command))}")
-        if root.values.get("exit_code") == 0:
-            facts.append("its program finishes, and restartPolicy Always restarts it even so")
-    else:
+    if root.reason in EXITS:
+        if command := format_command(container):
+            facts.append(f"container {name} runs: {command}")
+    elif "probe" not in root.values:
         return []
     node = get(pod, "spec", "nodeName", default="")
     facts += _quote(read_log(cluster, node, namespace_of(pod), name_of(pod), name))
     is_forbidden = any(" is forbidden: User " in fact for fact in facts)
-    return facts + (_list_near_bindings(cluster, pod) if is_forbidden else [])
-
-
-def find_container(pod: Obj, problem: Problem) -> Obj | None:
-    """Return the container that a problem is about, or else the first that is not ready."""
-    name = problem.values.get("container")
-    for status in () if name else list_container_statuses(pod):
-        if not status.get("ready") and get(status, "state", "terminated", "exitCode") != 0:
-            name = name or status["name"]
-    return get_container(pod, name) or None
-
-
-def _list_near_bindings(cluster: ClusterLike, pod: Obj) -> list[str]:
-    """Name the RoleBindings that miss a pod's ServiceAccount only by a namespace."""
-    space, account = namespace_of(pod), get(pod, "spec", "serviceAccountName")
-    return [
-        f"RoleBinding {key_of(binding)} grants permissions in namespace {namespace_of(binding)} to "
-        f"ServiceAccount {other}/{account}, and the pod runs as {space}/{account}"
-        for binding in cluster.moment().list("RoleBinding")
-        for row in binding.get("subjects") or ()
-        if (row["kind"], row["name"]) == ("ServiceAccount", account)
-        and ((other := row.get("namespace") or namespace_of(binding)) == space)
-        != (namespace_of(binding) == space)
-    ]
-
-
-def _describe_probe(probe: Obj) -> str:
-    if action := probe.get("httpGet"):
-        return f"requests {action.get('path', '/')} on port {action['port']}"
-    if action := probe.get("tcpSocket") or probe.get("grpc"):
-        return f"connects to port {action['port']}"
-    return f"runs: {_shorten(shlex.join(get(probe, 'exec', 'command', default=())))}"
-
-
-def describe_open_ports(cluster: ClusterLike, pod: Obj) -> str:
-    """Say which ports a pod listens on, or return "" if that is unknown."""
-    kernel = cluster.world.components.get(f"kernel/{get(pod, 'spec', 'nodeName')}")
-    if kernel is None or cluster.imported is not None:
-        return ""
-    ports = [key[1:] for key, one in kernel.listeners.items() if one.pod == key_of(pod)]
-    names = [f"{port or 'any port'}/{protocol}" for protocol, port in sorted(set(ports))]
-    return f"{name_of(pod)} listens on {join_names(names, 6, empty='no port')}"
-
-
-def is_loopback_only(cluster: ClusterLike, pod: Obj, port: int) -> bool:
-    """Check whether the server on a pod's port accepts requests only from inside the pod."""
-    runtime = cluster.world.components.get(f"runtime/{get(pod, 'spec', 'nodeName')}")
-    for container in runtime.containers.values() if runtime else ():
-        process, program = container.process, own_program(container.program)
-        if container.running and container.pod == key_of(pod) and ("TCP", port) in process.ports:
-            if isinstance(program, (FileServer, LiveProgram)):
-                return not program.accepts(process, port, "")
-    return False
+    return facts + (list_near_bindings(problems.stored, pod) if is_forbidden else [])
 
 
 def read_component(cluster: ClusterLike, name: str) -> list[str]:

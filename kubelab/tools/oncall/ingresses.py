@@ -15,6 +15,7 @@ from kubelab.explain.traffic.probes import (
 from kubelab.network.payloads import Exchange
 from kubelab.network.podclient import OUTSIDE
 from kubelab.sim.interface.plurals import join_names
+from kubelab.sim.records.reasons import Subject
 from kubelab.tools.oncall.answer import LIKELY, UNKNOWN, Answer
 from kubelab.tools.oncall.case import Case, format_about, format_name
 from kubelab.tools.oncall.services import SYNC_SECONDS
@@ -38,7 +39,9 @@ def diagnose_ingress(case: Case, ingress: Obj) -> Answer:
             continue
         port = next(filter(None, get(backend, "service", "port").values()), None)
         if (service := case.find("Service", f"{space}/{name}")) is None:
-            reasons.append(f"its backend Service {name} does not exist in the namespace {space}")
+            place = case.problems.locate_missing(Subject("Service", f"{space}/{name}"))
+            place = place or f" in the namespace {space}"
+            reasons.append(f"its backend Service {name} does not exist{place}")
             continue
         ports = service["spec"].get("ports") or ()
         if ports and all(port not in (one["port"], one.get("name")) for one in ports):

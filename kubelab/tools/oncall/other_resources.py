@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
+from kubelab.explain.health.clues import compare_volumes
 from kubelab.explain.health.inference import is_ready
 from kubelab.sim.interface.plurals import join_names
 from kubelab.tools.oncall import coverage
@@ -63,22 +64,10 @@ def diagnose_claim(case: Case, claim: Obj) -> Answer:
     if problem.reason == "no class":
         classes = join_names(map(name_of, case.stored.list_kind("StorageClass")))
         answer = answer._replace(advice=(*answer.advice, f"Available StorageClasses: {classes}."))
-    volumes = case.stored.list_kind("PersistentVolume")[:3]
-    if volumes and problem.reason != "lost":
-        offers = [
-            f"{name_of(one)} is {get(one, 'status', 'phase')} and has {_describe_storage(one)}"
-            for one in volumes
-        ]
-        wanted = f"it requests {_describe_storage(claim)}"
-        answer = answer._replace(reasons=(*answer.reasons, wanted, *offers))
+    if problem.reason != "lost":
+        offers = compare_volumes(claim, case.stored.list_kind("PersistentVolume"))
+        answer = answer._replace(reasons=tuple(dict.fromkeys([*answer.reasons, *offers])))
     return answer
-
-
-def _describe_storage(obj: Obj) -> str:
-    spec = obj["spec"]
-    size = get(spec, "capacity", "storage") or get(spec, "resources", "requests", "storage")
-    modes = join_names(spec.get("accessModes") or ())
-    return f"{size}, {modes}, StorageClass {spec.get('storageClassName') or 'none'}"
 
 
 def diagnose_generic(case: Case, obj: Obj) -> Answer:

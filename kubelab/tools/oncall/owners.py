@@ -9,9 +9,10 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.podstatus import PodSummary, is_true
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of
 from kubelab.explain.health import inference
+from kubelab.explain.health.clues import list_clues, list_outdated
+from kubelab.explain.health.doubts import iter_workload_doubts
 from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.problems import Problem
-from kubelab.sim.interface.plurals import join_names
 from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import LIKELY, Answer, format_age, format_count
 from kubelab.tools.oncall.case import Case, format_about, format_name
@@ -48,10 +49,11 @@ def diagnose_workload(case: Case, owner: Obj) -> Answer:
         )
     if get(owner, "spec", "suspend"):
         return Answer(about, "Suspended", f"{name} is suspended, so it creates no pods.")
+    doubts = tuple(iter_workload_doubts(case.problems, owner))
     if count == 0 and not pods and not problem:
         if owner["kind"] == "DaemonSet":
             headline = f"{name} has no pods, because no node is eligible."
-            return Answer(about, "ScaledToZero", headline, _list_doubts(case, owner))
+            return Answer(about, "ScaledToZero", headline, doubts)
         return Answer(about, "ScaledToZero", f"{name} is scaled to zero.")
     ready = sum(map(inference.is_ready, pods))
     headline = f"{name} has {ready} of {format_count(count, 'pod')} ready."
@@ -70,7 +72,7 @@ def diagnose_workload(case: Case, owner: Obj) -> Answer:
     notes = ("It is paused, so changes to its template are not rolled out.",)
     answer = Answer(about, "Healthy", headline, notes=notes if get(owner, "spec", "paused") else ())
     if not parts and not reasons:
-        return check_ready_pods(case, answer._replace(reasons=_list_doubts(case, owner)), pods)
+        return check_ready_pods(case, answer._replace(reasons=doubts), pods)
     answer = answer._replace(state="Degraded", reasons=reasons, parts=parts[:MAX_PROBLEMS])
     if is_rolling and any(part.state in ("Unschedulable", "FailedCreate") for part in parts):
         return _try_removing_an_old_pod(case, owner, answer)
@@ -84,8 +86,13 @@ def _explain_controller(
     about, many = format_about(owner), f"{format_count(missing, 'pod')} cannot be created:"
     if missing and not case.problems.find_outage():
         if rejection := diagnose_rejection(case.twin, owner, missing):
+            clues = (
+                list_clues(case.problems, problem.root) if problem.root.reason == "refused" else []
+            )
             return (), (
-                Answer(about, "FailedCreate", many, (rejection.message,), rejection.remedies),
+                Answer(
+                    about, "FailedCreate", many, (rejection.message, *clues), rejection.remedies
+                ),
             )
     pod = next((one for one in problem.chain if one.subject.kind == "Pod"), None)
     if pod is None or not (obj := case.find(*pod.subject)):
@@ -101,29 +108,9 @@ def _explain_controller(
             f"{format_count(len(failed), 'pod')} failed on {node}, where nodeName puts each new "
             "pod without asking the scheduler whether it fits"
         )
-    revision = get(obj, "metadata", "labels", "controller-revision-hash")
-    is_old = owner["kind"] == "StatefulSet" and revision != get(owner, "status", "updateRevision")
-    if is_old and inference.is_active(obj) and inference.is_rolling_out(owner):
-        reasons.append(f"{name_of(obj)} has an earlier template; delete it to get the current one")
+    reasons += list_outdated(case.stored, obj)
     # The active pods have been diagnosed, each with an example.
     return tuple(reasons), () if inference.is_active(obj) else case.follow(obj)
-
-
-def _list_doubts(case: Case, owner: Obj) -> tuple[str, ...]:
-    """Name the settings of a workload that may keep it from doing what its user expects."""
-    name, spec = get(owner, "spec", "serviceName"), owner["spec"]["template"]["spec"]
-    if name and not case.facts and not case.find("Service", f"{namespace_of(owner)}/{name}"):
-        return (f"its serviceName {name} names no Service, so its pods have no DNS names",)
-    nodes, count = case.stored.list_kind("Node"), get_desired_pod_count(owner)
-    if owner["kind"] != "DaemonSet" or count >= len(nodes):
-        return ()
-    labels = ",".join(f"{key}={value}" for key, value in spec.get("nodeSelector", {}).items())
-    taints = {one["key"] for node in nodes for one in get(node, "spec", "taints", default=())}
-    reasons = [f"it is eligible for only {count} of {format_count(len(nodes), 'node')}"]
-    reasons += [f"its nodeSelector is {labels}"] if labels else []
-    reasons += ["it has a node affinity"] if get(spec, "affinity", "nodeAffinity") else []
-    reasons += [f"nodes have the taints {join_names(sorted(taints))}"] if taints else []
-    return tuple(reasons)
 
 
 def _try_removing_an_old_pod(case: Case, owner: Obj, answer: Answer) -> Answer:

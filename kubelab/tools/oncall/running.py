@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.explain.health import inference
+from kubelab.explain.health.clues import find_container
 from kubelab.explain.health.problems import IN_PROGRAM, Problem, blame_setting
 from kubelab.explain.readers import transitions
 from kubelab.explain.records.logs import read_errors
@@ -12,14 +13,14 @@ from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.tools.oncall import clients, services
 from kubelab.tools.oncall.answer import LIKELY, Answer, format_age, format_count
 from kubelab.tools.oncall.case import Case, format_about
-from kubelab.tools.oncall.evidence import MAX_LOG_LINES, find_container
+from kubelab.tools.oncall.evidence import MAX_LOG_LINES
 
 # The kubelet considers a container stable, and resets its back-off, after it has run this long.
 RECENT_RESTART_SECONDS = 600
 PULL_ADVICE = "Check the image name and tag. A private registry also needs imagePullSecrets."
 OUTDATED_ADVICE = "Its StatefulSet's template has changed since, so delete the pod:"
 NEVER_PULL_ADVICE = (
-    "Its imagePullPolicy is Never, so load the image onto the node with `minikube image load`, "
+    "Load the image onto the node with `minikube image load`, "
     "`kind load docker-image` or `c.build_image(..., load=True)`."
 )
 

@@ -11,9 +11,17 @@ from collections.abc import Iterator, Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
 from kubelab.api.selectors import selector_from_set
+from kubelab.explain.health.clues import find_selected_workload, list_near_pods, name_open_ports
+from kubelab.explain.health.doubts import (
+    describe_unmapped_ports,
+    iter_loopback_servers,
+    iter_unknown_port_names,
+    list_declared_ports,
+)
 from kubelab.explain.health.inference import get_subject, is_active, is_ready
 from kubelab.explain.health.problems import RootCause
 from kubelab.explain.records.settings import SETTING
+from kubelab.explain.sentences import join_sentences
 from kubelab.explain.traffic.probes import (
     Client,
     Probe,
@@ -31,7 +39,6 @@ from kubelab.sim.interface.plurals import join_names
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, UNKNOWN, Answer, format_count
 from kubelab.tools.oncall.case import Case, format_about, format_name
 from kubelab.tools.oncall.clients import DNS_SERVICE, follow_dns, has_dns
-from kubelab.tools.oncall.evidence import describe_open_ports, is_loopback_only
 
 # The most endpoints, pods and nodes that take part in a test.
 MAX_TESTED = 12
@@ -59,7 +66,7 @@ def diagnose_service(case: Case, service: Obj) -> Answer:
     if alias := spec.get("externalName"):
         headline = f"{name} is an alias for {alias}."
     answer = Answer(about, "Healthy" if selector else "NoSelector", headline, parts=parts)
-    if reasons := tuple(_check_port_names(service, ready)):
+    if reasons := tuple(iter_unknown_port_names(service, ready)):
         return answer._replace(state="Degraded", reasons=reasons)
     policies = [
         policy.key
@@ -84,42 +91,20 @@ def _explain_selector(case: Case, service: Obj) -> Answer:
     headline = (
         f"{format_name(service)} has no endpoints because no pod matches the selector {text}."
     )
-    chosen, pods = selector_from_set(selector), case.stored.list_kind("Pod")
-    workloads = [
-        obj
-        for kind in ("Deployment", "StatefulSet", "DaemonSet")
-        for obj in case.stored.moment.list(kind, space)
-        if chosen.matches(get(obj, "spec", "template", "metadata", "labels"))
-    ]
-    if workloads:
-        return Answer(format_about(service), "NoPods", headline, parts=case.follow(workloads[0]))
+    if workload := find_selected_workload(case.stored, service):
+        return Answer(format_about(service), "NoPods", headline, parts=case.follow(workload))
+    pods = case.stored.list_kind("Pod")
     labels = [item for pod in pods if namespace_of(pod) == space for item in labels_of(pod).items()]
     near = {
         f"{key}={value}" for key, value in labels if key in selector or value in selector.values()
     }
     advice = [f"Pods in this namespace are labeled {join_names(sorted(near), 6)}."] if near else []
-    if others := {namespace_of(pod) for pod in pods if chosen.matches(labels_of(pod))} - {space}:
-        where = join_names(sorted(others))
-        advice.append(f"Pods in {where} match, but a Service selects only in its own namespace.")
+    advice += [join_sentences([one]) for one in list_near_pods(case.stored, service)]
     return Answer(format_about(service), "NoPods", headline, advice=tuple(advice))
 
 
-def _list_declared_ports(pod: Obj) -> list[Obj]:
-    containers = (*get(pod, "spec", "initContainers", default=()), *pod["spec"]["containers"])
-    return [port for container in containers for port in container.get("ports") or ()]
-
-
-def _check_port_names(service: Obj, pods: list[Obj]) -> Iterator[str]:
-    for port in service["spec"].get("ports") or ():
-        if isinstance(target := port.get("targetPort"), str) and pods:
-            names = {one.get("name", "") for pod in pods for one in _list_declared_ports(pod)}
-            if target not in names:
-                known = join_names(sorted(names - {""}))
-                yield f"the targetPort {target} names no port of its pods (their names: {known})"
-
-
 def _check_port_numbers(service: Obj, pods: list[Obj]) -> Iterator[str]:
-    declared = {one["containerPort"] for pod in pods for one in _list_declared_ports(pod)}
+    declared = {one["containerPort"] for pod in pods for one in list_declared_ports(pod)}
     for port in service["spec"].get("ports") or ():
         if (
             isinstance(target := port.get("targetPort"), int)
@@ -235,7 +220,7 @@ def _test_endpoints(
     case: Case, twin: ClusterLike, service: Obj, endpoints: Sequence[tuple[Obj, str, Obj]]
 ) -> tuple[list[str], list[str], list[str]]:
     """Try each endpoint from its own node. Return the failures, HTTP errors and doubts."""
-    reasons, errors, doubts = [], [], []
+    reasons, errors, doubts = list[str](), list[str](), list[str]()
     closed: dict[str, list[Obj]] = {}
     probes: dict[Probe, Obj] = {}
     for row, address, port in endpoints:
@@ -245,11 +230,9 @@ def _test_endpoints(
         if f"kernel/{row['nodeName']}" in case.problems.outages.stopped:
             reasons.append(f"{name_of(pod)} is an endpoint, but {row['nodeName']} is powered off")
         client, protocol = Client(row["nodeName"]), port.get("protocol", "TCP")
-        if protocol == "TCP" and is_loopback_only(twin, pod, port["port"]):
-            reasons.append(
-                f"{name_of(pod)} listens on port {port['port']} only at its loopback address, "
-                "which a Service cannot reach (bind the server to 0.0.0.0)"
-            )
+        if protocol == "TCP":
+            reasons += iter_loopback_servers(twin, pod, port["port"])
+        doubts += describe_unmapped_ports(service, pod).values()
         probes[Probe(client, "connect", (address, port["port"], protocol))] = pod
         if protocol == "TCP" and key_of(service) != DNS_SERVICE:
             probes[Probe(client, "curl", (f"http://{join_host_port(address, port['port'])}",))] = (
@@ -267,12 +250,7 @@ def _test_endpoints(
     for target, pods in closed.items():
         names = join_names(map(name_of, pods))
         reasons.append(f"nothing listens on the targetPort {target} in {names}, which it selects")
-        reasons.append(describe_open_ports(twin, pods[0]))
-    doubts += [
-        f"it is headless, so nothing maps port {port['port']} to its targetPort"
-        for port in service["spec"].get("ports") or ()
-        if service["spec"].get("clusterIP") == "None" and port["targetPort"] != port["port"]
-    ]
+        reasons.append(f"{name_of(pods[0])} listens on {name_open_ports(twin, pods[0])}")
     return list(dict.fromkeys(reasons)), errors[:3], list(dict.fromkeys(doubts))[:3]
 
 

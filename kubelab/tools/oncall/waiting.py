@@ -8,24 +8,25 @@ Upstream: the PodScheduled condition's message counts the same reasons.
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers import devices
 from kubelab.api.helpers.podresources import get_pod_requests, to_node_units
-from kubelab.api.objects import Obj, get, name_of, namespace_of
-from kubelab.control_plane.scheduler.framework.interface import Status
+from kubelab.api.objects import EMPTY, Obj, get, name_of, namespace_of
+from kubelab.control_plane.scheduler.decision import Decision
+from kubelab.control_plane.scheduler.tally import tally_decision
 from kubelab.control_plane.scheduler.whatif.closest_miss import format_amount
 from kubelab.control_plane.scheduler.whatif.decide import preview_decision
+from kubelab.explain.health.clues import list_default_requests
 from kubelab.explain.health.inference import Stored, get_message
-from kubelab.explain.readers.user_transitions import LIMIT_RANGER
+from kubelab.explain.health.rejections import describe_group
+from kubelab.explain.sentences import join_sentences
 from kubelab.sim.interface.plurals import join_names
 from kubelab.tools.imported.agreement import SchedulerVerdicts, get_unschedulable_message
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, UNKNOWN, Answer, format_age, format_count
 from kubelab.tools.oncall.remedies import find_remedies, iter_uncertain_remedies
 
-TROUBLE = "node.kubernetes.io/"
 # The maximum number of reasons that get their own line.
 MAX_REASON_LINES = 6
 
@@ -59,7 +60,7 @@ def diagnose_pending_pod(cluster: ClusterLike, scheduler: Any, pod: Obj, most: i
         advice = ("The scheduler retries automatically.",)
         return Answer(about, "Schedulable", headline, advice=advice, sure=LIKELY)
     headline = f"{name} has been Pending for {waited}.{_describe_requests(pod)}"
-    reasons = summarize_rejections(decision)
+    reasons = summarize_rejections(decision, pod["spec"])
     notes = (
         *_compare_with_scheduler(pod, decision),
         *_describe_autoscaler_decision(cluster, pod),
@@ -106,12 +107,8 @@ def _describe_requests(pod: Obj) -> str:
     ]
     if not parts:
         return ""
-    sentence = f" It requests {join_names(parts, len(parts))}."
-    # Admission lists the defaults that it has added, as in "cpu request for container web".
-    added = get(pod, "metadata", "annotations", LIMIT_RANGER, default="").partition(": ")[2]
-    if requests := [one for one in added.split("; ") if " request for " in one]:
-        sentence += f" A LimitRange set the {join_names(requests)}."
-    return sentence
+    requests = f"it requests {join_names(parts, len(parts))}"
+    return f" {join_sentences([requests, *list_default_requests(pod)])}"
 
 
 def format_resource_amount(resource: str, number: int) -> str:
@@ -141,146 +138,15 @@ def _describe_autoscaler_decision(cluster: ClusterLike, pod: Obj) -> tuple[str, 
     return (f"The cluster autoscaler reported: {get_message(event)}.",) if event else ()
 
 
-# Reasons.
-
-
-def summarize_rejections(decision: Any) -> tuple[str, ...]:
-    """Return one line for each kind of rejection, most common first."""
-    failures = decision.failures
-    if not failures:
-        text = str(decision.message).partition(": ")[2] or str(decision.message)
+def summarize_rejections(decision: Decision, spec: Obj = EMPTY) -> tuple[str, ...]:
+    """Return a line for each kind of rejection, most common first. `spec` adds the pod's rules."""
+    tally = tally_decision(decision)
+    if not tally:
+        text = decision.message.partition(": ")[2] or decision.message
         return (text.partition(". ")[0].rstrip("."),)
-    groups: dict[tuple[Any, ...], list[tuple[str, Status]]] = {}
-    for name, status in failures:
-        groups.setdefault(_group_key(status), []).append((name, status))
-    lines = []
-    for rows in sorted(groups.values(), key=len, reverse=True):
-        tell = DESCRIBERS.get(rows[0][1].plugin, _describe_generic)
-        phrase = pluralize_verb(tell([one for _, one in rows]), len(rows))
-        lines.append((len(rows), phrase, [name for name, _ in rows]))
-    absent = decision.total - len(decision.verdicts)
-    if absent > 0:
-        phrase = pluralize_verb("is excluded because the pod is tied to specific nodes", absent)
-        lines.append((absent, phrase, []))
-    width = max(len(f"{count:,}") for count, _, _ in lines)
     # A single extra reason takes no more room than a line that summarizes it.
-    most = MAX_REASON_LINES + (len(lines) == MAX_REASON_LINES + 1)
-    shown = [
-        f"{count:>{width},} {'node' if count == 1 else 'nodes'} {text}"
-        + (f" ({join_names(names)})" if 0 < len(names) <= 2 and len(lines) > 1 else "")
-        for count, text, names in lines[:most]
-    ]
-    if lines[most:]:
-        rest = sum(count for count, _, _ in lines[most:])
-        shown.append(f"{rest:>{width},} more for {format_count(len(lines) - most, 'other reason')}")
-    return tuple(shown)
-
-
-def _group_key(status: Status) -> tuple[Any, ...]:
-    """Return the key by which rejections are grouped."""
-    detail = status.detail
-    if status.plugin == "TaintToleration":
-        key = detail["taint"]["key"]
-        return status.plugin, key if key.startswith(TROUBLE) else ""
-    if status.plugin == "NodeAffinity":
-        return status.plugin, detail.get("key"), detail.get("wants")
-    return status.plugin, status.reasons
-
-
-# Each plugin's reason is phrased for one node, and pluralized as needed.
-
-
-def pluralize_verb(text: str, count: int) -> str:
-    """Make the verb at the start of a phrase agree with a count."""
-    verb, _, rest = text.partition(" ")
-    return text if count == 1 else f"{PLURAL_VERBS.get(verb, verb)} {rest}"
-
-
-def _describe_resources(rows: list[Status]) -> str:
-    short = rows[0].detail.get("short", {})
-    parts = []
-    for name in short:
-        if name == "pods":
-            parts.append("no free pod slots")
-            continue
-        numbers = [row.detail["short"][name] for row in rows]
-        asks, of = numbers[0]["asks"], max(one["of"] for one in numbers)
-        free = max(one["free"] for one in numbers)
-        if not of:
-            parts.append(f"no {name}")
-        elif of < asks:
-            parts.append(
-                f"less allocatable {name} than it requests (the largest has "
-                f"{format_resource_amount(name, of)})"
-            )
-        else:
-            parts.append(
-                f"insufficient {name} (at most {format_resource_amount(name, max(free, 0))} free)"
-            )
-    return f"has {' and '.join(parts)}"
-
-
-def _describe_taints(rows: list[Status]) -> str:
-    taints = [row.detail["taint"] for row in rows]
-    if taints[0]["key"].startswith(TROUBLE):
-        state = taints[0]["key"].removeprefix(TROUBLE).replace("-", " ")
-        return f"is under {state}" if state.endswith("pressure") else f"is {state}"
-    names = dict.fromkeys(
-        taint["key"] + (f"={taint['value']}" if taint["value"] else "") for taint in taints
-    )
-    noun = "a taint" if len(rows) == 1 else "taints"
-    return f"has {noun} that the pod does not tolerate: {join_names(list(names))}"
-
-
-def _describe_node_affinity(rows: list[Status]) -> str:
-    detail = rows[0].detail
-    if "key" in detail:
-        return f"lacks the label {detail['key']}={detail['wants']}"
-    return "does not match the pod's node affinity"
-
-
-def _describe_spread(rows: list[Status]) -> str:
-    detail = rows[0].detail
-    if "lacks" in detail:
-        return f"lacks the topology spread label {detail['lacks']}"
-    return f"would violate the pod's topology spread constraint on {detail['key']}"
-
-
-def _describe_pod_affinity(rows: list[Status]) -> str:
-    if "place" not in rows[0].detail:
-        return "does not satisfy the pod's affinity to other pods"
-    return "is ruled out by pod anti-affinity"
-
-
-def _describe_host_port(rows: list[Status]) -> str:
-    return f"has host port {rows[0].detail['port']} in use"
-
-
-def _describe_generic(rows: list[Status]) -> str:
-    return f"is rejected: {rows[0].message}"
-
-
-def _describe_devices(rows: list[Status]) -> str:
-    detail = rows[0].detail
-    if "asks" not in detail:
-        return f"does not have access to the devices of the claim {detail['claim']}"
-    free = max(row.detail.get("free", 0) for row in rows)
-    best = f"at most {free} free, {detail['asks']} requested"
-    return f"has too few devices of the class {detail['device_class']} ({best})"
-
-
-def _describe_cordon(_: list[Status]) -> str:
-    return "is cordoned"
-
-
-PLURAL_VERBS = {"has": "have", "is": "are", "does": "do", "lacks": "lack"}
-DESCRIBERS: dict[str, Callable[[list[Status]], str]] = {
-    "NodeResourcesFit": _describe_resources,
-    "TaintToleration": _describe_taints,
-    "NodeAffinity": _describe_node_affinity,
-    "PodTopologySpread": _describe_spread,
-    "InterPodAffinity": _describe_pod_affinity,
-    "NodePorts": _describe_host_port,
-    "NodeUnschedulable": _describe_cordon,
-    "DynamicResources": _describe_devices,
-}
+    most = MAX_REASON_LINES + (len(tally) == MAX_REASON_LINES + 1)
+    lines = [describe_group(group, spec, names_nodes=len(tally) > 1) for group in tally[:most]]
+    if rest := sum(group["node_count"] for group in tally[most:]):
+        lines.append(f"{rest:,} more for {format_count(len(tally) - most, 'other reason')}")
+    return tuple(lines)

@@ -62,7 +62,9 @@ UNAVAILABLE = {
     "psql mysql mariadb mongo mongosh redis-cli": (
         "Run it in the database's pod with `kubectl exec -it`."
     ),
-    "diagnose": 'Use `kubectl describe` here, or c.diagnose("deployment/NAME") in a Python cell.',
+    "diagnose": (
+        'Use `kubectl describe` here, or {cluster}.diagnose("deployment/NAME") in a Python cell.'
+    ),
     "bc": "Calculate with $((…)) or awk.",
     "kubeadm crictl systemctl journalctl": "Run it on a node, after `ssh NODE`.",
     " ".join([*KERNEL_COMMANDS, "nslookup dig host getent hey ab stress stress-ng"]): (
@@ -75,7 +77,11 @@ WATCH = Syntax("n|interval= t|no-title x|exec", "c|color d differences=? p|preci
 
 def report_unavailable(name: str, script: Script, args: list[str]) -> int:
     """Explain that a program cannot run here."""
-    script.error(f"kubelab: {name} cannot run in this terminal. {ADVICE[name]}")
+    computer = get_computer(script)
+    # After `kind create cluster`, kubectl no longer uses the notebook's own cluster.
+    cluster = "c" if computer.cluster is computer.home else "c.terminal_session.cluster"
+    advice = ADVICE[name].replace("{cluster}", cluster)
+    script.error(f"kubelab: {name} cannot run in this terminal. {advice}")
     return 127
 
 

@@ -11,26 +11,14 @@ from kubelab.api.selectors import Requirement, parse_requirements
 from kubelab.control_plane.scheduler.backend.cache import ZONE_LABELS
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.control_plane.scheduler.framework.selectors import Selector, selector_matches
+from kubelab.explain.health.rejections import format_selector, shorten_key
 from kubelab.explain.past import find_object
-from kubelab.explain.wording.scheduling import shorten_key
 from kubelab.views.core.drawing.evidence import Fact, cite_object
 
 HOSTNAME = "kubernetes.io/hostname"
-OPERATORS = {"In": "=", "NotIn": "≠", "Gt": ">", "Lt": "<"}
 # Admission adds these tolerations to every pod.
 SPREAD_KINDS = ("ReplicaSet", "ReplicationController", "StatefulSet")
 DEFAULT_TOLERATIONS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
-
-
-def format_selector(selector: Iterable[Requirement] | None) -> str:
-    """Format label requirements, such as `disk=ssd, zone=a|b`."""
-    terms = []
-    for key, operator, values in selector or ():
-        if operator in OPERATORS:
-            terms.append(f"{shorten_key(key)}{OPERATORS[operator]}{'|'.join(values)}")
-        else:
-            terms.append(("" if operator == "Exists" else "!") + shorten_key(key))
-    return ", ".join(terms) or "any labels"
 
 
 @dataclass

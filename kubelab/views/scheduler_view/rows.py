@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from kubelab.control_plane.scheduler.decision import NOMINATED
-from kubelab.explain.wording.scheduling import describe_fault
+from kubelab.explain.health.rejections import describe_fault
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute
 from kubelab.views.scheduler_view.nodes import Scene, format_reasons
@@ -71,8 +71,12 @@ def _explain_skip(record: DecisionRecord) -> str:
     reason = record.get("unchecked")
     if reason == NOMINATED:
         return "not checked: the nominated node is tried first"
+    if reason and record.get("looked"):
+        # PreFilter has named the nodes to check, as it does for the pod of a DaemonSet.
+        nodes = "another node" if record.get("looked") == 1 else "other nodes"
+        return f"not checked: the pod is tied to {nodes}"
     if reason:
-        return f"ruled out by PreFilter: {format_reasons([reason])}"
+        return f"not checked: {format_reasons([reason])}"
     if not record.get("feasible"):
         return "not checked"
     return f"not checked: the search stops when {record.get('feasible')} nodes pass"

@@ -26,7 +26,7 @@ def test_a_request_repairs_the_autoscaler():
 
 def test_the_waiting_pod_starts_on_a_new_node():
     page, headlines = take_page("app-autoscaling/no-room")
-    assert "Insufficient cpu" in headlines[-1]
+    assert "no room for the requested" in headlines[-1]
     follow_suggestion(page)
     press_end(page)
     assert "3/3" in type_command(page, "kubectl get deployment web")

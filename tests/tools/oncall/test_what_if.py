@@ -104,7 +104,7 @@ def test_custom_change_function_is_simulated(cluster: Cluster) -> None:
 def test_stalled_rollout_is_reported(cluster: Cluster) -> None:
     found = changes.simulate_change(cluster, "scale", ["deploy/db=5"])
     assert "has 3 of 5 pods ready" in found.text()
-    assert "ruled out by pod anti-affinity" in found.text()
+    assert "would break an anti-affinity rule" in found.text()
 
 
 def test_capacity_estimate_is_exact(cluster: Cluster) -> None:

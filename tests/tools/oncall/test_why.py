@@ -86,7 +86,7 @@ ANSWERS = [
     ("gate", "SchedulingGated", "remove the scheduling gate x.y/z"),
     ("stay", "Terminating", "while it has the finalizer x.y/z"),
     ("large", "Unschedulable", "cpu instead of 5"),
-    ("default/large", "Unschedulable", "3 nodes have less allocatable cpu than it requests"),
+    ("default/large", "Unschedulable", "3 nodes have no room for the requested 5 CPU (at most 4"),
     ("deployment/tight/many", "Degraded", "raise the quota compute to requests.cpu=1600m"),
     ("svc/astray", "NoPods", "are labeled app=good"),
     ("pvc/gold", "NoClass", "Available StorageClasses: standard"),

@@ -12,7 +12,10 @@ from tests.views.browser.notebook import Notebook
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
-PROBLEM = "pod big is Pending, because no node fits: 3 Insufficient cpu"
+PROBLEM = (
+    "pod big is Pending, because no node fits: "
+    "3 nodes have no room for the requested 30 CPU (at most 4 allocatable)"
+)
 SOURCE = """
 from tests.views.dashboard_view import test_dashboard
 from tests.views.owners_view import test_owners

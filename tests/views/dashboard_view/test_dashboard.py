@@ -27,7 +27,10 @@ def test_a_pending_pod_is_one_click_from_its_reasons() -> None:
     cluster.settle()
     view = views.dashboard(cluster)
     (row,) = view.frame["attention"]
-    assert row["text"] == "pod big is Pending, because no node fits: 3 Insufficient cpu"
+    assert row["text"] == (
+        "pod big is Pending, because no node fits: "
+        "3 nodes have no room for the requested 30 CPU (at most 4 allocatable)"
+    )
     view.select(row["kind"], row["name"])
     panel = view.frame["panel"]
     assert panel["kind"] == "scheduler"

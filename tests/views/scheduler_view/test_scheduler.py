@@ -195,7 +195,7 @@ def test_a_pod_that_no_node_is_checked_for_says_why() -> None:
     gated = views.scheduler(cluster, "gated")
     assert "scheduling gate example.com/approval keeps this pod out" in gated.picture().svg()
     assert gated.frame["waiting"][0]["state"] == "gated"
-    assert "ruled out by PreFilter" in drawn_text(views.scheduler(cluster, "lost"))
+    assert "not checked: persistentvolumeclaim" in drawn_text(views.scheduler(cluster, "lost"))
 
 
 def settled(nodes):

@@ -58,21 +58,29 @@ def build_daemon_tolerations(spec: Obj) -> list[Obj]:
     return tolerations
 
 
+def find_rejection(spec: Obj, node: Obj) -> Obj | None:
+    """Return why a node gets no daemon pod, as the scheduler's filters would record it."""
+    if spec.get("nodeName") not in (None, "", name_of(node)):
+        return Obj(plugin="NodeName")
+    for key, value in (spec.get("nodeSelector") or {}).items():
+        if labels_of(node).get(key) != value:
+            return Obj(plugin="NodeAffinity", key=key, wants=value)
+    if not nodeaffinity.pod_matches_node(spec, labels_of(node), name_of(node)):
+        return Obj(plugin="NodeAffinity")
+    taints = parse_taints(get_node_taints(node))
+    tolerations = parse_tolerations(build_daemon_tolerations(spec))
+    if taint := find_untolerated_taint(tolerations, taints):
+        may_stay = not find_untolerated_taint(tolerations, taints, (NO_EXECUTE,))
+        return Obj(plugin="TaintToleration", taint=Obj(taint._asdict()), may_stay=may_stay)
+    return None
+
+
 def node_should_run_daemon_pod(spec: Obj, node: Obj) -> NodeEligibility:
     """Determine whether a daemon pod with this spec should run on a node."""
-    if spec.get("nodeName") not in (None, "", name_of(node)):
-        return NodeEligibility(False, False)
-    if not nodeaffinity.pod_matches_node(spec, labels_of(node), name_of(node)):
-        return NodeEligibility(False, False)
-    taints, tolerations = (
-        parse_taints(get_node_taints(node)),
-        parse_tolerations(build_daemon_tolerations(spec)),
-    )
-    if find_untolerated_taint(tolerations, taints):
-        return NodeEligibility(
-            False, not find_untolerated_taint(tolerations, taints, (NO_EXECUTE,))
-        )
-    return NodeEligibility(True, True)
+    rejection = find_rejection(spec, node)
+    if rejection is None:
+        return NodeEligibility(True, True)
+    return NodeEligibility(False, rejection.get("may_stay", False))
 
 
 def pin_to_node(spec: Obj, node: str) -> dict[str, Any]:

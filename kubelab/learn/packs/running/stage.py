@@ -61,7 +61,9 @@ class SetupError(Exception):
 class Stage:
     """A running item. `runner` holds the learner's cluster and answers."""
 
-    def __init__(self, item: Item, seed: int = 0, until: datetime | None = None) -> None:
+    def __init__(
+        self, item: Item, seed: int = 0, until: datetime | None = None, *, in_exam: bool = False
+    ) -> None:
         self.item, self.seed = item, seed
         # The range of events that make up the hidden root cause.
         self.broke = range(0)
@@ -87,6 +89,7 @@ class Stage:
         self.since = len(self.cluster.trace)
         if self.broke or item.kind == INCIDENT:
             self.cluster.history.hidden_until = self.since
+        self.cluster.history.hides_causes = item.kind != QUESTION or in_exam
         self.last = self.cluster.trace[self.since - 1]
         self.before = InitialState(self.cluster.fork())
 

@@ -119,8 +119,8 @@ def test_every_control_works_with_its_defaults(c, kind):
         ("unready", "", "The readiness probe fails"),
         ("leak", "", "OOMKilled"),
         ("needs-config", "", "ConfigMap settings does not exist"),
-        ("node-selector", "", "No node fits: 3 node(s) didn't match Pod's node affinity/selector"),
-        ("resources", {"cpu_requests": "9"}, "Insufficient cpu"),
+        ("node-selector", "", "No node fits: 3 nodes lack the label"),
+        ("resources", {"cpu_requests": "9"}, "no room for the requested 9 CPU"),
     ],
 )
 def test_a_bad_version_has_the_effect_that_its_label_promises(page, control, value, outcome):

@@ -1,0 +1,115 @@
+"""Choose which of the clues that `diagnose` would print explain an ending's headline."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from kubelab.api.objects import Obj, get, name_of, namespace_of
+from kubelab.explain.endings import forks
+from kubelab.explain.endings.comparison import Comparison
+from kubelab.explain.endings.record import Fact, Finding
+from kubelab.explain.health import clues, doubts
+from kubelab.explain.health.inference import is_active, is_ready
+from kubelab.explain.health.problems import IN_PROGRAM, Problem
+from kubelab.explain.records.actions import is_action
+from kubelab.explain.records.logs import NETWORK_ERROR, read_log
+from kubelab.explain.sentences import shorten_note
+from kubelab.explain.traffic import own_requests
+from kubelab.explain.traffic.probes import explain_failure
+from kubelab.sim.records.reasons import Subject
+
+MAX_QUOTED_LENGTH = 80
+
+
+def find_clues(story: Comparison, headline: Finding) -> tuple[Fact, ...]:
+    """Return the setting that decides a headline, unless the learner has to find it."""
+    problems = story.now.problems
+    if problems.hides_causes or not problems.has_api:
+        return ()
+    problem, subject = headline.problem, headline.subject
+    if problem and problem.reason != "no named port":
+        return tuple(_list_problem_facts(story, headline, problem.root))
+    texts: list[str] = []
+    app = story.now.apps.get(subject) if subject else None
+    # A StatefulSet's serviceName cannot change, so it is told only once.
+    if app and (app.subject.kind == "DaemonSet" or app.subject not in story.before.apps):
+        texts += doubts.iter_workload_doubts(problems, app.obj)
+    for service in dict.fromkeys([subject, *story.writes]):
+        if service and service.kind == "Service":
+            texts += _iter_service_doubts(story, service)
+    return tuple(_name_first(texts))
+
+
+def _name_first(texts: list[str]) -> list[Fact]:
+    return [Fact("setting", {"text": text}) for text in texts[:1] if text]
+
+
+def _list_problem_facts(story: Comparison, headline: Finding, root: Problem) -> list[Fact]:
+    problems = story.now.problems
+    texts = clues.list_clues(problems, root)
+    pod = story.now.find(root.subject) if root.subject.kind == "Pod" else None
+    if pod is None:
+        return _name_first(texts)
+    if outdated := clues.list_outdated(problems.stored, pod):
+        return _name_first(outdated)
+    if root.reason not in IN_PROGRAM or root.values.get("exit_reason") == "OOMKilled":
+        return _name_first(texts)
+    if root.reason not in clues.EXITS:
+        # A probe can fail because the app cannot reach what it depends on.
+        return _name_first(texts) + _name_first([_explain_request(story, pod, root)])
+    return _name_first(texts) or _list_exit_facts(story, headline, root, pod)
+
+
+def _list_exit_facts(story: Comparison, headline: Finding, root: Problem, pod: Obj) -> list[Fact]:
+    """Return the request that fails a program, or else its last words, or else its command."""
+    container = clues.find_container(pod, root)
+    # A pod that the kubelet has rejected or evicted did not end by itself.
+    if container is None or get(pod, "status", "reason"):
+        return []
+    place = get(pod, "spec", "nodeName"), namespace_of(pod), name_of(pod), container["name"]
+    last_line = "".join(read_log(story.cluster, *place)[-1:])
+    if request := _explain_request(story, pod, root):
+        if last_line and root.reason != "init container" and not NETWORK_ERROR.search(last_line):
+            # The program went on after that request, and may have exited for another reason.
+            return _name_first([f"{_quote('Its log ends with', last_line)}. {request}"])
+        return _name_first([request])
+    if any(fact.name == "log" for fact in headline.facts):
+        return []
+    if last_line:
+        return [Fact("cause", {"reason": _quote("Its log ends with", last_line)})]
+    command = clues.format_command(container)
+    return [Fact("cause", {"reason": _quote("Its command is", command)})] if command else []
+
+
+def _quote(opening: str, text: str) -> str:
+    return f"{opening} “{shorten_note(text, MAX_QUOTED_LENGTH)}”"
+
+
+def _explain_request(story: Comparison, pod: Obj, root: Problem) -> str:
+    """Say why a pod's latest request fails. Without a copy, only the story's own are known."""
+    cluster = story.cluster
+    recent = own_requests.list_recent_calls(cluster, pod)
+    # What the user has typed in the pod is not its program's request.
+    calls = [one for one in recent if not is_action(cluster, one)][:1]
+    if not calls:
+        return ""
+    if not (is_active(pod) and forks.can_run(cluster)):
+        has_exited = root.reason in ("crash back-off", "failed")
+        is_current = story.action is not None and calls[0].id > story.action.id
+        return own_requests.recall_failure(cluster, calls) if has_exited and is_current else ""
+    twin, probes = forks.fork_frozen(cluster), own_requests.build_probes(pod, calls)
+    failures = [one for one in own_requests.list_failures(twin, probes) if one.was_sent]
+    return explain_failure(twin, failures[0]) if failures else ""
+
+
+def _iter_service_doubts(story: Comparison, subject: Subject) -> Iterator[str]:
+    service = story.now.find(subject)
+    if not (service and get(service, "spec", "selector")):
+        return
+    pods = list(filter(is_ready, story.now.problems.stored.list_pods(service)))
+    yield from doubts.iter_unknown_port_names(service, pods)
+    for pod in pods[:1]:
+        yield from doubts.describe_unmapped_ports(service, pod).values()
+        for port in get(service, "spec", "ports") or ():
+            if target := doubts.find_target_port(port, pod):
+                yield from doubts.iter_loopback_servers(story.cluster, pod, target)

@@ -1,0 +1,195 @@
+"""The last step of an explanation: from a root cause to the setting that decides it.
+
+`diagnose` prints every clue, and an ending tells the first. A clue is a clause that is true by
+itself. Those that take a test request are in `traffic/own_requests.py`.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj, controller_of, get, key_of, labels_of, name_of, namespace_of
+from kubelab.api.selectors import selector_from_set
+from kubelab.explain.health.inference import Stored, is_active, is_rolling_out
+from kubelab.explain.health.problems import Problem, Problems
+from kubelab.explain.readers.transitions import get_container, list_container_statuses
+from kubelab.explain.readers.user_transitions import LIMIT_RANGER
+from kubelab.explain.records.holds import find_subject
+from kubelab.explain.sentences import shorten_note
+from kubelab.sim.interface.plurals import join_names
+from kubelab.sim.records.reasons import Subject
+
+# The reasons for which a container's command and log are the evidence.
+EXITS = ("crash back-off", "restarts", "init container", "failed")
+MAX_COMMAND_LENGTH, MAX_VOLUMES, MAX_NAMES = 300, 3, 6
+
+
+def list_clues(problems: Problems, root: Problem) -> list[str]:
+    """Return the settings behind a root cause that its own text leaves out."""
+    stored = problems.stored
+    obj = find_subject(stored.moment, root.subject)
+    if obj is None:
+        return []
+    if obj["kind"] == "Pod":
+        return list(_iter_pod_clues(problems, root, obj))
+    if root.reason == "no matching pods":
+        return list_near_pods(stored, obj)
+    if root.reason == "no volume":
+        volumes = stored.list_kind("PersistentVolume")
+        unbound = [one for one in volumes if get(one, "status", "phase") != "Bound"]
+        return compare_volumes(obj, unbound)
+    if root.reason == "refused":
+        account = get(obj, "spec", "template", "spec", "serviceAccountName")
+        return _list_misplaced(problems, obj, "ServiceAccount", account)
+    if root.reason == "no metrics" and (target := get(obj, "spec", "scaleTargetRef")):
+        return _list_misplaced(problems, obj, target["kind"], target["name"])
+    return []
+
+
+def _list_misplaced(problems: Problems, user: Obj, kind: str, name: str | None) -> list[str]:
+    """Tell of an object that another refers to, if it exists only in other namespaces."""
+    place = problems.locate_missing(Subject(kind, f"{namespace_of(user)}/{name}")) if name else ""
+    return [f"{kind} {name} does not exist{place}"] if place else []
+
+
+def _iter_pod_clues(problems: Problems, root: Problem, pod: Obj) -> Iterator[str]:
+    container = find_container(pod, root)
+    if root.reason == "unschedulable" and _lacks_room(root):
+        yield from list_default_requests(pod)
+    elif root.reason == "forbidden":
+        yield from list_near_bindings(problems.stored, pod)
+    elif root.reason == "pull failed":
+        if root.values.get("state") == "ErrImageNeverPull":
+            yield "its imagePullPolicy is Never, and the node does not have the image"
+        for secret in get(pod, "spec", "imagePullSecrets") or ():
+            yield from _list_misplaced(problems, pod, "Secret", secret.get("name"))
+    elif container and f"{root.values.get('probe')}Probe" in container:
+        yield _describe_probe(problems.cluster, pod, container, str(root.values["probe"]))
+    elif root.reason in EXITS and root.values.get("exit_code") == 0:
+        yield "its program finishes, and restartPolicy Always restarts it even so"
+
+
+def _lacks_room(root: Problem) -> bool:
+    return root.hold is not None and "NodeResourcesFit" in root.hold.values.get("plugins", ())
+
+
+def find_container(pod: Obj, problem: Problem) -> Obj | None:
+    """Return the container that a problem is about, or else the first that is not ready."""
+    name = problem.values.get("container")
+    for status in () if name else list_container_statuses(pod):
+        if not status.get("ready") and get(status, "state", "terminated", "exitCode") != 0:
+            name = name or status["name"]
+    return get_container(pod, name) or None
+
+
+def format_command(holder: Obj) -> str:
+    """Return the command line of a container or of a probe's action, which may be empty."""
+    words = [*(holder.get("command") or ()), *(holder.get("args") or ())]
+    return shorten_note(shlex.join(words), MAX_COMMAND_LENGTH)
+
+
+def _describe_probe(cluster: ClusterLike, pod: Obj, container: Obj, kind: str) -> str:
+    probe, text = container[f"{kind}Probe"], f"the {kind} probe"
+    delay = probe.get("initialDelaySeconds", 0)
+    if kind != "readiness":
+        # An app that starts slowly is killed if this is too short.
+        text += f" starts after {delay} s and"
+    if action := probe.get("httpGet"):
+        text += f" requests {action.get('path', '/')} on port {action['port']}"
+    elif action := probe.get("tcpSocket") or probe.get("grpc"):
+        text += f" connects to port {action['port']}"
+    else:
+        return f"{text} runs “{format_command(probe.get('exec') or Obj())}”"
+    statuses = [one for one in list_container_statuses(pod) if one["name"] == container["name"]]
+    is_running = any(get(one, "state", "running") for one in statuses)
+    ports = name_open_ports(cluster, pod) if is_running else ""
+    if ports in ("", f"{action['port']}/TCP"):
+        return text
+    return f"{text}, and the pod listens on {ports}"
+
+
+def name_open_ports(cluster: ClusterLike, pod: Obj) -> str:
+    """Name the ports that a pod listens on, or return "" if that is unknown."""
+    kernel = cluster.world.components.get(f"kernel/{get(pod, 'spec', 'nodeName')}")
+    if kernel is None or cluster.imported is not None:
+        return ""
+    ports = [key[1:] for key, one in kernel.listeners.items() if one.pod == key_of(pod)]
+    names = [f"{port or 'any port'}/{protocol}" for protocol, port in sorted(set(ports))]
+    return join_names(names, MAX_NAMES, empty="no port")
+
+
+def list_default_requests(pod: Obj) -> list[str]:
+    """Tell of the requests that are not in the pod's manifest."""
+    # Admission lists the defaults that it has added, as in "cpu request for container web".
+    added = get(pod, "metadata", "annotations", LIMIT_RANGER, default="").partition(": ")[2]
+    requests = [one for one in added.split("; ") if " request for " in one]
+    return [f"a LimitRange set the {join_names(requests)}"] if requests else []
+
+
+def list_outdated(stored: Stored, pod: Obj) -> list[str]:
+    """Tell of a failing pod that its StatefulSet does not replace after a correction."""
+    reference = controller_of(pod)
+    if reference is None or reference["kind"] != "StatefulSet" or not is_active(pod):
+        return []
+    subject = Subject("StatefulSet", f"{namespace_of(pod)}/{reference['name']}")
+    owner = find_subject(stored.moment, subject)
+    if owner is None or not is_rolling_out(owner):
+        return []
+    if labels_of(pod).get("controller-revision-hash") == get(owner, "status", "updateRevision"):
+        return []
+    return [f"{name_of(pod)} has an earlier template; delete it to get the current one"]
+
+
+def list_near_bindings(stored: Stored, pod: Obj) -> list[str]:
+    """Name the RoleBindings that miss a pod's ServiceAccount only by a namespace."""
+    space, account = namespace_of(pod), get(pod, "spec", "serviceAccountName")
+    return [
+        f"RoleBinding {key_of(binding)} grants permissions in namespace {namespace_of(binding)} to "
+        f"ServiceAccount {other}/{account}, and the pod runs as {space}/{account}"
+        for binding in stored.list_kind("RoleBinding")
+        for row in binding.get("subjects") or ()
+        if (row["kind"], row["name"]) == ("ServiceAccount", account)
+        and ((other := row.get("namespace") or namespace_of(binding)) == space)
+        != (namespace_of(binding) == space)
+    ]
+
+
+def find_selected_workload(stored: Stored, service: Obj) -> Obj | None:
+    """Return a workload whose pods a Service would select."""
+    chosen = selector_from_set(get(service, "spec", "selector", default=Obj()))
+    for kind in ("Deployment", "StatefulSet", "DaemonSet"):
+        for obj in stored.list_kind(kind):
+            labels = get(obj, "spec", "template", "metadata", "labels", default=Obj())
+            if namespace_of(obj) == namespace_of(service) and chosen.matches(labels):
+                return obj
+    return None
+
+
+def list_near_pods(stored: Stored, service: Obj) -> list[str]:
+    """Tell of the pods that a Service's selector misses only by a namespace."""
+    selector, space = get(service, "spec", "selector"), namespace_of(service)
+    if not selector or find_selected_workload(stored, service):
+        return []
+    chosen, pods = selector_from_set(selector), stored.list_kind("Pod")
+    if others := {namespace_of(pod) for pod in pods if chosen.matches(labels_of(pod))} - {space}:
+        where = join_names(sorted(others))
+        return [f"pods in {where} match, but a Service selects only in its own namespace, {space}"]
+    return []
+
+
+def compare_volumes(claim: Obj, volumes: list[Obj]) -> list[str]:
+    """Say what a claim requests, and what each of the first few volumes has."""
+    return [
+        f"it requests {_describe_storage(claim)}, but {name_of(one)} is "
+        f"{get(one, 'status', 'phase')} and has {_describe_storage(one)}"
+        for one in volumes[:MAX_VOLUMES]
+    ]
+
+
+def _describe_storage(obj: Obj) -> str:
+    spec = obj["spec"]
+    size = get(spec, "capacity", "storage") or get(spec, "resources", "requests", "storage")
+    modes, name = join_names(spec.get("accessModes") or ()), spec.get("storageClassName")
+    return f"{size} ({modes}, {f'StorageClass {name}' if name else 'no class'})"

@@ -1,0 +1,180 @@
+"""Say why nodes do not fit a pod, in the words that the views, endings and `diagnose` share."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import lru_cache
+from typing import Any
+
+from kubelab.api.helpers.nodeaffinity import REQUIRED, parse_node_terms
+from kubelab.api.objects import Obj, get
+from kubelab.api.selectors import Requirement, compile_selector
+from kubelab.control_plane.scheduler.plugins import interpodaffinity, nodeaffinity
+from kubelab.control_plane.scheduler.tally import PRE_FILTER
+from kubelab.sim.interface.plurals import join_names
+
+# The detail of a `schedule_one` event, or one of the rejections in it.
+Record = Mapping[str, Any]
+
+# What is wrong with one node and with several, for a filter that recorded no values.
+FAULTS = {
+    PRE_FILTER: "{is} not where the pod has to run",
+    "NodeName": "{does} not match the pod's nodeName",
+    "NodeUnschedulable": "{is} cordoned",
+    "TaintToleration": "{has} a taint that the pod does not tolerate",
+    "NodeAffinity": "{does} not match the pod's node selector or affinity",
+    "NodePorts": "{has} the pod's host port in use",
+    "NodeResourcesFit": "{has} no room for the pod",
+    "VolumeBinding": "cannot provide the pod's volume",
+    "VolumeZone": "{is} not in the zone of the pod's volume",
+    "PodTopologySpread": "would spread the pods too unevenly",
+    "InterPodAffinity": "would break an affinity rule between pods",
+    "DynamicResources": "cannot provide the pod's devices",
+}
+AGREEMENTS = {"is": "are", "has": "have", "does": "do", "lacks": "lack", "fails": "fail"}
+OPERATORS = {"In": "=", "NotIn": "≠", "Gt": ">", "Lt": "<"}
+# The taints with this prefix stand for the state of a node.
+NODE_STATE = "node.kubernetes.io/"
+MAX_SUMMARIZED = 3
+
+
+def format_amount(resource: str, amount: int) -> str:
+    """Format an amount without the name of its resource, such as `1.5` or `512Mi`."""
+    if resource == "cpu":
+        return f"{amount / 1000:g}"
+    if resource in ("memory", "ephemeral-storage") or resource.startswith("hugepages-"):
+        for size, unit in ((1 << 30, "Gi"), (1 << 20, "Mi"), (1 << 10, "Ki")):
+            # 1500Mi is clearer than 1.46Gi, but 1.5Gi is clearer than 1536Mi.
+            if abs(amount) >= size and (amount % (size // 4) == 0 or abs(amount) >= 9 * size):
+                return f"{round(amount / size, 2):g}{unit}"
+    return str(amount)
+
+
+def format_resource(resource: str, amount: int) -> str:
+    """Format an amount with the name of its resource, such as `1.5 CPU`."""
+    return f"{format_amount(resource, amount)} {'CPU' if resource == 'cpu' else resource}"
+
+
+def shorten_key(key: str) -> str:
+    """Remove the domain from a label key."""
+    return key.rpartition("/")[2]
+
+
+def _describe_fault(rejection: Record, *, in_full: bool = False) -> str:
+    """Say what is wrong with a node, in words that also fit the others with the same fault."""
+    plugin = rejection["plugin"]
+    name_key: Callable[[str], str] = str if in_full else shorten_key
+    if plugin == "NodeResourcesFit" and "short" in rejection:
+        if "pods" in rejection["short"]:
+            return "{has} reached the limit on pods"
+        wanted = (format_resource(name, row["asks"]) for name, row in rejection["short"].items())
+        return f"{{has}} no room for the requested {' and '.join(wanted)}"
+    if plugin == "TaintToleration" and "taint" in rejection:
+        taint = rejection["taint"]
+        pair = f"{name_key(taint['key'])}={taint['value'] or ''}".rstrip("=")
+        return f"{{has}} the untolerated taint {pair}"
+    if plugin == "NodeAffinity" and "wants" in rejection:
+        label = f"{name_key(rejection['key'])}={rejection['wants']}"
+        return f"{{lacks}} the label {label}" if in_full else f"{{lacks}} {label}"
+    if plugin == "NodePorts" and "port" in rejection:
+        return f"{{has}} host port {rejection['port']} in use"
+    if plugin == "PodTopologySpread" and "lacks" in rejection:
+        return f"{{has}} no {name_key(rejection['lacks'])} label"
+    if plugin == "InterPodAffinity" and "place" in rejection:
+        return "would break an anti-affinity rule"
+    if plugin == "DynamicResources" and "asks" in rejection:
+        return f"{{has}} too few devices of the class {rejection['device_class']}"
+    return FAULTS.get(plugin, f"{{fails}} the {plugin} filter")
+
+
+def describe_fault(rejection: Record, count: int) -> str:
+    """Say what is wrong with a number of nodes that were rejected like this one."""
+    return _inflect(_describe_fault(rejection), count)
+
+
+@lru_cache(maxsize=256)
+def _inflect(fault: str, count: int) -> str:
+    for one, several in AGREEMENTS.items():
+        fault = fault.replace(f"{{{one}}}", several if count > 1 else one)
+    return fault
+
+
+def format_selector(
+    selector: Iterable[Requirement] | None, name_key: Callable[[str], str] = shorten_key
+) -> str:
+    """Format label requirements, such as `disk=ssd, zone=a|b`."""
+    terms = []
+    for key, operator, values in selector or ():
+        if operator in OPERATORS:
+            terms.append(f"{name_key(key)}{OPERATORS[operator]}{'|'.join(values)}")
+        else:
+            terms.append(("" if operator == "Exists" else "!") + name_key(key))
+    return ", ".join(terms) or "any labels"
+
+
+def describe_group(group: Record, spec: Obj, *, names_nodes: bool = False) -> str:
+    """Describe one row of a tally, with the keys in full and the values that were compared."""
+    count, fault = group["node_count"], _describe_fault(group, in_full=True)
+    if group["plugin"] == "TaintToleration" and "taint" in group:
+        if (key := group["taint"]["key"]).startswith(NODE_STATE):
+            state = key.removeprefix(NODE_STATE).replace("-", " ")
+            fault = f"{{is}} under {state}" if state.endswith("pressure") else f"{{is}} {state}"
+    text = f"{count:,} {'node' if count == 1 else 'nodes'} {_inflect(fault, count)}"
+    nodes = join_names(group["nodes"], empty="") if names_nodes else ""
+    values = "; ".join(filter(None, [nodes, _describe_values(group, spec)]))
+    return f"{text} ({values})" if values else text
+
+
+def summarize_tally(tally: Sequence[Record], spec: Obj) -> str:
+    """Describe the most common faults of the nodes in one clause."""
+    clauses = [describe_group(group, spec) for group in tally[:MAX_SUMMARIZED]]
+    if rest := sum(group["node_count"] for group in tally[MAX_SUMMARIZED:]):
+        clauses.append(f"{rest:,} more {_inflect('{is} ruled out too', rest)}")
+    *first, last = clauses
+    return f"{', '.join(first)}, and {last}" if first else last
+
+
+def _describe_values(group: Record, spec: Obj) -> str:
+    """Return what a fault's words leave out of the pod's demand or of the nodes' supply."""
+    plugin, reasons = group["plugin"], group.get("reasons", ())
+    if plugin == "NodeResourcesFit" and "short" in group:
+        short = {} if "pods" in group["short"] else group["short"]
+        return ", ".join(_describe_supply(*row) for row in short.items())
+    if plugin == "NodeAffinity" and nodeaffinity.REASON_ENFORCED not in reasons:
+        terms = parse_node_terms(get(spec, "affinity", "nodeAffinity", REQUIRED)) or ()
+        rules = [format_selector(term.expressions + term.fields, str) for term in terms]
+        return "" if "wants" in group else " or ".join(rules)
+    if plugin == "InterPodAffinity":
+        return _describe_peers(reasons, spec)
+    if plugin == "PodTopologySpread" and "maxSkew" in group:
+        return f"maxSkew {group['maxSkew']} by {group['key']}"
+    if plugin == "VolumeZone" and "wants" in group:
+        return str(group["wants"]).replace("__", " or ")
+    if plugin == "DynamicResources" and "asks" in group:
+        return f"at most {group['free']} free, {group['asks']} requested"
+    if plugin == "DynamicResources" and "claim" in group:
+        return f"claim {group['claim']}"
+    if plugin == "NodeName":
+        return str(spec.get("nodeName", ""))
+    if plugin in ("NodeAffinity", "VolumeBinding") or plugin not in FAULTS:
+        return ", ".join(reason.removeprefix("node(s) ") for reason in reasons)
+    return ""
+
+
+def _describe_supply(resource: str, amounts: Mapping[str, int]) -> str:
+    if not amounts["of"]:
+        return "none allocatable"
+    if amounts["of"] < amounts["asks"]:
+        return f"at most {format_amount(resource, amounts['of'])} allocatable"
+    return f"at most {format_amount(resource, max(amounts['free'], 0))} free"
+
+
+def _describe_peers(reasons: Sequence[str], spec: Obj) -> str:
+    if interpodaffinity.REASON_EXISTING in reasons:
+        return "that of a running pod"
+    kind = "podAffinity" if interpodaffinity.REASON_AFFINITY in reasons else "podAntiAffinity"
+    rules = [
+        f"{compile_selector(term.get('labelSelector'))} by {term.get('topologyKey')}"
+        for term in get(spec, "affinity", kind, REQUIRED) or ()
+    ]
+    return join_names(rules, empty="")

@@ -1,0 +1,110 @@
+"""An ending names a wrong namespace, port or client, and probes only where a copy may run."""
+
+import re
+
+import pytest
+
+from kubelab import views
+from kubelab.addons.ingress.nginx import MANIFEST
+from kubelab.explain.traffic import own_requests
+from kubelab.learn.packs.running.stage import Stage
+from tests.explain.laws.attempts import load_item, read_ending
+from tests.explain.laws.mistakes import ELSEWHERE, HEADLESS, MENU
+from tests.explain.laws.test_one_cause import build_cluster, make_mistake
+from tests.tools.oncall.broken import DATABASE, play
+from tests.views.stories import manifest
+
+pytestmark = pytest.mark.slow
+
+SHOP, SCOUT = "create namespace shop", "create serviceaccount scout -n shop"
+BIND = "create clusterrolebinding scout --clusterrole=view --serviceaccount=default:scout"
+CASES = {
+    f"Service menu, which {ELSEWHERE}": (
+        lambda c: c.apply(MANIFEST),
+        SHOP,
+        "create service clusterip menu --tcp=80 -n shop",
+        30,
+        "create ingress menu --class=nginx --rule=menu.test/*=menu:80",
+    ),
+    f"ServiceAccount scout {ELSEWHERE}": (SHOP, SCOUT, BIND),
+    f"Role reader {ELSEWHERE}": (
+        SHOP,
+        "create role reader --verb=get --resource=pods -n shop",
+        "create rolebinding ada --role=reader --user=ada",
+    ),
+    "Pods in default match": (SHOP, MENU, "create service clusterip menu --tcp=80 -n shop"),
+    "targetPort http names no port": (MENU, "expose pod menu --port=80 --target-port=http"),
+    "nothing maps port 8080": HEADLESS,
+    "serviceName peers names no Service": (
+        {**DATABASE, "spec": {**DATABASE["spec"], "serviceName": "peers"}},
+    ),
+    "db-0 has an earlier template": (
+        manifest("db", 1, "StatefulSet", "ngnix"),
+        "set image statefulset/db main=nginx",
+    ),
+}
+
+
+def tell(c, *steps):
+    play(c, [*steps[:-1], 10, steps[-1]] if steps else [])
+    chapter = read_ending(c)
+    return f"{chapter.title}. {chapter.why}"
+
+
+@pytest.mark.parametrize("in_task", [False, pytest.param(True, marks=pytest.mark.sweep)])
+@pytest.mark.parametrize("words", CASES)
+def test_a_setting_is_named_except_in_a_task(words, in_task):
+    c = build_cluster().fork()
+    c.history.hides_causes = in_task
+    text = tell(c, *CASES[words])
+    assert (words in text) is not in_task, text
+
+
+def test_a_binding_to_a_misplaced_account_promises_nothing():
+    assert "may now" not in tell(build_cluster().fork(), SHOP, SCOUT, BIND)
+    text = tell(build_cluster().fork(), SHOP, SCOUT, "create serviceaccount scout", BIND)
+    assert "scout may now" in text
+
+
+def test_a_request_is_explained_as_it_would_fare_now():
+    c, app = make_mistake("host")
+    read_ending(c)
+    steps = "run menus --image=nginx", "expose pod menus --port=81 --target-port=80"
+    play(c, [*steps, 5])
+    assert "no Service is named" not in c.diagnose(app).text()
+    assert "no Service is named" not in tell(c)
+
+
+def test_with_the_users_code_the_recorded_request_is_told_without_a_probe(monkeypatch):
+    class Indifferent:
+        def filter(self, cycle, node):
+            return None
+
+    c = build_cluster().fork()
+    c.scheduler.add_plugin(Indifferent)
+    monkeypatch.setattr(own_requests, "send_probes", lambda *_: pytest.fail("a probe was sent"))
+    text = tell(c, "create deployment till --image=busybox -- wget http://menus")
+    assert "no Service is named menus" in text
+
+
+def test_a_policy_that_admits_one_client_does_not_speak_for_the_others():
+    item = load_item("app-traffic/publish")
+    c = Stage(item).cluster
+    for text in item.solution_files.values():
+        c.apply(text)
+    assert tell(c).startswith("Some pods can now reach Service api")
+
+
+def test_the_scheduler_view_says_that_a_daemons_pod_is_tied_to_its_node():
+    c, _ = make_mistake("daemon's request")
+    c.run(2)
+    svg = views.scheduler(c, c.list("pods")[0]["metadata"]["name"]).picture().svg()
+    assert "tied to another node" in svg
+
+
+@pytest.mark.parametrize("start", ["true", "kind create cluster"])
+def test_the_terminals_advice_on_diagnose_works(start):
+    c = build_cluster().fork()
+    output = c.terminal(f"{start}\nkubectl create deployment web --image=nginx\ndiagnose web")
+    call = re.search(r"or (c\..*\)) in a Python cell", str(output))[1]
+    assert "default/web" in eval(call.replace("NAME", "web"), {"c": c}).text()

@@ -25,7 +25,7 @@ CACHES = (
     *(".DS_Store", "._*", "Thumbs.db", "desktop.ini"),
 )
 # JupyterLab shows the whole clone with the originals, so work can also be beside their folder.
-OTHER_WORK = ("[!.]*.ipynb", "[!.]*.yaml", "kubelab-progress.json", "my-kubernetes", "my-tasks")
+OTHER_WORK = ("[!.]*.ipynb", "[!.]*.yaml", "kubelab-progress*.json", "my-kubernetes", "my-tasks")
 # Only Git can tell these from the repository's own files. They match at any depth.
 UNTRACKED_WORK = ("*.ipynb", "*.yaml", "*.yml", "*my-work*.zip")
 SHIPPED_NOTEBOOK_FOLDERS = ("notebooks", "colab")

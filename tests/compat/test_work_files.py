@@ -52,6 +52,16 @@ def test_a_work_file_is_saved_again_with_the_same_files_and_progress(path):
 
 
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=name_case)
+def test_a_running_notebook_keeps_its_attempts_apart_from_the_folder(path, monkeypatch):
+    monkeypatch.setenv("JPY_SESSION_NAME", shutil.copy(path, "lesson.ipynb"))
+    learn.report()
+    saved = [one for one in attempts.read_notebook(path.read_text("utf-8")) if one.has_work]
+    record = attempts.build_output(one.item for one in saved)[attempts.MIME_TYPE]
+    assert set(saved) <= set(map(attempts.Attempt.from_json, record["attempts"]))
+    assert not any(progress.get_progress_store().entries.values())
+
+
+@pytest.mark.parametrize("path", NOTEBOOKS, ids=name_case)
 def test_a_notebook_brings_its_solved_attempts(path):
     assert learn.restore_work(path)
     solved = {one for one in attempts.read_notebook(path.read_text("utf-8")) if one.claims_solved}

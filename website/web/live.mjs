@@ -1,7 +1,12 @@
 // The one Python of a page with recordings, and the browser's copy of the lessons' work.
 // kubelab/learn/playground/lesson_page.py is the other side. The build inlines the imports.
 import { ACTION_EVENT, render } from "../../kubelab/learn/saved_work/work.js";
-import { deleteCopy, listCopies, useCopies } from "../../kubelab/learn/saved_work/work_copies.js";
+import {
+  deleteCopy,
+  listCopies,
+  readFile,
+  useCopies,
+} from "../../kubelab/learn/saved_work/work_copies.js";
 import { Cluster, decodeBase64 } from "./cluster.mjs";
 import { finishUpdate } from "./offline.mjs";
 import { WorkModel } from "./stored_work.mjs";
@@ -60,7 +65,7 @@ class LessonCluster extends Cluster {
     const copy = await useCopies((store) => store.get(this.launch));
     if (!copy) return this.replaceCopy();
     if (copy.digest === this.seen) return;
-    const file = await encodeFile(copy.file).catch((error) => {
+    const file = await encodeFile(readFile(copy)).catch((error) => {
       // A browser can lose the file of a record that it still has.
       if (error.name === "NotFoundError") return "";
       throw error;
@@ -101,7 +106,7 @@ class LessonCluster extends Cluster {
   async store({ file, digest, loaded, summary, warnings, tasks, answers, error }) {
     if (error) return this.warn(error);
     const copy = { launch: this.launch, digest, summary, warnings, time: Date.now(), isPage: true };
-    copy.file = new Blob([decodeBase64(file)]);
+    copy.file = decodeBase64(file).buffer;
     const canReplace = (earlier) => !earlier || [this.stored, loaded].includes(earlier.digest);
     try {
       const earlier = await useCopies((store) => {

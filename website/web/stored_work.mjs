@@ -1,5 +1,5 @@
 // Save and hand in without Python: the browser's work file, with the answers given since.
-import { useCopies } from "../../kubelab/learn/saved_work/work_copies.js";
+import { readFile, useCopies } from "../../kubelab/learn/saved_work/work_copies.js";
 import { readMember, readZip, setMember, writeZip } from "./zip.mjs";
 
 const PROGRESS_FILE = "kubelab-progress.json";
@@ -35,7 +35,7 @@ export async function collectStoredWork(launch, entries) {
   let copy, members;
   try {
     copy = await useCopies((store) => store.get(launch));
-    members = copy && readZip(await copy.file.arrayBuffer());
+    members = copy && readZip(await readFile(copy).arrayBuffer());
     warnings.push(...(copy?.warnings ?? []));
   } catch {
     const hasTasks = Object.values(entries).some((entry) => entry?.passed !== undefined);

@@ -82,7 +82,7 @@ class ProgressReport(work.WithButtons):
         # As in grading, a part counts only with the student's seed and without its solution.
         with suppress(ValueError):
             return any(
-                one.claims_solved and not one.solution_shown and one.seed == student.get_seed()
+                one.is_unaided_pass and one.seed == student.get_seed()
                 for one in attempts.read_progress({id: entry})
             )
         return False

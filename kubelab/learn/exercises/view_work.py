@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import replace
 
 from kubelab.learn.packs.results.rendering import Renderable
-from kubelab.learn.tasks import actions, attempts, practice_widget
+from kubelab.learn.tasks import actions, attempts, practice_widget, unrestored
 from kubelab.learn.tasks.attempts import Attempt
 from kubelab.views.core.controls.journal import Journal
 
@@ -37,4 +37,5 @@ def save_view_work(
         is_partial = actions.has_cell_changes(journal, since)
         attempt = replace(attempt, changes=sum(not actions.is_pause(one) for one in commands))
         attempts.save(attempt.with_commands(commands, is_partial=is_partial), previous)
+        unrestored.note_action(id)
     return attempts.attach_record(result, id)

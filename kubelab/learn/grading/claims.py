@@ -9,11 +9,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
 from kubelab.api.formats.manifests import decode_text
 from kubelab.learn import diy
+from kubelab.learn.grading import doubts
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.checks import USED_SOLUTION
 from kubelab.learn.grading.notebooks import OPENS_TASK, parse_cells
@@ -23,7 +25,7 @@ from kubelab.learn.grading.tasks import AssignedTasks
 from kubelab.learn.lessons.handout import remove_solutions
 from kubelab.learn.packs.loading import lesson_file
 from kubelab.learn.packs.results import progress
-from kubelab.learn.tasks import attempts
+from kubelab.learn.tasks import unrestored
 
 VERDICT = re.compile(r"^([^\n✓]+) ✓  ([^\n✓]*)$", re.M)
 INCIDENT_POINTS = re.compile(r"(\d{1,3}) of 100 points")
@@ -107,7 +109,11 @@ class _ClaimReader:
         """Return the claims in a file. A damaged file is reported when it is graded."""
         claims: list[Claim] = []
         if PurePosixPath(name).suffix.lower() in (".ipynb", ".json", ".txt", ""):
-            for read in (self._read_outputs, self._read_records, self._read_progress):
+            for read in (
+                self._read_outputs,
+                partial(self._read_records, name),
+                self._read_progress,
+            ):
                 with suppress(ValueError):
                     claims += read(_read_text(path))
         return claims
@@ -135,8 +141,10 @@ class _ClaimReader:
             if passed <= {(str(n), stage.title) for n, stage in enumerate(stages, 1)}:
                 yield Claim(item.id, len(passed) / len(stages), source)
 
-    def _read_records(self, text: str) -> Iterator[Claim]:
-        for attempt in attempts.read_notebook(text):
+    def _read_records(self, name: str, text: str) -> Iterator[Claim]:
+        for attempt in doubts.read_attempts(name, text):
+            if attempt.solution_shown and name.endswith(unrestored.FILE):
+                continue
             # The record of an incident does not say how many points the repair earned.
             if attempt.claims_solved and not attempt.item.startswith("incident "):
                 yield from self._claim(attempt.item, 1)

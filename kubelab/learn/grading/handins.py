@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Mapping, Sequence
 from contextlib import suppress
 from functools import cache
 from pathlib import Path, PurePosixPath
@@ -20,14 +20,14 @@ from kubelab.learn.grading.submissions import Files
 from kubelab.learn.packs import course, packs
 from kubelab.learn.packs.results import progress
 from kubelab.learn.packs.results.progress_entries import Entries
-from kubelab.learn.tasks import attempts
+from kubelab.learn.tasks import attempts, unrestored
 from kubelab.learn.tasks.attempts import Attempt
 from kubelab.learn.workspace import course_files
 from kubelab.sim.host.storage import NewerVersionError
 
 MAX_HAND_INS = 200
 COURSE = course_files.SOURCE / "notebooks"
-Format = Literal["notebook", "script", "manifest", "links", "attempts"]
+Format = Literal["notebook", "script", "manifest", "links", "attempts", "unrestored"]
 FORMATS: dict[str, Format] = {
     ".ipynb": "notebook",
     ".py": "script",
@@ -70,8 +70,13 @@ class HandIn(NamedTuple):
         return self._replace(items=tuple(items), attempts=work)
 
 
-def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandIn], Outcome]:
-    """Return what to grade, and the flags and notes for the files that cannot be graded."""
+def plan_hand_ins(
+    files: Files, items: Sequence[GradedItem], saved: Container[Path] = ()
+) -> tuple[list[HandIn], Outcome]:
+    """Return what to grade, and the flags and notes for the files that cannot be graded.
+
+    `saved` has the members of work files, whose notebooks may hold another person's records.
+    """
     tasks = tuple(item for item in items if item.kind == "task")
     replayable = tuple(item for item in items if item.kind in ("task", "incident"))
     recorded: list[Attempt] = []
@@ -87,7 +92,14 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
         if _is_course_material(name, text):
             continue
         format_ = detect_format(name, text)
-        if format_ == "attempts" or attempts.MIME_TYPE in text:
+        is_unrestored = PurePosixPath(name).name == unrestored.FILE
+        has_records = attempts.MIME_TYPE in text and format_ != "attempts"
+        may_be_others = is_unrestored or (has_records and (path in saved or '"unrestored"' in text))
+        if may_be_others and replayable:
+            hand_ins.append(HandIn("unrestored", (name,), replayable))
+        if is_unrestored:
+            continue
+        if format_ == "attempts" or (has_records and path not in saved):
             hand_ins[:0] = [HandIn("attempts", (name,), replayable)] if replayable else []
             # A damaged record is reported by its replay, or by the result that it fails to back.
             with suppress(ValueError):

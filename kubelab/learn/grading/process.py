@@ -14,7 +14,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from kubelab.api.formats.manifests import decode_text
-from kubelab.learn.grading import lessons, seeds
+from kubelab.learn.grading import doubts, lessons, seeds
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.claims import flag_lower_marks
 from kubelab.learn.grading.handins import (
@@ -28,7 +28,7 @@ from kubelab.learn.grading.job import Job
 from kubelab.learn.grading.lessons import copy_files
 from kubelab.learn.grading.notebooks import list_python_tasks, read_without_running
 from kubelab.learn.grading.predictions import read_predictions
-from kubelab.learn.grading.results import Outcome, StudentResult, choose_best_marks, flag_item
+from kubelab.learn.grading.results import Mark, Outcome, StudentResult, choose_best_marks, flag_item
 from kubelab.learn.grading.students import Student
 from kubelab.learn.grading.submissions import Files, add_without_replacing, encode_file_name
 from kubelab.learn.workspace.student import SEED_VARIABLE
@@ -81,7 +81,9 @@ class Grader:
             if not lessons.is_lesson_material(name, path, self.lesson_files, self.lesson_folders)
             and not is_as_shipped(name, path, shipped)
         }
-        hand_ins, (marks, notes, *_) = plan_hand_ins(own, self.items)
+        saved = {path for one in student.submissions for path in one.list_saved_files()}
+        hand_ins, (marks, notes, *_) = plan_hand_ins(own, self.items, saved)
+        doubted: list[Mark] = []
         problems = [problem for one in student.submissions for problem in one.problems]
         if not own and not problems:
             notes.append(ONLY_MATERIAL if files else "Nothing was handed in.")
@@ -103,14 +105,19 @@ class Grader:
                 outcome = self._grade_hand_in(student, files, hand_in, passed, hand_in.is_code)
                 if outcome.needs_code and self.runs_code:
                     outcome = self._grade_hand_in(student, files, hand_in, passed, runs_code=True)
+                if hand_in.format == "unrestored":
+                    doubted += outcome.marks
+                    continue
                 marks += outcome.marks
                 notes += outcome.notes
                 seed = outcome.seed if seed is None else seed
         for folder in self.lesson_folders:
             notes += lessons.describe_replaced_files(files, folder)
         notes = list(dict.fromkeys([*notes, *problems]))
-        best = flag_lower_marks(choose_best_marks(marks, self.items), marks, self.items, files)
-        project = seeds.read_project_attempts(own, self.items)
+        best = doubts.flag_unrestored(choose_best_marks(marks, self.items), doubted)
+        best = flag_lower_marks(best, marks, self.items, files)
+        records = {one.files[0]: own[one.files[0]] for one in hand_ins if one.format == "attempts"}
+        project = seeds.read_project_attempts(records, self.items)
         return StudentResult(
             student.name,
             seed or 0,

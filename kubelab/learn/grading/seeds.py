@@ -44,7 +44,7 @@ def flag_working_copies(
     """
     result = {mark.item: mark for mark in marks}
     for item, recorded in by_part.items():
-        copied = {attempt.seed for attempt in recorded if attempt.solution_shown}
+        copied = {one.seed for one in recorded if one.solution_shown or one.solution_doubted}
         others = copied - _find_own_seeds(recorded, student)
         if others and result[item.id].share == 1:
             reason = f"It passes, but its working copy was taken with seed {min(others)}."

@@ -16,11 +16,13 @@ from kubelab.learn.grading import lms
 from kubelab.learn.grading.assignment import GradingError
 from kubelab.learn.grading.roster import fold_name
 from kubelab.learn.packs.loading import archives
+from kubelab.learn.packs.results import progress
 from kubelab.learn.saved_work import work_file
 from kubelab.learn.saved_work.grader_limits import ARCHIVE_LIMITS, Quota
+from kubelab.learn.tasks import unrestored
 from kubelab.learn.tasks.marker import find_task_files
 from kubelab.learn.workspace import course_files
-from kubelab.sim.host.storage import NewerVersionError
+from kubelab.sim.host.storage import TASKS_FOLDER, NewerVersionError
 
 MAX_EXPORT_BYTES, MAX_EXPORT_FILES = 500_000_000, 50_000
 CLUTTER = ("__MACOSX", "__pycache__", "Thumbs.db", "desktop.ini")
@@ -49,6 +51,12 @@ class Submission:
     quota: Quota = field(default_factory=Quota)
     # Task folders are left out, because only the record tells own work from a shown solution.
     has_task_folders: bool = False
+    # The prefixes of the work files in which only the progress is known to be the student's.
+    work_folders: tuple[str, ...] = ()
+
+    def list_saved_files(self) -> list[Path]:
+        """Return the files that are part of those work files."""
+        return [path for name, path in self.files.items() if name.startswith(self.work_folders)]
 
 
 def list_files(source: Path, scratch: Path, excluded: Sequence[Path]) -> Files:
@@ -111,7 +119,7 @@ def group_files(files: Files, scratch: Path, is_listed: Callable[[str], bool]) -
     submissions: dict[tuple[str, str], Submission] = {}
     in_tasks = find_task_files(files)
     for name, path in files.items():
-        if name == course_files.RECORD_NAME:
+        if name == course_files.RECORD_NAME or _is_left_by_notebook(name, files, in_tasks):
             continue
         top, slash, rest = unicodedata.normalize("NFC", name).partition("/")
         owner = top if slash else PurePosixPath(top.removesuffix(".gz")).stem
@@ -132,6 +140,15 @@ def group_files(files: Files, scratch: Path, is_listed: Callable[[str], bool]) -
         elif submission.has_task_folders and not submission.files:
             submission.problems.append(ONLY_TASK_FOLDERS)
     return list(submissions.values())
+
+
+def _is_left_by_notebook(name: str, files: Files, in_tasks: dict[str, str]) -> bool:
+    """Recognize what a teacher's kernel writes next to the hand-ins that it runs."""
+    if name == progress.FILE and unrestored.FILE in files:
+        with suppress(OSError, ValueError):
+            entries = progress.parse_entries(files[name].read_bytes())
+            return not any(entry.get("attempts") for entry in entries.values())
+    return name == unrestored.FILE or (name in in_tasks and name.startswith(f"{TASKS_FOLDER}/"))
 
 
 def _contains_export(submission: Submission) -> bool:
@@ -157,7 +174,10 @@ def _add_file(submission: Submission, name: str, path: Path, scratch: Path, dept
                 inner_name = unicodedata.normalize("NFC", f"{name}/{inner}")
                 _add_file(submission, inner_name, file, scratch, depth + 1)
         elif PurePosixPath(name).name == work_file.MANIFEST:
-            submission.seed = work_file.parse_manifest(path.read_bytes(), name) or submission.seed
+            version, seed = work_file.parse_manifest(path.read_bytes(), name)
+            submission.seed = seed or submission.seed
+            if version >= work_file.UNRESTORED_VERSION:
+                submission.work_folders += (name.removesuffix(work_file.MANIFEST),)
         elif PurePosixPath(name).name == course_files.RECORD_NAME:
             with suppress(NewerVersionError):
                 submission.shipped |= course_files.read_record(path.parent, path.name)

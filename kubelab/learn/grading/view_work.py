@@ -33,7 +33,7 @@ def list_runs(
     solved: dict[str, list[Attempt]] = {}
     for attempt in dict.fromkeys(recorded):
         item = by_id.get(attempt.item) or tasks.find_item(attempt.item)
-        if item is None or not attempt.claims_solved or attempt.solution_shown:
+        if item is None or not attempt.is_unaided_pass:
             continue
         # A task that no cell has changed is replayed without its notebook.
         if attempt.commands and (attempt.is_partial or item.kind != "task"):

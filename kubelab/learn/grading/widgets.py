@@ -8,10 +8,10 @@ from __future__ import annotations
 from functools import partial
 
 from kubelab.learn.exercises import lab
-from kubelab.learn.grading import checks
+from kubelab.learn.grading import checks, doubts
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.job import Job
-from kubelab.learn.grading.results import Mark
+from kubelab.learn.grading.results import Mark, flag_item
 from kubelab.learn.grading.tasks import AssignedTasks, locate_task
 from kubelab.learn.incidents.incident import Incident
 from kubelab.learn.packs.running.stage import Stage
@@ -19,13 +19,18 @@ from kubelab.learn.tasks import actions, attempts
 from kubelab.views.core.controls.journal import get_journal
 
 REPLAY_FAILS = "The check passed for the student, but the replay fails."
+SOLUTION_DOUBTED = (
+    "It passes, but the sample solution was opened in a notebook or in other work that the student "
+    "restored, possibly by another person."
+)
 
 
 def grade_attempts(job: Job, name: str, text: str) -> None:
     """Grade the attempts in a notebook or a progress file. Raises ValueError if it is damaged."""
     tasks = AssignedTasks(job.items)
     incidents = {item.id: item for item in job.items if item.kind == "incident"}
-    for attempt in attempts.read_file(name, text):
+    read = doubts.read_attempts if job.format == "unrestored" else attempts.read_file
+    for attempt in read(name, text):
         if item := tasks.find_item(attempt.item):
             job.record_task_seed(item, attempt.seed)
             job.grade(item, partial(_grade_attempt, item, attempt), attempt.seed)
@@ -51,6 +56,8 @@ def _grade_attempt(item: GradedItem, attempt: attempts.Attempt) -> Mark:
     mark = checks.grade_task(item, replay(), may_be_old=attempt.is_old, replay=replay)
     if mark.needs_review:
         return mark
+    if attempt.solution_doubted and mark.share:
+        return flag_item(item, SOLUTION_DOUBTED)
     if attempt.is_partial:
         return checks.doubt_failure(item, mark, "Part of the work was done outside the widget.")
     if attempt.claims_solved:

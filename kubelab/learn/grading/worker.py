@@ -32,7 +32,7 @@ def run_job(job: Job) -> None:
                 manifests.grade_manifests(job, item, texts)
         elif job.format == "links":
             links.grade_links(job, text)
-        elif job.format == "attempts":
+        elif job.format in ("attempts", "unrestored"):
             widgets.grade_attempts(job, name, text)
         else:
             is_notebook = job.format == "notebook"

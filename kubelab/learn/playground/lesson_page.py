@@ -148,7 +148,9 @@ class LessonPage(worker.Page):
         if before == self._records:
             return {}
         collected = work_file.collect_work(self.folder)
-        if not (collected.entries or collected.task_records or collected.files):
+        if not (
+            collected.entries or collected.task_records or collected.files or collected.unrestored
+        ):
             return {}
         data = work_file.format_work(collected)
         return {
@@ -159,6 +161,7 @@ class LessonPage(worker.Page):
             "warnings": [
                 *work.list_left_out(collected),
                 *work.list_grader_warnings(collected, data),
+                *work.describe_unrestored(collected.unrestored).values(),
             ],
             "answers": {
                 name: {field: entry[field] for field in ("key", "right", "first") if field in entry}

@@ -8,8 +8,7 @@ from dataclasses import dataclass
 
 from kubelab.api.links import DownloadError
 from kubelab.learn.packs.loading import archives
-from kubelab.learn.packs.results import progress
-from kubelab.learn.saved_work.work_file import MANIFEST, SIZE_LIMIT, Work
+from kubelab.learn.saved_work.work_file import MANIFEST, SIZE_LIMIT, Work, format_progress
 from kubelab.learn.tasks.attempts import MAX_COMMANDS, Attempt
 from kubelab.learn.tasks.marker import find_task_files
 
@@ -43,7 +42,7 @@ class Quota:
 def list_warnings(work: Work, size: int) -> list[str]:
     """Return a sentence for each part of a work file of `size` bytes that the grader refuses."""
     members = work.files | work.task_records
-    members |= {MANIFEST: b"", progress.FILE: progress.format_entries(work.entries)}
+    members |= {MANIFEST: b"", **format_progress(work)}
     if sum(map(len, members.values())) > archives.UNPACKED_BYTES:
         return [f"The grader will refuse all of this work: {SIZE_LIMIT}."]
     reasons = [*_find_refused(members, Quota(size, count=1), "", 1), *_find_cut_off(work)]

@@ -13,6 +13,7 @@ import {
   isOfThisSite,
   listCopiesAndAnswers,
   PROBLEM_EVENT,
+  readFile,
   readPageAnswers,
   updateCopy,
   useCopies,
@@ -42,6 +43,8 @@ export function render({ model, el, jupyterModel, prepareRestore = (restore) => 
   const controls = element("fieldset");
   const offers = element("div", { class: "klq-offers" });
   const review = element("div");
+  const unrestored = element("div", { "aria-live": "polite" });
+  const question = element("div", { "aria-live": "polite" });
   const seedField = element("input", { type: "text", inputmode: "numeric", size: 8 });
   let drawn = {};
   let isInSight = false;
@@ -111,6 +114,7 @@ export function render({ model, el, jupyterModel, prepareRestore = (restore) => 
   };
   const perform = async (action) => {
     controls.disabled = true;
+    question.replaceChildren();
     status.textContent = "Working…";
     const timer = setTimeout(offerOwnCopy, SLOW_REPLY_MS, `Waiting for ${host}…`);
     try {
@@ -151,6 +155,7 @@ export function render({ model, el, jupyterModel, prepareRestore = (restore) => 
     const name = student.value.replace(/[\s\\/:*?"<>|]+/g, " ").replace(/^[ .]+| +$/g, "");
     if (!name) return student.select();
     handIn.hidden = true;
+    unrestored.replaceChildren();
     perform(() => save(`${name}.zip`, true));
   });
   const seedForm = element(
@@ -163,37 +168,65 @@ export function render({ model, el, jupyterModel, prepareRestore = (restore) => 
     event.preventDefault();
     perform(() => ask({ do: "seed", text: seedField.value }));
   });
+  const renderUnrestored = ([notebook, text]) => {
+    const restoreIt = () => {
+      const send = (fields) => request({ do: "restore", notebook, ...fields });
+      return restoreOrAsk(send, drawUnrestored);
+    };
+    return element("p", {}, `${text} `, button("It is mine: restore it", restoreIt));
+  };
+  const drawUnrestored = async () => {
+    const reply = await request({ do: "unrestored" }).catch(() => ({}));
+    unrestored.replaceChildren(...(reply.unrestored ?? []).map(renderUnrestored));
+  };
   const askForName = () => {
     handIn.hidden = false;
     student.focus();
+    drawUnrestored();
   };
-  const restore = async (file, name) => {
-    const { maxBytes } = model.get("whole");
-    if (file.size > maxBytes)
-      return { text: `${name} is too large: a work file is limited to ${maxBytes / 1e6} MB.` };
-    // The kernel keeps a file that has been edited, but it sees only the edits that are saved.
-    await saveDocuments(jupyterModel);
-    for (let offset = 0; offset < file.size; offset += CHUNK_BYTES) {
-      const chunk = await file.slice(offset, offset + CHUNK_BYTES).arrayBuffer();
-      await request({ do: "upload", offset }, [chunk]);
+  // If the work may be another person's, the kernel changes nothing and replies with a question.
+  const restoreOrAsk = async (send, onRestored, isConfirmed = false) => {
+    const reply = await send({ isConfirmed });
+    if (reply.question) {
+      question.replaceChildren(
+        element("p", { class: "klq-alert" }, reply.question.text),
+        button("Yes, both are mine", () => restoreOrAsk(send, onRestored, true)),
+        button("No, change nothing", () => reply.question.advice),
+      );
+      question.scrollIntoView({ block: "nearest" });
+      return "";
     }
-    const reply = await request({ do: "restore", name });
     // Otherwise, an open notebook would later be saved over its restored version.
     const advice = await reloadDocuments(jupyterModel, reply.replaced ?? []);
-    return { ...reply, text: reply.text + advice };
+    if (reply.succeeded) await onRestored?.();
+    return reply.text + advice;
   };
-  const restoreCopy = async (copy) => {
-    if (copy.isPage) {
-      // These go first, because they are newer than the answers in the file.
-      const entries = Object.fromEntries(readPageAnswers(copy.launch));
-      const text = await ask({ do: "answers", progress: JSON.stringify({ version: 1, entries }) });
-      if (!copy.file) return text;
+  const restore = (file, content, onRestored) => {
+    const { maxBytes } = model.get("whole");
+    if (file.size > maxBytes)
+      return `${content.name} is too large: a work file is limited to ${maxBytes / 1e6} MB.`;
+    const send = async (fields) => {
+      // The kernel keeps a file that has been edited, but it sees only the edits that are saved.
+      await saveDocuments(jupyterModel);
+      for (let offset = 0; offset < file.size; offset += CHUNK_BYTES) {
+        const chunk = await file.slice(offset, offset + CHUNK_BYTES).arrayBuffer();
+        await request({ do: "upload", offset }, [chunk]);
+      }
+      return request({ do: "restore", ...content, ...fields });
+    };
+    return restoreOrAsk(send, onRestored);
+  };
+  const restoreCopy = (copy) => {
+    const name = "this browser's copy";
+    if (!copy.isPage) {
+      // The old copy goes only when this launch's copy contains everything in it.
+      const replace = () => updateCopy(model, request).then(() => deleteCopy(copy), console.warn);
+      return restore(readFile(copy), { name }, replace);
     }
-    const reply = await restore(copy.file, "this browser's copy");
-    // The old copy goes only when this launch's copy contains everything in it.
-    if (reply.succeeded && !copy.isPage)
-      await updateCopy(model, request).then(() => deleteCopy(copy), console.warn);
-    return reply.text;
+    const entries = Object.fromEntries(readPageAnswers(copy.launch));
+    const progress = JSON.stringify({ version: 1, entries });
+    if (!copy.file) return ask({ do: "answers", progress });
+    return restore(readFile(copy), { name, progress });
   };
   const discardCopy = async (copy) => {
     if (confirm(`Delete the copy with ${copy.summary}?`)) await deleteCopy(copy);
@@ -218,7 +251,7 @@ export function render({ model, el, jupyterModel, prepareRestore = (restore) => 
   const picker = element("input", { type: "file", accept: ".zip,.ipynb", hidden: true });
   picker.addEventListener("change", () => {
     const [file] = picker.files;
-    if (file) prepareRestore(() => perform(async () => (await restore(file, file.name)).text));
+    if (file) prepareRestore(() => perform(() => restore(file, { name: file.name })));
     picker.value = "";
   });
   const chooseFile = requireKernel(() => picker.click());
@@ -229,6 +262,8 @@ export function render({ model, el, jupyterModel, prepareRestore = (restore) => 
     element("button", { class: "klq-save", onclick: requireKernel(askForName) }, "Hand in…"),
     element("button", { class: "klq-restore", onclick: chooseFile }, "Restore my work…"),
     picker,
+    unrestored,
+    question,
     handIn,
     offers,
   );

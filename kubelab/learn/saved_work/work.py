@@ -16,7 +16,7 @@ from kubelab.learn.packs.results.rendering import Renderable, escape_controls, i
 from kubelab.learn.predictions import page
 from kubelab.learn.saved_work import grader_limits, work_file
 from kubelab.learn.saved_work.work_file import Work
-from kubelab.learn.tasks import practice_widget
+from kubelab.learn.tasks import practice_widget, unrestored
 from kubelab.learn.tasks.transfer import Outcome
 from kubelab.learn.workspace import student
 from kubelab.sim.host import storage
@@ -32,6 +32,14 @@ DEFAULT_NAME = "my-work.zip"
 MAX_LISTED_FILES = 10
 # What has not been done to the work if a request fails.
 VERBS = {"save": "saved", "upload": "restored", "restore": "restored", "answers": "restored"}
+OWN_BROWSER = (
+    "To keep your work apart, use a private window or a browser profile of your own, and restore "
+    "your work there."
+)
+OWN_FOLDER = (
+    "To get a folder of your own, run `kubelab lab YOUR-NAME` in a terminal, and restore your work "
+    "there. On Binder or the website, use a private window."
+)
 # The digests of the work files that this kernel has written or restored, which need no backup.
 _KNOWN_FILES: set[str] = set()
 
@@ -112,6 +120,7 @@ def save_work(path: str | os.PathLike[str] = DEFAULT_NAME) -> WorkReport:
         work = work_file.collect_work(course.find_work_folder())
         data = work_file.format_work(work)
         lines = [*list_grader_warnings(work, data), f"Saved {summarize(work)} to {target}."]
+        lines += describe_unrestored(work_file.list_unrestored(work)).values()
         # The existing file may be an upload that the student has not restored yet.
         _KNOWN_FILES.add(_digest(data))
         if target.is_file() and _digest(target.read_bytes()) not in _KNOWN_FILES:
@@ -126,8 +135,10 @@ def restore_work(path: str | os.PathLike[str] = DEFAULT_NAME) -> WorkReport:
     """Restore a file from `save_work` into the course folder.
 
     In each task, work that continues yours replaces it, and My files keeps the replaced texts.
+    If a task has changed on both sides, one of them opens, and My files offers the other.
     Progress is merged. If you have changed any other file in the meantime, your version stays, and
-    the saved one is written next to it as `NAME.restored.EXT`.
+    the saved one is written next to it as `NAME.restored.EXT`. Unlike the button, this function
+    does not ask whether the file is yours.
 
     Args:
         path: The file to read. It can also be a saved notebook, whose tasks are then restored.
@@ -145,7 +156,8 @@ def restore_work(path: str | os.PathLike[str] = DEFAULT_NAME) -> WorkReport:
         if not source.is_file():
             raise ValueError(f"there is no file {source}; upload the zip file, or check its name")
         with source.open("rb") as file:
-            return _warn(_restore(file.read(work_file.MAX_BYTES + 1), str(source)))
+            data = file.read(work_file.MAX_BYTES + 1)
+        return _warn(_restore(work_file.read_work(data, str(source)), data, str(source)))
     except (OSError, ValueError) as error:
         return _warn(_report_error("restored", error))
 
@@ -156,8 +168,40 @@ def _parse_path(path: object) -> Path:
     return Path(os.path.expanduser(path))
 
 
-def _restore(data: bytes, name: str, is_in_jupyter: bool = True) -> WorkReport:
-    work = work_file.read_work(data, name)
+def _ask_about_owner(work: Work, name: str, is_in_jupyter: bool) -> dict[str, str]:
+    """Return a question if the work may be another person's, and the advice if it is."""
+    place, seed = "this folder" if is_in_jupyter else "this browser", student.find_last_seed()
+    if seed and work.seed and seed != work.seed:
+        reason = (
+            f"The work in {name} has seed {work.seed}, but the work in {place} has seed {seed}."
+        )
+    elif work_file.is_unrelated(work, course.find_work_folder()):
+        reason = f"There is already work in {place}, which was begun separately from {name}."
+    else:
+        return {}
+    return {
+        "text": escape_controls(f"{reason} Restoring combines them for good. Are both yours?"),
+        "advice": f"Nothing was changed. {OWN_FOLDER if is_in_jupyter else OWN_BROWSER}",
+    }
+
+
+def describe_unrestored(works: unrestored.Works) -> dict[str, str]:
+    """Return a sentence about the unrestored work of each notebook, by the notebook's name."""
+    sentences = {}
+    for notebook in sorted({work.notebook for work in works}):
+        items = ", ".join(sorted({work.item for work in works if work.notebook == notebook}))
+        sentences[notebook] = escape_controls(
+            f"The work on {items} from {notebook} has not been restored, so it does not count as "
+            "yours without your teacher's review."
+        )
+    return sentences
+
+
+def _find_unrestored() -> unrestored.Works:
+    return work_file.list_unrestored(work_file.collect_work(course.find_work_folder()))
+
+
+def _restore(work: Work, data: bytes, name: str, is_in_jupyter: bool = True) -> WorkReport:
     report = restore(work, name, is_in_jupyter)
     if not work.left_out:
         _KNOWN_FILES.add(_digest(data))
@@ -168,15 +212,16 @@ def restore(work: Work, name: str, is_in_jupyter: bool = True) -> WorkReport:
     """Restore files, progress and the seed into the course folder, and update the open tasks."""
     before = _stat_files(work.files)
     tasks = work_file.restore_tasks(work, course.find_work_folder())
-    copies = work_file.restore_files(work, course.find_work_folder())
-    replaced = [file for file, status in _stat_files(before).items() if status != before[file]]
     has_seed = student.restore_seed(work.seed)
     store = get_progress_store()
-    store.add({k: v for k, v in work.entries.items() if k != student.SEED_ENTRY})
+    store.add({k: v for k, v in work.entries.items() if k != student.SEED_ENTRY}, tasks.choices)
     store.save()
+    unrestored.get_store().add(work.unrestored)
+    copies = work_file.restore_files(work, course.find_work_folder())
+    replaced = [file for file, status in _stat_files(before).items() if status != before[file]]
     if store.error:
         work.left_out["your progress"] = store.error
-    practice_widget.update_sessions(work.entries)
+    practice_widget.update_sessions([*work.entries, *tasks.choices])
     lines = [f"Restored {summarize(work)} from {name}."]
     lines += _shorten([_describe_copy(file, to, is_in_jupyter) for file, to in copies.items()])
     lines += _describe_tasks(tasks)
@@ -207,17 +252,17 @@ def _describe_copy(file: str, to: str, is_in_jupyter: bool) -> str:
 
 
 def _describe_tasks(tasks: Outcome) -> list[str]:
+    opened = {True: "The restored work", False: "The work that was here"}
     lines = [
-        f"{file} has been edited here, so your saved version is {to}. To use it, open My files in "
-        "the task."
-        for file, to in tasks.conflicts.items()
+        f"{task} has changed in both places. {opened[opens]} is open, and My files has the other."
+        for task, opens in tasks.diverged.items()
     ]
     lines += [
         f"Your work on {file} is newer here, so the saved text is kept as {to}."
         for file, to in tasks.outdated.items()
     ]
     lines = _shorten(lines)
-    if tasks.replaced:
+    if tasks.replaced and not any(tasks.diverged.values()):
         count = pluralize(len(tasks.replaced), "file")
         lines.append(f"Your newer work has replaced {count}. My files has the earlier texts.")
     return lines
@@ -257,7 +302,7 @@ def summarize(work: Work) -> str:
 
 
 def _require_contents(work: Work) -> None:
-    if not work.files and work.entries.keys() <= {student.SEED_ENTRY}:
+    if not (work.files or work.unrestored) and work.entries.keys() <= {student.SEED_ENTRY}:
         raise ValueError(
             "there is nothing to hand in, because this kernel finds no edited file and no progress"
         )
@@ -334,15 +379,17 @@ class WorkConnection:
                 files = [] if reply["digest"] == request.get("digest") else [data]
                 name = request.get("name", DEFAULT_NAME)
                 warnings = list_grader_warnings(work, data)
+                if request.get("isHandIn"):
+                    warnings += describe_unrestored(work_file.list_unrestored(work)).values()
                 report = _report(work, *warnings, f"Downloaded {summarize(work)} as {name}.")
             elif action == "upload":
                 if not request.get("offset"):
                     self.upload.clear()
                 self.upload += buffers[0]
             elif action == "restore":
-                data, self.upload = bytes(self.upload), bytearray()
-                report = _restore(data, str(request.get("name")), self.shown.is_in_jupyter)
-                reply["replaced"] = report._replaced
+                report = self._restore_or_ask(request, reply)
+            elif action == "unrestored":
+                reply["unrestored"] = list(describe_unrestored(_find_unrestored()).items())
             elif action == "answers":
                 report = _restore_answers(str(request.get("progress")))
             else:
@@ -352,6 +399,28 @@ class WorkConnection:
             # A traceback in a message handler would not appear in the notebook.
             report = _report_error(VERBS.get(str(action), "read"), error)
         self.widget.send({**reply, "text": report.plain(), "succeeded": bool(report)}, files)
+
+    def _restore_or_ask(
+        self, request: Mapping[str, object], reply: dict[str, object]
+    ) -> WorkReport:
+        """Restore the upload or a notebook's unrestored work, or put a question into the reply."""
+        data, self.upload = bytes(self.upload), bytearray()
+        name = str(request.get("notebook", request.get("name")))
+        if "notebook" in request:
+            work = work_file.gather_works([w for w in _find_unrestored() if w.notebook == name])
+        else:
+            work = work_file.read_work(data, name)
+        is_in_jupyter = self.shown.is_in_jupyter
+        question = {} if request.get("isConfirmed") else _ask_about_owner(work, name, is_in_jupyter)
+        if question:
+            reply["question"] = question
+            return WorkReport()
+        if "progress" in request:
+            # A page's answers go first, because they are newer than those in its file.
+            _restore_answers(str(request["progress"]))
+        report = _restore(work, data, name, is_in_jupyter)
+        reply["replaced"] = report._replaced
+        return report
 
     def _show(self, result: str | View) -> WorkReport:
         if isinstance(result, str):

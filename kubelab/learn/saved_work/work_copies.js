@@ -100,6 +100,10 @@ export function useCopies(operate) {
   });
 }
 
+// A copy's file is an ArrayBuffer, because WebKit's private windows store no Blob. Until 0.6.0, it
+// was a Blob.
+export const readFile = ({ file }) => (file instanceof ArrayBuffer ? new Blob([file]) : file);
+
 export async function listCopies() {
   const copies = await useCopies((store) => store.getAll());
   return copies.sort((a, b) => b.time - a.time);
@@ -152,9 +156,9 @@ export function download(file, name) {
 }
 
 // A browser can lose the file of a record that it still has.
-async function isReadable({ file }) {
+async function isReadable(copy) {
   try {
-    return (await file.slice(-1).arrayBuffer()).byteLength > 0;
+    return (await readFile(copy).slice(-1).arrayBuffer()).byteLength > 0;
   } catch {
     return false;
   }
@@ -166,7 +170,7 @@ async function deleteOldCopies() {
   const copies = [];
   for (const copy of await listCopies())
     if (!copy.launch.startsWith(PAGE_PREFIX) && (await isReadable(copy))) copies.push(copy);
-  const [largest] = [...copies].sort((a, b) => b.file.size - a.file.size);
+  const [largest] = [...copies].sort((a, b) => readFile(b).size - readFile(a).size);
   for (const copy of copies.slice(MAX_COPIES)) if (copy !== largest) await deleteCopy(copy);
 }
 
@@ -175,8 +179,9 @@ export async function updateCopy(model, request) {
   const { launch } = model.get("whole");
   const previous = await useCopies((store) => store.get(launch));
   const reply = await request({ do: "save", digest: previous?.digest });
-  const { file, digest, summary } = reply;
-  if (file && summary) {
+  const { digest, summary } = reply;
+  if (reply.file && summary) {
+    const file = await reply.file.arrayBuffer();
     await useCopies((store) => store.put({ launch, file, digest, summary, time: Date.now() }));
     await deleteOldCopies();
   }

@@ -2,7 +2,7 @@
 
 It holds the new and edited files under their own paths, the progress file, and a manifest with the
 format version and the seed. Restoring it runs no code, stays inside the folder, and replaces a
-file that the student has changed only in a task, and only with work that continues it.
+file that the student has changed only in a task, which keeps the replaced text.
 """
 
 from __future__ import annotations
@@ -18,25 +18,29 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import lru_cache
 from pathlib import Path
+from typing import NamedTuple
 
 from kubelab.api.formats.manifests import decode_text
 from kubelab.api.links import DownloadError
 from kubelab.learn.packs import course
 from kubelab.learn.packs.loading import archives, paths
-from kubelab.learn.packs.results import progress
-from kubelab.learn.packs.results.progress_entries import Entries, combine
-from kubelab.learn.tasks import marker, saved_notebooks, transfer
+from kubelab.learn.packs.results import progress, sides
+from kubelab.learn.packs.results.progress_entries import Entries
+from kubelab.learn.tasks import marker, saved_notebooks, transfer, unrestored
+from kubelab.learn.tasks.attempts import MIME_TYPE
 from kubelab.learn.tasks.disk import INVALID_NAME
-from kubelab.learn.tasks.folder import find_base
+from kubelab.learn.tasks.folder import find_base, parse_folder_name
+from kubelab.learn.tasks.unrestored import Works
 from kubelab.learn.workspace import course_copy, course_files, student
 from kubelab.sim.host import storage
 
 MANIFEST = "kubelab-work.json"
-# Since version 2, the tasks' markers and attempts have an ancestry.
-VERSION = 2
+# Since version 2, the tasks' markers and attempts have an ancestry. Since version 3, work that is
+# only in a notebook or in the file of unrestored work is not known to be the student's.
+VERSION = UNRESTORED_VERSION = 3
 MAX_BYTES = archives.UNPACKED_BYTES
-# The manifest and the progress file count toward the limit of an archive.
-MAX_FILES = archives.MAX_FILES - 2
+# The manifest, the progress and the unrestored work count toward the limit of an archive.
+MAX_FILES = archives.MAX_FILES - 3
 # The room that is left for the manifest and for the archive's own headers.
 RESERVED_BYTES = 2_000_000
 SIZE_LIMIT = f"a work file is limited to {MAX_BYTES // 10**6} MB"
@@ -63,6 +67,12 @@ class Work:
     executables: set[str] = field(default_factory=set)
     # The markers of the task folders, and the earlier versions of their files.
     task_records: dict[str, bytes] = field(default_factory=dict)
+    unrestored: Works = field(default_factory=list)
+
+
+class Manifest(NamedTuple):
+    version: int
+    seed: int
 
 
 def collect_work(folder: Path) -> Work:
@@ -78,12 +88,18 @@ def collect_work(folder: Path) -> Work:
         is_progress = path.name in (progress.FILE, store.path().name)
         if is_progress and not name.startswith(in_tasks) and _add_progress(work, path):
             del files[name]
-    room = MAX_BYTES - RESERVED_BYTES - len(progress.format_entries(work.entries))
+        elif path.name == unrestored.FILE and not name.startswith(in_tasks):
+            with suppress(OSError, ValueError):
+                if path.parent.samefile(find_base()):
+                    unrestored.parse_works(path.read_bytes())
+                    del files[name]
+    work.unrestored = unrestored.get_store().list_all()
+    room = MAX_BYTES - RESERVED_BYTES - sum(map(len, format_progress(work).values()))
     room -= sum(len(marker.format_marker(task.marker)) for task in tasks)
     # Start with the small files, so that one large download cannot crowd out the notebooks.
     statuses = {name: path.stat() for name, path in files.items()}
     for size, name in sorted((status.st_size, name) for name, status in statuses.items()):
-        if name in (MANIFEST, progress.FILE):
+        if name in (MANIFEST, progress.FILE, unrestored.FILE):
             work.left_out[name] = "this version of kubelab cannot use it"
         elif size > room:
             work.left_out[name] = SIZE_LIMIT
@@ -107,7 +123,7 @@ def collect_work(folder: Path) -> Work:
 
 def is_empty(work: Work, folder: Path) -> bool:
     """Return whether the student has done nothing but run cells of the course."""
-    if work.entries or work.task_records:
+    if work.entries or work.task_records or work.unrestored:
         return False
     return set(work.files) == course_files.find_only_run(folder, work.files)
 
@@ -195,14 +211,33 @@ def _add_progress(work: Work, path: Path) -> bool:
         entries = progress.parse_entries(path.read_bytes())
     except (OSError, ValueError):
         return False
-    work.entries |= {k: combine(work.entries.get(k, {}), v) for k, v in entries.items() if v}
+    work.entries |= {k: sides.combine(work.entries.get(k, {}), v) for k, v in entries.items() if v}
     return True
+
+
+def list_unrestored(work: Work) -> Works:
+    """Return the unrestored work in collected work, including notebooks that were never run."""
+    works = list(work.unrestored)
+    for name, data in work.files.items():
+        if name.endswith(".ipynb") and MIME_TYPE.encode() in data:
+            notebook = unrestored.name_notebook(course.find_work_folder() / name)
+            with suppress(ValueError):
+                works += saved_notebooks.read_works(data, notebook)
+    return [one for one in works if not one.is_restored()]
+
+
+def format_progress(work: Work) -> dict[str, bytes]:
+    """Return the progress file, and the file of unrestored work if there is any."""
+    files = {progress.FILE: progress.format_entries(work.entries)}
+    if work.unrestored:
+        files[unrestored.FILE] = unrestored.format_works(work.unrestored)
+    return files
 
 
 def format_work(work: Work) -> bytes:
     """Return the contents of a work file. The same work always produces the same bytes."""
     manifest = json.dumps({"version": VERSION, "seed": work.seed}).encode()
-    files = {**work.files, MANIFEST: manifest, progress.FILE: progress.format_entries(work.entries)}
+    files = {**work.files, MANIFEST: manifest, **format_progress(work)}
     files |= work.task_records
     members = [(name, files[name], name in work.executables) for name in sorted(files)]
     others = work.files.keys() - _find_task_members(work).keys()
@@ -227,13 +262,13 @@ def _extend_archive(start: bytes, members: Iterable[Member]) -> bytes:
     return buffer.getvalue()
 
 
-def parse_manifest(data: bytes, name: str) -> int:
-    """Return the seed in a manifest. Raises ValueError if it is damaged or from a newer version."""
+def parse_manifest(data: bytes, name: str) -> Manifest:
+    """Read a manifest. Raises ValueError if it is damaged or from a newer version."""
     with suppress(json.JSONDecodeError, UnicodeError, RecursionError):
         if isinstance(manifest := json.loads(data), dict):
-            storage.check_version(name, manifest.get("version"), VERSION)
+            version = storage.check_version(name, manifest.get("version"), VERSION)
             if type(seed := manifest.get("seed", 0)) is int and seed >= 0:
-                return seed
+                return Manifest(version, seed)
     raise ValueError(f"{name} is damaged: its {MANIFEST} is invalid")
 
 
@@ -250,7 +285,9 @@ def read_work(data: bytes, name: str) -> Work:
         raise ValueError(str(error)) from None
     members = {path: one for path, one in members.items() if not archives.CLUTTER.search(path)}
     top = _find_top_folder(members, name)
-    work = Work({}, {}, parse_manifest(members.pop(top + MANIFEST), name))
+    work = Work({}, {}, parse_manifest(members.pop(top + MANIFEST), name).seed)
+    if (works := members.pop(top + unrestored.FILE, None)) is not None:
+        work.unrestored = unrestored.parse_works(works)
     if (entries := members.pop(top + progress.FILE, None)) is not None:
         work.entries = progress.parse_entries(entries, f"the progress in {name}")
     for member, contents in members.items():
@@ -275,14 +312,26 @@ def read_work(data: bytes, name: str) -> Work:
 def _read_notebook(data: bytes, name: str) -> Work:
     remedy = "to copy the file itself, upload it in Jupyter's file browser"
     try:
-        entries, seed = saved_notebooks.read_work(data)
+        works = saved_notebooks.read_works(data, Path(name).name)
     except storage.NewerVersionError:
         raise
     except ValueError as error:
         raise ValueError(f"{name} cannot be read, because {error}; {remedy}") from None
-    if not entries:
+    if not works:
         raise ValueError(f"{name} has no saved work on a task; {remedy}")
-    return Work({}, entries, seed)
+    work = gather_works([one for one in works if one.is_main])
+    work.unrestored = [one for one in works if not one.is_main]
+    return work
+
+
+def gather_works(works: Works) -> Work:
+    """Return the work from notebooks in the form in which it is restored."""
+    work = Work({}, {}, 0)
+    for one in works:
+        entry = saved_notebooks.prepare_entry(one)
+        work.entries[one.item] = sides.combine(work.entries.get(one.item, {}), entry)
+        work.seed = one.seed or work.seed
+    return work
 
 
 def _find_task_members(work: Work) -> dict[str, str]:
@@ -342,14 +391,42 @@ def restore_files(work: Work, folder: Path) -> dict[str, str]:
     return copies
 
 
-def restore_tasks(work: Work, folder: Path) -> transfer.Outcome:
-    """Write the files of tasks, and add those that cannot be written to `work.left_out`."""
-    contents = work.files | work.task_records
-    tasks = transfer.list_saved_tasks(work.entries, progress.get_progress_store().entries)
+def _list_tasks(work: Work) -> dict[str, transfer.SavedTask]:
+    contents, own = work.files | work.task_records, progress.get_progress_store().entries
+    tasks = transfer.list_saved_tasks(work.entries, own)
     for path, prefix in _find_task_members(work).items():
         name = prefix.rstrip("/")
-        task = tasks.setdefault(name, transfer.SavedTask(name))
-        task.members[path.removeprefix(prefix)] = contents[path]
+        if name not in tasks:
+            # The files have been edited without a command.
+            item, seed = parse_folder_name(name)
+            entries = work.entries.get(item, {}), own.get(item, {})
+            tasks[name] = transfer.SavedTask(name, {}, seed, *entries, item)
+        tasks[name].members[path.removeprefix(prefix)] = contents[path]
+    return tasks
+
+
+def is_unrelated(work: Work, folder: Path) -> bool:
+    """Check whether a folder and saved work both have work on tasks, but no common history."""
+    base, tasks = _find_task_base(folder), _list_tasks(work)
+    if any(task.shares_history(base) for task in tasks.values()):
+        return False
+    with suppress(OSError):
+        storage.forget_if_deleted(base / storage.TASKS_FOLDER)
+        for child in os.listdir(base / storage.TASKS_FOLDER):
+            name = f"{storage.TASKS_FOLDER}/{child}"
+            tasks.setdefault(name, transfer.SavedTask(name))
+    has_own = has_other = False
+    for task in tasks.values():
+        own, saved = task.read_sides(base)
+        has_own |= bool(own.present) or not sides.includes({}, task.own_entry)
+        is_known = own.continues(saved) or sides.has_side(task.own_entry, saved)
+        has_other |= not (is_known and sides.includes(task.own_entry, task.entry))
+    return has_own and has_other
+
+
+def restore_tasks(work: Work, folder: Path) -> transfer.Outcome:
+    """Write the files of tasks, and add those that cannot be written to `work.left_out`."""
+    tasks = _list_tasks(work)
     outcome, task_base = transfer.Outcome(work.left_out), _find_task_base(folder)
     for name, task in tasks.items():
         is_in_use = name.startswith(f"{storage.TASKS_FOLDER}/")

@@ -17,12 +17,19 @@ from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import TASK, Check, Item, Script
 from kubelab.learn.packs.loading.source import PackError
 from kubelab.learn.packs.results.progress import get_progress_store
-from kubelab.learn.packs.results.rendering import BOX, Note, Renderable, is_static
+from kubelab.learn.packs.results.rendering import BOX, Note, Renderable, escape_controls, is_static
 from kubelab.learn.packs.running.checks import SETTLE_SECONDS, CheckResult, fill_each, list_words
 from kubelab.learn.packs.running.feedback import format_results, list_goals
 from kubelab.learn.packs.running.stage import SetupError
 from kubelab.learn.packs.session import PracticeSession, TextOutput
-from kubelab.learn.tasks import attempts, file_tabs, practice_widget, saved_notebooks
+from kubelab.learn.tasks import (
+    attempts,
+    file_tabs,
+    practice_widget,
+    previews,
+    saved_notebooks,
+    unrestored,
+)
 from kubelab.learn.tasks.rules import IMMEDIATE_COMMANDS
 from kubelab.learn.tasks.session import TaskSession
 from kubelab.learn.workspace import latest, student
@@ -67,12 +74,13 @@ def challenge(id: str | os.PathLike[str], *, tab: str = "", resume: bool = True)
         return Note(f"there is no tab {tab!r}", f"choose one of {', '.join(TABS)}")
     try:
         pack, name = packs.resolve_location(id)
-        if not name or packs.load_item(pack, name).kind != TASK:
+        item = packs.load_item(pack, name) if name else None
+        if item is None or item.kind != TASK:
             return Note(f"{id} is not a single task", f'open it with practice("{id}")')
-        # This can also bring the student's seed.
         problem = saved_notebooks.adopt_saved_work()
-        sitting = PracticeSession([(pack, name)], student.get_seed(), in_workbench=True)
-        task = Challenge(sitting, tab, resume)
+        seed = previews.choose_seed(item.id)
+        task = Challenge(PracticeSession([(pack, name)], seed, in_workbench=True), tab, resume)
+        task.session.has_notebooks_seed = seed != student.get_seed()
         task.alert = f"{problem} {task.alert}".strip()
         return task
     except packs.NotFoundError as error:
@@ -265,12 +273,17 @@ class Challenge(Renderable):
         view = self._leave_fork()
         open_journal(view)
         self._shows_files = False
+        is_whole = any(one.work for one in self.session.list_versions() if one.key == key)
         self.session.restore_version(key, remember_place(view))
         view.now()
+        if is_whole:
+            self._show_opened()
+            self.show_outcome()
 
     # Tasks that continue each other.
 
     def _bring_own_files(self, previous: Item) -> None:
+        previews.restore_earlier_parts(self.item, self.sitting.seed)
         if not (files := self.session.read_previous_files(previous)):
             self.alert = self.labels.fill("nothing_to_bring", title=previous.title)
             return
@@ -284,6 +297,7 @@ class Challenge(Renderable):
         return [one for one in _list_parts(self.item.previous) if not self.session.is_solved(one)]
 
     def _offer_working_copy(self, previous: Item) -> None:
+        previews.restore_earlier_parts(self.item, self.sitting.seed)
         if titles := ", ".join(f"“{part.title}”" for part in self._list_unsolved_parts()):
             self.alert = self.labels.fill("copy_costs", titles=titles)
             self._choices = {
@@ -297,6 +311,7 @@ class Challenge(Renderable):
         for part in self._list_unsolved_parts():
             attempt = attempts.load(part.id, self.sitting.seed, in_workbench=True)
             attempts.save(replace(attempt, solution_shown=True), attempt)
+            unrestored.note_action(part.id)
             if isinstance(opened := practice_widget.find_session(part.id), Challenge):
                 # Its output is the record that a saved notebook holds.
                 opened._redraw()
@@ -379,12 +394,18 @@ class Challenge(Renderable):
 
     def plain(self) -> str:
         """Return the task and the results of the last check."""
-        return "\n".join([self._get_title(), self.item.text, *self.results])
+        return self._format_plain(self.results)
+
+    def _format_plain(self, results: list[str]) -> str:
+        return "\n".join([self._get_title(), self.item.text, *results])
 
     def html(self) -> str:
         """Return the same as HTML."""
+        return self._format_html(self.results)
+
+    def _format_html(self, lines: list[str]) -> str:
         text = _mark_up(escape(self.item.text))
-        results = [_mark_up(escape(line)) for line in self.results]
+        results = [_mark_up(escape(line)) for line in lines]
         rows = [f"<b>{escape(self._get_title())}</b>", text, *results]
         body = "".join(f"<div>{row}</div>" for row in rows)
         return f'<div class="tex2jax_ignore mathjax_ignore" style="{BOX}">{body}</div>'
@@ -466,7 +487,10 @@ class Challenge(Renderable):
             self.view.live.refresh_task()
 
     def _render_still(self) -> dict[str, object]:
-        return {**super()._repr_mimebundle_(), **attempts.build_output([self.id])}
+        # The grader would take the folder's results for a claim about the notebook's work.
+        results = self.results if self.session.is_in_output else []
+        text, html = escape_controls(self._format_plain(results)), self._format_html(results)
+        return {"text/plain": text, "text/html": html, **attempts.build_output([self.id])}
 
     def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
         if is_static() or get_widget_class() is None:

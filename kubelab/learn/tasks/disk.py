@@ -9,7 +9,7 @@ import errno
 import os
 import stat
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
@@ -27,6 +27,7 @@ from kubelab.learn.tasks.marker import (
     format_marker,
     is_visible_name,
     parse_marker,
+    predates_ancestry,
 )
 from kubelab.sim.host import storage
 from kubelab.sim.host.storage import TASK_MARKER
@@ -67,6 +68,14 @@ def locate(base: Path, name: str) -> Path:
         if not is_plain:
             raise RefusedError(f"{part} is a link or a special file")
     return path
+
+
+def digest_edits(deleted: Iterable[str], edited: Mapping[str, bytes]) -> str:
+    """Identify a student's changes to the starting files. The result is empty without any."""
+    # Restore can write a file that is too large to be read again.
+    names = sorted(name for name, data in edited.items() if len(data) <= MAX_FILE_BYTES)
+    edits = [*sorted(deleted), *((name, compute_digest(edited[name])) for name in names)]
+    return compute_digest(ascii(edits).encode()) if edits else ""
 
 
 @contextmanager
@@ -205,10 +214,8 @@ class DiskFolder:
         self.marker.ancestry, self.marker.edits = states, self._digest_edits()
 
     def _digest_edits(self) -> str:
-        # Restore can write a file that is too large to be read again.
-        edited = [name for name in self.list_edited() if len(self.files[name]) <= MAX_FILE_BYTES]
-        edits = [*self.list_deleted(), *((one, compute_digest(self.files[one])) for one in edited)]
-        return compute_digest(ascii(edits).encode()) if edits else ""
+        edited = {name: self.files[name] for name in self.list_edited()}
+        return digest_edits(self.list_deleted(), edited)
 
     def _record_state(self) -> None:
         marker, edits = self.marker, self._digest_edits()
@@ -216,7 +223,8 @@ class DiskFolder:
         if edits == marker.edits:
             return
         self.has_new_state = True
-        if self.problem:
+        # Two copies of a folder from an earlier release must begin with the same state.
+        if self.problem or predates_ancestry(self._stored_marker):
             self.set_state(ancestry.derive(marker.ancestry, edits))
         else:
             self.set_state(ancestry.advance(marker.ancestry))

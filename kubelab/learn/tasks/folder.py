@@ -8,12 +8,12 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Container, Iterator, Mapping
+from collections.abc import Callable, Container, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from kubelab.learn.packs import course
-from kubelab.learn.packs.results import ancestry
+from kubelab.learn.packs.results import ancestry, sides
 from kubelab.learn.packs.results.progress import ProgressStore, get_progress_store
 from kubelab.learn.packs.results.rendering import is_static
 from kubelab.learn.tasks import snapshots
@@ -41,16 +41,28 @@ def choose_folder_name(task: str, seed: int) -> str:
     return f"{name}_seed-{seed}" if seed else name
 
 
+def parse_folder_name(path: str) -> tuple[str, int]:
+    """Return the task and the seed of a folder in `my-tasks`, or no task if the name hides it."""
+    match = re.fullmatch(rf"{TASKS_FOLDER}/([a-z0-9-]+)_([a-z0-9-]+)(?:_seed-([1-9][0-9]*))?", path)
+    return (f"{match[1]}/{match[2]}", int(match[3] or 0)) if match else ("", 0)
+
+
 class TaskFolder:
     """The files of one task and seed, by their paths from the terminal's home directory.
 
     A problem with the disk never raises an error. It is reported by `take_notices`.
+
+    Attributes:
+        preview: The files of a notebook's unrestored work, which are shown instead of the disk's.
+        end_preview: Called before one of those changes. It must reset `preview`.
     """
 
     def __init__(
         self, task: str, seed: int, starting: Mapping[str, str], *, on_disk: bool = True
     ) -> None:
         self.starting = dict(starting)
+        self.preview: dict[str, str] | None = None
+        self.end_preview: Callable[[], object] = lambda: None
         self._task, self._seed = task, seed
         self._base = find_base() if on_disk and not is_static() else None
         self._name = f"{TASKS_FOLDER}/{choose_folder_name(task, seed)}"
@@ -69,7 +81,7 @@ class TaskFolder:
     @property
     def location(self) -> str:
         """The path of the files from the course folder, or "" if they are only in memory."""
-        if self._base is None:
+        if self._base is None or self.preview is not None:
             return ""
         path = self._base / self._name / FILES
         with suppress(ValueError):
@@ -83,11 +95,17 @@ class TaskFolder:
 
     def read(self) -> dict[str, str]:
         """Return the current text of every file."""
+        if self.preview is not None:
+            return dict(self.preview)
         with self._open():
             return self._get_files()
 
     def write(self, changes: Mapping[str, str | None]) -> None:
         """Save some files, and delete those whose text is None. Their earlier texts are kept."""
+        if self.preview is not None:
+            if all(self.preview.get(name) == text for name, text in changes.items()):
+                return
+            self.end_preview()
         if changes:
             with self._open() as disk:
                 self._write(disk, changes)
@@ -103,7 +121,17 @@ class TaskFolder:
         if not saved.marker.ancestry:
             return False
         with self._open(saved) as disk:
+            if not ancestry.continues(disk.marker.ancestry, saved.marker.ancestry):
+                self._leave_closed_side(disk, saved)
             return ancestry.continues(disk.marker.ancestry, saved.marker.ancestry)
+
+    def _leave_closed_side(self, disk: DiskFolder, saved: snapshots.Snapshot) -> None:
+        """Follow the side that has opened when two progress files were merged without folders."""
+        entry = get_progress_store().entries.get(self._task, {})
+        closed = [side.folder.get("ancestry") for side in sides.list_closed(entry)]
+        if disk.marker.ancestry in closed:
+            snapshots.replace_files(disk, saved)
+            self._catch_up(disk)
 
     def forget_unsaved(self) -> None:
         """Drop the changes that are only in memory, and keep their texts as versions."""
@@ -199,7 +227,7 @@ class TaskFolder:
 
     @contextmanager
     def _open(self, *offered: snapshots.Snapshot) -> Iterator[DiskFolder]:
-        if self._base is None:
+        if self._base is None or self.preview is not None:
             self._stored = dict(self.starting)
             yield self._disk
             return

@@ -130,6 +130,13 @@ def parse_marker(data: bytes) -> Marker:
     raise ValueError(f"{TASK_MARKER} is damaged")
 
 
+def predates_ancestry(data: bytes) -> bool:
+    """Check whether a stored marker has version 1."""
+    with suppress(ValueError, LookupError, TypeError, RecursionError):
+        return bool(json.loads(manifests.decode_text(data))["version"] == 1)
+    return False
+
+
 def find_task_files(names: Iterable[str]) -> dict[str, str]:
     """Map each path that is a marker, or a task's file or version, to its task folder's prefix."""
     listed = dict.fromkeys(names)

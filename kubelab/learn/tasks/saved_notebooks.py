@@ -1,59 +1,65 @@
 """The work on tasks that a saved notebook holds in its outputs.
 
-Running a task's cell replaces its output, so the task first takes the work from the running
-notebook, if Jupyter says which file that is. It takes that of the other tasks too, because Run All
-clears every output at once, and the notebook may be saved before their cells have run. For the
-same reason, a lesson's first cell, a report and the autosave on Binder take the work earlier.
+Running a task's cell replaces its output, so the task first copies the work from the running
+notebook, if the kernel knows which file that is. It copies that of the other tasks too, because
+Run All clears every output at once, and the notebook may be saved before their cells have run. For
+the same reason, a lesson's first cell, a report and the autosave on Binder copy the work earlier.
+
+Only work that has the folder's own history is restored unasked. The rest stays in `unrestored.py`.
 """
 
 from __future__ import annotations
 
-import os
+import json
 import sys
 from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
-from typing import NamedTuple
 
 from kubelab.api.formats.manifests import decode_text
-from kubelab.learn.packs.hooks import grading_hook
 from kubelab.learn.packs.loading import paths
+from kubelab.learn.packs.results import sides
 from kubelab.learn.packs.results.progress import get_progress_store
 from kubelab.learn.packs.results.progress_entries import (
-    Entries,
-    combine,
+    Entry,
+    clean_entry,
     format_aside_key,
     list_latest,
-    strip_latest_fields,
 )
-from kubelab.learn.packs.results.rendering import is_static
-from kubelab.learn.tasks import attempts, transfer
+from kubelab.learn.tasks import attempts, transfer, unrestored
 from kubelab.learn.tasks.attempts import Attempt
 from kubelab.learn.tasks.folder import find_base
+from kubelab.learn.tasks.unrestored import NotebookWork, Works
 from kubelab.learn.workspace import student
 
-# Jupyter's server gives each kernel the path of its notebook.
-NOTEBOOK_VARIABLE = "JPY_SESSION_NAME"
+VANISHED = (
+    "This kernel's notebook, {name}, has been renamed or moved, so the work that is saved in it "
+    "was not opened. If it has any, restart the kernel and run the cells again before you save."
+)
 
 
-class NotebookWork(NamedTuple):
-    """A notebook's attempts as progress entries, and the seed that the student had."""
-
-    entries: Entries
-    seed: int
-
-
-def read_work(data: bytes) -> NotebookWork:
+def read_works(data: bytes, notebook: str = "") -> Works:
     """Read a saved notebook. Raises ValueError if it is damaged or from a newer version."""
-    entries: Entries = {}
-    seed = 0
+    main: dict[str, NotebookWork] = {}
+    extra: Works = []
     for record, saved in attempts.read_records(decode_text(data)):
-        seed = _find_seed(record, saved) or seed
+        closed, carried = record.get("sides", {}), record.get("unrestored", [])
+        if not (isinstance(closed, dict) and isinstance(carried, list)):
+            raise ValueError("the record of a task is damaged")
+        entries = {item: clean_entry({"attempts": {}, "sides": closed[item]}) for item in closed}
         for key, attempt in zip(_list_keys(record, saved), saved, strict=True):
-            entry: dict[str, object] = {"attempts": {key: attempt.to_json()}}
+            entry = entries.setdefault(attempt.item, {"attempts": {}})
+            entry["attempts"][key] = attempt.to_json()
             if attempt.claims_solved:
                 entry["passed"] = True
-            entries[attempt.item] = combine(entries.get(attempt.item, {}), entry)
-    return NotebookWork(entries, seed)
+        for item, entry in entries.items():
+            earlier = main.get(item, NotebookWork(item, {}))
+            seed = _find_seed(record, saved) or earlier.seed
+            main[item] = NotebookWork(item, sides.combine(earlier.entry, entry), seed, notebook)
+        for work in map(NotebookWork.from_json, carried):
+            extra.append(replace(work, notebook=notebook, role=unrestored.EXTRA))
+    return [*main.values(), *extra]
 
 
 def _list_keys(record: Mapping[str, object], saved: list[Attempt]) -> list[str]:
@@ -80,58 +86,133 @@ def _find_seed(record: Mapping[str, object], saved: list[Attempt]) -> int:
     return seed if type(seed) is int and seed > 0 else 0
 
 
+def prepare_entry(work: NotebookWork) -> Entry:
+    """Return the entry that the folder receives, which records that it came from a notebook.
+
+    The solution may have been shown to the notebook's previous owner, so it only raises a doubt.
+    """
+
+    def add_doubts(side: sides.Side) -> dict[str, Entry]:
+        latest = side.attempts.items()
+        return {key: sides.add_doubt(one) if sides.is_aided(one) else one for key, one in latest}
+
+    own, entry = get_progress_store().entries.get(work.item, {}), clean_entry(work.entry)
+    opened, closed = sides.list_open(entry), sides.list_closed(entry)
+    for side in opened:
+        own_latest = list_latest(own, side.seed)
+        is_known = sides.read_open(own, side.seed).continues(side)
+        for key, attempt in add_doubts(side).items():
+            if not (is_known and own_latest.get(key, {}).get("solution_shown")):
+                entry["attempts"][key] = attempt
+    if closed:
+        entry["sides"] = [replace(one, attempts=add_doubts(one)).to_json() for one in closed]
+    states = {state for side in (*opened, *closed) for state in side.states}
+    for side in (*sides.list_open(own), *sides.list_closed(own)):
+        states -= side.states
+    return entry | {"borrowed": " ".join(sorted(states))} if states else entry
+
+
+def restore_entry(work: NotebookWork, opened_seed: int | None = None) -> transfer.Outcome:
+    """Make a notebook's work on an item part of the folder's, and open it for one seed."""
+    store, outcome = get_progress_store(), transfer.Outcome()
+    entry = prepare_entry(work)
+    for task in _list_tasks(work.item, entry):
+        transfer.restore_task(find_base(), task, outcome, opens=task.seed == opened_seed)
+    store.add({work.item: entry}, outcome.choices)
+    store.save()
+    return outcome
+
+
+def _list_tasks(item: str, entry: Entry) -> list[transfer.SavedTask]:
+    own = get_progress_store().entries.get(item, {})
+    return list(transfer.list_saved_tasks({item: entry}, {item: own}).values())
+
+
+def offer_seed(seed: int) -> bool:
+    """Give a notebook's seed to a student who has none, and return whether that has happened."""
+    if student.has_seed() or not student.restore_seed(seed):
+        return False
+    get_progress_store().save()
+    return True
+
+
 def adopt_saved_work() -> str:
-    """Take the tasks' work from the running notebook. Return why it cannot be read, if so."""
+    """Copy the tasks' work from the running notebook. Return why it cannot be read, if so."""
+    path = unrestored.find_running_notebook()
+    if path is None:
+        return ""
+    store, name = unrestored.get_store(), unrestored.name_notebook(path)
     try:
-        path = _find_running_notebook()
-        if path is None:
+        data = _read_file(path)
+        works = read_works(data, name) if attempts.MIME_TYPE.encode() in data else []
+    except FileNotFoundError:
+        if name in store.last_read:
             return ""
-        with path.open("rb") as file:
-            data = file.read(paths.MAX_BYTES)
-        if attempts.MIME_TYPE.encode() not in data:
-            return ""
-        saved, seed = read_work(data)
+        _rescue_neighbors(path.parent)
+        return VANISHED.format(name=path.name)
     except (OSError, ValueError) as error:
         return f"The work that is saved in this notebook was not restored: {error}."
-    if not saved:
-        return ""
-    store, base = get_progress_store(), find_base()
-    own = {item: store.entries.get(item, {}) for item in saved}
-    for task in transfer.list_saved_tasks(saved, own).values():
-        is_newer, is_older = task.compare_with_folder(base)
-        if not is_older:
-            transfer.restore_task(base, task, transfer.Outcome(), merges=False)
-        if not (is_newer or is_older):
-            _set_aside(task)
-    store.add(saved)
-    if not (store.entries.get(student.SEED_ENTRY) or os.environ.get(student.SEED_VARIABLE)):
-        student.restore_seed(seed)
-    store.save()
+    # The kernel's copy of an output that has not been saved since may be newer than the file's.
+    changed = {work.item for work in works if work not in store.last_read.get(name, [])}
+    added = [work for work in works if work.item in changed]
+    for work in added:
+        if work.is_main and _is_folders_own(work):
+            restore_entry(work)
+            offer_seed(work.seed)
+
+    def is_replaced(work: NotebookWork) -> bool:
+        if work.notebook != name or work.role == unrestored.FORMER:
+            return False
+        if work.role == unrestored.RESCUED:
+            return any(one.includes(work) for one in added)
+        if any(one.item == work.item for one in works):
+            return work.item in changed
+        return _has_output(data, work.item)
+
+    def update(kept: Works) -> Works:
+        return added + [replace(w, role=unrestored.FORMER) if is_replaced(w) else w for w in kept]
+
+    store.update(update)
+    store.last_read[name] = works
     return ""
 
 
 def adopt_or_warn() -> None:
-    """Take that work before a task opens, and print why it cannot be read, if so."""
+    """Copy that work before a task opens, and print why it cannot be read, if so."""
     if problem := adopt_saved_work():
         sys.stderr.write(f"Warning: {problem}\n")
 
 
-def _find_running_notebook() -> Path | None:
-    path = Path(os.environ.get(NOTEBOOK_VARIABLE, ""))
-    if path.suffix != ".ipynb" or is_static() or grading_hook.get():
-        return None
-    if not path.parent.is_dir():
-        # The folder has been renamed, or the path begins at the server's root.
-        path = Path(path.name)
-    return path if path.is_file() else None
+def _read_file(path: Path) -> bytes:
+    with path.open("rb") as file:
+        return file.read(paths.MAX_BYTES)
 
 
-def _set_aside(task: transfer.SavedTask) -> None:
-    """Turn a notebook's latest attempts into other attempts, so that the open ones stay open."""
-    table, own = task.entry["attempts"], list_latest(task.own_entry, task.seed)
-    for key, attempt in list_latest(task.entry, task.seed).items():
-        del table[key]
-        table[format_aside_key(key, attempt["commands"])] = strip_latest_fields(attempt)
-        if attempt["solution_shown"]:
-            blank = Attempt(attempt["item"], task.seed, in_workbench="in_workbench" in attempt)
-            table[key] = own.get(key, blank.to_json()) | {"solution_shown": True}
+def _is_folders_own(work: NotebookWork) -> bool:
+    """Check whether work continues what was done in this folder, or is continued by it."""
+    base, tasks = find_base(), _list_tasks(work.item, work.entry)
+    for task in tasks:
+        own, saved = task.read_sides(base)
+        if not (own.continues(saved) or saved.continues(own)):
+            return False
+    return any(task.shares_history(base) for task in tasks)
+
+
+def _has_output(data: bytes, item: str) -> bool:
+    """Check whether an item's cell displays something, as opposed to being cleared or failing."""
+    with suppress(ValueError, LookupError, TypeError, AttributeError, RecursionError):
+        for cell in json.loads(decode_text(data))["cells"]:
+            shown = [one.get("data", {}) for one in cell.get("outputs", [])]
+            is_display = any("text/html" in one or attempts.MIME_TYPE in one for one in shown)
+            if is_display and any(f"({q}{item}{q}" in "".join(cell["source"]) for q in "'\""):
+                return True
+    return False
+
+
+def _rescue_neighbors(folder: Path) -> None:
+    """Copy the work of every notebook that may be the running one under its new name."""
+    store = unrestored.get_store()
+    for path in sorted(folder.glob("*.ipynb")):
+        with suppress(OSError, ValueError):
+            works = read_works(_read_file(path), unrestored.name_notebook(path))
+            store.add([replace(work, role=unrestored.RESCUED) for work in works])

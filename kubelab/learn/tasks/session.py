@@ -13,24 +13,34 @@ from contextlib import suppress
 from dataclasses import replace
 
 from kubelab.learn.packs.items import QUESTION, Item
+from kubelab.learn.packs.results import sides
 from kubelab.learn.packs.results.progress import get_progress_store
 from kubelab.learn.packs.results.progress_entries import list_seeds
 from kubelab.learn.packs.results.rendering import Renderable, is_static
 from kubelab.learn.packs.running import folders
 from kubelab.learn.packs.running.checks import CheckResult
 from kubelab.learn.packs.session import PracticeSession, TextOutput
-from kubelab.learn.tasks import attempts, passed_checks
+from kubelab.learn.tasks import (
+    attempts,
+    passed_checks,
+    previews,
+    saved_notebooks,
+    transfer,
+    unrestored,
+)
 from kubelab.learn.tasks.attempts import Attempt
-from kubelab.learn.tasks.folder import TaskFolder
+from kubelab.learn.tasks.folder import TaskFolder, find_base
 from kubelab.learn.tasks.folder_journal import find_changes
 from kubelab.learn.tasks.journal import TaskJournal
 from kubelab.learn.tasks.task_commands import TaskCommands
-from kubelab.learn.tasks.versions import Offer, list_offers
+from kubelab.learn.tasks.unrestored import NotebookWork
+from kubelab.learn.tasks.versions import Offer, list_offers, list_whole_offers
 from kubelab.views.core.controls.journal import RestoreView
 from kubelab.views.core.desk import get_desk
 
 # What a folder remembers having received: the files of current attempts, and the previous task's.
 OWN_FILES, BROUGHT_FILES = "own files", "brought files"
+NOT_RESTORED = "Not restored: {names} ({reason})."
 
 
 class TaskSession(TaskCommands):
@@ -68,13 +78,19 @@ class TaskSession(TaskCommands):
         }
         on_disk = is_kept and self.item.kind != QUESTION
         self.folder = TaskFolder(self.item.id, sitting.seed, starting, on_disk=on_disk)
+        self.folder.end_preview = self._end_preview
+        # The notebook's unrestored work, while it is open instead of the folder's.
+        self._preview: NotebookWork | None = None
+        # Whether the seed is the running notebook's, because the learner has none.
+        self.has_notebooks_seed = False
         self._connect_journal()
         self.attempt = Attempt(
-            self.item.id, sitting.seed, in_workbench=in_workbench, version=attempts.VERSION
+            self.item.id, sitting.seed, in_workbench=in_workbench, version=sides.ANCESTRY_VERSION
         )
         # The stored attempt that this session continues, and the one that it has last seen there.
         self._base = self._seen = self.attempt
         self._work = self._describe_work()
+        self._recorded_files = self.journal.files
 
     def _connect_journal(self) -> None:
         self.journal.folder = self.folder
@@ -101,41 +117,58 @@ class TaskSession(TaskCommands):
 
     def open(self, *, resume: bool) -> None:
         """Find the learner's files and, with `resume`, repeat the latest attempt."""
+        self._preview = self.folder.preview = None
+        if self._is_kept:
+            self._preview = previews.find_preview(self.item.id, self.sitting.seed)
         try:
             self._seen = self._load()
             if resume:
                 self._resume(self._seen)
+            if resume and self._preview is None:
                 self._recover_unsaved_files(self._seen)
         except ValueError as error:
             self.alert = f"Your earlier work was not restored: {error}."
-        if not is_static():
+        if self._preview is not None:
+            self._show_preview(self._preview)
+        elif not is_static():
             self._adopt_old_attempts()
             self._mention_other_seed()
+            self._mention_notebook()
         self.journal.load_files()
         self._work = self._describe_work()
+        self._recorded_files = self.journal.files
         self._save_snapshot()
         self._add_alert(*self.folder.take_notices())
 
     def reopen(self) -> bool:
         """Open the latest attempt if Restore has replaced it, and return whether it has."""
+        if self._preview and not previews.find_preview(self.item.id, self.sitting.seed):
+            if not self.journal.is_partial:
+                self._open_afresh()
+            return self._preview is None
         try:
             stored = self._load()
         except ValueError:
             return False
-        if replace(stored, solution_shown=self._seen.solution_shown) == self._seen:
+        shown, doubted = self._seen.solution_shown, self._seen.solution_doubted
+        if replace(stored, solution_shown=shown, solution_doubted=doubted) == self._seen:
             return False
         if stored.ancestry is None and not stored.commands:
             return False
         if self.journal.is_partial:
             # No record could bring back what cells have done to this cluster.
             return False
-        if self.journal.list_actions():
+        self._open_afresh()
+        return True
+
+    def _open_afresh(self) -> None:
+        self._follow_doubt()
+        if self.journal.list_actions() or self.journal.is_partial:
             self._reset_cluster(None)
         self.journal.forget_actions()
         self.folder.forget_unsaved()
         self.alert, self.results = "", []
         self.open(resume=True)
-        return True
 
     def _mention_other_seed(self) -> None:
         """Say where the work has gone if the learner has set a seed after beginning the task."""
@@ -152,6 +185,9 @@ class TaskSession(TaskCommands):
                 self._add_alert(self.labels.fill("other_seed_files", folder=location))
 
     def _load(self) -> Attempt:
+        if self._preview is not None:
+            entry = saved_notebooks.prepare_entry(self._preview)
+            return attempts.read_latest(entry, self.item.id, self.sitting.seed, self.in_workbench)
         return attempts.load(self.item.id, self.sitting.seed, in_workbench=self.in_workbench)
 
     def _resume(self, saved: Attempt) -> None:
@@ -165,6 +201,8 @@ class TaskSession(TaskCommands):
             raise
         self._adopt_files(saved, self.journal)
         self.attempt, self._base = saved.upgrade(), saved
+        if self._preview is not None:
+            return
         if saved.is_partial and saved.is_full:
             self.alert = self.labels.fill("restored_beginning", count=f"{attempts.MAX_COMMANDS:,}")
             self._add_alert(self.labels["too_long"])
@@ -185,6 +223,8 @@ class TaskSession(TaskCommands):
 
     def _adopt_files(self, attempt: Attempt, journal: TaskJournal) -> None:
         """Write out the files of an attempt that is older than the folder, or came without it."""
+        if self._preview is not None:
+            return
         changes = find_changes(journal.starting_files, journal.read_files())
         saved = {n: text for n, text in changes.items() if n not in attempt.unsaved_files}
         if self.folder.has_received(attempt.folder):
@@ -196,8 +236,12 @@ class TaskSession(TaskCommands):
             self.folder.keep_unknown(saved)
 
     def _adopt_old_attempts(self) -> None:
+        others = sides.list_closed(get_progress_store().get_entry(self.item.id))
+        closed = [one.get("commands") for side in others for one in side.attempts.values()]
         for attempt in attempts.list_stored(self.item.id, self.sitting.seed).values():
             if not (attempt.is_old and attempt.commands) or self.item.kind == QUESTION:
+                continue
+            if attempt.commands != self._seen.commands and list(attempt.commands) in closed:
                 continue
             if not self.folder.has_adopted(json.dumps(attempt.commands)):
                 journal = TaskJournal(self._open_sitting(self._entry.name), attempt.in_workbench)
@@ -208,6 +252,49 @@ class TaskSession(TaskCommands):
 
     def _open_sitting(self, name: str) -> PracticeSession:
         return PracticeSession([(self._entry.pack, name)], self.sitting.seed, in_workbench=True)
+
+    # The running notebook's work.
+
+    def _show_preview(self, work: NotebookWork) -> None:
+        replayed = self.journal.read_files()
+        files = previews.read_files(work, self.sitting.seed, self.folder.starting)
+        if files is None:
+            files = {name: text.removeprefix("\ufeff") for name, text in replayed.items()}
+        files |= {name: replayed[name] for name in self._seen.unsaved_files if name in replayed}
+        self.folder.preview = dict(sorted(files.items()))
+        self._add_alert(self.labels["from_notebook"])
+
+    def _mention_notebook(self) -> None:
+        item, seed = self.item.id, self.sitting.seed
+        if previews.list_unknown(item, seed):
+            self.alert = self.alert.removeprefix(self.labels["restored"])
+            self._add_alert(self.labels["notebook_differs"])
+            return
+        seeds = {one for work in unrestored.list_running([item]) for one in list_seeds(work.entry)}
+        if others := [one for one in sorted(seeds) if previews.list_unknown(item, one)]:
+            self._add_alert(self.labels.fill("notebook_seed", other=others[-1], seed=seed))
+
+    @property
+    def is_in_output(self) -> bool:
+        """Whether the open work is what the notebook saves, which may still be other work."""
+        works = unrestored.list_running([self.item.id])
+        return self._preview is not None or not any(work.is_main for work in works)
+
+    def _end_preview(self, *, keeps_pass: bool = True) -> None:
+        """Restore the work that is being previewed, because the learner continues it."""
+        work, files = self._preview, self.folder.preview
+        if work is None or files is None:
+            return
+        self._preview = self.folder.preview = None
+        if not previews.has_arrived(work, self.sitting.seed):
+            previews.restore(work, self.sitting.seed, keeps_pass=keeps_pass)
+            # A snapshot lacks the hidden files, and earlier releases took none.
+            self.folder.write(find_changes(self.folder.starting, files))
+
+    def _note_action(self) -> None:
+        unrestored.note_action(self.item.id)
+        if self.has_notebooks_seed and saved_notebooks.offer_seed(self.sitting.seed):
+            self._add_alert(self.labels.fill("seed_restored", seed=self.sitting.seed))
 
     # The learner's commands.
 
@@ -223,7 +310,12 @@ class TaskSession(TaskCommands):
         self.journal.load_files()
         # A command that a check suggests counts on its pause.
         get_desk(self.journal.cluster).position.is_stepping = False
-        super().check()
+        saves_progress = self.sitting.saves_progress
+        self.sitting.saves_progress = saves_progress and self._preview is None
+        try:
+            super().check()
+        finally:
+            self.sitting.saves_progress = saves_progress
         if self.journal.is_in_input:
             self._checked_state = self._describe_state()
             self._is_pass_unaided |= self._all_checks_hold and not self._has_seen_solution()
@@ -255,7 +347,7 @@ class TaskSession(TaskCommands):
 
     def _record_check(self) -> None:
         self.record(self._all_checks_hold)
-        if self._all_checks_hold and self._is_kept and self.in_workbench:
+        if self._all_checks_hold and self._is_kept and self.in_workbench and not self._preview:
             passed_checks.record_pass(self.journal)
 
     def recall_results(self) -> list[CheckResult]:
@@ -263,12 +355,13 @@ class TaskSession(TaskCommands):
         if passed_checks.has_passed(self.journal):
             return [CheckResult(check) for check in self.item.checks]
         results = self.stage.run_checks()
-        if all(result.holds for result in results):
+        if all(result.holds for result in results) and not self._preview:
             passed_checks.record_pass(self.journal)
         return results
 
     def show_solution(self) -> Renderable:
         """Return the sample solution, and record that it was shown."""
+        self._follow_doubt()
         solution = super().show_solution()
         if self._entry.shown and not self.journal.is_in_input:
             self.record(False)
@@ -286,16 +379,28 @@ class TaskSession(TaskCommands):
             stored = self._load()
         return self._entry.shown or self.attempt.solution_shown or stored.solution_shown
 
+    def _follow_doubt(self) -> None:
+        """Forget a shown solution if Restore has closed the side on which it was shown."""
+        with suppress(ValueError):
+            stored = self._load()
+            is_doubted = stored.solution_doubted and not stored.solution_shown
+            if self.attempt.solution_shown and is_doubted:
+                self._entry.shown = False
+                self.attempt = replace(self.attempt, solution_shown=False, solution_doubted=True)
+
     def _has_mark(self) -> bool:
         stored = attempts.list_stored(self.item.id, self.sitting.seed).values()
-        return any(one.claims_solved and not one.solution_shown for one in stored)
+        return any(one.is_unaided_pass for one in stored)
 
     def _warn_of_solution(self) -> None:
         if self.attempt.solution_shown and not self._has_mark():
             self._add_alert(self.labels["solution_shown"])
+        elif self.attempt.solution_doubted and not self._has_mark():
+            self._add_alert(self.labels["solution_doubted"])
 
     def start_over(self, restore_view: RestoreView = None) -> None:
         """Reset the cluster, and keep the files."""
+        self._end_preview(keeps_pass=False)
         if self._is_kept and self.item.kind != QUESTION and self.journal.has_texts():
             attempts.discard(self.attempt)
         self._reset_cluster(restore_view)
@@ -328,6 +433,16 @@ class TaskSession(TaskCommands):
             self.journal.load_files()
         if not self._is_kept:
             return
+        has_acted = self._describe_work() != self._work
+        has_acted |= self._entry.shown and not self.attempt.solution_shown
+        preview = self._preview
+        if preview and not (has_acted or previews.has_arrived(preview, self.sitting.seed)):
+            if is_solved:
+                passed = self.attempt.with_commands(self.journal.list_actions(), is_partial=False)
+                self._preview = previews.record_pass(preview, passed)
+            return
+        self._end_preview()
+        self._follow_doubt()
         if self.item.previous is not None and not self.can_bring:
             self.folder.adopt({}, BROUGHT_FILES)
         if self.journal.files != self.folder.starting:
@@ -343,11 +458,18 @@ class TaskSession(TaskCommands):
             solution_shown=self.attempt.solution_shown
             or stored.solution_shown
             or self._entry.shown,
+            solution_doubted=self.attempt.solution_doubted or stored.solution_doubted,
             # After Start over, the attempt may still have the only copy of a file.
             changes=len(changes or self.folder.unsaved),
             unsaved_files=self._list_unsaved(),
         )
+        if is_solved and preview:
+            # The check itself has stored nothing, because it ran during the preview.
+            get_progress_store().get_entry(self.item.id)["passed"] = True
         self._store(stored, is_look=self._work == earlier_work)
+        files, self._recorded_files = self._recorded_files, self.journal.files
+        if has_acted or is_solved or files != self.journal.files:
+            self._note_action()
         if is_solved:
             self._warn_of_solution()
         if len(commands) > len(self.attempt.commands):
@@ -380,7 +502,7 @@ class TaskSession(TaskCommands):
         return self.folder.take_snapshot(self.journal.read_files())
 
     def _save_snapshot(self) -> None:
-        if self._is_kept:
+        if self._is_kept and self._preview is None:
             with suppress(ValueError):
                 attempts.save_snapshot(self._load(), self._take_snapshot())
 
@@ -407,20 +529,40 @@ class TaskSession(TaskCommands):
         if self.journal.files or self.folder.starting:
             return True
         others = attempts.list_set_aside(self.attempt) or attempts.list_discarded(self.attempt)
-        return bool(others or self.folder.list_versions())
+        return bool(
+            others or self.folder.list_versions() or list_whole_offers(self.attempt, self.labels)
+        )
 
     def restore_version(self, key: str, restore_view: RestoreView = None) -> None:
         """Bring back one of those. Whatever it replaces is offered in turn."""
         offer = next((one for one in self.list_versions() if one.key == key), None)
         if offer is None:
             self.alert = self.labels["version_gone"]
+        elif offer.work is not None:
+            self._open_whole(offer.work)
         elif offer.attempt is not None:
+            self._end_preview()
             self._switch_to(offer.attempt, restore_view)
+            self._note_action()
         else:
             self.folder.write({offer.name: offer.text})
             self.alert = self.labels.fill("version_restored", name=offer.name)
             self.record(False)
         self.on_change()
+
+    def _open_whole(self, work: sides.Side | NotebookWork) -> None:
+        if isinstance(work, NotebookWork):
+            problems = previews.restore(work, self.sitting.seed)
+        else:
+            problems = transfer.open_side(find_base(), self.item.id, work)
+        unrestored.note_action(self.item.id)
+        self._open_afresh()
+        if self._base is self._seen:
+            self.alert = self.labels["side_opened"]
+        for name, reason in problems.items():
+            self.folder.notify(NOT_RESTORED, name, reason)
+        self._add_alert(*self.folder.take_notices())
+        self._note_action()
 
     def _switch_to(self, other: Attempt, restore_view: RestoreView) -> None:
         self._reset_cluster(restore_view)

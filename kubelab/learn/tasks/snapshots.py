@@ -82,7 +82,7 @@ def catch_up(disk: DiskFolder, snapshots: Iterable[Snapshot]) -> None:
 
 
 def replace_files(disk: DiskFolder, snapshot: Snapshot) -> dict[str, str]:
-    """Put a folder into a state that continues its own. Return why any file was not changed."""
+    """Put a folder into another state. Return why any file was not changed."""
     saved, problems = snapshot.marker, {}
     changed = {*disk.list_edited(), *disk.list_deleted(), *saved.starting}
     for name in sorted(changed.difference(snapshot.files, saved.absent)):

@@ -7,17 +7,23 @@ from collections.abc import Iterator
 from contextlib import suppress
 from typing import NamedTuple
 
+from kubelab.learn.packs.results import sides
 from kubelab.learn.packs.results.labels import Labels
-from kubelab.learn.tasks import attempts
+from kubelab.learn.packs.results.progress import get_progress_store
+from kubelab.learn.packs.results.progress_entries import get_commands
+from kubelab.learn.tasks import attempts, previews
 from kubelab.learn.tasks.attempts import Attempt
 from kubelab.learn.tasks.folder import TaskFolder
+from kubelab.learn.tasks.snapshots import Snapshot
+from kubelab.learn.tasks.unrestored import NotebookWork
+from kubelab.tools.terminal.files import decode_file
 from kubelab.tools.terminal.session import make_printable
 
 MAX_PREVIEW_LENGTH = 4_000
 
 
 class Offer(NamedTuple):
-    """A file with its `name`, or an `attempt` with its commands as the text."""
+    """A file with its `name`, an `attempt` with its commands as the text, or whole `work`."""
 
     key: str
     label: str
@@ -26,6 +32,7 @@ class Offer(NamedTuple):
     # When the version was saved, in seconds since 1970, if that is known.
     time: float = 0
     attempt: Attempt | None = None
+    work: sides.Side | NotebookWork | None = None
 
     def to_json(self) -> dict[str, object]:
         """Return what `versions.js` shows."""
@@ -35,8 +42,8 @@ class Offer(NamedTuple):
 
 
 def list_offers(folder: TaskFolder, attempt: Attempt, labels: Labels) -> list[Offer]:
-    """Return the earlier versions, newest first, then the starting files and the other attempts."""
-    offers, files = [], folder.read()
+    """Return whole work, earlier versions (newest first), starting files and other attempts."""
+    offers, files = list_whole_offers(attempt, labels), folder.read()
     for version in folder.list_versions():
         name, text = version.name, folder.read_version(version.number)
         if text is not None and text not in (files.get(name), folder.starting.get(name)):
@@ -46,11 +53,38 @@ def list_offers(folder: TaskFolder, attempt: Attempt, labels: Labels) -> list[Of
             label = labels.fill("starting_file", name=name)
             offers.append(Offer(f"start {number}", label, text, name))
     others = attempts.list_set_aside(attempt) | attempts.list_discarded(attempt)
+    in_sides = [get_commands(side.attempts.get(attempt.key)) for side in _list_closed(attempt)]
     for key, other in others.items():
+        if any(tuple(one[: len(other.commands)]) == other.commands for one in in_sides):
+            continue
         lines = list(_iter_commands(other))
         label = labels.fill("attempt", count=len(lines))
         offers.append(Offer(key, label, "\n".join(lines), attempt=other))
     return offers
+
+
+def list_whole_offers(attempt: Attempt, labels: Labels) -> list[Offer]:
+    """Return the running notebook's unrestored work, and the sides that did not open."""
+
+    def build_offer(kind: str, side: sides.Side, work: sides.Side | NotebookWork) -> Offer:
+        files = Snapshot.from_json(side.folder).files
+        lines = [f"# {name}\n{decode_file(data)}" for name, data in files.items()]
+        for stored in side.attempts.values():
+            with suppress(ValueError):
+                lines += [f"$ {line}" for line in _iter_commands(Attempt.from_json(stored))]
+        label = labels.fill(kind, count=side.count_changes())
+        return Offer(f"{kind} {side.name!a}", label, "\n".join(lines), work=work)
+
+    offers = [
+        build_offer("notebook_side", sides.read_open(work.entry, attempt.seed), work)
+        for work in previews.list_unknown(attempt.item, attempt.seed)
+    ]
+    return offers + [build_offer("side", side, side) for side in _list_closed(attempt)]
+
+
+def _list_closed(attempt: Attempt) -> list[sides.Side]:
+    entry = get_progress_store().entries.get(attempt.item, {})
+    return [side for side in sides.list_closed(entry) if side.seed == attempt.seed]
 
 
 def _iter_commands(attempt: Attempt) -> Iterator[str]:

@@ -54,6 +54,11 @@ def get_seed() -> int:
     return int(text)
 
 
+def has_seed() -> bool:
+    """Check whether the student has chosen a seed, which may be 0."""
+    return bool(get_progress_store().entries.get(SEED_ENTRY) or os.environ.get(SEED_VARIABLE))
+
+
 def find_last_seed() -> int:
     """Return this notebook's seed, or else the one that another notebook has set."""
     return get_seed() or _get_saved_seed("last")

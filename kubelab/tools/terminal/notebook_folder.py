@@ -38,7 +38,7 @@ PATH_FIELDS = (
     *("resources", "bases", "components", "crds", "configurations", "generators", "transformers"),
     *("patches", "patchesStrategicMerge", "path", "files", "env", "envs"),
 )
-WORK_SUFFIXES = (".ipynb", ".kubelab", "kubelab-progress.json", "my-work.zip")
+WORK_SUFFIXES = (".ipynb", ".kubelab", "kubelab-progress.json", ".unrestored.json", "my-work.zip")
 BUILD_ADVICE = "To build from the real folder, use `c.build_image` in a cell."
 OUTSIDE = "is outside the notebook's folder. Move it there"
 NOT_PLAIN = "is not a relative path with forward slashes, such as manifests/web.yaml"

@@ -4,7 +4,7 @@ from itertools import permutations
 
 import pytest
 
-from kubelab.learn.packs.results.progress_entries import combine
+from kubelab.learn.packs.results.sides import combine
 
 
 def build_attempt(commands, *, is_counted=True):

@@ -17,7 +17,7 @@ async function save(launch, text, fields = {}) {
   return sent;
 }
 const listLaunches = async () => (await copies.listCopies()).map((copy) => copy.launch);
-const readCopy = (launch) => browser.copies.get(launch).file.text();
+const readCopy = (launch) => new Blob([browser.copies.get(launch).file]).text();
 
 test("a launch replaces only its own copy, and asks only for changed work", async () => {
   resetBrowser();

@@ -33,6 +33,8 @@ function openTransaction() {
       return {};
     },
     put(copy) {
+      // As in WebKit's private windows.
+      if (copy.file instanceof Blob) throw new DOMException("no Blobs", "UnknownError");
       hasWritten = true;
       pending.set(copy.launch, copy);
       return {};

@@ -7,7 +7,10 @@ each task's folder must contain, and these laws are checked after every step:
 2. Every other text that was ever saved is offered under My files.
 3. Whatever Check has passed gets its mark from the grader, which has only the progress file.
 4. A student who always carries their latest work between three computers and a lesson's page finds
-   exactly that work open, without a question, and it gets the same mark.
+   exactly that work open, and it gets the same mark. Restore asks nothing if only work files travel.
+5. Running and saving a stranger's notebook changes none of the student's files, seeds or marks,
+   except that a zero can go to review. The notebook keeps its mark, and a third gains no work.
+6. On a shared computer, one side opens whole, and the other opens whole from My files.
 
 A failure prints the steps. The student never uses Python or reaches a limit.
 """
@@ -29,10 +32,10 @@ from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.widgets import _grade_attempt
 from kubelab.learn.packs.results import progress
 from kubelab.learn.playground import lesson_page, worker
-from kubelab.learn.saved_work import work
 from kubelab.learn.tasks import attempts, practice_widget
 from kubelab.learn.tasks.folder import TaskFolder
 from kubelab.learn.workspace import student
+from tests.learn.tasks.classroom import REVIEW, format_notebook, grade, open_buttons
 from tests.project.site.lesson_reader import Reader
 from tests.views.core.controls.test_controls import Page
 
@@ -77,14 +80,14 @@ class Expected:
     texts: set = field(default_factory=lambda: set(STARTING.items()))
     # The values of `in_workbench` with which Check has passed.
     passed: set = field(default_factory=set)
-    # Everything that may have changed the work, and the part of it that has changed a file.
+    # Everything that may have changed the work.
     events: set = field(default_factory=set)
-    edits: set = field(default_factory=set)
+    # The files of each side that may have been closed.
+    closed: list = field(default_factory=list)
 
     def put(self, name, text):
         if text != self.files.get(name):
-            self.edits.add(next(EVENTS))
-            self.events |= self.edits
+            self.events.add(next(EVENTS))
         if text is None:
             self.files.pop(name, None)
         else:
@@ -93,24 +96,18 @@ class Expected:
 
     def restore(self, saved, found):
         """Check the files that were `found` after Restore, and continue with them."""
-        merged = copy.deepcopy(self)
-        for name in NAMES:
-            is_work = saved.files.get(name) != STARTING.get(name)
-            if is_work and self.files.get(name) in (None, STARTING.get(name)):
-                merged.put(name, saved.files.get(name))
         if self.events <= saved.events:
             assert found == saved.files
         elif saved.events <= self.events:
             assert found == self.files
         else:
             # The model does not know which commands have changed the cluster.
-            is_newer = self.edits <= saved.edits and found == saved.files
-            is_older = saved.edits <= self.edits and found == self.files
-            assert found == merged.files or is_newer or is_older
+            assert found in (self.files, saved.files)
             self.events.add(next(EVENTS))
+            self.closed.append(dict(saved.files if found == self.files else self.files))
+        self.closed += [one for one in saved.closed if one not in self.closed]
         self.files = found
         self.events |= saved.events
-        self.edits |= saved.edits
         self.texts |= saved.texts
         self.passed |= saved.passed
 
@@ -181,21 +178,6 @@ class Tab:
         offers = self.press("files")["files"]["versions"]
         self.press("files")
         return offers
-
-
-class WorkButtons:
-    """Stands in for the page of the buttons that save and restore."""
-
-    def on_msg(self, callback):
-        self.callback = callback
-
-    def send(self, reply, buffers):
-        assert reply["succeeded"], reply["text"]
-        self.text, self.buffers = reply["text"], buffers
-
-    def press(self, do, *buffers):
-        self.callback(self, {"do": do, "name": "my-work.zip"}, buffers)
-        return self.buffers
 
 
 class Student:
@@ -290,6 +272,10 @@ class Student:
         if offers := self.tab.list_offers():
             offer = self.choose(offers)
             self.tab.press("version", key=offer["key"])
+            if offer["key"].startswith("side"):
+                self.expected.closed.append(self.expected.files)
+                self.expected.files = read_files(self.tab.seed)
+                assert self.expected.files in self.expected.closed[:-1]
             for name in NAMES:
                 if name in offer["label"]:
                     self.expected.put(name, offer["text"])
@@ -329,7 +315,7 @@ class Student:
     def check(self):
         state, tab = self.tab.press("check"), self.tab
         has_passed = bool(state["solved"]) if tab.in_workbench else "Solved" in state["said"]
-        if has_passed and not tab.task.session.attempt.solution_shown:
+        if has_passed and tab.task.session.attempt.is_unaided_pass:
             # An earlier solution must not stand in for this one.
             assert self.earns_mark(tab.task.session.attempt)
             self.expected.passed.add(tab.in_workbench)
@@ -394,16 +380,14 @@ class Student:
         self.type("ls")
 
     def save(self):
-        (data,) = work.WorkConnection(WorkButtons, work.WorkReport()).widget.press("save")
+        data = open_buttons().save()
         self.downloads.append((data, copy.deepcopy(self.model)))
         self.check_marks(zipfile.ZipFile(io.BytesIO(data)).read(progress.FILE))
 
     def restore(self, index=None):
         if self.downloads:
             data, model = self.downloads[index or self.choose(range(len(self.downloads)))]
-            buttons = work.WorkConnection(WorkButtons, work.WorkReport()).widget
-            buttons.press("upload", data)
-            buttons.press("restore")
+            open_buttons().restore(data, isConfirmed=True)
             self.tab.activate()
             for seed, saved in model.items():
                 self.model.setdefault(seed, Expected()).restore(saved, read_files(seed))
@@ -429,7 +413,7 @@ class Student:
 
     def check_marks(self, data):
         stored = attempts.read_progress(progress.parse_entries(data))
-        solved = [one for one in stored if one.claims_solved and not one.solution_shown]
+        solved = [one for one in stored if one.is_unaided_pass]
         assert all(map(self.earns_mark, solved))
         for seed, expected in self.model.items():
             assert expected.passed <= {one.in_workbench for one in solved if one.seed == seed}
@@ -457,7 +441,7 @@ class Traveler(Student):
         super().__init__(seed, root, patch)
         # The other computers: each one's folder, the texts that it keeps, and its open task.
         self.computers = [(root / name, set(), None) for name in ("home", "library")]
-        self.browser_copy = None
+        self.browser_copy, self.has_carried_notebook = None, False
 
     def restart_kernel(self):
         self.tab = Tab(self.patch, self.item.location, self.seed, self.choose(self.hosts))
@@ -469,21 +453,20 @@ class Traveler(Student):
             task = Tab(self.patch, self.item.location, self.seed, in_workbench).task
             session, others = task.session, attempts.list_set_aside(task.session.attempt)
             assert "another text" not in task.alert
-            shown = session.attempt.solution_shown
+            shown = session.attempt.solution_shown or session.attempt.solution_doubted
             opened.append((session.journal.list_work(), session.folder.read(), shown, set(others)))
         stored = attempts.read_progress(progress.get_progress_store().entries)
         self.tab.activate()
         return opened, any(map(self.earns_mark, stored))
 
     def upload(self, data):
-        buttons = work.WorkConnection(WorkButtons, work.WorkReport()).widget
-        buttons.press("upload", data)
-        buttons.press("restore")
-        assert "edited here" not in buttons.text
+        # A history that has come through a notebook may be that of a whole class.
+        reply = open_buttons().restore(data, isConfirmed=self.has_carried_notebook)
+        assert "question" not in reply and "both places" not in reply["text"]
 
     def pack(self, is_notebook):
         if not is_notebook:
-            return work.WorkConnection(WorkButtons, work.WorkReport()).widget.press("save")[0]
+            return open_buttons().save()
         return json.dumps(
             {"cells": [{"outputs": [{"data": attempts.build_output([ID])}]}]}
         ).encode()
@@ -507,11 +490,15 @@ class Traveler(Student):
         if self.choose([True, False]):
             self.type("kubectl get configmaps")
             self.tab.press("check")
+        self.has_carried_notebook |= vehicle != "zip"
         self.move(self.expected.texts if vehicle == "zip" else ())
         if vehicle == "running notebook":
             (self.root / "lesson.ipynb").write_bytes(data)
             self.patch.setenv("JPY_SESSION_NAME", str(self.root / "lesson.ipynb"))
             self.restart_kernel()
+            assert self.tab.task.session.folder.read() == self.expected.files
+            for notebook, _ in open_buttons().press("unrestored")["unrestored"]:
+                open_buttons().press("restore", notebook=notebook, isConfirmed=True)
             self.patch.delenv("JPY_SESSION_NAME")
         else:
             older = self.random.sample(self.carried, min(len(self.carried), 1))
@@ -554,6 +541,85 @@ class Traveler(Student):
         self.restart_kernel()
 
 
+class Classmate(Student):
+    """A student who meets the work of a second student and of a teacher."""
+
+    def work_as(self, steps):
+        """Let another person work in a new folder, and return that person and their notebook."""
+        other, here = copy.copy(self), Path.cwd()
+        other.launch()
+        for step in steps:
+            other.take_step(step)
+        other.type("ls")
+        other.folder, notebook = Path.cwd(), format_notebook(other.tab.task)
+        self.count = other.count
+        self.patch.chdir(here)
+        self.tab.activate()
+        return other, notebook
+
+    def run_and_save(self, name, in_workbench, seed):
+        """Run a notebook's cells in a new kernel, and return what Jupyter saves."""
+        with self.patch.context() as patch:
+            patch.setattr(progress, "_OPEN", {})
+            patch.setattr(practice_widget, "_SESSIONS", {})
+            patch.setenv(student.SEED_VARIABLE, "")
+            patch.setenv("JPY_SESSION_NAME", name)
+            learn.report()
+            location = self.item.location
+            task = learn.challenge(location) if in_workbench else learn.practice(location, seed)
+            return format_notebook(task)
+
+    def run_other_notebook(self, steps):
+        other, notebook = self.work_as(steps)
+        cell = other.tab.in_workbench, other.tab.seed
+
+        def describe():
+            Path("third.ipynb").write_text('{"cells": []}')
+            third = json.loads(self.run_and_save("third.ipynb", *cell))
+            Path("third.ipynb").unlink()
+            entries = progress.get_progress_store().entries
+            return third, copy.deepcopy({name: one for name, one in entries.items() if one})
+
+        before, mark = describe(), grade(self.item, open_buttons().save())
+        path = Path(self.choose(["demo.ipynb", "lesson.ipynb"]))
+        path.write_bytes(notebook)
+        for _ in range(2):
+            path.write_bytes(self.run_and_save(path.name, *cell))
+        assert describe() == before
+        their_mark = grade(self.item, notebook)
+        assert grade(self.item, path.read_bytes()) == their_mark
+        may_be_flagged = mark == 0 and (their_mark != 0 or "solve" in steps)
+        assert grade(self.item, open_buttons().save()) in (mark, REVIEW if may_be_flagged else mark)
+
+    def run_friends_notebook(self):
+        self.run_other_notebook(["edit", self.choose(["solve", "run_command", "edit_in_tab"])])
+
+    def run_demo(self):
+        self.run_other_notebook(["show_solution", self.choose(["solve", "edit"]), "start_over"])
+
+    def share_computer(self):
+        """Restore into another student's folder, and go on working there."""
+        self.take_step("edit")
+        self.save()
+        other, _ = self.work_as(["edit", self.choose(["show_solution", "solve", "edit"])])
+        seed, own = self.tab.seed, dict(self.expected.files)
+        self.patch.chdir(other.folder)
+        self.model, self.other_tab = other.model, other.tab
+        self.tab = Tab(self.patch, self.item.location, seed, self.choose(self.hosts))
+        theirs = dict(self.expected.files)
+        assert open_buttons().restore(self.downloads[-1][0])["question"]
+        assert read_files(seed) == theirs
+        self.restore(-1)
+        opened = [self.expected.files]
+        for offer in self.tab.list_offers():
+            if offer["key"].startswith("side"):
+                self.tab.press("version", key=offer["key"])
+                opened.append(read_files(seed))
+        assert own in opened and theirs in (*opened, STARTING)
+        self.expected.files = dict(opened[-1])
+        self.expected.closed += opened
+
+
 SHORT = ["solve", "undo", "start_over", "come_back", "edit_in_tab"]
 EVERY = [
     *(*SHORT, "edit", "rewind", "fork", "change_in_shell"),
@@ -590,6 +656,23 @@ def test_nothing_is_lost(seed, steps, play):
 )
 def test_the_latest_work_follows_the_student(seed, steps, play):
     play(Traveler, seed, steps)
+
+
+MEETINGS = ["run_friends_notebook", "run_demo", "share_computer"]
+
+
+@pytest.mark.parametrize(
+    ("seed", "steps"),
+    [
+        pytest.param(1, [*MEETINGS, "solve"], id="1"),
+        *(
+            pytest.param(n, MEETINGS * 2 + EVERY, id=str(n), marks=pytest.mark.sweep)
+            for n in range(2, 20)
+        ),
+    ],
+)
+def test_other_peoples_work_stays_apart(seed, steps, play):
+    play(Classmate, seed, steps)
 
 
 @pytest.fixture

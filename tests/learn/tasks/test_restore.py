@@ -81,7 +81,7 @@ def test_work_from_home_replaces_the_work_in_class_in_either_order(suffix, go):
     newer, commands = pack(f"newer.{suffix}"), task.session.attempt.commands
     for place, files in ("class", [newer]), ("a", [older, newer]), ("b", [newer, older]):
         go(place)
-        assert "edited here" not in restore(*files, *files)
+        assert "both places" not in restore(*files, *files)
         task = learn.challenge(ID)
         assert task.session.folder.read() == {NAME: RIGHT, "new.txt": "old\n"}
         assert task.session.attempt.commands == commands and task.get_state()["solved"]
@@ -133,8 +133,12 @@ def test_edits_in_jupyterlab_count_without_an_open_task_and_back_to_the_start(go
         assert learn.challenge(ID).session.folder.read() == {NAME: text}
 
 
-@pytest.mark.parametrize("lines", [["echo b > a", "echo a > a"], [APPLY]], ids=["file", "cluster"])
-def test_diverged_work_stays_and_the_merge_continues_both(lines, go):
+@pytest.mark.parametrize(
+    "lines",
+    [["echo b > a", "echo a > a"], [f"kubectl create ns {n}" for n in "abc"]],
+    ids=["file", "cluster"],
+)
+def test_the_side_with_more_changes_opens_on_both_computers(lines, go):
     task = learn.challenge(ID)
     enter(task, "echo a > a")
     common = pack("common.zip")
@@ -145,11 +149,11 @@ def test_diverged_work_stays_and_the_merge_continues_both(lines, go):
     enter(learn.challenge(ID), "echo b > a")
     other = pack("other.zip")
     go("class")
-    assert "edited here" in restore(other)
+    assert "both places" in restore(other)
     for place in ("class", "home"):
         merged = pack("merged.zip")
         go(place)
-        assert "edited here" not in restore(merged)
+        restore(merged)
         task = learn.challenge(ID)
         assert locate(task, "a").read_text() == "a\n" and "b\n" in list_offered(task)
 
@@ -202,15 +206,15 @@ def test_only_the_running_notebook_is_adopted_and_it_displaces_no_work(go, monke
     enter(task, "echo mine > notes")
     monkeypatch.setenv("JPY_SESSION_NAME", str(notebook))
     task = learn.challenge(ID)
-    assert locate(task).read_text() == TEMPLATE and RIGHT in list_offered(task)
-    assert "another attempt" in task.alert and attempts.load_solved(ID, 7)
+    assert locate(task).read_text() == TEMPLATE and RIGHT in list_offered(task)[0]
+    assert "other work" in task.alert and not attempts.load_solved(ID, 7)
     go("home")
     with monkeypatch.context() as grading:
         grading.setenv("KUBELAB_STILL", "1")
         assert not learn.challenge(ID).check() and not attempts.list_stored(ID, 7)
     task = learn.challenge(ID)
     assert task.sitting.seed == 7 and task.get_state()["solved"]
-    assert locate(task).read_text() == RIGHT
+    assert task.get_state()["texts"][NAME] == RIGHT
     notebook.write_bytes(notebook.read_bytes()[:-20])
     assert "not restored" in learn.challenge(ID).alert
 
@@ -225,13 +229,14 @@ def test_a_damaged_notebook_costs_no_file(value, go):
     damaged += [attempt | {"folder": attempt["folder"] | {key: value}} for key in attempt["folder"]]
     records = [record | {"attempts": [one]} for one in damaged]
     go("home")
-    save(learn.challenge(ID), WRONG)
+    task = learn.challenge(ID)
+    save(task, WRONG)
     go("home")
     for one in records + [record | {key: value} for key in record]:
         notebook = {"cells": [{"outputs": [{"data": {attempts.MIME_TYPE: one}}]}]}
         Path("a.ipynb").write_text(json.dumps(notebook))
         learn.restore_work("a.ipynb")
-        assert Path("my-tasks/week_one/files", NAME).read_text() == WRONG
+        assert WRONG in (task.session.folder.read()[NAME], *list_offered(task))
 
 
 @each_widget
@@ -283,7 +288,7 @@ def test_run_all_keeps_a_later_task_whose_cleared_output_is_saved_before_it_runs
     go("home")
     learn.challenge("week/first")
     notebook.write_text('{"cells": []}')
-    assert locate(learn.challenge(ID)).read_text() == RIGHT
+    assert learn.challenge(ID).get_state()["texts"][NAME] == RIGHT
 
 
 def load_extension():
@@ -302,7 +307,7 @@ def test_run_all_keeps_work_whose_cleared_output_is_saved_before_any_task(
     go("home")
     first_cell()
     notebook.write_text('{"cells": []}')
-    assert locate(learn.challenge(ID)).read_text() == RIGHT
+    assert learn.challenge(ID).get_state()["texts"][NAME] == RIGHT
 
 
 @each_widget
@@ -366,12 +371,9 @@ def test_a_record_at_its_limit_does_not_blame_python(monkeypatch):
     assert "first 3 actions" in task.alert and locate(task, "d").exists()
 
 
-def test_an_ancestry_is_bounded_and_a_merge_keeps_both_ends(monkeypatch):
+def test_an_ancestry_is_bounded(monkeypatch):
     monkeypatch.setattr(ancestry, "MAX_STATES", 6)
-    first = second = ""
+    history = [""]
     for _ in range(9):
-        first, second = ancestry.advance(first), ancestry.advance(second)
-    merged = ancestry.join(first, second)
-    assert len(merged.split()) == 6
-    assert ancestry.continues(merged, first) and ancestry.continues(merged, second)
-    assert not ancestry.continues(merged, ancestry.join(second, first))
+        history.append(ancestry.advance(history[-1]))
+    assert [ancestry.continues(history[-1], one) for one in history[1:]] == [False] * 3 + [True] * 6

@@ -304,16 +304,21 @@ def test_a_second_tab_does_not_lose_a_hidden_file(open_task):
     assert "MINE" in enter(older, "cat .env")
 
 
-def test_an_uploaded_progress_file_offers_its_files_beside_other_work(launch):
-    save(learn.challenge(ID), RIGHT)
+@pytest.mark.parametrize("names", ["a", "abc"])
+def test_an_uploaded_progress_file_opens_whole_or_is_offered_whole(names, launch):
+    for text in WRONG, RIGHT:
+        save(learn.challenge(ID), text)
     uploaded = progress.parse_entries(Path(progress.FILE).read_bytes())
     launch("tuesday")
-    enter(learn.challenge(ID), "touch notes")
+    for name in names:
+        enter(learn.challenge(ID), f"touch {name}")
     progress.get_progress_store().add(uploaded)
     task = learn.challenge(ID)
-    assert "earlier version" in task.alert and "earlier version" not in learn.challenge(ID).alert
-    bring_back(task, RIGHT)
-    assert locate(task).read_text() == RIGHT
+    sides = [{NAME: RIGHT}, {NAME: TEMPLATE} | dict.fromkeys(names, "")]
+    first, second = sides if names == "a" else reversed(sides)
+    assert task.session.folder.read() == first and "another attempt" in task.alert
+    bring_back(task, "$ ")
+    assert task.session.folder.read() == second
 
 
 def test_a_progress_file_without_its_folder_brings_the_files():

@@ -66,7 +66,7 @@ def test_a_folder_comes_back_as_it_was(has_looked, launch):
     if has_looked:
         folder.read()
     report = learn.restore_work(ZIP)
-    assert "Restored 2 files" in report.plain() and "edited here" not in report.plain()
+    assert "Restored 2 files" in report.plain() and "both places" not in report.plain()
     assert (folder.read(), list_texts(folder)) == (files, ["second", "first"])
     assert folder.has_adopted("attempt")
     before = read_tree(TOP)
@@ -78,11 +78,12 @@ def test_a_conflict_stays_outside_the_applied_folder(local, launch):
     save_texts("saved")
     learn.save_work(ZIP)
     launch()
-    open_task().write({POD: None} | local)
+    open_task().write({POD: None})
+    open_task().write(local)
     for _ in range(2):
         report = learn.restore_work(ZIP)
         assert (open_task().read(), list_texts(open_task())) == (local, ["saved"])
-        assert report and (TOP / open_task().list_versions()[0].path).as_posix() in report.plain()
+        assert report and "was here is open" in report.plain()
 
 
 @pytest.mark.parametrize(

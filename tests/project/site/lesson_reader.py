@@ -92,10 +92,10 @@ class Reader:
         assert reply["content"]["succeeded"], reply["content"]
         return b64decode(reply["files"][0])
 
-    def restore(self, data, name="my-work.zip"):
+    def restore(self, data, name="my-work.zip", **fields):
         report = self.ask("report", lesson="tour")["id"]
         self.post(to=report, content={"do": "upload"}, files=[b64encode(data).decode()])
-        return self.post(to=report, content={"do": "restore", "name": name})["content"]
+        return self.post(to=report, content={"do": "restore", "name": name, **fields})["content"]
 
     def finish(self, experiments, tasks):
         """Take each experiment to its verdict, solve each task, hand in, and load the work."""

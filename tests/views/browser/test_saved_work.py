@@ -27,7 +27,7 @@ COPY = """(name) => new Promise(done => {
     const all = target.result.transaction('copies').objectStore('copies').getAll();
     all.onsuccess = async () => {
       const copy = all.result.find(({launch}) => launch.endsWith(name));
-      done([...new Uint8Array(await copy?.file.arrayBuffer())]);
+      done([...new Uint8Array(copy?.file)]);
       target.result.close();
     };
   };

@@ -36,17 +36,6 @@ def derive(ancestry: str, contents: str) -> str:
     return _format([*ancestry.split(), digest[:NAME_BYTES].hex()])
 
 
-def join(ancestry: str, other: str) -> str:
-    """Return the ancestry of work into which other work has been merged."""
-    if continues(ancestry, other):
-        return ancestry
-    # Each side keeps its recent states, however many the other has.
-    share = MAX_STATES // 2
-    own, theirs = ancestry.split(), other.split()
-    states = [*own[:-share], *theirs[:-share], *own[-share:], *theirs[-share:]]
-    return derive(_format(states), get_latest(ancestry))
-
-
 def _format(states: list[str]) -> str:
     newest_first = list(dict.fromkeys(reversed(states)))
     return " ".join(reversed(newest_first[:MAX_STATES]))

@@ -105,6 +105,22 @@ DEFAULT_LABELS = {
     "versions": "Earlier versions",
     "starting_file": "{name}, the starting file",
     "attempt": "The cluster of another attempt (commands: {count})",
+    "side": "Other work, with its files and its cluster (changes: {count})",
+    "notebook_side": "The work in this notebook, with its files and its cluster (changes: {count})",
+    "side_opened": "That work is open. Any work that it replaced is kept under My files.",
+    "from_notebook": "This work was saved in this notebook. Your first change makes it your own.",
+    "notebook_differs": (
+        "This is the folder's work. The notebook holds other work, which you can open in My files."
+    ),
+    "notebook_seed": (
+        "This notebook holds work with seed {other}, but your seed is {seed}. "
+        "If that work is yours, choose this notebook in Restore my work."
+    ),
+    "seed_restored": "Your seed is now {seed}, as in this notebook.",
+    "solution_doubted": (
+        "The solution was shown in a notebook or in other work that you restored, "
+        "so your teacher will review this task."
+    ),
     "restore_version": "Bring it back",
     "version_restored": "{name} is back. Any text that it replaced is kept under My files.",
     "version_gone": "That version is no longer available.",

@@ -11,13 +11,15 @@ from __future__ import annotations
 import json
 import os
 import sys
+from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 
 from kubelab.api.formats import manifests
 from kubelab.learn.packs import course
-from kubelab.learn.packs.results.progress_entries import Entries, Entry, clean_entry, combine, merge
+from kubelab.learn.packs.results.progress_entries import Entries, Entry, clean_entry, merge
 from kubelab.learn.packs.results.rendering import is_static
+from kubelab.learn.packs.results.sides import Choice, combine
 from kubelab.sim.host import storage
 
 FILE = "kubelab-progress.json"
@@ -74,12 +76,18 @@ class ProgressStore:
         """Return a question's mutable entry. Call `save` after changing it."""
         return self.entries.setdefault(name, {})
 
-    def add(self, entries: Entries) -> None:
-        """Add progress that was made elsewhere. Adding it a second time changes nothing."""
-        for name, other in entries.items():
+    def add(
+        self, entries: Entries, choices: Mapping[str, Mapping[int, Choice]] | None = None
+    ) -> None:
+        """Add progress that was made elsewhere. Adding it a second time changes nothing.
+
+        `choices` says which side opens, by item and seed, where that has been decided already.
+        """
+        for name in dict.fromkeys([*entries, *(choices or {})]):
+            other = entries.get(name, {})
             entry, base = self.get_entry(name), self._base.setdefault(name, {})
             tries = entry.get("tries", 0)
-            _assign(entry, combine(entry, other))
+            _assign(entry, combine(entry, other, (choices or {}).get(name)))
             if added := entry.get("tries", 0) - tries:
                 # These tries are not new, so they must not add up if two kernels add them.
                 base["tries"] = base.get("tries", 0) + added

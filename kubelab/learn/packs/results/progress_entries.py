@@ -21,11 +21,11 @@ Entries = dict[str, Entry]
 PREDICTION_FIELDS = ("key", "sure", "right", "misconception", "clicked")
 GROWING_FIELDS = ("passed", "score", "hints")
 FIELD_TYPES: dict[str, type | tuple[type, ...]] = {
-    **dict.fromkeys(("key", "misconception", "answers"), str),
+    **dict.fromkeys(("key", "misconception", "answers", "borrowed"), str),
     **dict.fromkeys(("passed", "tries", "hints"), int),
     "score": (int, float),
     **dict.fromkeys(("attempts", "first"), dict),
-    "discarded": list,
+    **dict.fromkeys(("discarded", "sides"), list),
 }
 # The key of the attempt that a task opens. Every other attempt's key has a suffix.
 LATEST_KEY = re.compile(r"(?:workbench, )?seed (-?[0-9]{1,100})")
@@ -60,47 +60,19 @@ def merge(base: Entry, mine: Entry, theirs: Entry) -> Entry:
     return merged
 
 
-def combine(current: Entry, other: Entry) -> Entry:
-    """Merge two entries whose common history is unknown. The current prediction is preferred."""
+def combine_fields(current: Entry, other: Entry) -> Entry:
+    """Merge all of two entries but their sides. The current prediction is preferred."""
     combined = merge(other, other, current)
     if current.get("key") == other.get("key"):
         combined = _get_prediction(other) | combined
     for key, attempt in other.get("attempts", {}).items():
-        _combine_attempt(combined["attempts"], key, attempt)
+        if not LATEST_KEY.fullmatch(key):
+            table = combined["attempts"]
+            lesser, table[key] = _sort_by_work(attempt, table[key])
+            set_aside(table, key, lesser)
     for attempt in other.get("discarded", []):
         keep_discarded(combined, attempt)
     return combined
-
-
-def _combine_attempt(attempts: dict[str, object], key: str, other: object) -> None:
-    """Keep the attempt that continues the other. If neither does, set the lesser one aside."""
-    own = attempts[key]
-    lesser, greater = _sort_by_work(other, own)
-    attempts[key] = greater
-    if not (LATEST_KEY.fullmatch(key) and isinstance(own, dict) and isinstance(other, dict)):
-        set_aside(attempts, key, lesser)
-        return
-    # Attempts from earlier releases have none, and neither do those that have only looked.
-    has_ancestry = any(one.get("ancestry") or one.get("folder") for one in (own, other))
-    newest = [one for one in (own, other) if _continues(one, own) and _continues(one, other)]
-    if has_ancestry and newest:
-        # If both are in the same state, they differ only in looks and checks.
-        kept = dict(max(newest, key=lambda one: (_count(one, "passes"), _count(one, "revision"))))
-    else:
-        kept = dict(own if greater is own else other)
-        set_aside(attempts, key, lesser)
-        if has_ancestry:
-            with_work = ancestry.join(get_ancestry(kept), get_ancestry(lesser))
-            kept["ancestry"] = ancestry.join(with_work, _get_folder_ancestry(lesser))
-    if own.get("solution_shown") or other.get("solution_shown"):
-        kept["solution_shown"] = True
-    attempts[key] = kept
-
-
-def _continues(attempt: Entry, other: Entry) -> bool:
-    known = f"{get_ancestry(attempt)} {_get_folder_ancestry(attempt)}"
-    required = get_ancestry(other), _get_folder_ancestry(other)
-    return all(ancestry.continues(known, one) for one in required)
 
 
 def get_ancestry(attempt: object) -> str:
@@ -108,18 +80,11 @@ def get_ancestry(attempt: object) -> str:
     match attempt:
         case {"ancestry": str(recorded)}:
             return recorded
-    commands = _get_commands(attempt)
+    commands = get_commands(attempt)
     return ancestry.derive("", json.dumps(commands)) if commands else ""
 
 
-def _get_folder_ancestry(attempt: object) -> str:
-    match attempt:
-        case {"folder": {"ancestry": str(recorded)}}:
-            return recorded
-    return ""
-
-
-def _count(attempt: object, name: str) -> int:
+def get_count(attempt: object, name: str) -> int:
     count = attempt.get(name) if isinstance(attempt, dict) else None
     return count if isinstance(count, int) else 0
 
@@ -148,7 +113,7 @@ def keep_discarded(entry: Entry, attempt: object) -> None:
     kept, attempt = list(entry.get("discarded", [])), strip_latest_fields(attempt)
     if attempt in kept:
         return
-    kept = sorted([*kept, attempt], key=lambda one: _count(one, "revision"))[-MAX_DISCARDED:]
+    kept = sorted([*kept, attempt], key=lambda one: get_count(one, "revision"))[-MAX_DISCARDED:]
     while len(json.dumps(kept[:-1])) > MAX_DISCARDED_LENGTH:
         del kept[0]
     entry["discarded"] = kept
@@ -158,11 +123,11 @@ def _sort_by_work(*attempts: object) -> list[object]:
     """Put the attempt to continue last. Looks count only between attempts with equal work."""
     are_counted = all(_get_changes(one) is not None for one in attempts)
 
-    def measure(attempt: object) -> tuple[int, int]:
-        changes, length = _get_changes(attempt), len(_get_commands(attempt))
+    def measure(attempt: object) -> tuple[int, int, str]:
+        changes, length = _get_changes(attempt), len(get_commands(attempt))
         # Earlier releases did not count the changes, so any command may be one.
         work = length if changes is None else changes
-        return work if are_counted else min(work, 1), length
+        return work if are_counted else min(work, 1), length, json.dumps(attempt, sort_keys=True)
 
     return sorted(attempts, key=measure)
 
@@ -179,8 +144,8 @@ def format_aside_key(key: str, commands: Sequence[object]) -> str:
 
 def set_aside(attempts: dict[str, object], key: str, replaced: object) -> None:
     """Keep a replaced attempt under another key, unless its replacement continues it."""
-    commands = _get_commands(replaced)
-    if commands != _get_commands(attempts[key])[: len(commands)]:
+    commands = get_commands(replaced)
+    if commands != get_commands(attempts[key])[: len(commands)]:
         attempts[format_aside_key(key, commands)] = strip_latest_fields(replaced)
 
 
@@ -192,6 +157,6 @@ def _get_prediction(entry: Entry) -> Entry:
     return {name: entry[name] for name in PREDICTION_FIELDS if name in entry}
 
 
-def _get_commands(attempt: object) -> list[object]:
+def get_commands(attempt: object) -> list[object]:
     commands = attempt.get("commands") if isinstance(attempt, dict) else None
     return commands if isinstance(commands, list) else []

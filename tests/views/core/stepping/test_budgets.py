@@ -297,7 +297,7 @@ def test_a_task_with_a_short_watch_is_replayed_exactly(task, in_workbench):
         type_line("feed", line)
     assert not any(map(attempts.is_short_watch, session.attempt.commands))
     type_line("feed", WATCH)
-    assert session.attempt.version == attempts.VERSION
+    assert session.attempt.version == attempts.ANCESTRY_VERSION
     assert any(map(attempts.is_short_watch, session.attempt.commands))
     assert attempts.build_output([session.attempt.item])[attempts.MIME_TYPE]["version"] == 6
     stored = attempts.Attempt.from_json(json.loads(json.dumps(session.attempt.to_json())))

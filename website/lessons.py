@@ -26,7 +26,7 @@ from website.recordings import Recording, render_file, render_listing, render_pl
 
 MARKDOWN = MarkdownIt("commonmark").enable("table")
 EXPERIMENT = re.compile(r"%%experiment +(\S+)")
-TASK = re.compile(r'challenge\("(.+?)"(?:, tab="(.+?)")?')
+TASK = re.compile(r'(?m)^challenge\("(.+?)"(?:, tab="(.+?)")?')
 REPORT = re.compile(r'report\("(.+?)"')
 SETUP = re.compile(r"^%load_ext ", re.MULTILINE)
 HEADING = re.compile(r"<h([23])>(.*?)</h\1>")
@@ -129,7 +129,7 @@ class LessonPage:
         if experiment := EXPERIMENT.match(cell.source):
             recording = self.recordings[experiment[1]]
             return self._render_new_files(recording.files) + render_player(recording)
-        if task := TASK.match(cell.source):
+        if task := TASK.search(cell.source):
             return self._render_task(*task.groups(""))
         if report := REPORT.match(cell.source):
             return frame.fill_template("report.html", {"lesson": report[1]})

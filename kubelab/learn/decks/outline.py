@@ -125,7 +125,7 @@ class Outline:
         if is_explanation:
             # Like a section, an explanation opens with its first paragraph.
             self.is_heading_shown = False
-        is_task = next_source.startswith("challenge(")
+        is_task = any(line.startswith("challenge(") for line in next_source.splitlines())
         for block in blocks:
             heading = HEADING.fullmatch(block)
             if heading and len(heading[1]) > 2 and is_exercise(cell):

@@ -42,7 +42,8 @@ def test_a_lesson_is_short_and_needs_no_python(lesson):
         assert 4 <= len(experiments) <= 6
     assert "%load_ext kubelab" in first and report == f'report("{lesson}")'
     assert all(source.startswith("%%experiment ") for source in experiments)
-    assert re.fullmatch(rf'challenge\("{lesson}/[\w-]+"(, tab="\w+")?\)', task)
+    start = "from kubelab.learn import challenge\n\n"
+    assert re.fullmatch(rf'{start}challenge\("{lesson}/[\w-]+"(, tab="\w+")?\)', task)
 
 
 @for_each_lesson

@@ -157,7 +157,8 @@ def test_the_notebook_opens_every_part_and_practice_points_there():
     cells = json.loads((course.NOTEBOOKS / "project.ipynb").read_bytes())["cells"]
     code = ["".join(cell["source"]) for cell in cells if cell["cell_type"] == "code"]
     pack = packs.load_pack("project")
-    assert code[1:-1] == [f'challenge("project/{name}")' for name in pack.order]
+    start = "from kubelab.learn import challenge\n\n"
+    assert code[1:-1] == [f'{start}challenge("project/{name}")' for name in pack.order]
     assert 'challenge("project/pod")' in learn.practice("project/pod").plain()
     assert selftest.check_item(pack, "pod", 1).holds
 

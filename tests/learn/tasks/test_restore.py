@@ -1,6 +1,7 @@
 """Work that continues other work replaces it, whether it travels in a work file or a notebook."""
 
 import json
+import re
 import shutil
 from pathlib import Path
 from unittest.mock import MagicMock
@@ -9,6 +10,7 @@ import pytest
 
 from kubelab import learn, views
 from kubelab.cli import magics
+from kubelab.learn.packs import course
 from kubelab.learn.packs.results import ancestry, progress
 from kubelab.learn.saved_work import binder
 from kubelab.learn.tasks import attempts
@@ -377,3 +379,10 @@ def test_an_ancestry_is_bounded(monkeypatch):
     for _ in range(9):
         history.append(ancestry.advance(history[-1]))
     assert [ancestry.continues(history[-1], one) for one in history[1:]] == [False] * 3 + [True] * 6
+
+
+def test_every_task_cell_of_the_course_can_run_first():
+    books = [json.loads(path.read_bytes()) for path in course.NOTEBOOKS.rglob("*.ipynb")]
+    sources = ["".join(cell["source"]) for book in books for cell in book["cells"]]
+    calls = [call for one in sources if (call := re.search(r"(?m)^(challenge|practice)\(", one))]
+    assert calls and all(f"from kubelab.learn import {call[1]}" in call.string for call in calls)

@@ -176,7 +176,7 @@ def lesson(notebook="1-tour"):
                 for _ in range(40):
                     if not page.head["is_over"]:
                         page.ask("step")
-        elif code.startswith("challenge"):
+        elif "challenge(" in code:
             page = Page(value.view)
             with row("Check, unsolved"):
                 page.ask("task", do="check")
@@ -185,7 +185,7 @@ def lesson(notebook="1-tour"):
 def project():
     """Solve the parts of the project with nine commands each, and reopen it in a new process."""
     for code, task in list(run_cells("project")):
-        if code.startswith("challenge"):
+        if "challenge(" in code:
             solve_part(task)
     output = subprocess.check_output([sys.executable, __file__, "reopen"])
     measurements["reopen the solved project"] = [json.loads(output)["Run All"]]

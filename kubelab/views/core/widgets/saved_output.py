@@ -118,7 +118,7 @@ class Still:
 
     `render` returns a new MIME bundle with `text/plain` and `text/html`. Any other entry, such as
     JSON data, is saved in the notebook too. `advice` tells the reader how to get the widget back.
-    It is folded under a label, because the readers of an export have no kernel.
+    Except for a task, it is folded, because the readers of an export have no kernel.
     """
 
     def __init__(
@@ -170,9 +170,11 @@ class Still:
 
     def _build_bundle(self) -> Bundle:
         data = self.render()
+        # A task's output may be the only copy of its work.
+        tag = "<details open>" if self.advice == TASK_ADVICE else "<details>"
         html = (
             '<div class="kubelab-still">'
-            f"<details><summary><i>Saved output</i></summary>{escape(self.advice)}</details>"
+            f"{tag}<summary><i>Saved output</i></summary>{escape(self.advice)}</details>"
             f"{data['text/html']}<style>{HIDE_DEAD_WIDGET}</style></div>"
         )
         return {**data, "text/html": html}

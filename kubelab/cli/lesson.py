@@ -132,7 +132,13 @@ def _write_handout(arguments: argparse.Namespace) -> int:
     from kubelab.learn.lessons import handout
 
     notebook, _ = _find_notebook(arguments.lesson)
-    names = handout.write_folder(arguments.folder, handout.read_lesson(notebook))
+    files = handout.read_lesson(notebook)
+    names = handout.write_folder(arguments.folder, files)
+    for name in handout.list_left_out(notebook, files):
+        sys.stderr.write(
+            f"warning: {name} was left out, because it is outside the notebook's folder. "
+            "If students need it, move it next to the notebook.\n"
+        )
     sys.stdout.write("".join(f"{arguments.folder / name}\n" for name in names))
     sys.stdout.write(f"\nGive your students the whole folder {arguments.folder}.\n")
     sys.stdout.write(

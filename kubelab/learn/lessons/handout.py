@@ -56,6 +56,20 @@ def read_lesson(notebook: Path, *, keep_solutions: bool = False) -> dict[str, by
     return files | {notebook.name: text.encode()}
 
 
+def list_left_out(notebook: Path, files: Mapping[str, bytes]) -> list[str]:
+    """Return the files in the parent folder that a copy's code names, but that it does not have."""
+    cells = json.loads(files[notebook.name])["cells"]
+    code = "\n".join("".join(cell["source"]) for cell in cells if cell["cell_type"] == "code")
+    parent = notebook.resolve().parent.parent
+    named = [path.relative_to(parent).as_posix() for path in _iter_named(parent, "", code, "")]
+    return [
+        f"../{name}"
+        for name in named
+        if name.endswith(".py") or f"../{name}" in code
+        if name not in files
+    ]
+
+
 def _read_items(folder: Path) -> dict[str, bytes]:
     """Return a lesson's settings, its questions, and its tasks without their solutions."""
     pack = packs.read_pack(folder)

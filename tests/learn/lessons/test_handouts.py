@@ -144,3 +144,11 @@ def test_a_copy_without_solutions_does_not_excuse_a_lost_mark(tmp_path):
     claim = {"text/plain": "mine/three-pods ✓  Solved."}
     files["al/mine.ipynb"] = make_notebook("pass", data=claim)
     assert grade(tmp_path, "mine/three-pods", files)["al"]["mine/three-pods"] == ""
+
+
+def test_a_handout_names_what_it_leaves_out_of_the_parent_folder(capsys):
+    code = 'import helper\nopen("../manifests/a.yaml"), open("../data/b.csv")'
+    files = dict.fromkeys(["helper.py", "manifests/a.yaml", "data/b.csv", "grades.csv"], "")
+    write_files(Path(), files | {"week/lesson.ipynb": make_notebook(code)})
+    assert main(["lesson", "handout", "week/lesson.ipynb", "copy"]) == 0
+    assert re.findall(r"\.\./\S+", capsys.readouterr().err) == ["../data/b.csv", "../helper.py"]

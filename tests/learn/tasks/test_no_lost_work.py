@@ -7,7 +7,7 @@ each task's folder must contain, and these laws are checked after every step:
 2. Every other text that was ever saved is offered under My files.
 3. Whatever Check has passed gets its mark from the grader, which has only the progress file.
 4. A student who always carries their latest work between three computers and a lesson's page finds
-   exactly that work open, and it gets the same mark. Restore asks nothing if only work files travel.
+   exactly that work open, and it gets the same mark. With work files alone, nothing is asked.
 5. Running and saving a stranger's notebook changes none of the student's files, seeds or marks,
    except that a zero can go to review. The notebook keeps its mark, and a third gains no work.
 6. On a shared computer, one side opens whole, and the other opens whole from My files.

@@ -3,6 +3,7 @@
 import shutil
 import sys
 import zipfile
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -82,3 +83,23 @@ def test_a_restored_work_file_gets_the_points_of_its_release(path, tmp_path):
     assert main(["grade", *map(str, arguments)]) == 0
     points = [read_grades(one)[path.stem]["points"] for one in (tmp_path / "out", grading)]
     assert points[0] == points[1]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("file", ["ada.zip", "bob.ipynb"])
+def test_the_same_old_file_changes_nothing_after_start_over(file):
+    path = HERE / "d0e8e25/grading/hand-ins" / file
+    shutil.copytree(path.parents[1] / "week6", "week6")
+    assert learn.restore_work(path)
+    stored = attempts.read_progress(progress.get_progress_store().entries)
+    solved = next(one for one in stored if one.claims_solved and "/" in one.item)
+    learn.set_seed(solved.seed)
+    open_task = (
+        learn.challenge if solved.in_workbench else partial(learn.practice, seed=solved.seed)
+    )
+    task = open_task(solved.item)
+    task.session.folder.write({"new.txt": "mine"})
+    files = task.again().session.folder.read()
+    assert learn.restore_work(path)
+    task = open_task(solved.item)
+    assert task.session.folder.read() == files and not task.session.journal.list_work()

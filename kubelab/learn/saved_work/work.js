@@ -169,10 +169,8 @@ export function render({ model, el, jupyterModel, prepareRestore = (restore) => 
     perform(() => ask({ do: "seed", text: seedField.value }));
   });
   const renderUnrestored = ([notebook, text]) => {
-    const restoreIt = () => {
-      const send = (fields) => request({ do: "restore", notebook, ...fields });
-      return restoreOrAsk(send, drawUnrestored);
-    };
+    const send = (fields) => request({ do: "restore", notebook, ...fields });
+    const restoreIt = () => restoreOrAsk(send);
     return element("p", {}, `${text} `, button("It is mine: restore it", restoreIt));
   };
   const drawUnrestored = async () => {
@@ -199,6 +197,7 @@ export function render({ model, el, jupyterModel, prepareRestore = (restore) => 
     // Otherwise, an open notebook would later be saved over its restored version.
     const advice = await reloadDocuments(jupyterModel, reply.replaced ?? []);
     if (reply.succeeded) await onRestored?.();
+    if (!handIn.hidden) await drawUnrestored();
     return reply.text + advice;
   };
   const restore = (file, content, onRestored) => {

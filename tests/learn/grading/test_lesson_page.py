@@ -192,8 +192,10 @@ def test_tabs_that_write_at_once_lose_nothing(open_tab):
     second.ask("load", file=first.copy["file"])
     assert second.copy["loaded"] == first.copy["digest"]
     work = work_file.read_work(open_tab("third", second.copy).hand_in(), "")
-    assert {Path(name).stem for name in work.files} == {"both", *tabs}
+    files = {Path(name).stem: data for name, data in work.files.items()}
+    assert files in [{"both": f"{name}\n".encode(), name: b"\n"} for name in tabs]
     for name in tabs:
+        assert any(path.endswith(f"{name}.txt") for path in work.files | work.task_records)
         assert f"{name}\n".encode() in (work.files | work.task_records).values()
         assert f"create namespace {name}" in str(work.entries[TASK]["attempts"])
 

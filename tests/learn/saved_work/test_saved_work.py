@@ -205,7 +205,7 @@ def test_a_huge_file_is_named_and_the_rest_is_saved(monkeypatch, capsys):
         (lambda: b"", "not a readable zip"),
         (lambda: make_zip(MANIFEST)[:-30], "not a readable zip"),
         (lambda: make_zip({"a": ""}), "not a work file"),
-        (lambda: make_zip({work_file.MANIFEST: '{"version": 3}', "a": ""}), "upgrade kubelab"),
+        (lambda: make_zip({work_file.MANIFEST: '{"version": 4}', "a": ""}), "upgrade kubelab"),
         (lambda: make_zip({work_file.MANIFEST: json.dumps({"version": 1, "seed": -1})}), "damaged"),
         (lambda: make_zip({**MANIFEST, progress.FILE: "[", "a": ""}), "damaged"),
         (lambda: make_zip({f"{top}/{work_file.MANIFEST}": "{}" for top in "ab"}), "not a work"),

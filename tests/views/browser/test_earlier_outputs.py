@@ -1,0 +1,26 @@
+"""The README's cells keep their own pictures in JupyterLab."""
+
+import re
+from pathlib import Path
+
+import pytest
+
+pytestmark = [pytest.mark.browser, pytest.mark.slow]
+
+README = Path(__file__).parents[3] / "README.md"
+
+
+def test_the_readme_reads_from_top_to_bottom(notebook):
+    cells = re.findall(r"```python\n(.*?)```", README.read_text("utf-8"), re.DOTALL)[:3]
+    own = [notebook.play(cell).locator(".kl-what").inner_text() for cell in cells]
+    outputs = notebook.page.locator(".kubelab-live .kl")
+    assert outputs.locator(".kl-what").all_inner_texts() == own
+    etcd = outputs.nth(1)
+    assert "earlier moment" in etcd.locator(".kl-place").inner_text()
+    assert etcd.get_by_role("button", name="Replay from the start").is_visible()
+    notebook.press(etcd, "Back")
+    assert etcd.locator(".kl-what").inner_text() != own[1]
+    notebook.press(etcd, "Step", 3)
+    assert outputs.locator(".kl-what").all_inner_texts() == own
+    notebook.press(etcd, "Go to now")
+    assert "earlier moment" not in etcd.locator(".kl-place").inner_text()

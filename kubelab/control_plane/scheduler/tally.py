@@ -6,6 +6,8 @@ Upstream: FitError's message counts the same reasons, but leaves out the labels,
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import groupby
+from operator import itemgetter
 
 from kubelab.control_plane.scheduler.decision import Decision
 from kubelab.sim.tree import Obj
@@ -17,21 +19,23 @@ IDENTIFIERS = ("taint", "key", "wants", "lacks", "port", "claim")
 PRE_FILTER = "PreFilter"
 
 
-def tally_rejections(rejections: Iterable[tuple[str, Obj]]) -> list[Obj]:
-    """Merge the rejections of some nodes into one for each fault, the most common first.
+def tally_rejections(rejections: Iterable[tuple[Obj, list[str]]]) -> list[Obj]:
+    """Merge rejections, each with its nodes, into one for each fault, the most common first.
 
     A rejection has a `plugin`, its `reasons` and the detail of its status. A merged one also has
     `node_count` and, if there are few, the names of the `nodes`. Its amounts are the largest ones.
     """
-    groups: dict[object, dict[str, Obj]] = {}
-    for node, row in rejections:
+    groups: dict[object, tuple[list[Obj], list[str]]] = {}
+    for row, nodes in rejections:
         identity = str([row[name] for name in IDENTIFIERS if name in row])
-        groups.setdefault((row["plugin"], row.get("reasons"), identity), {})[node] = row
-    return [_merge(group) for group in sorted(groups.values(), key=len, reverse=True)]
+        rows, names = groups.setdefault((row["plugin"], row.get("reasons"), identity), ([], []))
+        rows.append(row)
+        names += nodes
+    tally = [_merge(rows, names) for rows, names in groups.values()]
+    return sorted(tally, key=lambda one: -one["node_count"])
 
 
-def _merge(group: dict[str, Obj]) -> Obj:
-    rows = list(group.values())
+def _merge(rows: list[Obj], names: list[str]) -> Obj:
     merged = dict(rows[0])
     if merged["plugin"] == "NodeResourcesFit" and "short" in merged:
         merged["short"] = {
@@ -40,15 +44,20 @@ def _merge(group: dict[str, Obj]) -> Obj:
         }
     if merged["plugin"] == "DynamicResources":
         merged["free"] = max(row.get("free", 0) for row in rows)
-    nodes = tuple(group) if len(group) <= MAX_NAMED_NODES else ()
-    return Obj(merged, node_count=len(group), nodes=nodes)
+    nodes = tuple(names) if len(names) <= MAX_NAMED_NODES else ()
+    return Obj(merged, node_count=len(names), nodes=nodes)
 
 
 def tally_decision(decision: Decision) -> list[Obj]:
     """Return the merged rejections of a decision. There are none if no filter has run."""
+    # In a large cluster, long runs of nodes have the same status.
     tally = tally_rejections(
-        (node, Obj(status.detail, plugin=status.plugin, reasons=tuple(status.reasons)))
-        for node, status in decision.failures
+        (
+            Obj(status.detail, plugin=status.plugin, reasons=tuple(status.reasons)),
+            [node for node, _ in run],
+        )
+        for status, run in groupby(decision.verdicts, itemgetter(1))
+        if status is not None
     )
     excluded = decision.total - len(decision.verdicts)
     if tally and excluded > 0:

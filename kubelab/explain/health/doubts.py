@@ -29,7 +29,7 @@ def iter_workload_doubts(problems: Problems, owner: Obj) -> Iterator[str]:
             yield f"its serviceName {name} names no Service{place}, so its pods have no DNS names"
     if owner["kind"] == "DaemonSet":
         nodes, spec = stored.list_kind("Node"), owner["spec"]["template"]["spec"]
-        rejections = [(name_of(one), row) for one in nodes if (row := find_rejection(spec, one))]
+        rejections = [(row, [name_of(one)]) for one in nodes if (row := find_rejection(spec, one))]
         if rejections:
             count = len(nodes) - len(rejections)
             share = f"only {count} of {format_count(len(nodes), 'node')}" if count else "no node"

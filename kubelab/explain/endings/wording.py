@@ -402,7 +402,9 @@ def _iter_clients(ending: Ending) -> Iterator[Sentence]:
     if traffic and traffic.origin and traffic.failing_share:
         is_elsewhere = traffic.origin.is_indirect and not isinstance(headline, Connection)
         is_told = headline.problem is not None and not is_elsewhere
-        yield Need.OUTAGE, describe_requests(traffic, "" if is_told else traffic.origin.reason)
+        # Beside the deciding setting, failing requests matter more than the symptom in between.
+        need = Need.SETTING if any(one.name == "setting" for one in ending.clues) else Need.OUTAGE
+        yield need, describe_requests(traffic, "" if is_told else traffic.origin.reason)
         return
     if traffic and traffic.failed and clients.interruption:
         yield Need.OUTAGE, describe_requests(traffic)

@@ -66,6 +66,14 @@ def test_a_binding_to_a_misplaced_account_promises_nothing():
     assert "scout may now" in text
 
 
+def test_a_setting_leaves_room_for_failing_requests():
+    c, strategy = build_cluster().fork(), {"strategy": {"type": "Recreate"}}
+    play(c, [manifest("web", 1, spec=strategy), "expose deployment web --port=80", 10])
+    c.load.start("http://web", rps=1)
+    text = tell(c, manifest("web", 1, spec=strategy, readinessProbe={"tcpSocket": {"port": 81}}))
+    assert "port 81" in text and "of the requests fail" in text
+
+
 def test_a_request_is_explained_as_it_would_fare_now():
     c, app = make_mistake("host")
     read_ending(c)

@@ -119,7 +119,7 @@ def test_every_control_works_with_its_defaults(c, kind):
         ("unready", "", "The readiness probe fails"),
         ("leak", "", "OOMKilled"),
         ("needs-config", "", "ConfigMap settings does not exist"),
-        ("node-selector", "", "No node fits: 3 nodes lack the label"),
+        ("node-selector", "", "no node fits: 3 nodes lack the label disk=ssd"),
         ("resources", {"cpu_requests": "9"}, "no room for the requested 9 CPU"),
     ],
 )

@@ -30,6 +30,7 @@ CHANGING_COMMANDS = ("type", "undo", "redo", "run", "settle", "until", "act", "u
 SESSION_COMMANDS = ("complete", "check", "copy", "dock")
 # One move looks for an ending in this many stories, and then takes all of the history at once.
 MAX_EXTENSIONS = 4
+UNFINISHED = "This story ends here. Go to now to see what has become of the unfinished work."
 
 
 def handle_command(live: LiveView, bookmark: Bookmark, content: Content) -> None:
@@ -116,6 +117,10 @@ def _look(live: LiveView, bookmark: Bookmark, content: Content) -> None:
 
 
 def _move_forward(live: LiveView, bookmark: Bookmark, content: Content) -> None:
+    if live.view.player.can_continue:
+        live.view.alert = UNFINISHED
+        live.refresh()
+        return
     for attempt in range(MAX_EXTENSIONS + 2):
         has_ended = search.has_ended(bookmark.view.cluster)
         if _try_move(live, bookmark, content, has_ended=has_ended):

@@ -94,6 +94,16 @@ def test_a_finished_story_stops_at_any_step_size(notebook, shown):
     assert first.is_earlier
 
 
+def test_an_ending_stays_although_earlier_work_is_unfinished(notebook):
+    notebook.run(f'{WEB}; c.faults.stop_node("node-2"); c.run(60)')
+    first = notebook.run('k("create configmap a")', MAP).press("finish")
+    assert first.view.player.can_continue
+    ending = first.screen
+    notebook.run('k("create configmap b"); c.run(5)', MAP)
+    assert first.press("step").press("finish").screen == ending
+    assert "Go to now" in first.head["alert"]
+
+
 def test_an_interrupted_story_continues_into_what_really_followed(notebook):
     first = notebook.run(CREATE_WEB, MAP)
     own = first.screen

@@ -130,7 +130,12 @@ class StandIn:
     has_terminal = False
     journal = None
     history = SimpleNamespace(
-        hidden_until=-1, hides_causes=False, created_at=0, enforce=nullcontext
+        hidden_until=-1,
+        user_waits=(),
+        note_wait=lambda _: None,
+        hides_causes=False,
+        created_at=0,
+        enforce=nullcontext,
     )
 
     def __init__(self) -> None:

@@ -82,7 +82,7 @@ def _rewind(live: LiveView, bookmark: Bookmark) -> None:
     event = min(live.view.owner.cursor.event, len(bookmark.trace))
     if event > bookmark.count_remaining_events():
         raise Misuse(GONE)
-    bookmark.cluster.rewind(event)  # type: ignore[attr-defined]
+    bookmark.cluster.rewind(event)
     _go_to_present(live)
 
 

@@ -46,6 +46,9 @@ def _name_first(texts: list[str]) -> list[Fact]:
 
 def _list_problem_facts(story: Comparison, headline: Finding, root: Problem) -> list[Fact]:
     problems = story.now.problems
+    if root.values.get("is_early") and root.values["probe"] == "readiness":
+        # No setting is at fault while the program is still starting.
+        return []
     texts = clues.list_clues(problems, root)
     pod = story.now.find(root.subject) if root.subject.kind == "Pod" else None
     if pod is None:

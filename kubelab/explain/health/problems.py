@@ -641,7 +641,11 @@ class Problems:
             nodes = summarize_tally(hold.values["tally"], spec)
             text = f"no node fits {name_subject(hold.subject)}: {nodes}"
             return problem._replace(text=text, brief=f"no node fits: {nodes}")
-        return problem._replace(brief=BRIEFS["slow start"]) if self._is_early(hold) else problem
+        if self._is_early(hold):
+            return problem._replace(
+                brief=BRIEFS["slow start"], values=Obj(hold.values, is_early=True)
+            )
+        return problem
 
     def _is_early(self, probe: Hold) -> bool:
         """Check for a probe that is meant to fail, because its container's program is starting."""

@@ -45,6 +45,11 @@ def test_the_result_of_the_last_line_leads(page, tab, earlier):
     assert "refuse" not in tell(page, "kubectl delete pod nosuch", LOOK)
 
 
+def test_a_write_that_cannot_reach_the_api_server_has_its_error(page):
+    assert "failed" in tell(page, "stop apiserver-1", "kubectl create configmap a")
+    assert "refused" in page.head["sentence"]["why"]
+
+
 def test_a_request_to_the_api_server_has_its_status(page):
     assert "gets HTTP 200" in tell(page, "ssh node-1 curl -sk https://10.96.0.1/healthz")
     assert "gets HTTP 403" in tell(page, "ssh node-1 curl -sk https://10.96.0.1/api/v1/pods")

@@ -250,8 +250,10 @@ def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
     if view.kind.name == "etcd" and words.result and not (wait or is_over):
         return Headline(words.result.title, f"{describe_age(view)} {_introduce(troubles)}".strip())
     countdown = wait.describe(get_time_ns(view.cluster.trace, view.cursor)) if wait else ""
-    is_fine = not troubles or (summary.is_aside and not summary.faults)
-    if wait and wait.hold and is_fine:
+    if wait and summary.is_aside and summary.faults:
+        title, cause = split_title(summary.faults[0])
+        return Headline(to_upper(title), join_sentences([cause, countdown]))
+    if wait and wait.hold and (summary.is_aside or not troubles):
         title, cause = split_title(describe_hold(wait.hold))
         return Headline(to_upper(title), join_sentences([cause, countdown]))
     if last and summary.is_aside and not is_over:
@@ -263,7 +265,7 @@ def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
         title, cause = split_title(first)
         why = join_sentences([cause, rest, countdown or summary.counts])
         if countdown and len(why) > MAX_REASON_LENGTH:
-            why = join_sentences([cause, rest])
+            why = join_sentences([cause, countdown])
         return Headline(to_upper(title), why)
     when = "Earlier," if is_over else "Latest:"
     why = f"{when} {to_lower(latest)}." if 0 < len(latest) < MAX_REASON_LENGTH else ""

@@ -173,6 +173,11 @@ class Player:
                 # An earlier decision or lookup would take the headline.
                 chapter = position.find_chapter_cursor()._replace(focus=0)
                 self.arrival = Arrival(chapter, self.shared)
+            elif (
+                verdict.caption and self.view.cursor.shows == STEP and not self.stepper.shows_stage
+            ):
+                # So would the step of a command that has only just returned.
+                self.arrival = Arrival(self.view.cursor._replace(shows=STATE), self.shared)
 
     def step(self) -> None:
         if not self.pending and (known := self._trail.find_next(self.arrival.cursor)):

@@ -85,7 +85,7 @@ def _describe_attempt(cluster: ClusterLike, attempt: Attempt, error: str) -> Cap
         outcome = f"gets HTTP {attempt.status}" if attempt.status else "connects"
         return Caption(f"{request} {outcome}", is_failure=attempt.status >= 400)
     if not error:
-        return Caption(UNWRITTEN, "The cluster already matches what your command asks for.")
+        return Caption(UNWRITTEN, "Your command did not change any object.")
     if has_actions(cluster, attempt.after):
         # A request that has timed out may still be stored.
         return Caption("Your command failed", _quote_error(error), is_failure=True)

@@ -168,6 +168,9 @@ class Comparison:
             if setting := earlier.root.setting:
                 return setting in self.now.problems.settings.changed
             return earlier.root.subject not in self.touched
+        if subject.kind == "CronJob" and self.reach.includes(subject):
+            # Its runs show the result of a write, whereas a fault matters more than they do.
+            return self.is_fault
         return self.reach.is_endless(subject)
 
     @cached_property

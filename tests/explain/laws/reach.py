@@ -3,13 +3,14 @@
 Apps are observed through the API and with requests, and never with the code under test.
 """
 
+import random
 from functools import cache
 from pathlib import Path
 
 import kubelab.learn
 from kubelab import Cluster
 from kubelab.learn.packs.packs import load_item, load_pack, read_pack
-from kubelab.learn.packs.running.stage import Stage, has_default_cluster
+from kubelab.learn.packs.running.stage import Stage
 from tests.explain.laws.laws import press
 from tests.views.core.controls.test_controls import Page
 
@@ -49,7 +50,7 @@ def set_up(id):
     """Return a runner at an item's start and the commands that follow, unless it is a large one."""
     pack, _, name = id.partition("/")
     item = load_item(read_packs()[pack], name)
-    if item.needs_helm or item.manifests or not has_default_cluster(item.start):
+    if item.needs_helm or item.manifests or item.start.options:
         return None, []
     runner = Stage(item).runner
     return runner, runner.fill_roles(item.broken if item.options else item.solution)
@@ -159,22 +160,47 @@ def find_differences(*clusters):
     }
 
 
+def compare(command, cluster, without):
+    """Yield a command that has just run, the apps that it changes, and those that are told."""
+    page = Page(cluster.show())
+    start = page.live.view.position.story.start
+    if start <= len(without.trace):
+        return
+    # A command that waits, such as a drain, can have several stories.
+    if cluster.trace[start - 1].ns - without.world.now > 1e9:
+        without = cluster.fork(start - 1)
+    ending, told = finish(page)
+    told |= {one.subject for one in (*ending.effects, *ending.clients.connections)}
+    yield command, find_differences(cluster.fork(), without), told
+
+
+def list_disruptions(cluster):
+    """Return commands that take away something on which the cluster's apps may depend."""
+    moment = cluster.moment()
+    node = moment.list("Node")[-1]["metadata"]["name"]
+    deletions = [
+        f"kubectl delete {kind} {meta['name']} -n {meta['namespace']} --wait=false"
+        for kind in ("Service", "Deployment", "Secret")
+        for meta in (one["metadata"] for one in moment.list(kind))
+        if meta["name"] != "kubernetes"
+    ]
+    return [*deletions, f"stop_node {node}", f"kubectl taint node {node} a=b:NoExecute"]
+
+
 def iter_stories(id):
-    """For each of an item's commands, yield the apps that it changes and those that are told."""
+    """Compare each of an item's commands, and then one disruption, with a fork without it."""
     runner, steps = set_up(id)
-    if steps:
-        runner.kubectl("run tester --image=nginx:1.27")
+    if runner is None:
+        return
+    cluster = runner.cluster
+    runner.kubectl("run tester --image=nginx:1.27")
     for step in steps:
-        runner.cluster.run(5)
-        without = runner.cluster.fork()
+        cluster.run(5)
+        without = cluster.fork()
         runner.step(step)
-        page = None if step.is_wait else Page(runner.cluster.fork().show())
-        if page and page.live.view.position.story.start > len(without.trace):
-            ending, told = finish(page)
-            told |= {one.subject for one in ending.effects}
-            told |= {one.subject for one in ending.clients.connections}
-            # A command that waits, such as a drain, can have several stories.
-            start = page.live.view.position.story.start
-            if runner.cluster.trace[start - 1].ns - without.world.now > 1e9:
-                without = runner.cluster.fork(start - 1)
-            yield step.shown, find_differences(page.live.view.cluster.fork(), without), told
+        if not step.is_wait:
+            yield from compare(step.shown, cluster.fork(), without)
+    cluster.run(5)
+    without, command = cluster.fork(), random.Random(id).choice(list_disruptions(cluster))
+    cluster.terminal(f"{command} || true")
+    yield from compare(command, cluster, without)

@@ -217,7 +217,6 @@ class AppReach(ActionReach):
         if write.kind is MilestoneKind.USER_EVICTED:
             # A drain evicts whatever it finds, and so is about none of those pods.
             return
-        self._touch(self.get_workload(subject))
         self._apps.long_runs.discard(self._apps.get_app(subject))
         if write.is_system:
             self._touch(ADD_ONS)

@@ -134,6 +134,13 @@ class Comparison:
             subjects.add(Subject("Pod", self.action.detail["pod"]))
         return subjects | set(map(self.get_owner, subjects))
 
+    def _includes(self, subject: Subject) -> bool:
+        # A CronJob also has the result of a Job that the user has created from it.
+        if subject.kind == "CronJob" and subject in self.touched:
+            if any(one.kind == "Job" for one in self.writes):
+                return True
+        return self.reach.includes(subject)
+
     def list_fields(self, subject: Subject) -> tuple[str, ...]:
         """Return the paths at which an object differs from what it was before the story."""
         old, new = self.before.find(subject), self.now.find(subject)
@@ -149,7 +156,7 @@ class Comparison:
 
         That of an object beyond the action's reach is never news.
         """
-        if not self.reach.includes(problem.subject):
+        if not self._includes(problem.subject):
             return True
         if self.action and problem.reason == "left over":
             return self.get_owner(problem.subject) not in self._mentioned
@@ -217,7 +224,7 @@ class Comparison:
             or self.before.apps[subject].state != app.state
             or not told.isdisjoint(map(get_subject, app.active))
         ]
-        changed = [app for app in changed if self.reach.includes(app.subject)]
+        changed = [app for app in changed if self._includes(app.subject)]
         changed = [app for app in changed if app.subject not in self.booted]
         changed.sort(key=lambda app: (app.subject not in self.writes, app.obj["kind"] == "Pod"))
         return changed

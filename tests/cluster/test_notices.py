@@ -10,6 +10,7 @@ import pytest
 from kubelab import Cluster, KubectlError
 from kubelab.cluster.startup import NOTICE
 from kubelab.learn import checks
+from kubelab.sim.interface.notices import MAX_PENDING_CLUSTERS
 
 SCALE = "c.kubectl('scale deployment web --replicas=4');"
 LOOK = "c.kubectl('get pods');"
@@ -101,6 +102,19 @@ def test_a_note_that_was_not_needed_can_still_come_once(run_cell):
     assert not run_cell("c = Cluster(nodes=1); c.list('Pod'); c.settle()")
     assert run_cell(f"c.kubectl('run a --image=nginx'); {LOOK}") == f"{NOTICE}\n"
     assert not run_cell(LOOK)
+
+
+@pytest.mark.slow
+def test_pending_notes_do_not_keep_all_clusters_of_a_loop(run_cell):
+    count, note = run_cell(f"""
+import gc, weakref
+original, forks = c, weakref.WeakSet()
+for _ in range({MAX_PENDING_CLUSTERS + 3}):
+    forks.add(c := original.fork())
+    {POWER_CUT}
+gc.collect()
+print(len(forks))""").splitlines()
+    assert int(count) <= MAX_PENDING_CLUSTERS and "wait_for_failures" in note
 
 
 def test_a_script_gets_each_note_once_on_stderr(c, capsys):

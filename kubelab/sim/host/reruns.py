@@ -66,11 +66,6 @@ def _get_current_run() -> Run:
     return Run(run_id, cell, request.get("content", {}).get("code", ""))
 
 
-def get_run_id() -> str:
-    """Return an ID for this execution of the running cell, or "" outside a kernel."""
-    return _get_current_run().id
-
-
 def track_cluster() -> None:
     """Record that the running cell, if there is one, has created a cluster."""
     if (shell := _get_shell()) is None:

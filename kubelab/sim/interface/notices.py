@@ -13,11 +13,14 @@ import sys
 from collections.abc import Callable
 from types import FrameType
 
+from kubelab.sim.host.cache import evict_oldest
 from kubelab.sim.interface import usage
 
 # A notice, or a function that returns it when it is due, and "" if it is no longer needed.
 Text = str | Callable[[], str]
 
+# A pending notice keeps its cluster alive, and a cell's loop may create hundreds of clusters.
+MAX_PENDING_CLUSTERS = 3
 # The running cell's notices. For each topic, it has the first one of each cluster.
 _pending: dict[str, dict[Notices, Text]] = {}
 
@@ -55,6 +58,7 @@ class Notices:
         shell = getattr(sys.modules.get("IPython"), "get_ipython", lambda: None)()
         if shell and getattr(getattr(shell, "displayhook", None), "exec_result", None):
             _pending.setdefault(topic, {}).setdefault(self, text)
+            evict_oldest(_pending[topic], MAX_PENDING_CLUSTERS)
             # IPython ignores a callback that is already registered.
             shell.events.register("post_run_cell", _on_cell_ended)
         elif topic not in self._shown_topics and (line := _resolve(text)):

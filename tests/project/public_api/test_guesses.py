@@ -28,10 +28,6 @@ TAKES_POD = {
 }
 
 
-def run_cell(source, c):
-    exec(source, {"__name__": "__main__", "_oh": {}, "c": c})
-
-
 @pytest.mark.parametrize("name", TAKES_POD)
 def test_every_way_to_name_a_pod_gives_the_same_result(name, c):
     pod, owner = c.list("pods", selector="app=web")[0], c.get("deploy/web")
@@ -101,7 +97,7 @@ def test_a_bare_revision_stays_an_event_and_gets_a_warning(c, capsys):
         assert capsys.readouterr().err == ""
         method(revision)
         assert capsys.readouterr().err.count(f"{method.__name__}(revision={revision})") == 1
-    c.fork(event=revision)
+    c.fork().fork(event=revision)
     assert capsys.readouterr().err == ""
     view.between(120, revision)
     assert f"(start_revision=120, end_revision={revision})" in capsys.readouterr().err
@@ -187,21 +183,22 @@ def test_a_selector_in_the_place_of_a_namespace_gets_a_warning(c, capsys):
 
 
 def test_settle_tells_only_the_user_about_an_unnoticed_failure(c, capsys):
-    run_cell("c.settle()", c)
+    c.settle()
     node = c.scheduler.explain("deploy/web").node
     c.faults.stop_node(node)
     twin = c.fork()
     assert twin.settle() is True
     assert f"{node} sends no heartbeats" in capsys.readouterr().err
-    run_cell("c.sweep(lambda fork, _: fork.settle(), [1], 1)", c)
+    c.sweep(lambda fork, _: fork.settle(), [1], 1)
     assert capsys.readouterr().err == ""
-    run_cell("assert c.settle() is True", c)
+    assert c.settle() is True
     assert f"{node} sends no heartbeats" in capsys.readouterr().err
     assert (c.now, len(c.trace)) == (twin.now, len(twin.trace))
 
     assert twin.settle(10, wait_for_failures=True) is False
     assert (twin.now - c.now).total_seconds() == 10
-    run_cell("assert c.settle(wait_for_failures=True); c.settle()", c)
+    assert c.settle(wait_for_failures=True)
+    c.fork().settle()
     assert capsys.readouterr().err == ""
     assert c.get("deploy/web")["status"]["readyReplicas"] == 2
     assert c.scheduler.explain("deploy/web").node != node
@@ -219,9 +216,11 @@ def test_a_saved_revision_gets_a_warning_beyond_the_boot(capsys):
 
 
 def test_settle_waits_until_a_full_disk_is_noticed(c, capsys):
-    run_cell("c.faults.fill_disk('node-1'); c.settle()", c)
+    c.faults.fill_disk("node-1")
+    c.settle()
     assert "node-1 is short of" in capsys.readouterr().err
-    run_cell("assert c.settle(wait_for_failures=True); c.settle()", c)
+    assert c.settle(wait_for_failures=True)
+    c.fork().settle()
     assert "disk-pressure" in str(c.get("node/node-1")["spec"]) and not capsys.readouterr().err
 
 
@@ -233,16 +232,16 @@ def test_a_graph_displays_its_size(c):
 
 def test_settle_waits_for_a_new_leader(etcd, capsys):
     c = Cluster(nodes=1, dns=False, schedulers=2)
-    run_cell("c.settle()", c)
+    c.settle()
     assert capsys.readouterr().err == ""
     old = c.scheduler.component().name
     c.faults.stop(old)
-    run_cell("c.settle()", c)
+    c.settle()
     assert "no other replica of kube-scheduler" in capsys.readouterr().err
     assert c.settle(wait_for_failures=True) and c.scheduler.component().name != old
 
     etcd.faults.stop(etcd.leader)
-    run_cell("c.settle()", etcd)
+    etcd.settle()
     assert "has not elected a new leader" in capsys.readouterr().err
     assert etcd.settle(wait_for_failures=True) and etcd.leader
 

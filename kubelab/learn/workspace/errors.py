@@ -77,7 +77,7 @@ def explain_error(error: BaseException, trace: TracebackType | None, cell: str =
         code = trace.tb_frame.f_code
         is_ours = code.co_filename.startswith(PACKAGE_DIR)
         # A missing attribute is the mistake of the line that asks for it.
-        if code.co_name != "__getattr__":
+        if code.co_name not in ("__getattr__", "_reject_guess"):
             places.append((code.co_filename, trace.tb_lineno))
         trace = trace.tb_next
     ours = next(

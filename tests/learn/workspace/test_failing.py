@@ -36,6 +36,7 @@ def c():
             "line 1 of this cell: a cluster has no 'pods'; write c.list('pods') for all "
             "namespaces, or c.list('pods', 'default').",
         ),
+        ("c.get('node/node-1').spec", "line 1 of this cell: an object is a dictionary; write"),
         ("c.get_services()", "write c.list('services')"),
         ("c.run('x')", "line 1 of this cell: seconds must be a number, got 'x'."),
         ("c.apply(3)", "an argument has the wrong type: manifest must be a path, a YAML string"),

@@ -3,8 +3,10 @@
 In that release, pod IPs answered clients outside the cluster, ssh took an option after the host for
 the command, and kubectl read /dev/stdin only in the place of `-`.
 
-A record does not name its release, so new work gets this replay too. That is why `getent`, which
-0.6.0 lacked, stays on: without it, a check that a name does not resolve would always hold.
+A record does not tell which release ran a command: new attempts and links have the same version as
+0.6.0's, and an attempt can be continued after an upgrade. New work therefore gets this replay too.
+That is why `getent`, which 0.6.0 lacked, stays on: without it, a check that a name does not resolve
+would always hold.
 """
 
 from __future__ import annotations

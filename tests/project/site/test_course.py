@@ -163,7 +163,9 @@ def test_run_all_ends_without_an_error(visit, lesson):
     assert "\n," not in "".join(page.locator(".jp-RenderedHTML").all_text_contents())
     source = (ROOT / "notebooks" / name).read_text("utf-8")
     assert page.evaluate(FIND_BROKEN_PICTURES, re.findall(r"\]\(([\w./-]+\.svg)\)", source)) == []
-    assert not [one for one in run_all(page) if one.get("name") == "stderr"]
+    for output in run_all(page):
+        assert output.get("name") != "stderr", output
+        assert "Note: the cluster" not in str(output.get("text")), output
     if lesson == "scheduler":
         page.wait_for_selector(".kl-task-bar", state="attached")
         assert page.locator(".kl-task-bar label:not([hidden])").count() == 0

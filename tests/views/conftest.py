@@ -1,4 +1,4 @@
-"""Fixtures that build a settled cluster once for each module and fork it for each test."""
+"""Fixtures that share a settled cluster in each module, and compare pictures with golden files."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster
+from tests.views.picture_text import describe_picture, read_golden
 
 
 @pytest.fixture(scope="module")
@@ -22,3 +23,14 @@ def built(request: Any) -> Any:
 @pytest.fixture
 def cluster(built: Any) -> Any:
     return built.fork()
+
+
+@pytest.fixture
+def check_picture(request, update_golden):
+    """Compare all the text of a view's picture with `golden/pictures`. Call it once in a case."""
+
+    def check(view):
+        text = describe_picture(view.picture())
+        assert text == read_golden(request.node, text if update_golden else None)
+
+    return check

@@ -31,12 +31,15 @@ def count_pods(picture, note):
         ),
     ],
 )
-def test_the_picture_has_the_figures_behind_the_ending(flags, words, arithmetic, usage):
+def test_the_picture_has_the_figures_behind_the_ending(
+    flags, words, arithmetic, usage, check_picture
+):
     view, chapters = play(prepare(SCENE), f"{AUTOSCALE} web {flags}")
     told, picture, _ = chapters[-1]
     assert words in told
     assert f"web, autoscaler: {arithmetic}" in picture.piece("workload").label
     assert count_pods(picture, usage) == 2
+    check_picture(view)
     for _ in chapters[1:]:
         view.back()
     assert count_pods(view.picture(), usage) == 0

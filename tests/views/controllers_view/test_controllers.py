@@ -27,7 +27,7 @@ def lane(view: Any, name: str) -> dict[str, Any]:
     return found
 
 
-def test_a_deleted_pod_is_a_gap_of_one(cluster: Any) -> None:
+def test_a_deleted_pod_is_a_gap_of_one(cluster: Any, check_picture) -> None:
     """The ReplicaSet controller's next sync computes 3 − 2 = 1 and creates one pod."""
     pod = next(p for p in cluster.moment().list("Pod", "default"))
     view = views.controllers(cluster, "replicaset")
@@ -37,6 +37,7 @@ def test_a_deleted_pod_is_a_gap_of_one(cluster: Any) -> None:
     assert (row["sum"], row["act"]) == ("3 − 2 = 1", "create 1")
     assert row["event"] == view.cursor.focus
     assert "ReplicaSet controller tries to create" in view.state()["head"]["sentence"]["text"]
+    check_picture(view)
 
 
 def test_a_stopped_manager_leaves_the_gap_open(cluster: Any) -> None:

@@ -88,11 +88,12 @@ def read_fields(bench):
         ("create configmap a", ["ConfigMap refused"], "file: | one two three"),
     ],
 )
-def test_the_last_picture_sums_up_the_story(command, marks, diff):
+def test_the_last_picture_sums_up_the_story(command, marks, diff, check_picture):
     view = play(command).innermost
     assert [f"{row['kind']} {row['mark']}" for row in view.frame["rows"]] == marks
     assert read_fields(view) == diff
     assert list(find_problems(view.cluster, view.picture(), view.cursor.event)) == []
+    check_picture(view)
 
 
 @pytest.mark.slow
@@ -139,18 +140,20 @@ def test_the_lines_of_every_kind_are_its_yaml_with_whole_names():
     ("revision", "events"),
     [("1", "3 events: red, green, blue"), ("3", "2 events: green, blue"), ("", "1 event: blue")],
 )
-def test_every_event_of_a_watch_is_drawn(revision, events):
+def test_every_event_of_a_watch_is_drawn(revision, events, check_picture):
     view = views.etcd(standalone()).use("put").use("put")
     view.use("watch", {"revision": revision}).use("put")
     assert drawn_text(view, "watcher/") == f"Your watch · {events}"
     arrows = [one for one in view.picture().pieces if one.ends or one.key.startswith("wakes/")]
     assert len(arrows) == int(events[0]) and audit_of(view) == []
+    check_picture(view)
 
 
 @pytest.mark.slow
-def test_a_refused_request_shows_no_older_write():
+def test_a_refused_request_shows_no_older_write(check_picture):
     view = play("create configmap b --as=alice").innermost
     assert "refused" in drawn_text(view, "verdict") and not read_fields(view)
+    check_picture(view)
 
 
 @pytest.mark.slow
@@ -184,7 +187,7 @@ def list_pills(view):
 
 
 @pytest.mark.slow
-def test_every_pod_is_created_bound_and_ready_and_a_click_reads_a_write():
+def test_every_pod_is_created_bound_and_ready_and_a_click_reads_a_write(check_picture):
     view = play("scale deployment web --replicas=4").innermost
     pills = [one for one in list_pills(view) if "/pods/" in one.name]
     assert [one.label.partition(": ")[2] for one in pills] == 3 * [
@@ -199,6 +202,7 @@ def test_every_pod_is_created_bound_and_ready_and_a_click_reads_a_write():
     assert drawn_text(view, "watcher/") == "kubelet on node-1"
     whole = drawn_text(view.select("fold", "whole value"), "value/")
     assert "+   nodeName: node-1" in whole and "phase: Pending" in whole and "kind: Pod" in whole
+    check_picture(view)
     assert not view.back().frame["is_clicked"] and list_pills(view)
 
 
@@ -210,10 +214,13 @@ def test_every_pod_is_created_bound_and_ready_and_a_click_reads_a_write():
         (False, "bob overwrote alice in /demo/color. Neither write had a condition", "bob"),
     ],
 )
-def test_a_race_ends_with_its_winner_and_the_next_action_leaves_it(compares, ending, loser):
+def test_a_race_ends_with_its_winner_and_the_next_action_leaves_it(
+    compares, ending, loser, check_picture
+):
     bench = build_scene().fork().show().select("tab", "etcd")
     view = bench.use("race", {"compares": compares}).end().innermost
     assert ending in Screen(view).sentence and drawn_text(view, "write/") == f"alice {loser}"
+    check_picture(view)
     Page(bench).ask("type", kind="feed", text="kubectl expose deploy web --name=b --port=81")
     assert (
         "You create Service b. The API server also reserves its address 10."
@@ -252,19 +259,21 @@ def test_the_writes_from_before_the_story_can_be_reached():
 
 
 @pytest.mark.slow
-def test_the_whole_value_names_the_resource_version_that_the_api_server_reports():
+def test_the_whole_value_names_the_resource_version_that_the_api_server_reports(check_picture):
     view = play("scale deployment web --replicas=2").innermost
     view.select("ConfigMap", "default/a").select("fold", "whole value")
     version = view.cluster.get("ConfigMap", "a")["metadata"]["resourceVersion"]
     assert f"{view.cluster.revision} · resourceVersion {version}," in drawn_text(view, "title")
     assert list(find_problems(view.cluster, view.picture(), view.cursor.event)) == []
+    check_picture(view)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", ["secret generic", "configmap"])
-def test_only_a_secret_explains_its_encoding(kind):
+def test_only_a_secret_explains_its_encoding(kind, check_picture):
     view = play(f"create {kind} db --from-literal=password=x").innermost
     assert ("base64, not encrypted" in drawn_text(view)) == (kind != "configmap")
+    check_picture(view)
 
 
 def test_the_prefixes_count_every_key_once_and_lead_to_their_keys():

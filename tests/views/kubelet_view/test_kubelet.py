@@ -48,7 +48,7 @@ def states(view: Any) -> dict[str, str]:
     return {row["name"]: row["state"] for row in view.frame["stations"]}
 
 
-def test_a_missing_secret_halts_the_strip_until_it_is_there(cluster: Any) -> None:
+def test_a_missing_secret_halts_the_strip_until_it_is_there(cluster: Any, check_picture) -> None:
     """The view shows why the pod is blocked, and the same pod continues once the Secret exists."""
     view = views.kubelet(cluster, "web")
     assert view.frame["station"] == "secrets, volumes"
@@ -61,6 +61,7 @@ def test_a_missing_secret_halts_the_strip_until_it_is_there(cluster: Any) -> Non
     table = dict(view.state()["words"].tables[0].rows)
     assert table["gone"] == "not reached" and table["ready"] == "ready"
     assert cluster.moment().get("Pod", "web")["metadata"]["uid"] == uid
+    check_picture(view)
 
 
 @pytest.mark.slow
@@ -309,15 +310,16 @@ SLEEPER = {"name": "first", "image": "busybox", "command": ["sleep", "99"]}
         ),
     ],
 )
-def test_the_picture_says_what_holds_the_pod_up(cluster, manifest, key, words):
+def test_the_picture_says_what_holds_the_pod_up(cluster, manifest, key, words, check_picture):
     cluster.apply(manifest)
     cluster.run(12)
     view = views.kubelet(cluster, "app")
     assert words in " ".join(re.findall(">([^<]+)<", view.picture().piece(key).body))
     assert not list(find_problems(cluster, view.picture(), view.cursor.event))
+    check_picture(view)
 
 
-def test_termination_counts_down_the_grace_period(cluster):
+def test_termination_counts_down_the_grace_period(cluster, check_picture):
     cluster.kubectl("run app --image=busybox -- sleep 999")
     cluster.run(5)
     cluster.kubectl("delete pod app --wait=false")
@@ -325,6 +327,7 @@ def test_termination_counts_down_the_grace_period(cluster):
     view = views.kubelet(cluster, "app")
     assert read_parts(view)[0] == "container app, stopping"
     assert view.frame["interior"]["note"].endswith("(20 s left)")
+    check_picture(view)
 
 
 @pytest.mark.slow

@@ -51,10 +51,11 @@ def test_the_charts_agree_with_the_statistics(spike):
     json.dumps(frame)
 
 
-def test_the_past_shows_only_what_had_happened(spike):
+def test_the_past_shows_only_what_had_happened(spike, check_picture):
     view = views.load(spike.fork())
     view.jump(next(m["event"] for m in view.frame["markers"] if m["label"] == "HPA"))
     assert {column["pods"] for column in view.frame["columns"]} == {1}
+    check_picture(view)
 
 
 def test_clicking_an_error_explains_it(spike):

@@ -66,7 +66,7 @@ def test_a_deployment_owns_a_replica_set_that_owns_pods() -> None:
 
 
 @pytest.mark.slow
-def test_a_typo_in_a_selector_is_shown_beside_the_nearest_labels() -> None:
+def test_a_typo_in_a_selector_is_shown_beside_the_nearest_labels(check_picture) -> None:
     """A Service that selects nothing shows the closest pod and the label that differs."""
     view = views.owners(made(selector="wbe"))
     (service,) = (row for row in view.frame["services"] if row["short"] == "web")
@@ -74,6 +74,7 @@ def test_a_typo_in_a_selector_is_shown_beside_the_nearest_labels() -> None:
     assert service["selector"] == [["app=wbe", False]]
     assert service["near_labels"] == [["app=web", False]]
     assert "selects no pod" in view.state()["head"]["alt"]
+    check_picture(view)
 
 
 @pytest.mark.slow

@@ -75,7 +75,7 @@ def test_a_stopped_leader_refuses_what_it_is_sent() -> None:
     assert refused >= 2
 
 
-def test_two_of_three_stopped_is_an_alarm() -> None:
+def test_two_of_three_stopped_is_an_alarm(check_picture) -> None:
     """Without a majority, the quorum indicator fails and the view says that nothing can commit."""
     cluster = led()
     cluster.faults.stop("etcd-1", "etcd-2")
@@ -84,9 +84,10 @@ def test_two_of_three_stopped_is_an_alarm() -> None:
     assert "nothing can be committed" in view.state()["head"]["alt"]
     scale = next(p for p in view.picture().pieces if p.kind == "quorum")
     assert scale.state == "failed"
+    check_picture(view)
 
 
-def test_a_write_on_the_small_side_is_never_committed() -> None:
+def test_a_write_on_the_small_side_is_never_committed(check_picture) -> None:
     """A minority leader's entry stays uncommitted and is overwritten when the partition heals."""
     cluster = led(5)
     old = cluster.leader
@@ -107,6 +108,7 @@ def test_a_write_on_the_small_side_is_never_committed() -> None:
     assert sorted(entry["member"] for entry in view.frame["struck"]) == sorted(with_it)
     told = [cluster.tell(event) for event in cluster.trace if "overwritten" in event.detail]
     assert any("never committed" in text for text in told)
+    check_picture(view)
 
 
 @pytest.mark.slow

@@ -119,8 +119,9 @@ STORIES = [(kind, name) for kind in ("DNS", "TRAFFIC") for name in getattr(stori
 
 
 @pytest.mark.parametrize(("kind", "name"), STORIES)
-def test_every_frame_of_a_story_is_true(kind, name):
+def test_every_frame_of_a_story_is_true(kind, name, check_picture):
     view, audit = play(kind, name), Audit()
+    check_picture(view)
     try:
         for view.width in (340, 800):
             audit.check(view, also=check_meaning)

@@ -255,7 +255,7 @@ def crowded():
     return cluster
 
 
-def test_preemption_shows_the_victims_and_why_the_other_nodes_lose(crowded):
+def test_preemption_shows_the_victims_and_why_the_other_nodes_lose(crowded, check_picture):
     view = views.scheduler(crowded.fork(), "urgent", by="decision").first()
     assert "a · 0" in drawn_text(view, "node/node-1") and "b · 0" in drawn_text(view, "node/node-1")
     assert "2 victims, highest priority 0 chosen" in drawn_text(view, "verdict/node-1")
@@ -263,6 +263,7 @@ def test_preemption_shows_the_victims_and_why_the_other_nodes_lose(crowded):
     assert "a victim of higher priority" in drawn_text(view, "verdict/node-2")
     assert "no pod here has a lower priority" in drawn_text(view, "verdict/node-3")
     assert view.frame["preemption"]["decided_by"] == "highest_priority"
+    check_picture(view)
     assert audit_of(view) == []
 
 

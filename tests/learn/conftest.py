@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import pickle
-from functools import lru_cache, partial
+from functools import partial
 from pathlib import Path
 
 import pytest
 
 from kubelab.learn import worlds
+from tests.support.boots import fork_booted
 
 HERE = Path(__file__).parent
 # All tests of exercises and incidents run in one process, whichever file they are in.
@@ -16,16 +16,6 @@ GROUP = "exercises"
 FILES = [HERE / GROUP / f"test_{name}.py" for name in (GROUP, "incidents")]
 # The tests in these folders boot their clusters as a learner's kernel does.
 OWN_BOOTS = {"core", "diy", "grading", "packs", "project"}
-
-
-@lru_cache(maxsize=48)
-def boot_once(build, arguments):
-    nodes, seed, options = pickle.loads(arguments)
-    return build(nodes, seed, **options)
-
-
-def fork_booted(build, nodes=3, seed=0, **options):
-    return boot_once(build, pickle.dumps((nodes, seed, options))).fork()
 
 
 @pytest.fixture(autouse=True)

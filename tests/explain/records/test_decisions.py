@@ -11,12 +11,7 @@ from kubelab.api.rest import Request
 from kubelab.explain.records.writers import get_author, get_decision, list_messages
 from kubelab.explain.wording.decisions import describe_decision
 from kubelab.sim.trace import _unpack_chunk, pack_chunk
-
-
-def start(**options):
-    cluster = kubelab.Cluster(**options)
-    cluster.settle()
-    return cluster
+from tests.support.boots import fork_settled
 
 
 def list_writes(cluster, prefix, since=0):
@@ -44,7 +39,7 @@ def make_pod(name, container=(), **spec):
 
 @pytest.mark.parametrize("members", [1, 3])
 def test_concurrent_writes_keep_their_own_authors_and_decisions(members):
-    c = start(etcd=members)
+    c = fork_settled(etcd=members)
     since = len(c.trace)
     c.kubectl("create deployment web --image=nginx --replicas=7")
     c.kubectl("create deployment api --image=nginx --replicas=5")
@@ -73,7 +68,7 @@ def test_concurrent_writes_keep_their_own_authors_and_decisions(members):
 
 @pytest.mark.parametrize("policy", ["Always", "Never"])
 def test_the_report_of_a_killed_container_names_the_probe_and_its_result(policy):
-    c = start()
+    c = fork_settled()
     probe = {"httpGet": {"path": "/missing", "port": 80}, "periodSeconds": 2}
     c.apply(make_pod("web", {"livenessProbe": probe}, restartPolicy=policy))
     c.run(20)
@@ -86,7 +81,7 @@ def test_the_report_of_a_killed_container_names_the_probe_and_its_result(policy)
 
 
 def test_a_victim_is_deleted_for_its_preemptor():
-    c = start(nodes=1)
+    c = fork_settled(nodes=1)
     c.kubectl("create priorityclass high --value=1000")
     big = {"resources": {"requests": {"cpu": "3"}}}
     c.apply(make_pod("small", big))
@@ -106,7 +101,7 @@ def test_a_victim_is_deleted_for_its_preemptor():
 
 
 def test_the_deletion_of_a_collection_belongs_to_its_client():
-    c = start()
+    c = fork_settled()
     c.kubectl("create namespace shop")
     c.kubectl("create configmap prices -n shop")
     c.kubectl("delete namespace shop")
@@ -118,7 +113,7 @@ def test_the_deletion_of_a_collection_belongs_to_its_client():
 
 
 def test_a_rejected_request_records_its_decision():
-    c = start()
+    c = fork_settled()
     c.kubectl("create quota none --hard=pods=0")
     c.settle()
     c.kubectl("create deployment web --image=nginx")
@@ -129,7 +124,7 @@ def test_a_rejected_request_records_its_decision():
 
 
 def test_a_hollow_node_writes_as_its_kubelet():
-    c = start(nodes=200)
+    c = fork_settled(nodes=200)
     c.kubectl("run web --image=nginx")
     c.settle()
     write = list_writes(c, "pods/default/web")[-1]
@@ -139,7 +134,7 @@ def test_a_hollow_node_writes_as_its_kubelet():
 
 
 def test_a_client_cannot_choose_its_author_or_decision():
-    c = start()
+    c = fork_settled()
     body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "prices"}}
     request = Request(
         "POST",
@@ -155,7 +150,7 @@ def test_a_client_cannot_choose_its_author_or_decision():
 
 
 def test_decisions_survive_packing():
-    events = list(start().trace)
+    events = list(fork_settled().trace)
     restored = _unpack_chunk(pack_chunk(events), 1)
     assert any(map(get_decision, events))
     assert list(map(get_decision, restored)) == list(map(get_decision, events))
@@ -201,7 +196,7 @@ def test_the_delayed_writes_of_a_users_controller_carry_its_notes():
                     }
                 )
 
-    c = start()
+    c = fork_settled()
     c.add_operator("copier", Copier)
     c.kubectl("create secret generic source")
     c.run(5)

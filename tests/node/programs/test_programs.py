@@ -10,6 +10,7 @@ import pytest
 from kubelab import Cluster
 from kubelab.node.runtime.process import Process, Program
 from tests.node.programs.machine import Machine
+from tests.support.boots import fork_settled
 
 
 def env(**values: object) -> tuple[tuple[str, str], ...]:
@@ -193,8 +194,7 @@ def test_second_container_on_the_same_port_fails() -> None:
 
 
 def start_redis_with_a_key(*args: str, config: str = "") -> Cluster:
-    c = Cluster(nodes=1)
-    c.settle()
+    c = fork_settled(nodes=1)
     script = f"printf '{config}' > /tmp/redis.conf; exec redis-server /tmp/redis.conf"
     container = {
         "name": "redis",

@@ -9,6 +9,7 @@ from kubelab.api.objects import EMPTY, Obj, freeze, get
 from kubelab.api.rest import resolve_kind
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.sim.kernel import SECOND, Component, to_datetime
+from tests.support.boots import fork_settled
 
 
 class Asker(Component):
@@ -24,9 +25,7 @@ class Asker(Component):
 
 def cluster(nodes: Any = 1, **options: Any) -> Cluster:
     """Build a settled cluster without DNS, so that it contains only what the test creates."""
-    c = Cluster(nodes=nodes, dns=options.pop("dns", False), **options)
-    c.settle()
-    return c
+    return fork_settled(nodes=nodes, dns=options.pop("dns", False), **options)
 
 
 def pod(name: str, *containers: dict[str, Any], **spec: Any) -> dict[str, Any]:

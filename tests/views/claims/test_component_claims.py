@@ -2,14 +2,14 @@
 
 import pytest
 
-from kubelab import Cluster, views
+from kubelab import views
 from kubelab.explain.health.summary import summarize
+from tests.support.boots import fork_settled
 from tests.views.browser.cast import deployment
 
 
 def build_cluster(*commands, **options):
-    c = Cluster(**{"nodes": 1, "dns": False, **options})
-    c.settle()
+    c = fork_settled(**{"nodes": 1, "dns": False, **options})
     for command in commands:
         c.kubectl(command)
         c.run(10)

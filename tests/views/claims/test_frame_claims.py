@@ -4,15 +4,14 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.explain.health.summary import summarize
+from tests.support.boots import fork_settled
 from tests.views.browser.cast import deployment
 from tests.views.claims.test_fault_claims import break_cluster, find_last, list_faults, list_titles
 from tests.views.core.stepping.test_chapters import assert_tells, step_until
 
 
 def build_node():
-    c = Cluster(nodes=1, dns=False)
-    c.settle()
-    return c
+    return fork_settled(nodes=1, dns=False)
 
 
 def fill_disk_under_daemon_set(seconds):

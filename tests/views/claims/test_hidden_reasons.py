@@ -6,9 +6,10 @@ import re
 
 import pytest
 
-from kubelab import Cluster, views
+from kubelab import views
 from kubelab.api.objects import freeze
 from kubelab.explain.readers.transitions import summarize_update
+from tests.support.boots import fork_settled
 from tests.views.core.stepping.test_chapters import assert_tells
 
 
@@ -29,15 +30,9 @@ def deploy(cluster, name, replicas, container, **spec):
     )
 
 
-def start(**options):
-    cluster = Cluster(**options)
-    cluster.settle()
-    return cluster
-
-
 @pytest.mark.slow
 def test_a_restart_follows_the_liveness_probe_even_if_readiness_failed_first():
-    cluster = start(nodes=2)
+    cluster = fork_settled(nodes=2)
     container = {
         "image": "kubelab/http",
         "env": [{"name": "FAIL_AFTER", "value": "15"}],
@@ -50,7 +45,7 @@ def test_a_restart_follows_the_liveness_probe_even_if_readiness_failed_first():
 
 
 def stop_etcd_leader():
-    cluster = start(nodes=2, etcd=3)
+    cluster = fork_settled(nodes=2, etcd=3)
     elections = [event for event in cluster.trace if event.detail.get("role") == "leader"]
     cluster.faults.stop(elections[-1].target)
     cluster.run(30)
@@ -71,7 +66,7 @@ def test_the_timeline_does_not_claim_that_a_fault_had_no_effects():
 
 @pytest.mark.slow
 def test_a_pod_that_seems_to_fit_is_told_about_the_nominated_pod():
-    cluster = start(nodes=2)
+    cluster = fork_settled(nodes=2)
     cluster.kubectl("create priorityclass high --value=1000")
     deploy(cluster, "low", 4, {"resources": {"requests": {"cpu": "1700m"}}})
     cluster.settle()
@@ -85,7 +80,7 @@ def test_a_pod_that_seems_to_fit_is_told_about_the_nominated_pod():
 
 @pytest.mark.slow
 def test_only_the_pod_that_needs_an_image_is_shown_pulling_it():
-    cluster = start(nodes=1)
+    cluster = fork_settled(nodes=1)
     cluster.kubectl("run other --image=redis")
     cluster.settle()
     cluster.kubectl("run web --image=nginx")
@@ -98,7 +93,7 @@ def test_only_the_pod_that_needs_an_image_is_shown_pulling_it():
 
 @pytest.mark.slow
 def test_scores_that_differ_because_of_missing_requests_say_so():
-    cluster = start(nodes=3)
+    cluster = fork_settled(nodes=3)
     cluster.kubectl("run first --image=nginx")
     cluster.settle()
     assert "missing request" not in views.scheduler(cluster, "first").picture().svg()
@@ -111,7 +106,7 @@ def test_scores_that_differ_because_of_missing_requests_say_so():
 
 @pytest.mark.slow
 def test_six_nodes_leave_room_for_the_note_on_missing_requests():
-    cluster = start(nodes=6)
+    cluster = fork_settled(nodes=6)
     cluster.kubectl("create deployment web --image=nginx --replicas=8")
     cluster.settle()
     cluster.kubectl("run last --image=nginx")
@@ -122,7 +117,7 @@ def test_six_nodes_leave_room_for_the_note_on_missing_requests():
 
 @pytest.mark.slow
 def test_the_map_shows_pressure_that_no_controller_has_turned_into_a_taint():
-    cluster = start(nodes=2)
+    cluster = fork_settled(nodes=2)
     cluster.faults.stop("controller-manager")
     cluster.faults.fill_disk("node-2")
     cluster.run(30)
@@ -131,7 +126,7 @@ def test_the_map_shows_pressure_that_no_controller_has_turned_into_a_taint():
 
 
 def test_a_group_of_kubelets_says_which_of_them_saw_a_write():
-    cluster = start(nodes=3)
+    cluster = fork_settled(nodes=3)
     cluster.kubectl("label node node-2 disk=ssd")
     cluster.settle()
     view = views.etcd(cluster, "/registry/minions/")
@@ -144,7 +139,7 @@ def test_a_group_of_kubelets_says_which_of_them_saw_a_write():
 @pytest.mark.sweep
 @pytest.mark.slow
 def test_progress_postpones_the_countdown_to_the_deadline():
-    cluster = start(nodes=2)
+    cluster = fork_settled(nodes=2)
     container = {
         "image": "kubelab/http",
         "env": [{"name": "START_DELAY", "value": "120"}],
@@ -162,7 +157,7 @@ def test_progress_postpones_the_countdown_to_the_deadline():
 
 @pytest.mark.slow
 def test_a_sync_during_a_back_off_does_not_say_that_it_has_expired():
-    cluster = start(nodes=1)
+    cluster = fork_settled(nodes=1)
     cluster.kubectl("run web --image=nginx:bad-tag")
     cluster.run(90)
     wakes = [one for one in cluster.trace if one.verb == "wake" and "starts" in one.detail]
@@ -174,7 +169,7 @@ def test_a_sync_during_a_back_off_does_not_say_that_it_has_expired():
 
 @pytest.mark.slow
 def test_a_leader_learns_only_once_that_a_follower_has_an_entry():
-    cluster = start(nodes=1, etcd=3)
+    cluster = fork_settled(nodes=1, etcd=3)
     sentences = [cluster.tell(one) for one in cluster.trace if one.verb == "append_result"]
     news = [one for one in sentences if " has stored entry " in one]
     assert len(set(news)) == len(news) > 10
@@ -192,7 +187,7 @@ def request_web(cluster, target_port):
 
 @pytest.mark.slow
 def test_a_refused_request_names_the_closed_port():
-    cluster = start(nodes=3)
+    cluster = fork_settled(nodes=3)
     request_web(cluster, 8080)
     assert_tells(
         views.architecture(cluster), "resolves web|nothing is listening on port 8080|fails"
@@ -202,7 +197,7 @@ def test_a_refused_request_names_the_closed_port():
 
 @pytest.mark.slow
 def test_a_dropped_request_names_the_policy():
-    cluster = start(nodes=3)
+    cluster = fork_settled(nodes=3)
     cluster.apply(
         {
             "apiVersion": "networking.k8s.io/v1",
@@ -217,7 +212,7 @@ def test_a_dropped_request_names_the_policy():
 
 @pytest.mark.slow
 def test_a_story_does_not_end_before_an_autoscaler_has_seen_the_action():
-    cluster = start(nodes=2)
+    cluster = fork_settled(nodes=2)
     deploy(cluster, "web", 1, {"resources": {"requests": {"cpu": "100m"}}})
     cluster.kubectl("autoscale deployment web --max=4")
     cluster.run(40)
@@ -239,7 +234,7 @@ def test_a_changed_condition_is_named_with_its_status():
 
 @pytest.mark.slow
 def test_the_evicted_pods_of_a_dead_node_are_all_terminating():
-    cluster = start(nodes=3)
+    cluster = fork_settled(nodes=3)
     node = cluster.list("Pod", "kube-system")[0]["spec"]["nodeName"]
     deploy(cluster, "db", 1, {}, nodeName=node)
     cluster.settle()
@@ -267,7 +262,7 @@ def step_to(view, words):
 
 @pytest.mark.slow
 def test_the_job_controller_is_the_one_that_fails_a_job():
-    cluster = start(nodes=1)
+    cluster = fork_settled(nodes=1)
     run_job(cluster, 2, backoffLimit=1)
     view = step_to(views.cluster(cluster, by="chapter"), "render as Failed (BackoffLimitExceeded)")
     assert ">Job controller<" in view.picture().piece("controller-manager").body
@@ -275,7 +270,7 @@ def test_the_job_controller_is_the_one_that_fails_a_job():
 
 @pytest.mark.slow
 def test_a_deletion_that_only_sets_a_timestamp_is_not_called_an_update():
-    cluster = start(nodes=1)
+    cluster = fork_settled(nodes=1)
     run_job(cluster, 0, ttlSecondsAfterFinished=20)
     view = step_to(views.owners(cluster, by="message"), "collector requests the deletion of Pod")
     assert view.frame["who"]["text"] == "delete"
@@ -283,7 +278,7 @@ def test_a_deletion_that_only_sets_a_timestamp_is_not_called_an_update():
 
 @pytest.mark.slow
 def test_the_retry_delay_of_a_pull_is_the_whole_back_off():
-    cluster = start(nodes=1)
+    cluster = fork_settled(nodes=1)
     cluster.kubectl("run web --image=nginx:bad-tag")
     cluster.run(100)
     assert views.kubelet(cluster, "web").frame["waits"].endswith("retry delay 80 s")
@@ -291,7 +286,7 @@ def test_the_retry_delay_of_a_pull_is_the_whole_back_off():
 
 @pytest.mark.slow
 def test_the_pod_that_is_being_filtered_does_not_wait_for_its_turn():
-    cluster = start(nodes=3)
+    cluster = fork_settled(nodes=3)
     cluster.kubectl("run web --image=nginx")
     cluster.settle()
     text = repr(views.scheduler(cluster, "web", by="message").replay().step())
@@ -299,7 +294,7 @@ def test_the_pod_that_is_being_filtered_does_not_wait_for_its_turn():
 
 
 def test_a_step_by_outcome_does_not_run_the_cluster_for_a_scheduled_pod():
-    cluster = start(nodes=1)
+    cluster = fork_settled(nodes=1)
     cluster.kubectl("run crash --image=kubelab/crash")
     cluster.run(20)
     before = cluster.now

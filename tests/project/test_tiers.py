@@ -14,13 +14,14 @@ from kubelab.learn.exercises import lookup
 from kubelab.learn.packs.course import MAIN_LESSONS
 from tests.support.make_outputs import list_notebooks
 from tests.support.tidy import ROOT
+from tests.support.tiers import EXTERNAL_FIXTURES
 
 pytestmark = [pytest.mark.slow, pytest.mark.native, pytest.mark.promise]
 
 # List each test with its tier, fixtures and `promise`, as if only the `test` extra were installed.
 COLLECT = """
 import json, pathlib, sys, pytest
-from tests.support.tiers import get_tier
+from tests.support.tiers import DEV_MODULES, get_tier
 
 class Listing:
     def pytest_collection_finish(self, session):
@@ -30,8 +31,7 @@ class Listing:
         ]
         pathlib.Path(sys.argv[1]).write_text(json.dumps(rows))
 
-absent = "jupyterlite_core jupytext kopf kr8s kubernetes lightkube mkdocs playwright zstandard"
-sys.modules.update(dict.fromkeys(absent.split()))
+sys.modules.update(dict.fromkeys(DEV_MODULES))
 sys.exit(pytest.main(["--collect-only", "-qq", "--disable-plugin-autoload"], [Listing()]))
 """
 # Each of these tests keeps at least one case in `.ci/run`. Replace a test here, but never drop one.
@@ -79,8 +79,6 @@ PROMISES = {
         "test_a_solution_is_marked_correctly",
     ],
 }
-# These fixtures need a browser or a download.
-EXTERNAL_FIXTURES = {"chromium", "fetched", "npm"}
 # The tests of the packages that have no test folder of the same name.
 TESTED_IN = {
     "_compat": "compat/",

@@ -1,17 +1,98 @@
-"""Read a test's tier from its markers, mark some cases of a test, and add up their cost."""
+"""Find a test's tier, mark some cases of a test, and add up their cost.
+
+A case starts in the tier of its markers. Once it has been measured, `tests/tiers.txt` may move it.
+"""
 
 from collections import Counter
+from functools import cache
+from pathlib import Path
+from zlib import crc32
 
 import pytest
 
 TIERS = ("default", "rest", "sweep")
+MOVES = Path(__file__).parents[1] / "tiers.txt"
+HEADER = """\
+# The cases that measuring has moved out of the tier of their markers (see CONTRIBUTING.md).
+# Written by `python -m tests.support.choose_tiers FOLDER`. To undo a move, delete its line.
+"""
+MAX_ID_LENGTH = 24
+# The package's lines do not show what these tests check, so their markers alone set their tier.
+FIXED_MARKERS = {"browser", "promise", "sweep"}
+FIXED_FOLDERS = ("tests/compat/", "tests/learn/core/", "tests/learn/exercises/", "tests/project/")
+# These fixtures need a browser or a download.
+EXTERNAL_FIXTURES = {"chromium", "fetched", "npm"}
+# The default tier has to work without these modules of the `dev` extra.
+DEV_MODULES = (
+    "jupyterlite_core",
+    "jupytext",
+    "kopf",
+    "kr8s",
+    "kubernetes",
+    "lightkube",
+    "mkdocs",
+    "playwright",
+    "zstandard",
+)
 
 
 def get_tier(item):
+    moved = read_moves(MOVES).get(build_key(item.nodeid))
+    return moved if moved and is_movable(item) else get_marked_tier(item)
+
+
+def get_marked_tier(item):
     markers = {marker.name for marker in item.iter_markers()}
     if "sweep" in markers and "promise" not in markers:
         return "sweep"
     return "rest" if markers & {"slow", "browser", "sweep"} else "default"
+
+
+def is_movable(item):
+    return (
+        FIXED_MARKERS.isdisjoint(marker.name for marker in item.iter_markers())
+        and EXTERNAL_FIXTURES.isdisjoint(item.fixturenames)
+        and not item.nodeid.startswith(FIXED_FOLDERS)
+    )
+
+
+def build_key(nodeid):
+    """Return a case's file, its function, and its parameters as one short word, if it has any."""
+    file, _, name = nodeid.partition("::")
+    function, bracket, parameters = name.partition("[")
+    word = "_".join((bracket + parameters).split(" "))
+    if len(word) > MAX_ID_LENGTH:
+        word = f"{word[: MAX_ID_LENGTH - 10]}~{crc32(parameters.encode()):08x}]"
+    return file, function, word
+
+
+@cache
+def read_moves(path):
+    """Return the tier of each moved case, by its key."""
+    moves = {}
+    for line in path.read_text("utf-8").splitlines():
+        match line.split():
+            case [] | ["#", *_]:
+                pass
+            case [name]:
+                file = name
+            case [tier, function, *words] if tier in TIERS:
+                moves |= {(file, function, word): tier for word in words or [""]}
+            case _:
+                raise pytest.UsageError(f"{path}: expected a tier and a test, got {line!r}")
+    return moves
+
+
+def write_moves(path, moves):
+    files = {}
+    for (file, function, word), tier in sorted(moves.items()):
+        files.setdefault(file, {}).setdefault(f"  {tier:7} {function}", []).append(word)
+    lines = HEADER.splitlines()
+    for file, rows in files.items():
+        lines.append(file)
+        lines += sorted(" ".join([start, *words]).rstrip() for start, words in rows.items())
+    path.write_text("\n".join(lines) + "\n", "utf-8", newline="\n")
+    read_moves.cache_clear()
 
 
 def sum_by_folder(reports):

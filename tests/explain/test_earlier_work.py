@@ -49,6 +49,12 @@ def test_a_further_end_continues_the_eviction_after_a_power_cut(c):
     assert finish(page)[0].subject == MINE
 
 
+def test_a_power_cut_leaves_out_the_apps_on_other_nodes(c):
+    c.terminal(f"kubectl cordon node-2; {JOB}; skip 5s; kubectl uncordon node-2")
+    told = finish(enter(c, "stop_node node-2"))[1]
+    assert MINE in told and SLOW not in told
+
+
 def test_python_finishes_earlier_work_without_telling_it(c):
     view = enter(c, JOB, UNUSED).live.view.end()
     assert is_complete(c)

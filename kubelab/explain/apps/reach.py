@@ -242,7 +242,7 @@ class AppReach(ActionReach):
         elif event.target == "load":
             self._read_load(cluster, event)
         elif event.target == "faults":
-            self._read_fault(event.detail)
+            self._read_fault(cluster, event.detail)
         elif event.verb in ("join", "offer"):
             self._touch(any_of("Node"), ROOM)
         elif not action.values["is_request"]:
@@ -266,12 +266,13 @@ class AppReach(ActionReach):
         # Most of a load's requests leave no trace, so any autoscaled app may be serving them.
         self._touch(*(one for one in self._apps.needs if one.kind == AUTOSCALER))
 
-    def _read_fault(self, detail: Obj) -> None:
+    def _read_fault(self, cluster: ClusterLike, detail: Obj) -> None:
         """Touch what depends on the components that a fault stops, starts or cuts off."""
         sides = detail.get("groups") or [detail.get("stopped") or detail.get("started") or ()]
         names = next((side for side in sides if all("/" in one for one in side)), sides[0])
-        if "grace_seconds" in detail:
-            names = [f"kubelet/{detail['node']}"]
+        if "grace_seconds" in detail or (names and detail.get("node")):
+            # The node stands for its pods' components, but not for those of the control plane.
+            names = [f"kubelet/{detail['node']}", *(one for one in names if "/" not in one)]
         for name in names or [detail.get("runtime", "")]:
             role, _, node = name.partition("/")
             if role.startswith("scheduler"):
@@ -280,6 +281,8 @@ class AppReach(ActionReach):
                 self._touch(ROUTING)
             elif Subject("Node", node) in self._apps.needs:
                 self._touch_node(Subject("Node", node))
+            elif node and (pod := find_host_pod(cluster, name)):
+                self._touch(pod)
             else:
                 self._touch_cluster()
 

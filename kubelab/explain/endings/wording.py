@@ -156,8 +156,8 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     parts += _iter_policy_results(ending)
     if ending.headline.rank not in (Rank.RESPONSE, Rank.INTERRUPTION):
         parts += _iter_clients(ending)
-    for one in _list_other_problems(ending):
-        parts.append((Need.LINK if one.subject.kind == "Node" else Need.PROBLEM, one.text))
+    parts += _iter_failed_nodes(ending)
+    parts += [(Need.PROBLEM, one.text) for one in _list_other_problems(ending)]
     if ending.has_remedy and ending.headline.problem:
         parts.append((Need.REMEDY, ending.headline.problem.remedy))
     if ending.unfinished:
@@ -472,6 +472,16 @@ def describe_requests(traffic: Traffic, error: str = "") -> str:
 
 
 # What else is wrong.
+
+
+def _iter_failed_nodes(ending: Ending) -> Iterator[Sentence]:
+    """Yield a node's new fault, if the headline is about a failure that does not name the node."""
+    problem = ending.headline.problem
+    if problem is None or any(one.subject.kind == "Node" for one in problem.chain):
+        return
+    for one in ending.effects:
+        if one.problem and (one.rank, one.subject.kind) == (Rank.FAULT, "Node"):
+            yield Need.OUTAGE, one.problem.text
 
 
 def _list_other_problems(ending: Ending, *earlier: Problem) -> list[Problem]:

@@ -431,14 +431,13 @@ class Scheduler(Candidate):
             pod, "Warning", "FailedScheduling", truncate_message(message), "Scheduling"
         )
         rivals = (one for pods in self.nominator.by_node.values() for one in pods.values())
-        tainted = [one for one in tally if one["plugin"] == "TaintToleration" and "taint" in one]
         is_reserved = any(one.priority > pod.priority for one in rivals)
         self.decide(
             Subject("Pod", pod.key),
             "report-unschedulable",
             message=message,
             is_reserved=is_reserved,
-            taints=sorted({one["taint"]["key"] for one in tainted}),
+            tally=tally,
         )
         self._patch_condition(current, reason, message, nominated)
         self._schedule_backoff_flush(background=None if denied else True)

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.apps.reach import ActionReach
 from kubelab.explain.endings import components, remedies
-from kubelab.explain.endings.causes import find_clues
+from kubelab.explain.endings.causes import find_clues, find_other_clues
 from kubelab.explain.endings.change import find_change
 from kubelab.explain.endings.comparison import Comparison, State, find_action
 from kubelab.explain.endings.connections import Prober
@@ -83,6 +83,7 @@ class EndingBuilder:
         ending = Ending(change, tuple(effects), clients, (*earlier, *old_faults))
         ending = ending._replace(preemption=find_preemption(milestones) if action else None)
         ending = ending._replace(clues=find_clues(story, ending.headline))
+        ending = ending._replace(other_clues=find_other_clues(story, ending))
         return ending._replace(has_remedy=self._try_remedy(cluster, ending))
 
     def _probe(self, story: Comparison, new_faults: list[Problem]) -> Clients:

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.explain.endings import forks
 from kubelab.explain.endings.comparison import Comparison
-from kubelab.explain.endings.record import Fact, Finding
+from kubelab.explain.endings.record import Ending, Fact, Finding, Rank
 from kubelab.explain.health import clues, doubts
 from kubelab.explain.health.inference import is_active, is_ready
 from kubelab.explain.health.problems import IN_PROGRAM, Problem
@@ -19,6 +19,7 @@ from kubelab.explain.traffic.probes import explain_failure
 from kubelab.sim.records.reasons import Subject
 
 MAX_QUOTED_LENGTH = 80
+MAX_OTHER_APPS = 3
 
 
 def find_clues(story: Comparison, headline: Finding) -> tuple[Fact, ...]:
@@ -38,6 +39,18 @@ def find_clues(story: Comparison, headline: Finding) -> tuple[Fact, ...]:
         if service and service.kind == "Service":
             texts += _iter_service_doubts(story, service)
     return tuple(_name_first(texts))
+
+
+def find_other_clues(story: Comparison, ending: Ending) -> tuple[tuple[Subject, Fact], ...]:
+    """Return the deciding settings of the first few further apps that the action has broken."""
+    broken = [one for one in ending.effects if one.rank is Rank.BROKEN and one.problem]
+    others = [one for one in broken if one.subject != ending.subject]
+    return tuple(
+        (effect.subject, fact)
+        for effect in others[:MAX_OTHER_APPS]
+        for fact in find_clues(story, effect)[:1]
+        if fact not in ending.clues
+    )
 
 
 def _name_first(texts: list[str]) -> list[Fact]:
@@ -116,3 +129,4 @@ def _iter_service_doubts(story: Comparison, subject: Subject) -> Iterator[str]:
         for port in get(service, "spec", "ports") or ():
             if target := doubts.find_target_port(port, pod):
                 yield from doubts.iter_loopback_servers(story.cluster, pod, target)
+    yield from doubts.iter_unserved_nodes(story.now.problems, service, pods)

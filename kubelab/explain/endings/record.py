@@ -209,6 +209,7 @@ class Ending(NamedTuple):
         preemption: The pods that had to make room for others, which explains the apps' results.
         unfinished: An object beyond the action's reach on which earlier work is still going on.
         clues: The setting or the request behind the headline. A task's endings have none.
+        other_clues: The same for the other apps that the action has broken.
     """
 
     change: Change
@@ -220,6 +221,7 @@ class Ending(NamedTuple):
     preemption: Preemption | None = None
     unfinished: Subject | None = None
     clues: tuple[Fact, ...] = ()
+    other_clues: tuple[tuple[Subject, Fact], ...] = ()
 
     @property
     def headline(self) -> Finding:

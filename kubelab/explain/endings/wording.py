@@ -132,6 +132,8 @@ def list_details(ending: Ending) -> list[str]:
     """Return what did not fit, the problems that the action found, and what was not tested."""
     shown = write_ending(ending).text
     texts = [text for _, text in _list_sentences(ending)[1] + list(_iter_clients(ending))]
+    for app, clue in ending.other_clues:
+        texts.append(f"As for {name_app(app)}, {to_lower(describe_fact(clue))}")
     texts += [one.text for one in _list_other_problems(ending, *ending.earlier)]
     called = [one for one in ending.clients.connections if one.has_called]
     if failing := [one for one in called if one.problem and not one.is_news]:

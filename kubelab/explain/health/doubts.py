@@ -86,3 +86,24 @@ def iter_loopback_servers(cluster: ClusterLike, pod: Obj, port: int) -> Iterator
                     f"{name_of(pod)} listens on port {port} only at its loopback address, "
                     "which a Service cannot reach (bind the server to 0.0.0.0)"
                 )
+
+
+def iter_unserved_nodes(problems: Problems, service: Obj, pods: list[Obj]) -> Iterator[str]:
+    """Tell of the nodes on which a Local traffic policy finds none of a Service's ready pods."""
+    spec = service["spec"]
+    if not pods or spec.get("clusterIP") == "None":
+        return
+    if spec.get("internalTrafficPolicy") == "Local":
+        setting, requests = "internalTrafficPolicy", "requests from"
+    elif spec.get("externalTrafficPolicy") == "Local" and spec.get("type") == "NodePort":
+        # A load balancer would avoid those nodes.
+        setting, requests = "externalTrafficPolicy", "requests from outside to"
+    else:
+        return
+    served = {get(pod, "spec", "nodeName") for pod in pods}
+    nodes = map(name_of, problems.stored.list_kind("Node"))
+    if unserved := [node for node in nodes if node not in served]:
+        yield (
+            f"the {setting} of Service {name_of(service)} is Local, so {requests} "
+            f"{join_names(unserved)} reach no pod"
+        )

@@ -6,12 +6,16 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import Any
 
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.nodeaffinity import REQUIRED, parse_node_terms
-from kubelab.api.objects import Obj, get
+from kubelab.api.objects import EMPTY, Obj, get, key_of
 from kubelab.api.selectors import Requirement, compile_selector
 from kubelab.control_plane.scheduler.plugins import interpodaffinity, nodeaffinity
 from kubelab.control_plane.scheduler.tally import PRE_FILTER
+from kubelab.explain.readers.transitions import explain_unschedulable
+from kubelab.explain.records.holds import list_holds
 from kubelab.sim.interface.plurals import join_names
+from kubelab.sim.records.reasons import Subject
 
 # The detail of a `schedule_one` event, or one of the rejections in it.
 Record = Mapping[str, Any]
@@ -132,6 +136,23 @@ def summarize_tally(tally: Sequence[Record], spec: Obj) -> str:
         clauses.append(f"{rest:,} more {_inflect('{is} ruled out too', rest)}")
     *first, last = clauses
     return f"{', '.join(first)}, and {last}" if first else last
+
+
+def describe_no_fit(cluster: ClusterLike, pod: Obj, record: Record) -> str:
+    """Say why no node fits a pod, from the values of the scheduler's hold or decision.
+
+    A task keeps to the message in the pod's status, which names no label, taint or amount.
+    """
+    if record.get("tally") and not cluster.history.hides_causes:
+        return summarize_tally(record["tally"], pod["spec"])
+    return explain_unschedulable(pod)
+
+
+def describe_no_fit_at(cluster: ClusterLike, pod: Obj, event: int) -> str:
+    """Like `describe_no_fit`, for the scheduler's hold just after an event."""
+    holds = list_holds(cluster, event, Subject("Pod", key_of(pod)))
+    records = (hold.values for hold in holds if hold.reason == "unschedulable")
+    return describe_no_fit(cluster, pod, next(records, EMPTY))
 
 
 def _describe_values(group: Record, spec: Obj) -> str:

@@ -228,11 +228,7 @@ class MilestoneKind(Enum):
     NO_NODE = Row(
         "No node",
         "{actor} find{v} no node for {who}",
-        {
-            "taints": "Every node is ruled out: {rejections}. The pod has no toleration for "
-            "{taints}",
-            "": "Every node is ruled out: {rejections}",
-        },
+        "Every node is ruled out: {rejections}",
         uses_decision=False,
         is_failure=True,
     )

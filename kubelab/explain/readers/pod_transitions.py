@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from kubelab.api.helpers.podresources import get_pod_requests, to_node_units
 from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get
@@ -48,14 +47,10 @@ def iter_pod_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
 
 
 def _iter_rejection(old: Obj, new: Obj) -> Iterator[Transition]:
-    """Yield the scheduler's first failure, with the demands that its message refers to."""
+    """Yield the scheduler's first failure."""
     message = explain_unschedulable(new)
-    if not message or explain_unschedulable(old):
-        return
-    requests = to_node_units(get_pod_requests(new))
-    lacking = {name: requests[name] for name in requests if f"Insufficient {name}" in message}
-    labels = new["spec"].get("nodeSelector", EMPTY) if "selector" in message else EMPTY
-    yield Transition(MilestoneKind.NO_NODE, message, Obj(requests=lacking, labels=labels))
+    if message and not explain_unschedulable(old):
+        yield Transition(MilestoneKind.NO_NODE, message)
 
 
 def _read_failure(pod: Obj) -> Transition:

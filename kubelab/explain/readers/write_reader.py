@@ -10,6 +10,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, namespace_of
 from kubelab.control_plane.controllers.deployment.rolling import REVISION
 from kubelab.control_plane.controllers.util.pods import is_terminating
+from kubelab.explain.health.rejections import describe_no_fit
 from kubelab.explain.readers import transitions
 from kubelab.explain.readers.event_reader import is_kill
 from kubelab.explain.readers.milestone_kinds import USER, MilestoneKind
@@ -126,6 +127,8 @@ class WriteReader:
         if transition.kind is MilestoneKind.EXITED:
             container = transition.values["container"]
             return explain_exit(pod, container, self._exits.get((key_of(pod), container), EMPTY))
+        if transition.kind is MilestoneKind.NO_NODE:
+            return Obj(faults=describe_no_fit(cluster, pod, decision.values if decision else EMPTY))
         if transition.kind is MilestoneKind.SCHEDULED and decision:
             is_told = decision.event in self._early_choices
             return Obj(_read_attempt(cluster, decision), is_decision_told=is_told)

@@ -6,7 +6,6 @@ import re
 from collections.abc import Callable, Container, Iterable, Sequence
 
 from kubelab.api.client.reasons import REASONS, fill_decision
-from kubelab.control_plane.scheduler.whatif.closest_miss import format_amount
 from kubelab.explain.readers.field_changes import describe_changes
 from kubelab.explain.readers.milestone_kinds import (
     ESSENTIAL,
@@ -280,12 +279,7 @@ def _name_request(group: Group) -> str:
 
 
 def _describe_rejections(group: Group) -> str:
-    """Give the scheduler's message, with the requests and the labels that it refers to."""
-    text, values, decision = group[0].note, group[0].values, group[0].decision
-    demands = [f"{format_amount(name, size)} {name}" for name, size in values["requests"].items()]
-    demands += [f"the label {name}={value}" for name, value in values["labels"].items()]
-    if demands:
-        text += f" (the pod asks for {join_names(demands)})"
+    text, decision = str(group[0].values["faults"]), group[0].decision
     if decision and decision.values.get("is_reserved"):
         # A nomination takes up room on a node where no picture shows a pod.
         text += ", counting the room reserved for higher-priority pods"

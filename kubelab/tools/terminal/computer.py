@@ -179,7 +179,9 @@ class TerminalProcess(Process):
             }
         )
 
-    def after(self, seconds: float, name: str, *, background: bool | None = None) -> None:
+    def after(
+        self, seconds: float, name: str, *, background: bool | None = None, goal: str = "finish"
+    ) -> None:
         self.timers[name] = self.computer.elapsed_ns + max(round(seconds * SECOND), MIN_SLEEP_NS)
 
     def stop_timer(self, name: str) -> None:

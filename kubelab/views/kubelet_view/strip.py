@@ -62,7 +62,7 @@ def explain_missing_pod(data: Frame) -> str:
         return f"Pod {data['pod']} is bound to {data['bound']}, whose kubelet has not seen it yet."
     if data.get("unschedulable"):
         return (
-            f"No kubelet has pod {data['pod']}, because no node fits it ({data['unschedulable']})."
+            f"No kubelet has pod {data['pod']}, because no node fits it: {data['unschedulable']}."
         )
     return f"Pod {data['pod']} is not bound to a node yet. {data.get('obstacle', 'Press Step.')}"
 

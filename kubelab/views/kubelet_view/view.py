@@ -18,10 +18,10 @@ from kubelab.api.references import NameOrObject
 from kubelab.explain.captions import Caption
 from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP, Chapter
 from kubelab.explain.cut import Cut
+from kubelab.explain.health.rejections import describe_no_fit_at
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import WORKLOAD_KINDS
-from kubelab.explain.readers.transitions import explain_unschedulable
 from kubelab.explain.records.holds import list_holds
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.story import Story, get_story
@@ -242,7 +242,7 @@ def _describe_life(
         data["bound"] = get(obj, "spec", "nodeName", default="")
         if get(obj, "spec", "schedulingGates"):
             data["obstacle"] = "A scheduling gate keeps it out of the scheduler's queue."
-        elif obj and (reason := explain_unschedulable(obj)):
+        elif obj and (reason := describe_no_fit_at(cluster, obj, cursor.event)):
             data["unschedulable"] = reason
         elif obj and (obstacle := find_obstacle(cluster, cursor.event, obj)):
             data["obstacle"] = obstacle

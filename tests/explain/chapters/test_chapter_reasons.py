@@ -163,7 +163,7 @@ LINKS = {
     "taint": (
         [],
         "taint node --all gpu:NoSchedule;run late --image=nginx",
-        "finds no node|no toleration for gpu",
+        "finds no node|untolerated taint gpu",
     ),
     "limit": ([], manifest("hog", 1, **HOG), "limit is 100Mi|Stuck|limit is 100Mi"),
     "log": ([], manifest("db", 1, image="postgres:16"), "Stuck|Its log says|password"),

@@ -6,12 +6,14 @@ import pytest
 
 from kubelab import views
 from kubelab.addons.ingress.nginx import MANIFEST
+from kubelab.explain.endings.wording import list_details
+from kubelab.explain.story import get_story
 from kubelab.explain.traffic import own_requests
 from kubelab.learn.packs.running.stage import Stage
 from tests.explain.laws.attempts import load_item, read_ending
 from tests.explain.laws.mistakes import ELSEWHERE, HEADLESS, MENU
 from tests.explain.laws.test_one_cause import build_cluster, make_mistake
-from tests.tools.oncall.broken import DATABASE, play
+from tests.tools.oncall.broken import DATABASE, patch, play
 from tests.views.stories import manifest
 
 pytestmark = pytest.mark.slow
@@ -35,6 +37,14 @@ CASES = {
     "Pods in default match": (SHOP, MENU, "create service clusterip menu --tcp=80 -n shop"),
     "targetPort http names no port": (MENU, "expose pod menu --port=80 --target-port=http"),
     "nothing maps port 8080": HEADLESS,
+    **{
+        f"{field} of Service menu is Local": (
+            MENU,
+            "expose pod menu --port=80 --type=NodePort",
+            patch("service menu", **{field: "Local"}),
+        )
+        for field in ("internalTrafficPolicy", "externalTrafficPolicy")
+    },
     "serviceName peers names no Service": (
         {**DATABASE, "spec": {**DATABASE["spec"], "serviceName": "peers"}},
     ),
@@ -58,6 +68,33 @@ def test_a_setting_is_named_except_in_a_task(words, in_task):
     c.history.hides_causes = in_task
     text = tell(c, *CASES[words])
     assert (words in text) is not in_task, text
+
+
+@pytest.mark.parametrize("in_task", [False, True])
+def test_a_scheduling_failure_has_the_same_words_everywhere(in_task):
+    c, _ = make_mistake("selector", in_task=in_task)
+    ending = tell(c)
+    chapters = get_story(c, len(c.trace)).list_chapters(c)
+    texts = [
+        ending,
+        next(one.why for one in chapters if one.label == "No node"),
+        views.architecture(c, by="chapter").end().picture().svg(),
+        repr(views.kubelet(c, c.list("pods")[0]["metadata"]["name"])),
+    ]
+    for text in texts:
+        assert ("2 nodes lack the label disk=ssd" in text) is not in_task, text
+        assert ("node(s)" in text) is in_task, text
+
+
+@pytest.mark.parametrize("in_task", [False, True])
+def test_each_app_that_one_file_breaks_has_its_setting(in_task):
+    c = build_cluster().fork()
+    c.history.hides_causes = in_task
+    probes = {name: {"httpGet": {"port": 80, "path": f"/{name}-up"}} for name in ("web", "api")}
+    c.apply([manifest(name, 1, readinessProbe=probe) for name, probe in probes.items()])
+    chapter = read_ending(c)
+    text = " ".join([chapter.why, *list_details(chapter.ending)])
+    assert [f"/{name}-up" in text for name in probes] == [not in_task] * 2, text
 
 
 def test_a_binding_to_a_misplaced_account_promises_nothing():

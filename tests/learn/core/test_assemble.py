@@ -48,7 +48,7 @@ def test_late_controllers_create_pods_that_have_no_events():
 
 
 def test_the_scheduler_finds_only_a_tainted_node():
-    page = finish("scheduler", "no toleration for node-role.kubernetes.io/control-plane")
+    page = finish("scheduler", "untolerated taint node-role.kubernetes.io/control-plane")
     assert "FailedScheduling" in follow_suggestion(page)
 
 

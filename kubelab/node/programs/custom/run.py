@@ -100,7 +100,9 @@ class BuildProcess(Process):
         self.files.quota = (context.MAX_FILES, context.MAX_BYTES)
         self.skipped: list[str] = []
 
-    def after(self, seconds: float, name: str, *, background: bool | None = None) -> None:
+    def after(
+        self, seconds: float, name: str, *, background: bool | None = None, goal: str = "finish"
+    ) -> None:
         raise StepSkipped
 
     def stop_timer(self, name: str) -> None:

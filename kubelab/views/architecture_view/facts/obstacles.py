@@ -10,6 +10,7 @@ from kubelab.api.objects import Obj, get
 from kubelab.explain.endings.record import Fate
 from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.problems import IN_PROGRAM
+from kubelab.explain.health.rejections import describe_no_fit_at
 from kubelab.explain.past import split_name
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import Milestone
@@ -154,7 +155,7 @@ def describe_pod_trouble(story: StoryState, waiting: list[Obj]) -> PodTrouble | 
     for pod in waiting:
         condition = get_condition(pod, "PodScheduled")
         if condition.get("reason") == "Unschedulable" and get_subject(pod) in story.mentioned:
-            reasons = str(condition.get("message")).split(". ")[0].split("available: ")[-1]
+            reasons = describe_no_fit_at(story.cluster, pod, story.cut.end)
             return {"place": "scheduler", "text": reasons}
     if story.ending is None:
         return None

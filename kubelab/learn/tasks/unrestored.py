@@ -62,11 +62,12 @@ class NotebookWork:
     @classmethod
     def from_json(cls, data: object) -> NotebookWork:
         """Read stored work. Raises ValueError if it is damaged."""
+        fields = data if isinstance(data, dict) else {}
         match data:
-            case {"item": str(item), "entry": {"attempts": dict()}, "seed": int(seed)}:
-                notebook, role = str(data.get("notebook", "")), data.get("role", EXTRA)
-                if role in ROLES and seed >= 0:
-                    return cls(item, clean_entry(data["entry"]), seed, notebook, role)
+            case {"item": str(item), "entry": dict(entry), "seed": int(seed)}:
+                notebook, role = str(fields.get("notebook", "")), fields.get("role", EXTRA)
+                if role in ROLES and seed >= 0 and isinstance(entry.get("attempts"), dict):
+                    return cls(item, clean_entry(entry), seed, notebook, role)
         raise ValueError("the record of unrestored work is damaged")
 
 

@@ -576,12 +576,12 @@ class Classmate(Student):
         def describe():
             Path("third.ipynb").write_text('{"cells": []}')
             third = json.loads(self.run_and_save("third.ipynb", *cell))
-            Path("third.ipynb").unlink()
             entries = progress.get_progress_store().entries
             return third, copy.deepcopy({name: one for name, one in entries.items() if one})
 
-        before, mark = describe(), grade(self.item, open_buttons().save())
         path = Path(self.choose(["demo.ipynb", "lesson.ipynb"]))
+        path.unlink(missing_ok=True)
+        before, mark = describe(), grade(self.item, open_buttons().save())
         path.write_bytes(notebook)
         for _ in range(2):
             path.write_bytes(self.run_and_save(path.name, *cell))

@@ -106,7 +106,7 @@ DEFAULT_LABELS = {
     "starting_file": "{name}, the starting file",
     "attempt": "The cluster of another attempt (commands: {count})",
     "side": "Other work, with its files and its cluster (changes: {count})",
-    "notebook_side": "The work in this notebook, with its files and its cluster (changes: {count})",
+    "notebook_side": "This notebook's files and cluster (changes: {count})",
     "side_opened": "That work is open. Any work that it replaced is kept under My files.",
     "from_notebook": "This work was saved in this notebook. Your first change makes it your own.",
     "notebook_differs": (

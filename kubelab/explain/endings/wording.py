@@ -260,7 +260,9 @@ def _write_headline(ending: Ending) -> tuple[str, list[Sentence]]:
         for fact in finding.facts[1:]
     ]
     if finding.problem:
-        if all(fact.name != "attempts" for fact in finding.facts):
+        # A count of failures says more than the limit that they reached.
+        counts = ("attempts", "bad runs", "mixed runs") if ending.clues else ("attempts",)
+        if all(fact.name not in counts for fact in finding.facts):
             details[:0] = [(Need.LINK, text) for text in _list_links(finding.problem)]
         details[:0] = _iter_root_cause(
             finding.problem, is_told="fault" not in finding.facts[0].values

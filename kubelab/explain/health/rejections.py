@@ -116,22 +116,26 @@ def format_selector(
     return ", ".join(terms) or "any labels"
 
 
-def describe_group(group: Record, spec: Obj, *, names_nodes: bool = False) -> str:
+def describe_group(group: Record, spec: Obj, *, names_nodes: bool = False, who: str = "") -> str:
     """Describe one row of a tally, with the keys in full and the values that were compared."""
     count, fault = group["node_count"], _describe_fault(group, in_full=True)
     if group["plugin"] == "TaintToleration" and "taint" in group:
         if (key := group["taint"]["key"]).startswith(NODE_STATE):
             state = key.removeprefix(NODE_STATE).replace("-", " ")
             fault = f"{{is}} under {state}" if state.endswith("pressure") else f"{{is}} {state}"
-    text = f"{count:,} {'node' if count == 1 else 'nodes'} {_inflect(fault, count)}"
+    who = who or f"{count:,} {'node' if count == 1 else 'nodes'}"
+    text = f"{who} {_inflect(fault, count)}"
     nodes = join_names(group["nodes"], empty="") if names_nodes else ""
     values = "; ".join(filter(None, [nodes, _describe_values(group, spec)]))
     return f"{text} ({values})" if values else text
 
 
 def summarize_tally(tally: Sequence[Record], spec: Obj) -> str:
-    """Describe the most common faults of the nodes in one clause."""
-    clauses = [describe_group(group, spec) for group in tally[:MAX_SUMMARIZED]]
+    """Describe the most common faults of the nodes in one clause, and name a single node."""
+    clauses = [
+        describe_group(group, spec, who=group["nodes"][0] if len(group["nodes"]) == 1 else "")
+        for group in tally[:MAX_SUMMARIZED]
+    ]
     if rest := sum(group["node_count"] for group in tally[MAX_SUMMARIZED:]):
         clauses.append(f"{rest:,} more {_inflect('{is} ruled out too', rest)}")
     *first, last = clauses

@@ -37,6 +37,11 @@ CASES = {
     "Pods in default match": (SHOP, MENU, "create service clusterip menu --tcp=80 -n shop"),
     "targetPort http names no port": (MENU, "expose pod menu --port=80 --target-port=http"),
     "nothing maps port 8080": HEADLESS,
+    "node-2 has the untolerated taint gpu=yes": (
+        "cordon node-1",
+        "taint node node-2 gpu=yes:NoSchedule",
+        MENU,
+    ),
     **{
         f"{field} of Service menu is Local": (
             MENU,

@@ -62,7 +62,7 @@ jobs:
           cache: pip
       - uses: azure/setup-helm@v5
       - run: pip install -c constraints.txt -e '.[dev]'
-      - run: .ci/test -m 'not sweep and not browser and not pyodide' -p pytest_cov --cov --cov-report=html
+      - run: .ci/test -m '(promise or not sweep) and not browser and not pyodide' -p pytest_cov --cov --cov-report=html
       - run: coverage report --format=markdown >> "$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@v7
         with:

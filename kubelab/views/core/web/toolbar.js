@@ -173,9 +173,11 @@ export function controls(send, toggle, playback) {
     by.value = head.by;
     const hasStory = head.chapters?.items.some(([, , kind]) => kind !== "ending");
     replay.hidden = !hasStory || head.is_recording;
+    const moment = head.undone ? "story undone" : "earlier moment";
+    place.title = head.undone ?? "";
     const states = [
       (head.searching || head.is_waiting) && "running…",
-      head.is_earlier ? "earlier moment" : head.pinned && "pinned",
+      head.is_earlier ? moment : head.pinned && "pinned",
       head.projector && !head.is_earlier && `seed ${head.seed}`,
     ];
     const wholeSeconds = head.clock.split(".")[0];

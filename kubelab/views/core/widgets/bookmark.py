@@ -1,8 +1,10 @@
 """Keep each output of a notebook at its own cell's story.
 
-An output follows its cluster until that cluster is displayed again after a further action. From
-then on, it shows its *bookmark*: a pinned copy of the view as it was displayed, or as the user last
-left it. The view that Python holds goes on following, and takes the output back when it is moved.
+An output follows its cluster until that cluster is displayed again after a further action, or
+after a cell has run its story further. From then on, it shows its *bookmark*: a pinned copy of the
+view as it was displayed, or as the user last left it.
+
+The view that Python holds goes on following, and takes the output back when it is moved.
 earlier_output.py handles the buttons of an output that shows its bookmark.
 """
 
@@ -14,7 +16,7 @@ from typing import TYPE_CHECKING
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.records.actions import get_action_log
 from kubelab.explain.story import get_story
-from kubelab.sim.kernel import Event
+from kubelab.sim.kernel import SECOND, Event
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.desk import list_desks, lock_of
 from kubelab.views.core.widgets.pinned_copy import list_clusters, pin_copy
@@ -32,6 +34,7 @@ class Bookmark:
     Attributes:
         cluster: The user's cluster. The copy has a fork of it.
         last_actions: For each cluster in the picture, the latest action at the time.
+        group: A token shared by the outputs that stopped following at the same time.
         view: The copy.
         trace: The events of the copy that have really happened. A step can add others to the fork.
         ns: The time up to which they have happened.
@@ -40,6 +43,8 @@ class Bookmark:
     def __init__(self, view: View) -> None:
         self.cluster: ClusterLike = view.cluster
         self.last_actions = {one: find_last_action(one) for one in list_clusters(view)}
+        self._moments = {one: (len(one.trace), one.world.now) for one in self.last_actions}
+        self.group: object = None
         self.move_to(pin_copy(view))
 
     def move_to(self, view: View) -> None:
@@ -65,14 +70,25 @@ class Bookmark:
         count = self.count_remaining_events()
         if count == len(self.trace):
             return False
-        story = get_story(self.view.cluster, len(self.trace))
-        return count < (story.waves[-1].milestones[-1].event if story.waves else story.start)
+        return count < _find_last_milestone(self.view.cluster, len(self.trace))
 
     def is_behind(self, cluster: ClusterLike) -> bool:
-        """Check whether the user has since acted on a cluster in the picture, or taken it back."""
+        """Check whether the user has since changed, run or rewound a cluster in the picture."""
         if cluster not in self.last_actions:
             return False
-        return self.last_actions[cluster] != find_last_action(cluster) or self.is_gone
+        if self.last_actions[cluster] != find_last_action(cluster) or self.is_gone:
+            return True
+        size, ns = self._moments[cluster]
+        if cluster.world.now - ns >= SECOND:
+            return True
+        # A command that only reads also adds events, but none that the story tells.
+        latest = len(cluster.trace)
+        return latest > size and _find_last_milestone(cluster, latest) > size
+
+
+def _find_last_milestone(cluster: ClusterLike, event: int) -> int:
+    story = get_story(cluster, event)
+    return story.waves[-1].milestones[-1].event if story.waves else story.start
 
 
 def find_last_action(cluster: ClusterLike) -> Event | None:
@@ -112,8 +128,25 @@ def iter_bookmarks() -> Iterator[tuple[LiveView, Bookmark]]:
                 yield live, live.bookmark
 
 
+def find_sequel(bookmark: Bookmark) -> ClusterLike | None:
+    """Return a cluster that has what followed a bookmark. After a rewind, a later output may."""
+    size = len(bookmark.trace)
+    if bookmark.cluster.trace.begins != bookmark.trace.begins:
+        return None
+    if bookmark.count_remaining_events() == size:
+        return bookmark.cluster
+    forks: list[ClusterLike] = [
+        other.view.cluster
+        for _, other in iter_bookmarks()
+        if other.cluster is bookmark.cluster
+        and len(other.trace) > size
+        and other.trace.count_shared(bookmark.trace) == size
+    ]
+    return max(forks, key=lambda fork: len(fork.trace), default=None)
+
+
 def list_companions(live: LiveView) -> list[tuple[LiveView, Bookmark]]:
-    """Return the other outputs that no action separates from this one."""
+    """Return the other outputs that no action or wait separates from this one."""
     if live.bookmark is None:
         return []
     return [
@@ -121,6 +154,7 @@ def list_companions(live: LiveView) -> list[tuple[LiveView, Bookmark]]:
         for other, bookmark in iter_bookmarks()
         if other is not live
         and other.is_earlier == live.is_earlier
+        and bookmark.group is live.bookmark.group
         and bookmark.cluster is live.bookmark.cluster
         and bookmark.last_actions == live.bookmark.last_actions
         and bookmark.is_gone == live.bookmark.is_gone
@@ -128,8 +162,8 @@ def list_companions(live: LiveView) -> list[tuple[LiveView, Bookmark]]:
 
 
 def pin_earlier_outputs(displayed: View) -> None:
-    """Send outputs back to their bookmarks, if a new one shows their cluster after an action."""
-    clusters = list_clusters(displayed)
+    """Send outputs back to their bookmarks, if a new one shows their cluster further on."""
+    clusters, group = list_clusters(displayed), object()
     with lock_of(displayed.cluster):
         for live, bookmark in iter_bookmarks():
             if live.is_earlier or must_follow(live):
@@ -138,5 +172,6 @@ def pin_earlier_outputs(displayed: View) -> None:
             shown = live.source.follow_terminal().cluster
             has_switched = shown is not bookmark.cluster and shown in clusters
             if has_switched or any(map(bookmark.is_behind, clusters)):
+                bookmark.group = group
                 live.stop_waiting()
                 live.display(bookmark.view)

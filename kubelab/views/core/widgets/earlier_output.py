@@ -16,7 +16,7 @@ from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls import dispatch, messages
 from kubelab.views.core.stepping import search
 from kubelab.views.core.stepping.results import stay_at_end
-from kubelab.views.core.widgets.bookmark import GONE, Bookmark, list_companions
+from kubelab.views.core.widgets.bookmark import GONE, Bookmark, find_sequel, list_companions
 from kubelab.views.core.widgets.commands import Content
 from kubelab.views.core.widgets.pinned_copy import fork_with_stories, list_clusters, pin_copy
 
@@ -125,10 +125,11 @@ def _move_forward(live: LiveView, bookmark: Bookmark, content: Content) -> None:
         has_ended = search.has_ended(bookmark.view.cluster)
         if _try_move(live, bookmark, content, has_ended=has_ended):
             return
-        player, cluster = live.view.player, bookmark.cluster
-        is_cut_off = cluster.trace.begins != bookmark.trace.begins
-        if has_ended or is_cut_off or bookmark.count_remaining_events() < len(bookmark.trace):
+        player, cluster = live.view.player, None if has_ended else find_sequel(bookmark)
+        if cluster is None:
             player.go(stay_at_end(player.arrival.cursor, player.shared))
+            if bookmark.is_gone and not has_ended:
+                live.view.alert = GONE
             return
         if len(cluster.trace) == len(bookmark.trace):
             # The output has caught up, so the move runs the cluster itself.

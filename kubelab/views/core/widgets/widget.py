@@ -203,8 +203,7 @@ class LiveView:
         """Show the view that Python has moved, and remember where it is."""
         if self.is_earlier:
             self.display(self.following)
-        if self.bookmark is not None:
-            self.bookmark = take_bookmark(self)
+        self._move_bookmarks()
 
     def release_source(self) -> None:
         """Go on with a copy of Python's view, so that the view can have another output."""
@@ -328,7 +327,8 @@ class LiveView:
             self._shows_gone = self.bookmark.is_gone
             if self.view.owner.cluster is self.root.cluster:
                 head |= {"is_earlier": True, "pinned": True}
-                head["alert"] = GONE if self._shows_gone else head["alert"]
+                # An alert would take the place of every step's explanation.
+                head["undone"] = GONE if self._shows_gone else ""
         if self.opened.get("passed") and head["between"]:
             before = head["focus"] - head["between"] - 1
             head["passed"] = causes.describe_skipped_events(

@@ -17,6 +17,7 @@ pytestmark = pytest.mark.slow
 CREATE_WEB = 'k("create deployment web --image=nginx --replicas=2")'
 WEB = f"{CREATE_WEB}; c.settle()"
 SHOP = 'k("create deployment shop --image=redis"); c.settle()'
+POWER_CUT = 'c.faults.stop_node("node-2")'
 MAP = "views.architecture(c, by='chapter')"
 
 
@@ -135,7 +136,7 @@ def test_commands_forms_and_save_work_in_the_present(notebook, tmp_path):
 
 
 def test_outputs_with_no_action_between_them_move_together(notebook):
-    first, second = notebook.run(CREATE_WEB, MAP), notebook.run("c.settle(); k('get pods')", MAP)
+    first, second = notebook.run(WEB, MAP), notebook.run("c.settle(); k('get pods')", MAP)
     assert not first.is_earlier
     last = notebook.run(SHOP, MAP)
     own = last.screen
@@ -143,6 +144,39 @@ def test_outputs_with_no_action_between_them_move_together(notebook):
         before = output.text
         assert before != output.press(command).text == first.text == second.text
     assert first.is_earlier and second.is_earlier and last.screen == own
+
+
+@pytest.mark.parametrize(
+    ("action", "wait"),
+    [(POWER_CUT, "c.run(10)"), (CREATE_WEB, "c.settle()"), (CREATE_WEB, "c.step(50)")],
+)
+def test_a_cell_that_only_runs_the_cluster_has_its_own_picture(notebook, action, wait):
+    first = notebook.run(action, MAP)
+    before = first.screen
+    second = notebook.run(wait, MAP)
+    after = second.screen
+    assert first.screen == before != after
+    notebook.run(SHOP, MAP)
+    assert first.press("step").screen != before and second.screen == after
+
+
+def test_steps_that_run_the_cluster_keep_outputs_together(notebook):
+    first, second = notebook.run(CREATE_WEB, MAP), notebook.run("", MAP)
+    second.press("step")
+    notebook.run("", MAP)
+    second.view.end()
+    notebook.run("", MAP)
+    assert not first.is_earlier and not second.is_earlier
+
+
+def test_a_rewound_story_continues_as_far_as_a_later_output_has_it(notebook):
+    size = len(notebook.c.trace)
+    first = notebook.run(POWER_CUT, MAP)
+    notebook.run("c.run(60)", MAP)
+    notebook.run(f"c.rewind({size})", MAP)
+    told = [first.press("step").text for _ in range(12)]
+    assert "marks node-2 NotReady" in " ".join(told)
+    assert first.head["alert"] == GONE and len(notebook.c.trace) == size
 
 
 def test_python_sees_the_present_and_takes_the_output_along(notebook):
@@ -185,9 +219,9 @@ def test_an_output_says_when_its_story_has_been_undone(notebook):
     first = notebook.run(WEB, "c.show()")
     first.press("type", kind="feed", text="kubectl delete deployment web")
     last = notebook.run(SHOP, "c.show()").press("undo", where="now")
-    assert first.head["alert"] == GONE
+    assert first.head["undone"] == GONE and not first.head["alert"]
     last.press("redo")
-    assert first.is_earlier and not first.head["alert"]
+    assert first.is_earlier and not first.head["undone"]
 
 
 def test_rewinding_to_an_output_rewinds_the_cluster(notebook):

@@ -82,7 +82,7 @@ def test_later_cells_leave_an_output_alone(seed, monkeypatch):
         size = len(c.trace)
         for output, screen, cluster, shown in cells:
             assert output.is_earlier and output.screen == screen, shown
-            assert (output.head["alert"] == GONE) == (len(cluster.trace) > remaining), shown
+            assert (output.head["undone"] == GONE) == (len(cluster.trace) > remaining), shown
             if has_ended(cluster):
                 assert output.read() == read_alone(cluster, shown), shown
         assert len(c.trace) == size

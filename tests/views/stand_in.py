@@ -16,6 +16,7 @@ from kubelab.api.objects import Obj, freeze, get
 from kubelab.control_plane.scheduler.decision import Decision, PluginScores
 from kubelab.control_plane.scheduler.framework.interface import Status
 from kubelab.control_plane.scheduler.narration import build_event_detail
+from kubelab.sim.components import ComponentMap
 from kubelab.sim.host.cache import Caches
 from kubelab.sim.kernel import EPOCH_NS, SECOND, Event
 from kubelab.sim.links import Links
@@ -103,7 +104,8 @@ class Parts:
 
     def __init__(self, cluster: StandIn) -> None:
         self.cluster = cluster
-        self.components = dict.fromkeys(
+        self.components = ComponentMap(self)
+        self.components |= dict.fromkeys(
             ("etcd-1", "apiserver-1", "controller-manager", "scheduler", "kubelet/node-1", "you")
         )
         self.seq = 0

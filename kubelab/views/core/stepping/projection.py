@@ -38,13 +38,12 @@ def tell(view: View, story: Story, pod: str) -> list[Chapter]:
 def _answer(view: View, story: Story, chapter: Chapter, pod: str) -> Chapter:
     if chapter.kind != ENDING or view.kind.answer is None:
         return chapter
-    if (
-        view.follows_story
-        and not view.desk.experiment
-        and (is_refusal(chapter) or is_verdict(chapter))
-    ):
-        return chapter
     title = view.kind.answer(view.cluster, {**view.options, "followed_pod": pod})
+    is_result = is_refusal(chapter) or is_verdict(chapter)
+    # The etcd view explains a stale write. The kubelet view's failure would be an unrelated pod's.
+    is_explained = view.kind.name == "etcd" and isinstance(title, Caption) and title.is_failure
+    if is_result and not is_explained and view.follows_story and not view.desk.experiment:
+        return chapter
     if isinstance(title, Caption):
         return chapter._replace(title=title.title, why=title.why)
     if not title or title == chapter.title:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
@@ -9,10 +10,10 @@ from kubelab.explain.apps.reach import ActionReach
 from kubelab.explain.endings import forks
 from kubelab.explain.endings.comparison import State
 from kubelab.explain.endings.traffic import measure_traffic
-from kubelab.explain.readers.milestones import Milestone
 from kubelab.sim import fork
 from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reasons import Subject
 from kubelab.sim.running import idle
 
 if TYPE_CHECKING:
@@ -30,15 +31,15 @@ class Outlook(NamedTuple):
 
     news_ns: int = 0
     is_quiet: bool = False
-    # What happened there beyond the action's reach.
-    omitted: tuple[Milestone, ...] = ()
+    # The apps and nodes beyond the action's reach that made progress there, and until when.
+    unfinished: Mapping[Subject, int] = {}
 
 
 @pause_gc()
 def look_ahead(cluster: ClusterLike, story: Story) -> Outlook:
     twin, now = forks.fork_disposable(cluster), cluster.world.now
     reader, reach = fork.copy(story.reader), fork.copy(story.reach)
-    omitted: list[Milestone] = []
+    unfinished: dict[Subject, int] = {}
     is_retrying, run = bool(story.list_waits(cluster)), idle.QuietRun(twin.world, MAX_EVENTS)
     end_ns = now + CHECK_SECONDS[-1] * SECOND
     states = [_summarize(cluster, story, reach, end_ns)]
@@ -49,7 +50,8 @@ def look_ahead(cluster: ClusterLike, story: Story) -> Outlook:
             reach.read(twin, event)
             for milestone in reader.read(twin, event):
                 if not reach.admit(twin, milestone):
-                    omitted.append(milestone)
+                    if not (reach.includes(milestone.target) or reach.is_endless(milestone.target)):
+                        unfinished[reach.get_workload(milestone.target)] = event.ns
                 elif story.cycles.is_news(milestone, is_retrying=is_retrying):
                     return Outlook(event.ns + 1)
         states.append(_summarize(twin, story, reach, end_ns))
@@ -57,7 +59,7 @@ def look_ahead(cluster: ClusterLike, story: Story) -> Outlook:
             break
     if states[0] != states[-1] == states[-2]:
         return Outlook(now + CHECK_SECONDS[states.index(states[-1]) - 1] * SECOND)
-    return Outlook(0, not run.is_spent and states[0] == states[-1], tuple(omitted))
+    return Outlook(0, not run.is_spent and states[0] == states[-1], unfinished)
 
 
 def _is_catching_up(cluster: ClusterLike, story: Story, ns: int) -> bool:

@@ -338,10 +338,11 @@ class Story:
             for wait in waits.list_pending_waits(cluster.world)
             if wait.hold and idle.is_within_reach(cluster.world, wait.until_ns)
             if not (wait.timer.recurs or wait.is_background or self.reach.is_long_run(wait.hold))
+            if not self.reach.is_endless(wait.hold.subject)
         ]
-        subjects += [one.target for one in outlook.omitted if one.ns > cluster.world.now]
+        subjects += [one for one, ns in outlook.unfinished.items() if ns > cluster.world.now]
         for subject in sorted(subjects, key=is_system):
-            if not (self.reach.includes(subject) or self.reach.is_endless(subject)):
+            if not self.reach.includes(subject):
                 return self.reach.get_workload(subject)
         return None
 

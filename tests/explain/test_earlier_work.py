@@ -61,6 +61,36 @@ def test_python_finishes_earlier_work_without_telling_it(c):
     assert [one.subject.kind for one in view.chapters] == ["ConfigMap", "ConfigMap"]
 
 
+def test_a_job_between_two_attempts_is_unfinished(c):
+    c.kubectl("create job slow --image=busybox -- sh -c 'sleep 8; exit 1'")
+    c.run(3)
+    c.kubectl("create configmap x")
+    assert finish(Page(c.show()))[0].unfinished == SLOW
+
+
+def test_python_waits_for_a_retry_that_an_earlier_action_lets_succeed(c):
+    c.kubectl("create quota small --hard=pods=2")
+    c.kubectl("create deployment late --image=nginx")
+    c.run(100)
+    view = enter(c, "kubectl delete quota small", "sleep 1", UNUSED).live.view
+    view.end()
+    assert "1/1" in c.kubectl("get deployment late")
+
+
+def test_python_finishes_a_rollout_that_repairs_an_app(c):
+    c.kubectl("create deployment late --image=redis:none")
+    c.run(30)
+    c.kubectl("""patch deployment late -p '{"spec": {"minReadySeconds": 30}}'""")
+    enter(c, "kubectl set image deployment late redis=redis", "sleep 10", UNUSED).live.view.end()
+    assert len(c.kubectl("get pods -l app=late -o name").split()) == 1
+
+
+def test_a_service_of_a_crash_loop_is_no_unfinished_work(c):
+    c.kubectl("run loop --image=busybox --expose --port=80 -- sh -c 'sleep 5; exit 1'")
+    c.run(40)
+    assert finish(enter(c, UNUSED))[0].unfinished is None
+
+
 @pytest.mark.parametrize("wait", ["skip 1m", "sleep 60"])
 def test_a_wait_tells_of_earlier_work_without_a_duration(c, wait):
     page = enter(c, JOB, UNUSED, wait)

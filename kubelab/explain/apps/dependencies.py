@@ -17,7 +17,7 @@ from kubelab.explain.traffic.own_requests import index_calls
 from kubelab.explain.traffic.probes import DNS_SERVICE
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Hold, Subject
-from kubelab.sim.times import parse_timestamp
+from kubelab.sim.times import format_timestamp, parse_timestamp
 
 # Apps also depend on things that are no objects. A quota's key is its namespace.
 SHARED, QUOTA = "shared", "quota"
@@ -25,6 +25,9 @@ ROUTING, PERMISSIONS, ROOM, SCHEDULER, ADD_ONS, ADMISSION, REPAIR = (
     Subject(SHARED, name)
     for name in ("routing", "permissions", "room", "scheduler", "add-ons", "admission", "repair")
 )
+# The objects that a client of the API may be reading or watching.
+ANY_OBJECT = Subject(SHARED, "objects")
+API_SERVICE = Subject("Service", "default/kubernetes")
 # What can end a hold, besides the object that it names.
 HOLD_NEEDS = {
     "refused": (ADMISSION, PERMISSIONS, REPAIR),
@@ -52,6 +55,7 @@ class Dependencies:
         users: The apps that a change to each subject may affect.
         nodes: The nodes on which each app has pods. The key of an unscheduled pod's node is empty.
         endless: The apps that would never come to rest, such as a crash loop or a CronJob.
+        retrying: The endless apps that only need one attempt to succeed, such as an image pull.
         long_runs: The apps whose programs have much longer to run.
     """
 
@@ -61,10 +65,14 @@ class Dependencies:
         self.users: dict[Subject, set[Subject]] = {}
         self.nodes: dict[Subject, set[Subject]] = {}
         self.endless: set[Subject] = set()
+        self.retrying: set[Subject] = set()
         self.long_runs: set[Subject] = set()
         objects, now_ns = self.relations.objects, cluster.trace[event - 1].ns
         self.owners = {get_subject(obj): get_owner(obj) for obj in objects}
         self._read_objects()
+        hosts = (_get_host_pod(one) for _, one in cluster.world.components.peek_items())
+        self._proxies = {self.get_app(pod) for pod in hosts if pod}
+        self._superseded = self._list_superseded(now_ns)
         for pod in self.relations.pods:
             if get(pod, "status", "phase") not in ("Succeeded", "Failed"):
                 self._read_pod(pod, now_ns)
@@ -74,14 +82,18 @@ class Dependencies:
                 self.add(hold.subject, [])
             else:
                 self.add_hold(cluster, hold)
-            if get_reason(hold).is_retry:
-                self.endless.add(self.get_app(hold.subject))
+            if get_reason(hold).is_retry and hold.subject not in self._superseded:
+                self.retrying.add(self.get_app(hold.subject))
             elif hold.reason == "program" and hold.until_ns > now_ns + SHORT_RUN_NS:
                 self.long_runs.add(self.get_app(hold.subject))
+        self.retrying -= self.endless
+        self.endless |= self.retrying
         self.endless = {one for one in self.endless if split_name(one.key)[0] != SYSTEM}
         for call, events in index_calls(cluster).ids.items():
             if events and events[0] < event:
-                self.add_call(call)
+                app = self.add_call(call)
+                if API_SERVICE in self.needs.get(app, ()) and app not in self.endless:
+                    self.add(app, [ANY_OBJECT])
 
     def get_app(self, subject: Subject) -> Subject:
         lineage = [subject]
@@ -121,11 +133,19 @@ class Dependencies:
         pod, _, host = call.partition(" ")
         app = self.get_app(Subject("Pod", pod))
         if app in self.needs:
-            destinations = self.relations.list_destinations(host, split_name(pod)[0])
+            destinations = self.list_destinations(host, split_name(pod)[0])
             self.add(app, [ROUTING, DNS_SERVICE, REPAIR, *destinations])
-            if Subject("Service", "default/kubernetes") in destinations:
+            if API_SERVICE in destinations:
                 self.add(app, [PERMISSIONS])
         return app
+
+    def list_destinations(self, host: str, namespace: str) -> list[Subject]:
+        """Return what may answer a client's requests to a host, directly or behind a proxy."""
+        direct = self.relations.list_destinations(host, namespace)
+        for app in map(self.get_app, direct):
+            if not self._proxies.isdisjoint([app, *self.needs.get(app, ())]):
+                return direct + self.relations.backends
+        return direct
 
     def _read_objects(self) -> None:
         replicated: set[Subject] = set()
@@ -156,18 +176,55 @@ class Dependencies:
         if namespace_of(obj) == SYSTEM:
             self.add(subject, [ADD_ONS, PERMISSIONS])
 
+    def _list_superseded(self, now_ns: int) -> set[Subject]:
+        """Return the pods that a recent rollout is replacing, which will end their trouble."""
+        created = {
+            get_subject(pod): str(get(pod, "metadata", "creationTimestamp") or "")
+            for pod in self.relations.pods
+        }
+        newest = {self.get_app(pod): pod for pod in sorted(created, key=created.__getitem__)}
+        since = format_timestamp(now_ns - SHORT_RUN_NS)
+        superseded = set()
+        for pod in created:
+            rival = newest[self.get_app(pod)]
+            if self.owners[pod] != self.owners[rival] and created[rival] > max(created[pod], since):
+                superseded.add(pod)
+        return superseded
+
     def _read_pod(self, pod: Obj, now_ns: int) -> None:
         app, node = self.get_app(get_subject(pod)), get(pod, "spec", "nodeName") or ""
         self.nodes.setdefault(app, set()).add(Subject("Node", str(node)))
+        for files in list_shared_files(pod):
+            self.add(app, [files])
+            self.users.setdefault(app, set()).add(files)
         if not node:
             self.add(app, [SCHEDULER])
-        if any(_is_crashing(one, now_ns) for one in list_container_statuses(pod)):
+        is_crashing = any(_is_crashing(one, now_ns) for one in list_container_statuses(pod))
+        if is_crashing and get_subject(pod) not in self._superseded:
             self.endless.add(app)
+
+
+def list_shared_files(pod: Obj) -> list[Subject]:
+    """Return the volumes in which a pod may write what the pod of another app reads."""
+    volumes, namespace = get(pod, "spec", "volumes"), namespace_of(pod)
+    if namespace == SYSTEM or not isinstance(volumes, (list, tuple)):
+        return []
+    files = []
+    for volume in volumes:
+        if claim := get(volume, "persistentVolumeClaim", "claimName"):
+            files.append(Subject("files", f"{namespace}/{claim}"))
+        elif path := get(volume, "hostPath", "path"):
+            files.append(Subject("files", str(path)))
+    return files
 
 
 def find_host_pod(cluster: ClusterLike, component: str) -> Subject | None:
     """Return the pod that runs a component, such as an Ingress controller."""
-    key = getattr(dict(cluster.world.components.peek_items()).get(component), "pod", "")
+    return _get_host_pod(dict(cluster.world.components.peek_items()).get(component))
+
+
+def _get_host_pod(component: object) -> Subject | None:
+    key = getattr(component, "pod", "")
     return Subject("Pod", key) if key and isinstance(key, str) else None
 
 

@@ -17,6 +17,7 @@ from kubelab.explain.apps.autoscalers import AUTOSCALER
 from kubelab.explain.apps.dependencies import (
     ADD_ONS,
     ADMISSION,
+    ANY_OBJECT,
     PERMISSIONS,
     QUOTA,
     REPAIR,
@@ -25,6 +26,7 @@ from kubelab.explain.apps.dependencies import (
     SCHEDULER,
     Dependencies,
     find_host_pod,
+    list_shared_files,
 )
 from kubelab.explain.apps.relations import BUDGET, CHANGING_KINDS, REFERENCES, any_of, get_owner
 from kubelab.explain.past import split_name
@@ -48,6 +50,7 @@ SIDE_EFFECTS = {
 UNTRACED_KINDS = {"Key", *(one.kind for one in kinds.ALL)}.difference(
     CHANGING_KINDS, REFERENCES.values(), SIDE_EFFECTS
 )
+ENDS_RETRIES = (MilestoneKind.CREATED, MilestoneKind.RUNNING)
 ENDS_POD = (
     MilestoneKind.USER_DELETED,
     MilestoneKind.EVICTED,
@@ -104,7 +107,7 @@ class AppReach(ActionReach):
         # The milestones that can bring another app in, and the events of those that were left out.
         self._causes: dict[int, Milestone] = {}
         self._omitted: set[int] = set()
-        self._tells_rules = True
+        self._tells_rules, self._follows_all = True, False
         self._read_action(cluster, action)
 
     def includes(self, subject: Subject, event: int = 0) -> bool:
@@ -119,7 +122,11 @@ class AppReach(ActionReach):
         return workload in self._touched or workload not in self._apps.needs
 
     def is_endless(self, subject: Subject) -> bool:
-        return self.get_workload(subject) in self._apps.endless
+        app = self.get_workload(subject)
+        if app.kind == "Service" and app not in self._touched:
+            # Its endpoints come and go with the rounds of the app that it selects.
+            return not self._apps.endless.isdisjoint(self._apps.needs.get(app, ()))
+        return app in self._apps.endless
 
     def is_long_run(self, hold: Hold) -> bool:
         is_run = hold.reason in ("program", "job deadline", "pod deadline")
@@ -129,6 +136,7 @@ class AppReach(ActionReach):
         return self._apps.get_workload(subject)
 
     def follow_earlier_work(self, subject: Subject | None = None) -> None:
+        self._follows_all |= subject is None
         for app in [self._apps.get_app(subject)] if subject else self._apps.needs:
             if not self.is_endless(app):
                 self._joined.setdefault(app, self._event)
@@ -155,6 +163,11 @@ class AppReach(ActionReach):
                 self._touch(app)
             elif not self._touched.isdisjoint(self._list_explanations(app, milestone)):
                 self._touch(app, self.get_workload(app))
+        if app in self._apps.retrying and milestone.kind in ENDS_RETRIES and not self.includes(app):
+            # An earlier action has removed the obstacle.
+            self._apps.endless.discard(app)
+            if self._follows_all:
+                self.follow_earlier_work(app)
         is_told = self.includes(app)
         if milestone.kind is MilestoneKind.RULES:
             is_told = milestone.cause in self._causes or self._tells_rules
@@ -213,7 +226,7 @@ class AppReach(ActionReach):
 
     def _read_write(self, cluster: ClusterLike, write: Milestone) -> None:
         subject = write.subject
-        self._touch(subject, SIDE_EFFECTS.get(subject.kind, subject))
+        self._touch(subject, ANY_OBJECT, SIDE_EFFECTS.get(subject.kind, subject))
         if write.kind is MilestoneKind.USER_EVICTED:
             # A drain evicts whatever it finds, and so is about none of those pods.
             return
@@ -237,7 +250,7 @@ class AppReach(ActionReach):
             self._follow([action.target])
         elif call := identify_call(event):
             pod, _, host = call.partition(" ")
-            destinations = self._apps.relations.list_destinations(host, split_name(pod)[0])
+            destinations = self._apps.list_destinations(host, split_name(pod)[0])
             self._follow([DNS_SERVICE, *destinations])
         elif event.target == "load":
             self._read_load(cluster, event)
@@ -259,7 +272,7 @@ class AppReach(ActionReach):
             url = event.detail.get("url") or spec.url
             host = urlsplit(url if "//" in url else f"//{url}").hostname or ""
             namespace = split_name(spec.source)[0] or spec.namespace
-            destinations = self._apps.relations.list_destinations(host, namespace)
+            destinations = self._apps.list_destinations(host, namespace)
             known = [one for one in destinations if one in self._apps.owners]
             needed = self._list_needed(known or [any_of("Service")])
             self._touch(*(one for one in needed if one in self._apps.nodes))
@@ -292,7 +305,9 @@ class AppReach(ActionReach):
 
     def _touch_cluster(self) -> None:
         """Include every app in doubt, except those that would fill the story with their rounds."""
-        apps = [app for app in self._apps.needs if not self.is_endless(app)]
+        apps = [
+            app for app in self._apps.needs if app.kind == "Service" or not self.is_endless(app)
+        ]
         self._touched.update([*apps, ROOM, ROUTING])
         self._touched.difference_update(one for one in apps if one.kind == "Namespace")
         self.follow_earlier_work()
@@ -303,6 +318,8 @@ class AppReach(ActionReach):
         """Attribute an object to its owner, or else to the one for which it was written."""
         obj = _find_written(cluster, subject, milestone.event)
         self._apps.owners[subject] = get_owner(obj) if obj else None
+        if obj and subject.kind == "Pod" and self.is_caused(subject):
+            self._touch(*list_shared_files(obj))
         source = milestone.source
         if milestone.is_user or self._apps.get_app(subject) != subject:
             return

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator
+from contextlib import suppress
 
 from kubelab.api.clusterlike import SnapshotLike
+from kubelab.api.errors import ApiError
 from kubelab.api.objects import Obj, get, labels_of, namespace_of
 from kubelab.api.selectors import compile_selector
 from kubelab.explain.apps.autoscalers import AUTOSCALER, get_target
@@ -82,6 +84,11 @@ class Relations:
         stored = Stored(moment, 0)
         self.objects = [obj for kind in CHANGING_KINDS for obj in stored.list_kind(kind)]
         self.pods = stored.list_kind("Pod")
+        routes = list(stored.list_kind("Ingress"))
+        # This kind exists only where the Gateway API is installed.
+        with suppress(ApiError):
+            routes += stored.list_kind("HTTPRoute")
+        self.backends = [one for route in routes for one in list_references(route)]
         # A workload without pods is selected by the labels of its template.
         self._labeled: dict[str, list[tuple[Subject, Obj]]] = defaultdict(list)
         self._addresses: dict[str, Subject] = {}
@@ -104,6 +111,8 @@ class Relations:
         kind, selector = obj["kind"], get(obj, "spec", "selector")
         if kind == AUTOSCALER:
             return [get_target(obj)]
+        if kind == "Service" and (alias := get(obj, "spec", "externalName")):
+            return self.list_destinations(str(alias), namespace_of(obj))
         if kind == "Service":
             selector = Obj(matchLabels=selector) if selector else None
         elif kind == "NetworkPolicy":

@@ -91,7 +91,7 @@ def nothing_kept(monkeypatch):
 def open_challenge(number):
     cells = json.loads(find_notebook(number).read_text("utf-8"))["cells"]
     sources = ("".join(cell["source"]) for cell in cells if cell["cell_type"] == "code")
-    call = next(source for source in sources if source.startswith("challenge("))
+    call = next(source for source in sources if "\nchallenge(" in source).splitlines()[-1]
     return eval(call, {"challenge": challenge})
 
 

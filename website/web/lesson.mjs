@@ -54,7 +54,8 @@ function offerReport(box) {
   const showButtons = untilSuccess(async () => {
     const { showWork } = await importLive();
     el.replaceChildren();
-    return showWork(pageAnswers, { el, prepareRestore });
+    const afterRestore = () => dispatchEvent(new Event(RESTORED_EVENT));
+    return showWork(pageAnswers, { el, prepareRestore, afterRestore });
   });
   const openReport = untilSuccess(async ({ cluster }) => {
     const connect = await showButtons();
@@ -63,7 +64,6 @@ function offerReport(box) {
   const open = async (python) => {
     await openReport(python);
     await restoreFile();
-    dispatchEvent(new Event(RESTORED_EVENT));
   };
   const why = "Restoring needs Python.";
   const offer = new LiveOffer(box, { why, stage: "Restoring your work…", open });

@@ -29,7 +29,14 @@ export const ACTION_EVENT = "kubelab-work-action";
 const OUT_OF_DATE = "This report may be out of date";
 
 // A lesson's page passes `prepareRestore`, which starts Python and then calls its argument.
-export function render({ model, el, jupyterModel, prepareRestore = (restore) => restore() }) {
+// `afterRestore` can follow much later, because the student may first have to answer a question.
+export function render({
+  model,
+  el,
+  jupyterModel,
+  prepareRestore = (restore) => restore(),
+  afterRestore,
+}) {
   const { isNotice, isPage, fileName, launch } = model.get("whole");
   const isReport = "html" in model.get("whole");
   const host = isPage ? "Python" : "the kernel";
@@ -197,6 +204,7 @@ export function render({ model, el, jupyterModel, prepareRestore = (restore) => 
     // Otherwise, an open notebook would later be saved over its restored version.
     const advice = await reloadDocuments(jupyterModel, reply.replaced ?? []);
     if (reply.succeeded) await onRestored?.();
+    afterRestore?.();
     if (!handIn.hidden) await drawUnrestored();
     return reply.text + advice;
   };

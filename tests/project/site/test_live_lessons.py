@@ -386,3 +386,45 @@ def test_a_click_in_a_recording_asks_before_it_downloads(visit, path, piece):
     page.keyboard.press("Escape")
     assert not page.is_visible(".offer")
     assert not [url for url in visitor.asked if "pyodide" in url]
+
+
+def test_a_shared_browser_asks_and_sends_no_strangers_text_home(visit):
+    def open_lesson(visitor):
+        page = visitor.context.new_page()
+        page.goto(f"{visitor.served}lessons/tour/")
+        return page
+
+    def restore(page, work):
+        with page.expect_file_chooser() as chooser:
+            page.get_by_role("button", name="Restore my work").click()
+        data = work_file.format_work(work)
+        chooser.value.set_files({"name": "Ada.zip", "mimeType": "application/zip", "buffer": data})
+
+    home, shared = (visit(viewport=LAPTOP, reduced_motion="reduce") for _ in range(2))
+    own_page = open_lesson(home)
+    task = start_task(own_page)
+    enter(task, "start_node node-2; skip 30s; echo mine > notes.txt")
+    enter(task, "kubectl delete pods -l app=web")
+    check(task)
+    own = hand_in(own_page)
+    assert own.entries["tour/spread"]["passed"]
+
+    page = open_lesson(shared)
+    enter(start_task(page), "echo stranger > notes.txt")
+    strangers = hand_in(page)
+    wait_for_cache(page)
+    page.close()
+    page = open_lesson(shared)
+    restore(page, own)
+    page.get_by_role("button", name="No, change nothing").click()
+    page.get_by_role("status").get_by_text("private window").wait_for()
+    assert hand_in(page).files == strangers.files
+    restore(page, own)
+    page.get_by_role("button", name="Yes, both are mine").click()
+    page.get_by_role("button", name="Solved. Open it again").wait_for()
+
+    restore(own_page, hand_in(page))
+    own_page.get_by_role("status").get_by_text("Restored 1 file").wait_for()
+    mixed = hand_in(own_page)
+    assert list(mixed.files.values()) == [b"mine\n"]
+    assert "stranger" in str(mixed.entries["tour/spread"]["sides"])

@@ -216,8 +216,8 @@ def restore(work: Work, name: str, is_in_jupyter: bool = True) -> WorkReport:
     store = get_progress_store()
     store.add({k: v for k, v in work.entries.items() if k != student.SEED_ENTRY}, tasks.choices)
     store.save()
-    unrestored.get_store().add(work.unrestored)
     copies = work_file.restore_files(work, course.find_work_folder())
+    work_file.keep_unrestored(work, course.find_work_folder(), copies)
     replaced = [file for file, status in _stat_files(before).items() if status != before[file]]
     if store.error:
         work.left_out["your progress"] = store.error

@@ -15,7 +15,7 @@ import sys
 import zipfile
 from collections.abc import Iterable
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from pathlib import Path
 from typing import NamedTuple
@@ -389,6 +389,21 @@ def restore_files(work: Work, folder: Path) -> dict[str, str]:
             work.left_out[name] = str(error.strerror)
     course_copy.forward_old_links(folder, work.files)
     return copies
+
+
+def keep_unrestored(work: Work, folder: Path, copies: dict[str, str]) -> None:
+    """Store the unrestored work, once `restore_files` has returned its `copies`.
+
+    A whole class has notebooks with the same names. Work whose own notebook has not taken its place
+    must therefore stay out of the one that is there, and only Hand in offers it.
+    """
+    placed = work.files.keys() - copies.keys() - work.left_out.keys()
+    notebooks = {unrestored.name_notebook(folder / one) for one in placed if one.endswith(".ipynb")}
+    works = [
+        one if one.notebook in notebooks else replace(one, role=unrestored.FORMER)
+        for one in work.unrestored
+    ]
+    unrestored.get_store().add(works)
 
 
 def _list_tasks(work: Work) -> dict[str, transfer.SavedTask]:

@@ -215,4 +215,4 @@ def _rescue_neighbors(folder: Path) -> None:
     for path in sorted(folder.glob("*.ipynb")):
         with suppress(OSError, ValueError):
             works = read_works(_read_file(path), unrestored.name_notebook(path))
-            store.add([replace(work, role=unrestored.RESCUED) for work in works])
+            store.add([replace(w, role=unrestored.RESCUED) if w.is_main else w for w in works])

@@ -269,6 +269,8 @@ class TaskSession(TaskCommands):
         if previews.list_unknown(item, seed):
             self.alert = self.alert.removeprefix(self.labels["restored"])
             self._add_alert(self.labels["notebook_differs"])
+            if not self.is_in_output:
+                self._add_alert(self.labels["notebook_unchanged"])
             return
         seeds = {one for work in unrestored.list_running([item]) for one in list_seeds(work.entry)}
         if others := [one for one in sorted(seeds) if previews.list_unknown(item, one)]:
@@ -279,6 +281,11 @@ class TaskSession(TaskCommands):
         """Whether the open work is what the notebook saves, which may still be other work."""
         works = unrestored.list_running([self.item.id])
         return self._preview is not None or not any(work.is_main for work in works)
+
+    def _has_new_document(self) -> bool:
+        """Check for a here-document, whose text only the record keeps if it was refused."""
+        typed = sum("<<" in action for action in self.journal.list_actions())
+        return typed > sum("<<" in action for action in self.attempt.commands)
 
     def _end_preview(self, *, keeps_pass: bool = True) -> None:
         """Restore the work that is being previewed, because the learner continues it."""
@@ -436,6 +443,7 @@ class TaskSession(TaskCommands):
         has_acted = self._describe_work() != self._work
         has_acted |= self._entry.shown and not self.attempt.solution_shown
         preview = self._preview
+        has_acted |= preview is not None and self._has_new_document()
         if preview and not (has_acted or previews.has_arrived(preview, self.sitting.seed)):
             if is_solved:
                 passed = self.attempt.with_commands(self.journal.list_actions(), is_partial=False)

@@ -249,6 +249,23 @@ def test_a_notebook_keeps_a_typed_document_that_was_refused(start):
     assert b"Mistyped" in format_notebook(learn.challenge(ID))
 
 
+@each_widget
+def test_a_refused_document_is_kept_if_it_is_the_first_input(open_task, start):
+    start("home", "lesson.ipynb", format_notebook(apply(open_task(ID), WRONG)))
+    task = open_task(ID)
+    enter(task, "kubectl apply -f - <<EOF\nkind: Mistyped\nEOF")
+    assert b"Mistyped" in format_notebook(open_task(ID))
+
+
+def test_a_task_says_so_while_its_output_lacks_the_open_work(solved, start):
+    start("library")
+    start("friend", "lesson.ipynb", format_notebook(apply(learn.challenge(ID), WRONG)))
+    task = learn.challenge(ID)
+    assert task.get_state()["solved"] and "saves only" in task.alert
+    assert task.check() and mark(format_notebook(task)) == 1
+    assert "saves only" not in learn.challenge(ID).alert
+
+
 def test_vs_code_names_the_notebook_in_a_variable(solved, start, monkeypatch):
     start("home", "lesson.ipynb", solved)
     monkeypatch.delenv("JPY_SESSION_NAME")
@@ -264,6 +281,19 @@ def test_a_renamed_notebook_warns_and_finds_its_work_after_a_restart(solved, sta
     assert "lesson (1).ipynb" in capsys.readouterr().err and "restart" in task.alert
     start("home", "lesson.ipynb", format_notebook(task))
     assert read(learn.challenge(ID)) == RIGHT
+
+
+def test_a_rename_does_not_promote_the_work_that_a_notebook_only_carries(solved, start):
+    start("ada")
+    apply(learn.challenge(ID), WRONG)
+    start("ada", "other.ipynb", solved)
+    task = learn.challenge(ID)
+    enter(task, "echo mine > notes")
+    start("ada", "other.ipynb", format_notebook(task))
+    Path("other.ipynb").rename("lesson.ipynb")
+    learn.report()
+    start("ada", "lesson.ipynb", CLEARED)
+    assert mark(format_notebook(learn.challenge(ID))) == REVIEW
 
 
 @pytest.mark.parametrize("text", ["", "[]", '{"version": 1, "works": [7]}', '{"version": 99}'])
@@ -308,6 +338,23 @@ def test_a_shared_computer_does_not_send_a_strangers_files_home(go):
     assert read(task) == RIGHT and task.check() and mark() == 1
     open_other_work(task)
     assert read(task) == f"# 2\n{WRONG}" and "wrong" in enter(task, "kubectl get cm a -o yaml")
+
+
+@pytest.mark.parametrize("has_solved", [False, True])
+def test_a_strangers_notebook_does_not_enter_its_namesake_at_home(has_solved, start):
+    theirs = format_notebook(apply(learn.challenge(ID), WRONG if has_solved else RIGHT))
+    start("shared", "lesson.ipynb", theirs)
+    learn.report()
+    if has_solved:
+        Path("lesson.ipynb").unlink()
+    mixed = pack("mixed.zip")
+    start("home", "lesson.ipynb")
+    task = learn.challenge(ID)
+    own = format_notebook(apply(task, RIGHT) if has_solved else task)
+    Path("lesson.ipynb").write_bytes(own)
+    restore(mixed)
+    assert mark(format_notebook(task)) == has_solved
+    assert open_buttons().press("unrestored")["unrestored"]
 
 
 @pytest.mark.parametrize("has_changes", [False, True])

@@ -112,6 +112,7 @@ DEFAULT_LABELS = {
     "notebook_differs": (
         "This is the folder's work. The notebook holds other work, which you can open in My files."
     ),
+    "notebook_unchanged": "It saves only that work until you make a change or pass Check.",
     "notebook_seed": (
         "This notebook holds work with seed {other}, but your seed is {seed}. "
         "If that work is yours, choose this notebook in Restore my work."

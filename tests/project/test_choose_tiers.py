@@ -83,7 +83,8 @@ def test_a_stored_move_yields_to_promises_and_to_what_a_case_needs(moves, moved)
     assert get_tier(TEST, "promise") == get_tier(compat) == "default"
     assert get_tier(TEST, "promise", "sweep") == get_tier(TEST, "browser") == "rest"
     assert get_tier(TEST, "slow", fixtures=["fetched"]) == "rest"
-    assert get_tier(TEST, "sweep") == "sweep"
+    assert get_tier(TEST, "sweep") == get_tier(TEST, "guard", "sweep") == "sweep"
+    assert get_tier(TEST, "guard", "slow") == ("rest" if moved == "sweep" else moved)
 
 
 def test_cases_are_chosen_by_new_lines_per_second():

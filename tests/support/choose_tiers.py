@@ -87,7 +87,7 @@ def sum_seconds(cases):
 
 
 def choose_tiers(cases, golden):
-    """Return the tier of each case. Those in `golden` check so much that `.ci/run` keeps them."""
+    """Return the tier of each case. `.ci/run` keeps those in `golden`, which includes guards."""
     choice, chosen = Choice(cases), {}
     for tier, min_rate in MIN_RATES.items():
         if tier == "rest":
@@ -112,7 +112,9 @@ class Candidates:
     def pytest_collection_modifyitems(self, items):
         items[:] = filter(tiers.is_movable, items)
         self.marked = {item.nodeid: tiers.get_marked_tier(item) for item in items}
-        self.golden = {item.nodeid for item in items if "update_golden" in item.fixturenames}
+        for item in items:
+            if "update_golden" in item.fixturenames or item.get_closest_marker("guard"):
+                self.golden.add(item.nodeid)
 
 
 def renew_moves(folder, cases, candidates):

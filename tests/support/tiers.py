@@ -38,6 +38,8 @@ DEV_MODULES = (
 
 def get_tier(item):
     moved = read_moves(MOVES).get(build_key(item.nodeid))
+    if moved == "sweep" and any(marker.name == "guard" for marker in item.iter_markers()):
+        return get_marked_tier(item)
     return moved if moved and is_movable(item) else get_marked_tier(item)
 
 

@@ -9,7 +9,7 @@ from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.control_plane.controllers.daemon.node_predicates import find_rejection
 from kubelab.control_plane.scheduler.tally import tally_rejections
 from kubelab.explain.health.problems import Problems
-from kubelab.explain.health.rejections import summarize_tally
+from kubelab.explain.readers.rejections import summarize_tally
 from kubelab.explain.records.holds import find_subject
 from kubelab.node.programs.fileserver import FileServer
 from kubelab.node.runtime.resource_usage import own_program

@@ -26,10 +26,10 @@ from kubelab.api.selectors import compile_selector
 from kubelab.explain.health import faults, inference
 from kubelab.explain.health.faults import COMPONENT, Fault
 from kubelab.explain.health.inference import Inference, Stored, get_subject, is_active, is_ready
-from kubelab.explain.health.rejections import summarize_tally
 from kubelab.explain.past import split_name
 from kubelab.explain.readers import transitions
 from kubelab.explain.readers.milestones import is_well_formed
+from kubelab.explain.readers.rejections import summarize_tally
 from kubelab.explain.records import settings
 from kubelab.explain.records.hold_reasons import HOLD_REASONS
 from kubelab.explain.records.holds import fill_hold_text, find_subject, get_reason, name_subject

@@ -10,7 +10,6 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, namespace_of
 from kubelab.control_plane.controllers.deployment.rolling import REVISION
 from kubelab.control_plane.controllers.util.pods import is_terminating
-from kubelab.explain.health.rejections import describe_no_fit
 from kubelab.explain.readers import transitions
 from kubelab.explain.readers.event_reader import is_kill
 from kubelab.explain.readers.milestone_kinds import USER, MilestoneKind
@@ -25,6 +24,7 @@ from kubelab.explain.readers.milestones import (
     read_object,
 )
 from kubelab.explain.readers.pod_transitions import explain_exit, iter_pod_transitions
+from kubelab.explain.readers.rejections import describe_no_fit
 from kubelab.explain.readers.user_transitions import find_server_effects, find_user_transition
 from kubelab.explain.records.outages import list_unstarted_components
 from kubelab.explain.records.permissions import read_access

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kubelab.control_plane.scheduler.narration import find_decisive_plugin
-from kubelab.explain.health.rejections import Record
 from kubelab.explain.readers.milestones import Milestone
+from kubelab.explain.readers.rejections import Record
 from kubelab.explain.sentences import join_sentences
 from kubelab.explain.wording.scheduling import PREFERENCES, group_rejections
 from kubelab.sim.interface.plurals import join_names

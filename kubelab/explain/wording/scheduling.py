@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kubelab.explain.captions import Caption, join_sentences
-from kubelab.explain.health.rejections import Record, describe_fault, format_resource
+from kubelab.explain.readers.rejections import Record, describe_fault, format_resource
 from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
 
 # Why the filters that are always shown let every node pass.

@@ -20,7 +20,7 @@ from kubelab.control_plane.scheduler.whatif.closest_miss import format_amount
 from kubelab.control_plane.scheduler.whatif.decide import preview_decision
 from kubelab.explain.health.clues import list_default_requests
 from kubelab.explain.health.inference import Stored, get_message
-from kubelab.explain.health.rejections import describe_group
+from kubelab.explain.readers.rejections import describe_group
 from kubelab.explain.sentences import join_sentences
 from kubelab.sim.interface.plurals import join_names
 from kubelab.tools.imported.agreement import SchedulerVerdicts, get_unschedulable_message

@@ -18,10 +18,10 @@ from kubelab.api.references import NameOrObject
 from kubelab.explain.captions import Caption
 from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP, Chapter
 from kubelab.explain.cut import Cut
-from kubelab.explain.health.rejections import describe_no_fit_at
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import WORKLOAD_KINDS
+from kubelab.explain.readers.rejections import describe_no_fit_at
 from kubelab.explain.records.holds import list_holds
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.story import Story, get_story

@@ -20,7 +20,7 @@ from kubelab.control_plane.scheduler.framework.resources import (
 from kubelab.control_plane.scheduler.plugins import imagelocality, interpodaffinity
 from kubelab.control_plane.scheduler.plugins.balancedallocation import compute_balance_score
 from kubelab.control_plane.scheduler.plugins.podtopologyspread import PodTopologySpread
-from kubelab.explain.health.rejections import format_amount, format_selector
+from kubelab.explain.readers.rejections import format_amount, format_selector
 from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view.record import DecisionRecord
 from kubelab.views.scheduler_view.requirements import name_domain

@@ -17,9 +17,9 @@ from kubelab.api.helpers.origins import was_bound_before_history
 from kubelab.api.objects import EMPTY, Obj, get, key_of, name_of, namespace_of, uid_of
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.explain.chapters.subjects import list_pods
-from kubelab.explain.health.rejections import format_resource
 from kubelab.explain.index import MAX_SCANNED_EVENTS, index_of
 from kubelab.explain.past import find_object
+from kubelab.explain.readers.rejections import format_resource
 from kubelab.explain.story import find_story_span
 from kubelab.explain.wording.scheduling import describe_failure, describe_filtering, explain_pass
 from kubelab.sim.interface.plurals import get_natural_sort_key

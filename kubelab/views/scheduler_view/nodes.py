@@ -15,13 +15,13 @@ from kubelab.control_plane.scheduler.config.configuration import load_settings
 from kubelab.control_plane.scheduler.framework.interface import CycleState
 from kubelab.control_plane.scheduler.whatif.rejections import build_snapshot_cycle
 from kubelab.explain.cut import Cut
-from kubelab.explain.health.rejections import (
+from kubelab.explain.past import find_object
+from kubelab.explain.readers.rejections import (
     describe_fault,
     format_amount,
     format_resource,
     shorten_key,
 )
-from kubelab.explain.past import find_object
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute, constant, read_field
 from kubelab.views.core.frames.words import plural

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 from kubelab.explain.captions import Caption
-from kubelab.explain.health.rejections import format_resource
+from kubelab.explain.readers.rejections import format_resource
 from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view.bars import Frame

@@ -11,8 +11,8 @@ from kubelab.api.selectors import Requirement, parse_requirements
 from kubelab.control_plane.scheduler.backend.cache import ZONE_LABELS
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.control_plane.scheduler.framework.selectors import Selector, selector_matches
-from kubelab.explain.health.rejections import format_selector, shorten_key
 from kubelab.explain.past import find_object
+from kubelab.explain.readers.rejections import format_selector, shorten_key
 from kubelab.views.core.drawing.evidence import Fact, cite_object
 
 HOSTNAME = "kubernetes.io/hostname"

@@ -6,7 +6,7 @@ the verdict and the score move below the node.
 
 from __future__ import annotations
 
-from kubelab.explain.health.rejections import format_amount
+from kubelab.explain.readers.rejections import format_amount
 from kubelab.views.core.drawing.diagram import (
     draw_card,
     draw_label,

@@ -399,9 +399,12 @@ def test_the_commands_of_one_action_share_a_story(c):
 @pytest.mark.parametrize(
     ("fault", "outcome"), [("fill_disk", "disk-pressure"), ("stop_node", "unreachable")]
 )
-def test_end_waits_for_a_fault_just_before_the_last_action(c, page, fault, outcome):
+def test_a_second_end_continues_a_fault_just_before_the_last_action(c, page, fault, outcome):
     page.select(*NODE)
     assert page.use(f"selected-{fault}") == page.use("add-configmap") == ""
+    while (head := page.ask("finish")["update"]["head"])["searching"]:
+        pass
+    assert "still affecting node-2: press Step or End" in head["sentence"]["why"]
     while page.ask("finish")["update"]["head"]["searching"]:
         pass
     assert outcome in str(c.get("node/node-2")["spec"])

@@ -15,7 +15,8 @@ from kubelab.explain.records.actions import is_action
 from kubelab.explain.records.logs import NETWORK_ERROR, read_log
 from kubelab.explain.sentences import shorten_note
 from kubelab.explain.traffic import own_requests
-from kubelab.explain.traffic.probes import explain_failure
+from kubelab.explain.traffic.probes import find_problem
+from kubelab.explain.traffic.requests import describe_request
 from kubelab.sim.records.reasons import Subject
 
 MAX_QUOTED_LENGTH = 80
@@ -115,7 +116,15 @@ def _explain_request(story: Comparison, pod: Obj, root: Problem) -> str:
         return own_requests.recall_failure(cluster, calls) if has_exited and is_current else ""
     twin, probes = forks.fork_frozen(cluster), own_requests.build_probes(pod, calls)
     failures = [one for one in own_requests.list_failures(twin, probes) if one.was_sent]
-    return explain_failure(twin, failures[0]) if failures else ""
+    if not failures:
+        return ""
+    result = failures[0]
+    verdict = describe_request(twin, result.events[0], result.events[-1].id)
+    if result.is_denied and not result.failed_lookup:
+        # The sentence about the rule may not fit, so the first one has to name the policy.
+        denial = find_problem(story.now.problems, result, root.subject).root
+        return f"The request times out, because {denial.brief}. {verdict.why}"
+    return verdict.text
 
 
 def _iter_service_doubts(story: Comparison, subject: Subject) -> Iterator[str]:

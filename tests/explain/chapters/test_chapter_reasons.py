@@ -175,7 +175,7 @@ LINKS = {
         ],
         DENY,
         "NetworkPolicy drops a connection|No rule in deny|fails the readiness probe|Stuck"
-        "|can no longer reach Service back, because NetworkPolicy deny drops",
+        "|http://back|times out, because NetworkPolicy deny drops",
     ),
 }
 

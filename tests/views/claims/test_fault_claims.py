@@ -197,7 +197,8 @@ def test_a_toleration_does_not_hold_up_the_replacement_of_ended_pods():
     c = break_cluster("shutdown_node node-2", 40)
     assert c.get("deployment/shop")["status"]["readyReplicas"] == 2
     text = views.architecture(c).state()["head"]["sentence"]["text"]
-    assert "A pod stays on the tainted node until its tolerationSeconds (300" in text
+    assert text.startswith("Pod web is Terminated.")
+    assert "waits another 260 s for the pods' toleration to expire" in text
     assert "replace" not in text
 
 

@@ -197,7 +197,7 @@ def draw_service(
         notes = [
             "has no ready pod, so no name resolves",
             "no pod, so no name resolves",
-            "has no ready pod",
+            "no name resolves",
         ]
     elif is_broken:
         notes = [f"{service['address']} has no endpoints, so requests fail", "no endpoints"]

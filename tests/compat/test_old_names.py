@@ -52,6 +52,14 @@ def test_no_current_module_is_hidden_by_an_old_path():
     assert [path for path in paths if importer.current_path(path) != path] == []
 
 
+def test_no_old_path_replaces_a_current_module_in_its_package():
+    paths = {module.name for module in pkgutil.walk_packages(kubelab.__path__, "kubelab.")}
+    for package, children in importer.OLD_SUBMODULES.items():
+        for child, old_path in children.items():
+            path = f"{package}.{child}"
+            assert path not in paths or table.MOVED[old_path] == path
+
+
 def test_every_renamed_name_leads_to_its_replacement():
     for path, names in table.RENAMED.items():
         module = importlib.import_module(path)

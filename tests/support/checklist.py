@@ -2,8 +2,8 @@
 
 import re
 
+from kubelab.learn.packs.playing import feedback
 from kubelab.learn.packs.results.labels import load_labels
-from kubelab.learn.packs.running import feedback
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core.controls.pauses import TYPING_SECONDS
 

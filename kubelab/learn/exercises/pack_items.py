@@ -23,10 +23,10 @@ from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import QUESTION, Item
 from kubelab.learn.packs.loading.lesson_file import OPENED
 from kubelab.learn.packs.loading.source import PackError
+from kubelab.learn.packs.playing import checks
+from kubelab.learn.packs.playing.runner import CommandFailedError
+from kubelab.learn.packs.playing.stage import SetupError
 from kubelab.learn.packs.results.verdicts import CannotGradeError
-from kubelab.learn.packs.running import checks
-from kubelab.learn.packs.running.runner import CommandFailedError
-from kubelab.learn.packs.running.stage import SetupError
 from kubelab.learn.predictions.pack_questions import build_question
 from kubelab.learn.tasks import practice_widget
 

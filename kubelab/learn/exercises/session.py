@@ -44,9 +44,9 @@ from kubelab.learn.exercises.causes import (
 from kubelab.learn.exercises.progress import get_progress_store
 from kubelab.learn.exercises.view_work import save_view_work
 from kubelab.learn.packs.hooks import grading_hook
+from kubelab.learn.packs.playing.feedback import describe_finding
 from kubelab.learn.packs.results.labels import get_labels, load_labels
 from kubelab.learn.packs.results.predictions import record_choice, record_result
-from kubelab.learn.packs.running.feedback import describe_finding
 from kubelab.learn.predictions import experiments, page
 from kubelab.learn.predictions.misconceptions import get_correction
 from kubelab.learn.rendering import Note, Renderable, Verdict

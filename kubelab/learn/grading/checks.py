@@ -12,6 +12,9 @@ from kubelab.learn.grading import former_mounts, lessons
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.limits import TimeLimitExceeded
 from kubelab.learn.grading.results import Mark, flag_item
+from kubelab.learn.packs.playing.checks import iter_checks
+from kubelab.learn.packs.playing.feedback import describe_finding
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.packs.results.labels import DEFAULT_LABELS, Labels
 from kubelab.learn.packs.results.rendering import Verdict
 from kubelab.learn.packs.results.verdicts import (
@@ -20,9 +23,6 @@ from kubelab.learn.packs.results.verdicts import (
     NotStartedError,
     truncate_value,
 )
-from kubelab.learn.packs.running.checks import iter_checks
-from kubelab.learn.packs.running.feedback import describe_finding
-from kubelab.learn.packs.running.stage import Stage
 
 NOT_ATTEMPTED = "Not attempted."
 UNCHECKABLE = "The answer could not be checked."

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from kubelab.learn.packs.running.checks import iter_checks
-from kubelab.learn.packs.running.stage import Stage
+from kubelab.learn.packs.playing.checks import iter_checks
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.node.runtime.cri.errors import RuntimeErrors
 
 REFUSED_MOUNT = (

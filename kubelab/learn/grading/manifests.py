@@ -13,8 +13,8 @@ from kubelab.learn.grading.job import Job
 from kubelab.learn.grading.results import Mark, flag_item
 from kubelab.learn.grading.tasks import locate_task
 from kubelab.learn.packs import packs
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.packs.results.verdicts import truncate_value
-from kubelab.learn.packs.running.stage import Stage
 
 REJECTED = "kubectl apply failed."
 

@@ -31,9 +31,9 @@ from kubelab.learn.grading.tasks import AssignedTasks
 from kubelab.learn.grading.view_work import ViewWork
 from kubelab.learn.packs.hooks import grading_hook
 from kubelab.learn.packs.items import Pack
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.packs.results import progress
 from kubelab.learn.packs.results.rendering import Note, Renderable
-from kubelab.learn.packs.running.stage import Stage
 from kubelab.learn.tasks import attempts, practice_widget
 from kubelab.learn.workspace import student
 

@@ -33,10 +33,10 @@ from kubelab.learn.packs import packs
 from kubelab.learn.packs.hooks import grading_hook
 from kubelab.learn.packs.loading import lesson_file, scripts
 from kubelab.learn.packs.loading.lesson_file import LessonFile
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.packs.results import progress
 from kubelab.learn.packs.results.labels import PLACEHOLDER, RETIRED_LABELS
 from kubelab.learn.packs.results.rendering import Note, Renderable, Verdict
-from kubelab.learn.packs.running.stage import Stage
 from kubelab.learn.tasks import attempts, selftest
 from kubelab.learn.tasks.selftest import SelfTestResult
 from kubelab.learn.whatif.cell import open_cell

@@ -14,7 +14,7 @@ from kubelab.learn.grading.job import Job
 from kubelab.learn.grading.results import Mark, flag_item
 from kubelab.learn.grading.tasks import AssignedTasks, locate_task
 from kubelab.learn.incidents.incident import Incident
-from kubelab.learn.packs.running.stage import Stage
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.tasks import actions, attempts
 from kubelab.views.core.controls.journal import get_journal
 

@@ -9,11 +9,11 @@ from kubelab.cluster.cluster import Cluster
 from kubelab.learn import traces
 from kubelab.learn.incidents.scenarios import Scenario
 from kubelab.learn.packs.loading.parser import substitute_variables
+from kubelab.learn.packs.playing import changes, checks
+from kubelab.learn.packs.playing.runner import Runner
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.packs.results import verdicts
 from kubelab.learn.packs.results.verdicts import CheckFailedError
-from kubelab.learn.packs.running import changes, checks
-from kubelab.learn.packs.running.runner import Runner
-from kubelab.learn.packs.running.stage import Stage
 from kubelab.learn.rendering import Renderable
 from kubelab.sim.links import is_user_client
 

@@ -2,6 +2,6 @@
 
 This package loads packs, runs their scripts in a sandbox, grades the learner's cluster and provides
 the terminal interface. The notebook course (`learn/`) builds on it. Start with `items.py` (the data
-model), then read `loading/scripts.py` (the script language), `running/checks.py` (grading) and
-`running/stage.py` (a running task).
+model), then read `loading/scripts.py` (the script language), `playing/checks.py` (grading) and
+`playing/stage.py` (a running task).
 """

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Protocol
 
 if TYPE_CHECKING:
     from kubelab.learn.packs.items import Pack
+    from kubelab.learn.packs.playing.stage import Stage
     from kubelab.learn.packs.results.rendering import Renderable
-    from kubelab.learn.packs.running.stage import Stage
 
 
 class GradingHook(Protocol):

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import QUESTION, Domain, Item, Pack
+from kubelab.learn.packs.playing import helm
 from kubelab.learn.packs.results.progress import get_progress_store
-from kubelab.learn.packs.running import helm
 from kubelab.sim.rng import Rng
 
 # These exams consist only of hands-on tasks.

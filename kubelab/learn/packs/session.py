@@ -16,12 +16,12 @@ from kubelab.learn.packs import course, packs
 from kubelab.learn.packs.hooks import grading_hook
 from kubelab.learn.packs.items import INCIDENT, QUESTION, Item, Pack, ScriptCommand
 from kubelab.learn.packs.loading import scripts
+from kubelab.learn.packs.playing.checks import CheckResult
+from kubelab.learn.packs.playing.feedback import format_results
+from kubelab.learn.packs.playing.stage import SetupError, Stage
 from kubelab.learn.packs.results.labels import load_labels
 from kubelab.learn.packs.results.progress import get_progress_store
 from kubelab.learn.packs.results.rendering import Note, Renderable, escape_controls
-from kubelab.learn.packs.running.checks import CheckResult
-from kubelab.learn.packs.running.feedback import format_results
-from kubelab.learn.packs.running.stage import SetupError, Stage
 
 # Naming the root cause of an incident earns this share of its points.
 ROOT_CAUSE_SHARE = 0.2

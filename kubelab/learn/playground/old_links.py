@@ -13,7 +13,7 @@ from typing import Any
 from kubelab import views
 from kubelab.api.objects import get
 from kubelab.cluster import Cluster
-from kubelab.learn.packs.running.runner import substitute_commands
+from kubelab.learn.packs.playing.runner import substitute_commands
 from kubelab.learn.packs.session import COMMANDS, PracticeSession
 from kubelab.learn.playground import worker
 from kubelab.sim.kernel import EPOCH_NS, SECOND

@@ -13,10 +13,10 @@ from typing import Any
 from kubelab.learn.packs import course, packs, selection
 from kubelab.learn.packs.items import INCIDENT, Item, Pack
 from kubelab.learn.packs.loading import archives, sources
+from kubelab.learn.packs.playing.checks import CheckResult
+from kubelab.learn.packs.playing.feedback import list_goals
 from kubelab.learn.packs.results.labels import Labels
 from kubelab.learn.packs.results.progress import get_progress_store
-from kubelab.learn.packs.running.checks import CheckResult
-from kubelab.learn.packs.running.feedback import list_goals
 from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.tasks.task_commands import TaskCommands
 

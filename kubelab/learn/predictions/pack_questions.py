@@ -15,12 +15,12 @@ from kubelab.cluster.cluster import Cluster
 from kubelab.learn.catalog import ELSE, NeedsViewError, Option, PredictionQuestion
 from kubelab.learn.packs.items import Item, ScriptCommand
 from kubelab.learn.packs.loading.evidence import collect_evidence
+from kubelab.learn.packs.playing import checks
+from kubelab.learn.packs.playing.checks import InitialState
+from kubelab.learn.packs.playing.runner import Runner
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.packs.results.labels import load_labels
 from kubelab.learn.packs.results.verdicts import CheckFailedError, fork_cluster, truncate_value
-from kubelab.learn.packs.running import checks
-from kubelab.learn.packs.running.checks import InitialState
-from kubelab.learn.packs.running.runner import Runner
-from kubelab.learn.packs.running.stage import Stage
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.links import is_user_client
 

@@ -16,11 +16,11 @@ from kubelab.cluster.cluster import Cluster
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import TASK, Check, Item, Script
 from kubelab.learn.packs.loading.source import PackError
+from kubelab.learn.packs.playing.checks import SETTLE_SECONDS, CheckResult, fill_each, list_words
+from kubelab.learn.packs.playing.feedback import format_results, list_goals
+from kubelab.learn.packs.playing.stage import SetupError
 from kubelab.learn.packs.results.progress import get_progress_store
 from kubelab.learn.packs.results.rendering import BOX, Note, Renderable, escape_controls, is_static
-from kubelab.learn.packs.running.checks import SETTLE_SECONDS, CheckResult, fill_each, list_words
-from kubelab.learn.packs.running.feedback import format_results, list_goals
-from kubelab.learn.packs.running.stage import SetupError
 from kubelab.learn.packs.session import PracticeSession, TextOutput
 from kubelab.learn.tasks import (
     attempts,

@@ -11,9 +11,9 @@ from collections.abc import Sequence
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.loading import sources
 from kubelab.learn.packs.loading.source import PackError
+from kubelab.learn.packs.playing.stage import SetupError
 from kubelab.learn.packs.results.progress import keep_progress
 from kubelab.learn.packs.results.rendering import escape_controls
-from kubelab.learn.packs.running.stage import SetupError
 from kubelab.learn.packs.selection import select_items
 from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.tasks import shells

@@ -13,8 +13,8 @@ from contextlib import suppress
 from functools import partial
 
 from kubelab.learn.packs.items import QUESTION
-from kubelab.learn.packs.running import folders
-from kubelab.learn.packs.running.runner import MAX_EVENTS
+from kubelab.learn.packs.playing import folders
+from kubelab.learn.packs.playing.runner import MAX_EVENTS
 from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.tasks import actions, rules
 from kubelab.learn.tasks.folder_journal import FolderJournal

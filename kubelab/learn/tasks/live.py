@@ -10,9 +10,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import cast
 
 from kubelab.cluster.cluster import Cluster
+from kubelab.learn.packs.playing import checks
+from kubelab.learn.packs.playing.checks import CheckResult
 from kubelab.learn.packs.results.rendering import Renderable
-from kubelab.learn.packs.running import checks
-from kubelab.learn.packs.running.checks import CheckResult
 from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.tasks import rules
 from kubelab.learn.tasks.folder_journal import find_changes

@@ -18,9 +18,9 @@ from typing import Any, Protocol
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import QUESTION
 from kubelab.learn.packs.loading.source import PackError
+from kubelab.learn.packs.playing.feedback import format_results, list_goals
+from kubelab.learn.packs.playing.stage import SetupError
 from kubelab.learn.packs.results.rendering import Note, Renderable, is_static
-from kubelab.learn.packs.running.feedback import format_results, list_goals
-from kubelab.learn.packs.running.stage import SetupError
 from kubelab.learn.packs.selection import select_items
 from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.predictions import page

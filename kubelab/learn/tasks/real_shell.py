@@ -19,8 +19,8 @@ from pathlib import Path
 from typing import Any
 
 from kubelab.api.rest import Response
+from kubelab.learn.packs.playing.stage import REPLACED_FOLDER, Stage
 from kubelab.learn.packs.results.rendering import escape_controls
-from kubelab.learn.packs.running.stage import REPLACED_FOLDER, Stage
 from kubelab.learn.packs.session import COMMANDS, PracticeSession
 from kubelab.learn.tasks import rules, shell_client, shells
 from kubelab.learn.tasks.task_commands import TaskCommands

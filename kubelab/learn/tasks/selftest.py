@@ -15,11 +15,11 @@ from dataclasses import dataclass, field
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import QUESTION, Check, Pack
 from kubelab.learn.packs.loading.source import PackError
+from kubelab.learn.packs.playing import checks, folders, helm
+from kubelab.learn.packs.playing.runner import CommandFailedError, Runner
+from kubelab.learn.packs.playing.stage import SetupError, Stage
 from kubelab.learn.packs.results.rendering import escape_controls
 from kubelab.learn.packs.results.verdicts import fork_cluster, truncate_value
-from kubelab.learn.packs.running import checks, folders, helm
-from kubelab.learn.packs.running.runner import CommandFailedError, Runner
-from kubelab.learn.packs.running.stage import SetupError, Stage
 from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.tasks.session import TaskSession
 from kubelab.sim.running.history import EventLimitReached

@@ -13,12 +13,12 @@ from contextlib import suppress
 from dataclasses import replace
 
 from kubelab.learn.packs.items import QUESTION, Item
+from kubelab.learn.packs.playing import folders
+from kubelab.learn.packs.playing.checks import CheckResult
 from kubelab.learn.packs.results import sides
 from kubelab.learn.packs.results.progress import get_progress_store
 from kubelab.learn.packs.results.progress_entries import list_seeds
 from kubelab.learn.packs.results.rendering import Renderable, is_static
-from kubelab.learn.packs.running import folders
-from kubelab.learn.packs.running.checks import CheckResult
 from kubelab.learn.packs.session import PracticeSession, TextOutput
 from kubelab.learn.tasks import (
     attempts,

@@ -6,9 +6,9 @@ alone. `TaskSession` adds the files and the record.
 
 from __future__ import annotations
 
+from kubelab.learn.packs.playing.checks import CheckResult
 from kubelab.learn.packs.results.labels import load_labels
 from kubelab.learn.packs.results.rendering import Renderable
-from kubelab.learn.packs.running.checks import CheckResult
 from kubelab.learn.packs.session import PracticeSession, TextOutput
 
 

@@ -13,8 +13,8 @@ from typing import NamedTuple
 
 from kubelab.learn.packs.items import ScriptCommand
 from kubelab.learn.packs.loading.parser import substitute_variables
+from kubelab.learn.packs.playing.runner import MAX_EVENTS, ROLE, Runner
 from kubelab.learn.packs.results.verdicts import truncate_value
-from kubelab.learn.packs.running.runner import MAX_EVENTS, ROLE, Runner
 from kubelab.learn.whatif.cell_text import CellCommand
 from kubelab.learn.workspace.errors import CellError
 from kubelab.sim.running.history import EventLimitReached

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from kubelab.learn.packs.items import ScriptCommand
 from kubelab.learn.packs.loading import scripts
 from kubelab.learn.packs.loading.source import PackError
-from kubelab.learn.packs.running.runner import ROLE, has_roles
+from kubelab.learn.packs.playing.runner import ROLE, has_roles
 from kubelab.learn.workspace.errors import CellError
 from kubelab.node.programs.shell.language.lexer import Lexer, ShellSyntaxError
 from kubelab.node.programs.shell.language.parser import compile_script

@@ -24,11 +24,11 @@ from kubelab.explain.story import get_story
 from kubelab.learn.packs.course import CORE_FOLDER
 from kubelab.learn.packs.items import Evidence, Item, Script
 from kubelab.learn.packs.loading.scripts import split_steps
+from kubelab.learn.packs.playing.runner import CommandFailedError, CommandResult, Runner
+from kubelab.learn.packs.playing.stage import SetupError, Stage, check_options, find_true_options
 from kubelab.learn.packs.results.predictions import record_choice, record_result
 from kubelab.learn.packs.results.progress import get_progress_store
 from kubelab.learn.packs.results.verdicts import fork_cluster
-from kubelab.learn.packs.running.runner import CommandFailedError, CommandResult, Runner
-from kubelab.learn.packs.running.stage import SetupError, Stage, check_options, find_true_options
 from kubelab.learn.whatif import cell_script, setup_code
 from kubelab.learn.whatif.cell_text import CellCommand
 from kubelab.learn.whatif.files import is_question, read_files, read_script_files

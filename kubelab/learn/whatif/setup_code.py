@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 
 from kubelab.learn.packs.items import Item, ScriptCommand
-from kubelab.learn.packs.running.stage import Stage, has_default_cluster
+from kubelab.learn.packs.playing.stage import Stage, has_default_cluster
 from kubelab.learn.whatif.cell_script import PACK_COMMANDS
 from kubelab.learn.whatif.cell_text import quote_step
 from kubelab.learn.whatif.files import list_paths, read_files, read_script_files

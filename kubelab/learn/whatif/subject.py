@@ -9,7 +9,7 @@ from kubelab.api.objects import Obj
 from kubelab.explain.past import find_object
 from kubelab.explain.records.actions import REQUEST_VERBS, get_action_log
 from kubelab.learn.packs.items import Item, Script
-from kubelab.learn.packs.running.runner import Runner
+from kubelab.learn.packs.playing.runner import Runner
 from kubelab.sim.kernel import Event
 from kubelab.views.core.arguments import parse_pod_name
 from kubelab.views.dashboard_view.tabs import MAP

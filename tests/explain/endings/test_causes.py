@@ -9,7 +9,7 @@ from kubelab.addons.ingress.nginx import MANIFEST
 from kubelab.explain.endings.wording import list_details
 from kubelab.explain.story import get_story
 from kubelab.explain.traffic import own_requests
-from kubelab.learn.packs.running.stage import Stage
+from kubelab.learn.packs.playing.stage import Stage
 from tests.explain.laws.attempts import load_item, read_ending
 from tests.explain.laws.mistakes import ELSEWHERE, HEADLESS, MENU
 from tests.explain.laws.test_one_cause import build_cluster, make_mistake

@@ -11,7 +11,7 @@ from kubelab.explain.endings.wording import list_details
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.story import get_story
 from kubelab.learn.packs import packs
-from kubelab.learn.packs.running.stage import Stage
+from kubelab.learn.packs.playing.stage import Stage
 from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow

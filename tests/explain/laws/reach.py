@@ -10,7 +10,7 @@ from pathlib import Path
 import kubelab.learn
 from kubelab import Cluster
 from kubelab.learn.packs.packs import load_item, load_pack, read_pack
-from kubelab.learn.packs.running.stage import Stage
+from kubelab.learn.packs.playing.stage import Stage
 from tests.explain.laws.laws import press
 from tests.views.core.controls.test_controls import Page
 

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from kubelab.learn.packs import packs
-from kubelab.learn.packs.running.stage import Stage
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.packs.session import PracticeSession
 from tests.explain.laws.attempts import find_named_settings, load_item, read_ending
 from tests.support.tiers import mark_others

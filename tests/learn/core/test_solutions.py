@@ -15,7 +15,7 @@ import pytest
 import yaml
 
 from kubelab import learn
-from kubelab.learn.packs.running.checks import iter_checks
+from kubelab.learn.packs.playing.checks import iter_checks
 from kubelab.learn.playground.practice import describe_results
 from tests.support.checklist import assert_one_visible_failure
 from tests.support.tiers import mark_others, mark_promises

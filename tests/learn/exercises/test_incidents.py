@@ -6,7 +6,7 @@ import pytest
 
 from kubelab.learn import check, hint, incident, report
 from kubelab.learn.exercises.lab import INCIDENTS
-from kubelab.learn.packs.running.runner import Runner
+from kubelab.learn.packs.playing.runner import Runner
 from tests.learn.case import SEEDS
 from tests.learn.cases.incidents import ERRORS, TRIED
 from tests.support.tiers import mark_others

@@ -16,9 +16,9 @@ import pytest
 from kubelab import learn
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import QUESTION
-from kubelab.learn.packs.running import checks, helm
-from kubelab.learn.packs.running.runner import Runner
-from kubelab.learn.packs.running.stage import Stage
+from kubelab.learn.packs.playing import checks, helm
+from kubelab.learn.packs.playing.runner import Runner
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.tasks import attempts
 from tests.learn.grading.hand_ins import grade, make_link, make_notebook
 

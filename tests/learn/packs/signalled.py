@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 
 from kubelab.cli.main import main as kubelab
-from kubelab.learn.packs.running.stage import Stage
+from kubelab.learn.packs.playing.stage import Stage
 
 # Moments just after a temporary file or folder is created, before its cleanup is registered.
 MADE = {

@@ -7,9 +7,9 @@ import pytest
 from kubelab import Cluster
 from kubelab.learn.packs.loading import parser, scripts
 from kubelab.learn.packs.loading.source import PackError
+from kubelab.learn.packs.playing.feedback import list_goals
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.packs.results.labels import load_labels
-from kubelab.learn.packs.running.feedback import list_goals
-from kubelab.learn.packs.running.stage import Stage
 
 
 def load_task(folder, check):

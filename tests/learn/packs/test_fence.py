@@ -13,7 +13,7 @@ from kubelab import Cluster
 from kubelab.learn.packs.items import TASK, Item
 from kubelab.learn.packs.loading import parser, scripts, source
 from kubelab.learn.packs.loading.source import PackError
-from kubelab.learn.packs.running.runner import CommandFailedError, Runner
+from kubelab.learn.packs.playing.runner import CommandFailedError, Runner
 
 # These tests run last, because their audit hook slows down every later call, even to `id`.
 pytestmark = [pytest.mark.slow, pytest.mark.last]
@@ -184,7 +184,7 @@ def test_yaml_bombs_and_huge_files_are_rejected_quickly(tmp_path, text, said):
 
 
 def test_endless_script_hits_the_event_limit(cluster, folder, monkeypatch):
-    monkeypatch.setattr("kubelab.learn.packs.running.runner.MAX_EVENTS", 5_000)
+    monkeypatch.setattr("kubelab.learn.packs.playing.runner.MAX_EVENTS", 5_000)
     run = runner(cluster, folder)
     with pytest.raises(CommandFailedError, match="more than 5,000 events"):
         run.run(scripts.parse("skip 10000h"))

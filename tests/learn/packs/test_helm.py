@@ -7,8 +7,8 @@ import shlex
 import pytest
 
 from kubelab.learn.packs import packs
-from kubelab.learn.packs.running import helm
-from kubelab.learn.packs.running.stage import SetupError, Stage
+from kubelab.learn.packs.playing import helm
+from kubelab.learn.packs.playing.stage import SetupError, Stage
 from kubelab.learn.packs.selection import select_items
 
 pytestmark = pytest.mark.slow

@@ -23,7 +23,7 @@ from kubelab import Cluster
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.loading import archives, paths
 from kubelab.learn.packs.loading.source import PackError
-from kubelab.learn.packs.running.stage import SetupError, Stage
+from kubelab.learn.packs.playing.stage import SetupError, Stage
 from kubelab.learn.tasks import shells
 
 pytestmark = [pytest.mark.slow, pytest.mark.native, pytest.mark.last]

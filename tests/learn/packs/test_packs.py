@@ -13,7 +13,7 @@ import pytest
 
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import QUESTION
-from kubelab.learn.packs.running import helm
+from kubelab.learn.packs.playing import helm
 from kubelab.learn.tasks.selftest import check_item
 from tests.support.tiers import mark_promises
 

@@ -10,7 +10,7 @@ import pytest
 from kubelab.learn import check, hint, incident, practice, predict, report
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.loading.parser import substitute_variables
-from kubelab.learn.packs.running.stage import Stage
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.packs.selection import select_items
 from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.tasks.journal import TaskJournal

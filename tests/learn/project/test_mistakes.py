@@ -13,9 +13,9 @@ from functools import cache
 import pytest
 
 from kubelab.learn.packs import packs
-from kubelab.learn.packs.running import checks, folders
-from kubelab.learn.packs.running.runner import CommandFailedError
-from kubelab.learn.packs.running.stage import Stage
+from kubelab.learn.packs.playing import checks, folders
+from kubelab.learn.packs.playing.runner import CommandFailedError
+from kubelab.learn.packs.playing.stage import Stage
 from tests.support.checklist import assert_one_visible_failure
 from tests.support.tiers import mark_others
 

@@ -12,8 +12,8 @@ import pytest
 
 from kubelab import learn
 from kubelab.learn.packs import course, packs
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.packs.results.progress import get_progress_store
-from kubelab.learn.packs.running.stage import Stage
 from kubelab.learn.tasks import attempts, passed_checks, selftest
 from kubelab.learn.tasks.journal import TaskJournal
 from tests.learn.core.playing import press_end

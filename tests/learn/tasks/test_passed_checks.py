@@ -57,7 +57,7 @@ def test_a_reopened_task_runs_its_checks_only_after_a_change(task, go, monkeypat
     Path("week/notes.ipynb").write_text("{}")
     go("class")
     with monkeypatch.context() as patch:
-        patch.delattr("kubelab.learn.packs.running.stage.Stage.run_checks")
+        patch.delattr("kubelab.learn.packs.playing.stage.Stage.run_checks")
         assert learn.challenge(ID).get_state()["solved"]
     CHANGES["check"]()
     go("class")

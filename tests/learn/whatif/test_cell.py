@@ -5,7 +5,7 @@ import pytest
 from kubelab import Cluster
 from kubelab.learn.packs.course import CORE_FOLDER
 from kubelab.learn.packs.loading.lesson_file import OPENED
-from kubelab.learn.packs.running.stage import Stage
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.whatif import experiment
 from kubelab.learn.whatif.cell import open_cell
 from kubelab.views.core.controls.journal import get_journal

@@ -123,7 +123,7 @@ def test_set_e_ends_the_cell():
 
 
 def test_a_runaway_cell_is_stopped_and_leaves_a_working_command_line(monkeypatch):
-    monkeypatch.setattr("kubelab.learn.packs.running.runner.MAX_EVENTS", 3_000)
+    monkeypatch.setattr("kubelab.learn.packs.playing.runner.MAX_EVENTS", 3_000)
     page = Page(open_cell(DNS, "ls\nwhile true; do sleep 20; k get pods -A; skip 1d; done\nls"))
     assert re.search(f"line 3.*{cell_script.MAX_EVENTS:,} events", page.head["alert"])
     page.ask("type", kind="feed", text="k get pod client -o name")

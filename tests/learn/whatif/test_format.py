@@ -6,8 +6,8 @@ import yaml
 from kubelab import Cluster, learn
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.loading.source import PackError
-from kubelab.learn.packs.running.runner import CommandFailedError
-from kubelab.learn.packs.running.stage import Stage
+from kubelab.learn.packs.playing.runner import CommandFailedError
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.whatif import menu
 from tests.learn.core.playing import press_end
 from tests.views.core.controls.test_controls import Page

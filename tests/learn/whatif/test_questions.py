@@ -11,8 +11,8 @@ from kubelab.learn.packs import packs
 from kubelab.learn.packs.course import MAIN_LESSONS
 from kubelab.learn.packs.items import QUESTION
 from kubelab.learn.packs.loading.evidence import collect_evidence
-from kubelab.learn.packs.running.runner import Runner
-from kubelab.learn.packs.running.stage import Stage
+from kubelab.learn.packs.playing.runner import Runner
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.whatif import menu
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.controls.journal import get_journal

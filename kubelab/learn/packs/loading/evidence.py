@@ -18,7 +18,7 @@ from kubelab.learn.packs.loading.fields import Fields
 from kubelab.learn.packs.loading.source import PackError, Scalar
 
 if TYPE_CHECKING:
-    from kubelab.learn.packs.running.runner import Runner
+    from kubelab.learn.packs.playing.runner import Runner
 
 MAX_ENTRIES = 8
 _FILTER = re.compile(

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from kubelab.learn.packs.loading import scripts
 from kubelab.learn.packs.loading.source import PackError
-from kubelab.learn.packs.running.runner import Runner
+from kubelab.learn.packs.playing.runner import Runner
 from kubelab.learn.packs.session import ACTS, COMMANDS
 from kubelab.learn.tasks.rules import RunCommand, list_allowed, set_commands
 from kubelab.tools.terminal.session import TerminalSession

@@ -1,4 +1,4 @@
-// A task's goals, as challenges, practice and the playground show them (see packs/running/feedback.py).
+// A task's goals, as challenges, practice and the playground show them (see packs/playing/feedback.py).
 
 import { button, keepNamesWhole, make } from "./dom.js";
 import { renderInlineCode } from "./markup.js";

@@ -6,7 +6,7 @@ import kubelab
 from kubelab import Cluster
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.loading.source import PackError
-from kubelab.learn.packs.running.stage import Stage
+from kubelab.learn.packs.playing.stage import Stage
 from kubelab.node.runtime.custom_images import description
 from tests.node.programs.apps.conftest import Lab
 

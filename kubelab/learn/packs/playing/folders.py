@@ -15,7 +15,7 @@ from itertools import chain
 from kubelab.api.formats.manifests import ManifestError, expand_list, iter_documents
 from kubelab.api.objects import get
 from kubelab.learn.packs.items import ScriptCommand
-from kubelab.learn.packs.running.runner import CommandFailedError, CommandResult, Runner
+from kubelab.learn.packs.playing.runner import CommandFailedError, CommandResult, Runner
 from kubelab.tools.terminal.computer import HOME
 from kubelab.tools.terminal.notebook_folder import MANIFEST_SUFFIXES
 from kubelab.tools.terminal.session import TerminalSession

@@ -19,8 +19,8 @@ from kubelab.api.objects import Obj
 from kubelab.learn.packs.items import Evidence, Item, Script, ScriptCommand
 from kubelab.learn.packs.loading import scripts
 from kubelab.learn.packs.loading.parser import substitute_variables
+from kubelab.learn.packs.playing import helm
 from kubelab.learn.packs.results.verdicts import fork_cluster, truncate_value
-from kubelab.learn.packs.running import helm
 from kubelab.network import podclient
 from kubelab.sim.running.history import EventLimitReached
 from kubelab.tools.kubectl import commands, filesystem

@@ -12,9 +12,9 @@ from kubelab.api import kinds
 from kubelab.api.formats import manifests
 from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.cluster.cluster import Cluster
+from kubelab.learn.packs.playing import observations
+from kubelab.learn.packs.playing.runner import CommandFailedError
 from kubelab.learn.packs.results.verdicts import Finding
-from kubelab.learn.packs.running import observations
-from kubelab.learn.packs.running.runner import CommandFailedError
 from kubelab.tools.terminal import manifest_errors
 
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"

@@ -35,6 +35,9 @@ from kubelab.learn.packs.items import (
     ScriptCommand,
 )
 from kubelab.learn.packs.loading import probes
+from kubelab.learn.packs.playing import access, changes, file_advice, folders, observations
+from kubelab.learn.packs.playing.observations import format_namespace
+from kubelab.learn.packs.playing.runner import CommandFailedError, Runner
 from kubelab.learn.packs.results.verdicts import (
     CheckFailedError,
     Finding,
@@ -43,9 +46,6 @@ from kubelab.learn.packs.results.verdicts import (
     require,
     truncate_value,
 )
-from kubelab.learn.packs.running import access, changes, file_advice, folders, observations
-from kubelab.learn.packs.running.observations import format_namespace
-from kubelab.learn.packs.running.runner import CommandFailedError, Runner
 from kubelab.network.podclient import OUTSIDE
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import is_user_client

@@ -13,8 +13,8 @@ from itertools import product
 from typing import NamedTuple
 
 from kubelab.api.objects import name_of
+from kubelab.learn.packs.playing.runner import Runner
 from kubelab.learn.packs.results.verdicts import Finding, build_failure, require
-from kubelab.learn.packs.running.runner import Runner
 
 # A row of `kubectl auth can-i --list`: resource, non-resource URLs, resource names and verbs.
 _RULE = re.compile(r"(\S*)\s+\[(.*?)\]\s+\[.*?\]\s+\[(.*?)\]\s*")

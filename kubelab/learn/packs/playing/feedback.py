@@ -9,9 +9,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Literal, NamedTuple
 
 from kubelab.learn.packs.items import Item
+from kubelab.learn.packs.playing.checks import CheckResult
 from kubelab.learn.packs.results.labels import Labels
 from kubelab.learn.packs.results.verdicts import Finding, truncate_value
-from kubelab.learn.packs.running.checks import CheckResult
 
 MAX_OBSERVATION_LENGTH = 240
 MAX_STEPS_LENGTH = 100

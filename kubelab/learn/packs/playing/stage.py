@@ -26,9 +26,9 @@ from kubelab.learn.packs.loading import paths, source
 from kubelab.learn.packs.loading.evidence import collect_evidence
 from kubelab.learn.packs.loading.parser import INSTALLS, substitute_variables
 from kubelab.learn.packs.loading.scripts import parse_duration
-from kubelab.learn.packs.running import causes, checks, helm
-from kubelab.learn.packs.running.checks import CheckResult, InitialState
-from kubelab.learn.packs.running.runner import CommandFailedError, Runner
+from kubelab.learn.packs.playing import causes, checks, helm
+from kubelab.learn.packs.playing.checks import CheckResult, InitialState
+from kubelab.learn.packs.playing.runner import CommandFailedError, Runner
 from kubelab.sim.host import storage
 from kubelab.sim.running.history import EventLimitReached
 

@@ -21,8 +21,8 @@ from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.records.holds import find_subject
 from kubelab.explain.traffic.probes import Client, Probe, find_problem, send_probes
 from kubelab.learn.packs.items import Report
+from kubelab.learn.packs.playing.runner import CommandFailedError, Runner
 from kubelab.learn.packs.results.verdicts import Finding, truncate_value
-from kubelab.learn.packs.running.runner import CommandFailedError, Runner
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Subject
 

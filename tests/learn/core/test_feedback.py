@@ -135,6 +135,23 @@ def test_a_hint_begins_with_the_goal_that_fails_now():
 
 
 @pytest.mark.slow
+def test_a_hint_repeats_the_checks_only_for_other_work(monkeypatch):
+    task = learn.challenge("kube-proxy/connect")
+    first, second = (f"Not true yet: {check.that}." for check in task.item.checks[:2])
+    task.journal.type("feed", "kubectl expose deployment api --port=80 --target-port=8081")
+    task.check()
+    with monkeypatch.context() as patch:
+        patch.delattr(checks, "iter_checks")
+        assert f"{first} Hint 1/3" in task.hint().plain()
+    # The new history is as long as the old one.
+    task.again()
+    task.journal.type("feed", "kubectl expose deployment api --port=80 --target-port=8080")
+    assert f"{second} Hint 2/3" in task.hint().plain()
+    monkeypatch.delattr(checks, "iter_checks")
+    assert f"{second} Hint 3/3" in task.hint().plain()
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize(("id", "line", "cause"), HALF_STEPS)
 def test_check_says_why_a_step_fell_short(id, line, cause):
     task = learn.challenge(id)

@@ -180,6 +180,11 @@ def lesson(notebook="1-tour"):
             page = Page(value.view)
             with row("Check, unsolved"):
                 page.ask("task", do="check")
+            with row("Hint after Check"):
+                page.ask("task", do="hint")
+            page.type("skip 1s")
+            with row("Hint after a command"):
+                page.ask("task", do="hint")
 
 
 def project():

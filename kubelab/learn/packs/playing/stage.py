@@ -70,6 +70,9 @@ class Stage:
         # The commands of the start script as they ran, with the etcd members filled in.
         self.setup_steps: list[ScriptCommand] = []
         self.has_handed_out = False
+        # The work that the checks have last seen, and its first unmet goal, which Hint reuses.
+        self._checked_work: object = None
+        self._unmet_goal = ""
         if item.needs_helm and (reason := helm.explain_unavailable()):
             raise SetupError(f"{item.id} cannot be started, because {reason}")
         try:
@@ -217,14 +220,27 @@ class Stage:
         results = checks.run_checks(runner, self.before)
         if failure := next((one for one in results if not one.holds), None):
             leftovers.explain_failure(failure, runner, self.before)
+        if runner is self.runner:
+            self._checked_work = self._describe_work()
+            self._unmet_goal = failure.check.that if failure else ""
         return results
 
     def find_unmet_goal(self) -> str:
         """Return the first goal that the learner's cluster does not meet, if there is one."""
         if not self.item.checks or not self.leads_to(self.cluster):
             return ""
-        results = checks.iter_checks(self.runner, self.before, explains=False)
-        return next((one.check.that for one in results if not one.holds), "")
+        work = self._describe_work()
+        if work != self._checked_work:
+            results = checks.iter_checks(self.runner, self.before, explains=False)
+            self._unmet_goal = next((one.check.that for one in results if not one.holds), "")
+            self._checked_work = work
+        return self._unmet_goal
+
+    def _describe_work(self) -> object:
+        """Return all that the checks depend on. A cluster follows from its inputs and its age."""
+        cluster, runner = self.cluster, self.runner
+        history = list(cluster.history.inputs), cluster.now, len(cluster.trace)
+        return history, dict(runner.read_manifests()), runner.answer
 
     def has_progress(self, results: list[CheckResult]) -> bool:
         """Check whether any check passes now that failed at the start."""

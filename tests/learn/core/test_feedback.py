@@ -162,6 +162,25 @@ def test_check_says_why_a_step_fell_short(id, line, cause):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    ("id", "app", "node"),
+    [("tour/spread", "web", "node-2"), ("scheduler/gpu", "trainer", "node-3")],
+)
+def test_check_does_not_point_to_a_node_that_the_pods_exclude(id, app, node):
+    rule = {"key": "rack", "operator": "Exists"}
+    terms = {"nodeSelectorTerms": [{"matchExpressions": [rule]}]}
+    affinity = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": terms}}
+    patch = json.dumps({"spec": {"template": {"spec": {"affinity": affinity}}}})
+    task = learn.challenge(id)
+    if app == "web":
+        task.journal.type("feed", "kubectl label node node-1 rack=a")
+    task.journal.type("feed", f"kubectl patch deployment {app} -p '{patch}'; skip 1m")
+    task.journal.type("feed", f"start_node {node}; skip 1m")
+    [finding] = re.findall(r"The check saw .*", task.check().plain())
+    assert node not in finding
+
+
+@pytest.mark.slow
 def test_wrong_files_are_tried_on_a_new_cluster_once_until_they_change(monkeypatch):
     task = make_mistake("app-storage: the lesson's size")
     task.journal.type("feed", "kubectl create configmap stray")

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from kubelab.api.formats import jsonpath
 from kubelab.api.helpers import tolerations
+from kubelab.api.helpers.nodeaffinity import pod_matches_node
 from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import Obj, get, labels_of, name_of, namespace_of
 from kubelab.cluster.cluster import Cluster
@@ -82,7 +83,7 @@ def _explain_node_rules(cluster: Cluster, pod: Obj) -> str:
         # A toleration is no remedy for Kubernetes' own taints, such as that of a failed node.
         if not taint or "kubernetes.io/" in taint.key:
             continue
-        if wanted.items() <= labels_of(node).items():
+        if pod_matches_node(pod["spec"], labels_of(node), name_of(node)):
             pair = f"{taint.key}={taint.value}".removesuffix("=")
             return f"No toleration matches {name_of(node)}'s taint {pair}:{taint.effect}."
     return ""
@@ -97,6 +98,8 @@ def explain_idle_node(cluster: Cluster, pods: Sequence[Obj]) -> str:
     for node in cluster.moment().list("Node"):
         name = name_of(node)
         if name in places or not is_ready(node):
+            continue
+        if not all(pod_matches_node(pod["spec"], labels_of(node), name) for pod in pods):
             continue
         if get(node, "spec", "unschedulable"):
             return f"{name} is cordoned."

@@ -122,8 +122,10 @@ def _check_repair(current: Incident, c: Cluster) -> Verdict:
     current.require_fair_repair(c)
     result = current.find_failed_check(c)
     if result is not None and result.failed is not None:
-        # A check with a pattern has no expected value to show, so its goal stands in.
-        result.failed.wanted = result.failed.wanted or result.check.that
+        if not result.failed.wanted:
+            # A check with a pattern has no expected value to show, so its goal stands in.
+            result.failed.wanted = result.check.that
+            return _record_failure(current, result.failed)
         return _record_failure(current, result.failed, f"This check failed: {result.check.that}.")
     side_effects = current.list_side_effects(c)
     current.earned |= {"repaired": REPAIRED, "unhurt": 0 if side_effects else UNHURT}

@@ -40,6 +40,7 @@ def test_incident_starts_broken_and_varies_by_seed(number):
         found = check(f"incident {number}", case.cluster)
         assert found.state == "failed", f"seed {seed}: {found}"
         assert found.looked_at and found.saw and found.wanted and found.hint
+        assert found.said != f"This check failed: {found.wanted}."
     assert len(texts) > 1
 
 

@@ -157,5 +157,6 @@ MISTAKES = [
     ("replicas: 2", "'-': 2", "no field"),
     ("replicas: 2", "paused: &a no\n  replica: &a 2", "Write replicas"),
     ("red\n        resources:", "|\n            ---\n        resources", "`resources:`"),
+    (IMAGE, BESIDE + "arg:\n        - |\n          \xa0a: b", "Write args"),
     ("red\n        resources", "|\n            \xa0a: b\n        resource", "Write resources"),
 ]

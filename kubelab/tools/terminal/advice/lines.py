@@ -121,12 +121,14 @@ def find_pasted_indentation(text: str) -> Advice | None:
 
 
 def _find_text_rows(lines: list[str]) -> set[int]:
-    """Return the rows below a `key: |` or `key: >`, which can hold any text."""
+    """Return the rows below a `key: |`, `key: >` or `- |`, which can hold any text."""
     rows: set[int] = set()
     column: int | None = None
     for row, line in enumerate(lines):
         if column is not None and (not line or _get_indent(line) > column):
             rows.add(row)
+        elif re.fullmatch(r" *- [|>][-+\d]*", line):
+            column = _get_indent(line)
         else:
             column = _get_key_column(line) if re.search(r": [|>][-+\d]*$", line) else None
     return rows

@@ -178,3 +178,12 @@ def test_a_lookup_without_an_answer_says_what_is_missing(c):
     c.run(40)
     assert not any(step.origin for step in c.dns.resolve("shop", pod="client").steps)
     assert "because CoreDNS is down" in views.dns(c, "shop").told
+
+
+@pytest.mark.slow
+def test_the_map_counts_every_stopped_member_of_etcd():
+    c = build_shop(1, 1, etcd=3, apiservers=2)
+    c.faults.stop("etcd-2")
+    c.faults.stop("etcd-3")
+    c.run(8)
+    assert ">2 members stopped<" in views.architecture(c).picture().svg()

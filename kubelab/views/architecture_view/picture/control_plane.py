@@ -133,6 +133,7 @@ def _add_card(
         add_component(picture, data, box, names[0], body + extra, facts=facts, layer=GROUND)
         return
     key, stands_for = f"group/{role}", tuple(names)
+    facts = [*facts, constant(len(_find_lost_replicas(data, role)))]
     fields = {"stands_for": stands_for, "facts": tuple(facts), "layer": GROUND}
     picture.put(key, box.x, box.y, box.w, box.h, body + extra, **fields)
     for at, replica in enumerate(data["components"][role]):
@@ -170,13 +171,24 @@ def _add_replica(picture: Picture, box: Box, data: Frame, replica: Frame, number
     add_component(picture, data, box, name, body, state="leader" if leads else state, facts=facts)
 
 
+def _find_lost_replicas(data: Frame, role: str) -> dict[str, str]:
+    """Return the state of each replica that is stopped or cut off."""
+    return {
+        name: "stopped" if name in data["stopped"] else "cut off"
+        for name in _list_replicas(data, role)
+        if get_state(data, name) == "stopped" or name in data["isolated"]
+    }
+
+
 def _describe_replicas(data: Frame, role: str) -> str:
-    """Name a replica that is stopped or cut off while the others carry on."""
-    for name in _list_replicas(data, role):
-        if get_state(data, name) == "stopped" or name in data["isolated"]:
-            short = name if role == "etcd" else "a replica"
-            return f"{short} is {'stopped' if name in data['stopped'] else 'cut off'}"
-    return ""
+    """Name the replica that is stopped or cut off, or count them if there are several."""
+    lost = _find_lost_replicas(data, role)
+    if not lost:
+        return ""
+    state = " or ".join(dict.fromkeys(lost.values()))
+    if len(lost) > 1:
+        return f"{len(lost)} {'members' if role == 'etcd' else 'replicas'} {state}"
+    return f"{next(iter(lost)) if role == 'etcd' else 'a replica'} is {state}"
 
 
 def _draw_controller_manager(picture: Picture, box: Box, data: Frame) -> None:

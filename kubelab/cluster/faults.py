@@ -304,7 +304,10 @@ class Faults(LinkFaults):
             n for n in self._cluster.world.components if n not in (*SIMULATOR_COMPONENTS, SHARED)
         ]
         if f"kubelet/{name}" in known:
-            return f"it is a node, with parts like 'kubelet/{name}'; stop_node stops all of them"
+            return (
+                f"it is a node, with parts like 'kubelet/{name}'; "
+                "for the whole node, use stop_node or start_node instead"
+            )
         (near,) = get_close_matches(name, [*known, *ALIASES, "coredns"], 1) or [""]
         firsts = {get_role(n): n for n in reversed(known)}
         others = [firsts[role] for role in EXAMPLES if role in firsts and firsts[role] != near]

@@ -5,7 +5,7 @@ manifests: shop
 continues: pod
 text: |
   Complete `shop/deployment.yaml`, so that a Deployment named `$app` keeps 2 copies of your pod running, with the same label.
-  Copy the containers and the volumes from `shop/pod.yaml`, and indent them like the comment (select them and press Tab).
+  Copy the containers and the volumes from `shop/pod.yaml`, and indent them like the comment (select them and press Tab twice).
   Then get rid of the single pod, both in the cluster and, with `rm`, in `shop/`.
 files: [shop/deployment.yaml]
 start:

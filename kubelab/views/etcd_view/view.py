@@ -2,7 +2,7 @@
 
 The view lists up to 100 keys of a prefix, shows up to 1,200 lines of a value without its
 `managedFields`, and finds who changed each field in the last 100 versions. Four seconds pass after
-a member's fault. The menu cannot add a member to a kubeadm cluster.
+a fault from the Members menu. That menu cannot add a member to a kubeadm cluster.
 """
 
 from __future__ import annotations

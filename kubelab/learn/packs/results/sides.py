@@ -5,7 +5,8 @@ keeps the other under `sides`. That side never enters the ancestry of the open o
 then pass for its continuation.
 
 Every computer chooses the same side. The other one travels with the work, and restoring it again
-changes nothing. Work from kubelab 0.5.0 or earlier has no states, so it has diverged if it differs.
+changes nothing. Work from kubelab 0.5.0 or earlier has no states. An attempt continues such work if
+it begins with the same commands.
 """
 
 from __future__ import annotations

@@ -6,8 +6,8 @@ that fork's state back into the same `Cluster` object. Undo first forks the pres
 A command is an action if it writes to etcd, changes a file, sends a signal, causes a fault or a
 load, or waits. Undo restores the terminal too, and Redo is offered until the next action.
 
-A drain that is still blocked after 60 seconds leaves its node cordoned, as in a real cluster.
-Nothing is rolled back on a served cluster, because real clients may already have seen the result.
+The Drain button gives up after 60 seconds and leaves its node cordoned, as in a real cluster. On a
+served cluster, a failed action is not rolled back, because real clients may have seen the result.
 """
 
 from __future__ import annotations

@@ -17,6 +17,7 @@ theme:
     - media: "(prefers-color-scheme: dark)"
       scheme: slate
       toggle: { icon: material/weather-sunny, name: Switch to the light theme }
+extra_css: [extra.css]
 extra_javascript: [moved.js, offline.js]
 markdown_extensions:
   - admonition

@@ -62,8 +62,9 @@ def on_config(config: MkDocsConfig) -> None:
 
 
 def on_files(files: Files, config: MkDocsConfig) -> Files:
-    """Add the outside pages, the logo and the scripts."""
+    """Add the outside pages, the logo, the stylesheet and the scripts."""
     generated = {name: (ROOT / path).read_text("utf-8") for path, name in OUTSIDE_PAGES.items()}
+    generated["extra.css"] = (ROOT / "website/web/manual-extra.css").read_text("utf-8")
     generated["offline.js"] = (ROOT / "website/web/manual-offline.js").read_text("utf-8")
     generated["moved.js"] = (
         (ROOT / "website/web/manual-moved.js")

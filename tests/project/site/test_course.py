@@ -180,6 +180,18 @@ def test_run_all_ends_without_an_error(visit, lesson):
         assert f"]({visitor.served}manual/{target})" in str(model)
 
 
+def test_the_lecture_runs_and_ends_in_a_working_cluster(visit):
+    visitor = visit(reduced_motion="reduce")
+    page = visitor.page
+    page.goto(visitor.served + "course/lab/index.html?path=lecture.ipynb", wait_until="commit")
+    page.wait_for_function(READY, arg="lecture.ipynb", polling=POLL_MS)
+    assert [one for one in run_all(page) if one.get("name") == "stderr"] == []
+    workbench = page.locator(".jp-CodeCell").last.locator(VIEW)
+    workbench.scroll_into_view_if_needed()
+    Bench(workbench).wait().type("stop_node node-2").finish()
+    assert "web is back to 3 pods" in workbench.inner_text()
+
+
 def test_without_https_the_page_says_so_before_jupyter_loads(visit):
     visitor = visit()
     address = visitor.served.replace("127.0.0.1", CLASSROOM)

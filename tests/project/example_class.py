@@ -44,6 +44,17 @@ def hand_in_scheduler(folder):
     (folder / "hand-ins/Grace Hopper.pdf").write_bytes(b"%PDF-1.7\n")
 
 
+def hand_in_week(folder):
+    """Ada solves both tasks of week 5, and Alan only the first."""
+    (folder / "week5").mkdir()
+    tasks = ["kube-proxy/connect", "dns/fewer-queries"]
+    for name, solved in (("Ada Lovelace", tasks), ("Alan Turing", tasks[:1])):
+        with work_as(name, folder / "week5") as student:
+            for item in solved:
+                task = student.run(f'challenge("{item}")')
+                assert type_and_check(task, *task.item.solution.text.splitlines())
+
+
 def hand_in_exam(folder):
     """Ada solves both tasks, Alan misnames his Service, and Grace only asks for the solution."""
     scale = "kubectl scale deployment web --replicas=3"
@@ -78,6 +89,7 @@ def hand_in_pack(folder):
 
 HAND_INS = {
     "scheduler_hand_ins": hand_in_scheduler,
+    "week_hand_ins": hand_in_week,
     "exam_hand_ins": hand_in_exam,
     "pack_hand_ins": hand_in_pack,
 }

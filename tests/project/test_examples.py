@@ -85,7 +85,7 @@ def run_shell(code, directive, namespace):
             namespace["c"].kubectl(arguments)
         elif program == "cat":
             for text in Path(*arguments).read_text("utf-8").splitlines():
-                print(textwrap.fill(text, 90, break_on_hyphens=False))
+                print(textwrap.fill(text, 78, break_on_hyphens=False))
         else:
             assert program == "kubelab", f"cannot run {line!r}"
             assert main(arguments) == 0

@@ -18,6 +18,7 @@ from playwright.sync_api import Locator, Page, ViewportSize
 from kubelab.learn.packs import packs
 from kubelab.learn.workspace.course_copy import update_copy
 from kubelab.learn.workspace.course_files import read_course
+from tests.views.browser import notebook
 from tests.views.browser.bench import Bench
 from tests.views.browser.lab import Lab, find_chromium
 
@@ -105,22 +106,48 @@ def take_workbench(lab: Lab) -> None:
     page.close()
 
 
-def take_slide_and_plan(lab: Lab) -> None:
-    """Run the commands of docs/teaching/slides.md, and open their files."""
-    for kind in ("slides", "plan"):
-        command = [sys.executable, "-m", "kubelab", "lesson", kind, "scheduler"]
-        subprocess.run(command, cwd=lab.folder, check=True)
-    page = lab.context.new_page()
+def take_vote(lab: Lab) -> None:
+    """Show the question of docs/teaching/notebooks.md."""
+    code = 'from kubelab.learn import predict\npredict("07.a", projector=True)'
+    notebook.write(lab.folder / "vote.ipynb", code)
+    page = open_notebook(lab, "vote.ipynb")
+    output = run_cell(lab, page, "predict(").locator(".jp-OutputArea-output").last
+    output.get_by_text("it stays Pending").wait_for()
+    save("vote", output)
+    page.close()
+
+
+def open_generated(lab: Lab, kind: str, lesson: str) -> Page:
+    """Write a lesson's slides or plan, and open the file."""
+    command = [sys.executable, "-m", "kubelab", "lesson", kind, lesson]
+    subprocess.run(command, cwd=lab.folder, check=True)
+    page: Page = lab.context.new_page()
     page.set_viewport_size(WINDOW)
-    page.goto((lab.folder / "scheduler-slides.html").as_uri())
-    scores = page.locator('figure:has(li:last-child:text-is("Score"))').first
-    slide = scores.evaluate("figure => figure.closest('section').id")
-    chapter = scores.locator("xpath=preceding-sibling::figure").count() + 1
+    page.goto((lab.folder / f"{lesson}-{kind}.html").as_uri())
+    return page
+
+
+def go_to_chapter(page: Page, selector: str) -> None:
+    """Show the first figure of a deck that matches a selector."""
+    figure = page.locator(selector).first
+    slide = figure.evaluate("figure => figure.closest('section').id")
+    chapter = figure.locator("xpath=preceding-sibling::figure").count() + 1
     page.goto(f"{page.url.partition('#')[0]}#{slide}.{chapter}")
     page.reload()
-    scores.wait_for()
+    figure.wait_for()
+
+
+def take_slides_and_plan(lab: Lab) -> None:
+    """Run the commands of slides.md and lecture.md in docs/teaching, and open their files."""
+    page = open_generated(lab, "slides", "scheduler")
+    go_to_chapter(page, 'figure:has(li:last-child:text-is("Score"))')
     save("slide", page)
-    page.goto((lab.folder / "scheduler-plan.html").as_uri())
+    page = open_generated(lab, "slides", "lecture")
+    go_to_chapter(page, 'figure:has-text("reports the status of Pod")')
+    save("lecture", page)
+    page = open_generated(lab, "plan", "scheduler")
+    # Without its empty margins, the plan is legible at the width of the manual's text.
+    page.set_viewport_size({"width": 800, "height": WINDOW["height"]})
     save("plan", page)
 
 
@@ -135,7 +162,8 @@ def main() -> None:
         with Lab(Path(folder), chromium, reduced_motion=True) as lab:
             take_lesson(lab)
             take_workbench(lab)
-            take_slide_and_plan(lab)
+            take_vote(lab)
+            take_slides_and_plan(lab)
 
 
 if __name__ == "__main__":

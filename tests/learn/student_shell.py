@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import builtins
 import io
 import sys
@@ -52,6 +53,8 @@ def open_shell(folder):
         patch.setattr(InteractiveShell, "_instance", None)
         shell = InteractiveShell(config=Config(HistoryManager={"enabled": False}), cache_size=0)
         InteractiveShell._instance = shell
+        # Each shell would collect garbage at exit, which takes minutes after hundreds of tests.
+        atexit.unregister(shell.atexit_operations)
         shell.displayhook.write_output_prompt = lambda: None
         shell.display_formatter.active_types = ["text/plain"]
         shell.display_formatter.ipython_display_formatter.for_type(View, lambda view: None)

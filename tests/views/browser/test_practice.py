@@ -57,7 +57,7 @@ def test_a_task_is_solved_on_the_page(notebook: Notebook) -> None:
     solution = press("Show the solution anyway")
     cell.get_by_label("Command line").fill(solution)
     cell.get_by_label("Command line").press("Enter")
-    # The kernel is also idle between the lines of the solution, so wait for the last one.
+    # The kernel also looks idle before it has received the command.
     expect(cell.get_by_role("log")).to_contain_text(f"service/{app} patched")
     notebook.lab.idle(notebook.page)
     said = press("Check")

@@ -433,7 +433,8 @@ def is_unrelated(work: Work, folder: Path) -> bool:
     has_own = has_other = False
     for task in tasks.values():
         own, saved = task.read_sides(base)
-        has_own |= bool(own.present) or not sides.includes({}, task.own_entry)
+        # A shown solution leaves no history, so it counts only if the saved work lacks it.
+        has_own |= bool(own.present) or not sides.includes(task.entry, task.own_entry)
         is_known = own.continues(saved) or sides.has_side(task.own_entry, saved)
         has_other |= not (is_known and sides.includes(task.own_entry, task.entry))
     return has_own and has_other

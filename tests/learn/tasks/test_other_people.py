@@ -322,6 +322,22 @@ def test_restore_asks_about_a_strangers_work_and_changes_nothing_until_then(has_
     assert "question" not in open_buttons().restore(work, isConfirmed=True) and mark() == 1
 
 
+@pytest.mark.parametrize("is_continued", [False, True])
+def test_restore_asks_about_a_shown_solution_only_if_the_saved_work_lacks_it(is_continued, go):
+    go("school")
+    show_solution()
+    begun = open_buttons().save()
+    go("home")
+    if is_continued:
+        open_buttons().restore(begun)
+    apply(learn.challenge(ID), RIGHT)
+    work = open_buttons().save()
+    go("school")
+    assert ("question" not in open_buttons().restore(work)) == is_continued
+    assert read(learn.challenge(ID)) == (RIGHT if is_continued else TEMPLATE)
+    assert mark() == 0
+
+
 def test_a_shared_computer_does_not_send_a_strangers_files_home(go):
     apply(learn.challenge(ID), RIGHT)
     own = pack("own.zip")

@@ -8,6 +8,7 @@ from nbconvert import HTMLExporter
 
 from tests.support.tiers import mark_others
 from tests.views.browser.lab import READY
+from tests.views.browser.notebook import write
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
@@ -143,3 +144,21 @@ def test_identical_cells_keep_their_own_stills(lab):
         stills = page.locator(".kubelab-still")
         stills.nth(3).wait_for()
         assert [one.is_visible() for one in stills.all()] == [False, False, True, True]
+
+
+CLOSE_DURING_PAUSE = """() => new Promise((resolve) => {
+  addEventListener("kubelab-widget-paused", () => setTimeout(resolve));
+  pausedModel.set("whole", {...pausedModel.get("whole"), hasChanged: true});
+  jupyterapp.shell.currentWidget.dispose();
+})"""
+
+
+def test_a_closed_notebook_asks_for_no_still(lab):
+    write(lab.folder / "closed.ipynb", CELLS[0])
+    with lab.visit():
+        page = lab.open("closed.ipynb")
+        page.evaluate("addEventListener('kubelab-widget-paused', e => { pausedModel = e.detail })")
+        step(lab, page)
+        page.evaluate(CLOSE_DURING_PAUSE)
+        # JupyterLab's debugger may log an error of its own when a notebook is closed.
+        assert not [error for error in lab.trouble if "widget" in error]

@@ -42,10 +42,9 @@ function addStill(widget) {
     initialize({ model }) {
       let timer = null;
       const reportPause = () => {
-        // The notebook may have been closed during the pause.
-        if (model.widget_manager?.isDisposed) return;
         model.set("pauses", model.get("pauses") + 1);
-        model.save_changes();
+        // A notebook that was closed during the pause has no kernel.
+        if (model.widget_manager?.kernel !== null) model.save_changes();
         // learn/saved_work/work_copies.js listens, because the widget may have changed a student's work.
         window.dispatchEvent(new CustomEvent("kubelab-widget-paused", { detail: model }));
       };

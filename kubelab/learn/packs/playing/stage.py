@@ -217,12 +217,12 @@ class Stage:
     def run_checks(self, runner: Runner | None = None) -> list[CheckResult]:
         """Run the checks on the learner's cluster, or on another runner's."""
         runner = runner or self.runner
+        # Reading the files afterward could record a text that the checks have not seen.
+        work = self._describe_work() if runner is self.runner else None
         results = checks.run_checks(runner, self.before)
         if failure := next((one for one in results if not one.holds), None):
             leftovers.explain_failure(failure, runner, self.before)
-        if runner is self.runner:
-            self._checked_work = self._describe_work()
-            self._unmet_goal = failure.check.that if failure else ""
+        self._checked_work, self._unmet_goal = work, failure.check.that if failure else ""
         return results
 
     def find_unmet_goal(self) -> str:

@@ -109,13 +109,13 @@ export class TaskPanel {
     this.scheduleChecks();
   }
 
-  showControls({ kind, exam, solved, answer, options, hints_left, needs_cause }) {
+  showControls({ kind, exam, solved, answer, options, has_more_hints, needs_cause }) {
     const isQuestion = kind === "Question";
     const isOver = Boolean(exam?.results);
     byId("task").dataset.solved = solved;
     for (const id of ["check", "hint", "solution"]) byId(id).hidden = isQuestion || exam || solved;
     byId("solved").hidden = !solved;
-    byId("hint").disabled = !hints_left;
+    byId("hint").disabled = !has_more_hints;
     byId("again").hidden = isOver;
     byId("next").hidden = Boolean(exam) && (isOver || exam.position + 1 === exam.opened.length);
     byId("next").classList.toggle("primary", solved || Boolean(exam));

@@ -434,6 +434,10 @@ def hint(id: str) -> Renderable:
             f"{id} is a prediction question, so it has no hints",
             "make your best guess; you learn the most from a wrong one",
         )
+    task = practice_widget.find_session(item.id)
+    if task and task.item.has_check_hints:
+        # Only the open task knows which goal fails, and which hints it has given.
+        return task.hint()
     entry = get_progress_store().get_entry(item.id)
     rung = entry.get("hints", 0)
     entry["hints"] = min(rung + 1, len(item.hints))
@@ -443,7 +447,6 @@ def hint(id: str) -> Renderable:
         return Note(labels.fill("no_more_hints", id=id))
     text = item.hints[rung]
     text = labels.fill("numbered_hint", number=rung + 1, count=count, id=id, text=text)
-    task = practice_widget.find_session(item.id)
     goal = task.sitting.describe_unmet_goal() if task else ""
     return Note(f"{goal} {text}".lstrip())
 

@@ -85,6 +85,8 @@ class Check:
     # The words that `$each` stands for in `after`, each on its own fork.
     each: str = ""
     tries_first_only: bool = False
+    # What Hint says first while this is the first goal that is not met.
+    hint: str = ""
 
     @property
     def is_experiment(self) -> bool:
@@ -177,6 +179,11 @@ class Item:
     def lettered(self) -> dict[str, Option]:
         """A question's options by letter."""
         return dict(zip(LETTERS, self.options, strict=False))
+
+    @property
+    def has_check_hints(self) -> bool:
+        """Whether any check has a hint of its own."""
+        return any(check.hint for check in self.checks)
 
     @property
     def needs_helm(self) -> bool:

@@ -37,8 +37,8 @@ from kubelab.learn.packs.loading.source import LocatedMapping, PackError, Scalar
 BUILT_IN_PACKS = Path(__file__).parent / "packs"
 HEAD = "pack.yaml"
 GROUP = "kubelab.packs"
-# Versions 2 to 4 only added fields, commands and checks, so earlier ones need no conversion.
-FORMAT = 4
+# Versions 2 to 5 only added fields, commands and checks, so earlier ones need no conversion.
+FORMAT = 5
 MAX_ITEMS = 500
 FIELDS = ("format", "title", "author", "licence", "domains", "order")
 # Recognizes supporting files, such as manifests, values and kustomizations.

@@ -14,7 +14,7 @@ from datetime import datetime
 from kubelab.api.errors import ApiError
 from kubelab.learn.packs import course, packs
 from kubelab.learn.packs.hooks import grading_hook
-from kubelab.learn.packs.items import INCIDENT, QUESTION, Item, Pack, ScriptCommand
+from kubelab.learn.packs.items import INCIDENT, QUESTION, Check, Item, Pack, ScriptCommand
 from kubelab.learn.packs.loading import scripts
 from kubelab.learn.packs.playing.checks import CheckResult
 from kubelab.learn.packs.playing.feedback import describe_unmet_goal, format_results
@@ -43,6 +43,14 @@ COMMANDS = (
 )
 
 
+@dataclass(frozen=True)
+class Hint:
+    """A hint, with its number among the item's `hints`. A check's own hint has no number."""
+
+    text: str
+    number: int | None = None
+
+
 @dataclass
 class SessionEntry:
     """An item in a session and its result. An item is worth one point per minute."""
@@ -52,6 +60,7 @@ class SessionEntry:
     item: Item
     share: float = 0.0
     tries: int = 0
+    # How often Hint has answered, which includes repeating a check's hint.
     hints: int = 0
     begun: bool = False
     shown: bool = False
@@ -59,6 +68,27 @@ class SessionEntry:
     missing: list[str] = field(default_factory=list)
     # The sentence with which the latest hint began.
     hinted_goal: str = ""
+    # The check that was failing then, and the hints so far, of which the latest comes last.
+    hinted_check: Check | None = None
+    given_hints: list[Hint] = field(default_factory=list)
+
+    def list_remaining_hints(self) -> list[Hint]:
+        """Return those of the item's `hints` that have not been given."""
+        hints = (Hint(text, number) for number, text in enumerate(self.item.hints, 1))
+        return [hint for hint in hints if hint not in self.given_hints]
+
+    @property
+    def has_more_hints(self) -> bool:
+        """Whether Hint may still answer. A check's hint is given whenever its goal fails."""
+        return self.item.has_check_hints or bool(self.list_remaining_hints())
+
+    def choose_hint(self, unmet: Check | None) -> Hint | None:
+        """Choose the failing check's own hint first, and after it the item's next one."""
+        remaining = self.list_remaining_hints()
+        # It is repeated for a learner who returns to this goal, or who has seen all the others.
+        if unmet is not None and unmet.hint and (unmet != self.hinted_check or not remaining):
+            return Hint(unmet.hint)
+        return remaining[0] if remaining else None
 
     @property
     def points(self) -> float:
@@ -250,12 +280,16 @@ class PracticeSession:
         get_progress_store().save()
 
     def hint(self) -> Renderable:
-        """Show the first unmet goal, and the next hint."""
-        entry, hints = self.entry, self.item.hints
+        """Show the first unmet goal, and its own hint or the item's next one."""
+        entry = self.entry
         if self.exam:
             return Note("there are no hints in an exam", "type `next` to continue")
-        if entry.hints >= len(hints):
-            word = "no more hints" if hints else "no hints for this task"
+        # Finding the goal runs the checks, which is wasted if no hint could follow.
+        unmet = self._find_unmet_check() if entry.has_more_hints else None
+        hint = entry.choose_hint(unmet)
+        if hint is None:
+            has_hints = self.item.hints or self.item.has_check_hints
+            word = "no more hints" if has_hints else "no hints for this task"
             if not self.has_solution:
                 return Note(f"there are {word}")
             return Note(
@@ -263,17 +297,23 @@ class PracticeSession:
                 "type `solution` to see a solution, but a hand-in that uses it earns no points",
             )
         entry.hints += 1
+        entry.given_hints = [*(one for one in entry.given_hints if one != hint), hint]
         kept = get_progress_store().get_entry(self.item.id)
-        kept["hints"] = max(entry.hints, kept.get("hints", 0))
+        kept["hints"] = max(len(entry.given_hints), kept.get("hints", 0))
         get_progress_store().save()
-        entry.hinted_goal = self.describe_unmet_goal()
-        hint = f"Hint {entry.hints} of {len(hints)}: {hints[entry.hints - 1]}"
-        return TextOutput(*filter(None, [entry.hinted_goal, hint]))
+        entry.hinted_check, entry.hinted_goal = unmet, self._describe_goal(unmet)
+        title = f"Hint {hint.number} of {len(self.item.hints)}" if hint.number else "Hint"
+        return TextOutput(*filter(None, [entry.hinted_goal, f"{title}: {hint.text}"]))
 
     def describe_unmet_goal(self) -> str:
         """Say which goal fails now, without counting a try. Exams and graders get nothing."""
-        goal = "" if self.exam or grading_hook.get() else self.stage.find_unmet_goal()
-        return goal and describe_unmet_goal(goal, load_labels(self.item.folder))
+        return self._describe_goal(self._find_unmet_check())
+
+    def _find_unmet_check(self) -> Check | None:
+        return None if self.exam or grading_hook.get() else self.stage.find_unmet_check()
+
+    def _describe_goal(self, check: Check | None) -> str:
+        return describe_unmet_goal(check.that, load_labels(self.item.folder)) if check else ""
 
     @property
     def has_solution(self) -> bool:
@@ -507,8 +547,8 @@ def _build_remarks(entry: SessionEntry) -> list[str]:
             remarks.append("repaired, but the root cause was not identified")
         elif not remarks:
             remarks.append("not solved")
-    if entry.hints:
-        remarks.append(f"{entry.hints} hint{'s' if entry.hints > 1 else ''}")
+    if count := len(entry.given_hints):
+        remarks.append(f"{count} hint{'s' if count > 1 else ''}")
     if entry.shown:
         remarks.append("solution shown")
     if entry.late:

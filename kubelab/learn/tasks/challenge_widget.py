@@ -234,11 +234,10 @@ class Challenge(Renderable):
         return self.journal.done[-1] if self.journal.done else None
 
     def _list_hints(self) -> list[str]:
-        hints = self.item.hints
-        lines = [
-            f"{self.labels.capitalize('hint')} {number}/{len(hints)}: {text}"
-            for number, text in enumerate(hints[: self.sitting.entry.hints], 1)
-        ]
+        lines = []
+        for hint in self.sitting.entry.given_hints:
+            position = f" {hint.number}/{len(self.item.hints)}" if hint.number else ""
+            lines.append(f"{self.labels.capitalize('hint')}{position}: {hint.text}")
         if lines and (goal := self.session.hinted_goal):
             lines[-1] = f"{goal} {lines[-1]}"
         return lines
@@ -425,7 +424,7 @@ class Challenge(Renderable):
             "labels": {key: self.labels.capitalize(key) for key in PAGE_LABELS},
             "answer": self.sitting.stage.runner.answer if needs_answer else None,
             "hints": self._list_hints(),
-            "has_more_hints": self.sitting.entry.hints < len(self.item.hints),
+            "has_more_hints": self.sitting.entry.has_more_hints,
             "results": self.results,
             "goals": [goal._asdict() for goal in goals],
             "is_outdated": bool(self._last_check) and not self.results,

@@ -86,11 +86,11 @@ def test_a_role_names_the_same_member_throughout_a_script(write):
     assert stage.cluster.get("configmap", "a")["data"] == {"a": "$leader"}
 
 
-def test_formats_1_to_3_open_and_a_newer_one_asks_for_an_upgrade(tmp_path):
-    for number in (1, 2, 3):
+def test_known_formats_open_and_a_newer_one_asks_for_an_upgrade(tmp_path):
+    for number in (1, 2, 3, 4, 5):
         (tmp_path / "pack.yaml").write_text(f"format: {number}\ntitle: Mine")
         assert packs.read_pack(tmp_path).title == "Mine"
-    (tmp_path / "pack.yaml").write_text("format: 5")
+    (tmp_path / "pack.yaml").write_text("format: 6")
     with pytest.raises(PackError, match="try upgrading"):
         packs.read_pack(tmp_path)
 

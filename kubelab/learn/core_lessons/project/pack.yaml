@@ -1,2 +1,2 @@
-format: 4
+format: 5
 order: [pod, deployment, spread, probes, service, backend, finale]

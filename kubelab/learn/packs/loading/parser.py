@@ -396,7 +396,7 @@ class _ItemParser:
         return descriptions
 
     def _parse_check(self, table: Any) -> Check:
-        known = ("that", "story", "report", "each", *probes.FIELDS)
+        known = ("that", "story", "report", "each", "hint", *probes.FIELDS)
         fields = Fields(self.path.name, table, known, "a check")
         return self._build_check(fields, str(fields.get_string("that")).strip())
 
@@ -419,6 +419,7 @@ class _ItemParser:
             str(fields.get_string("story", "")),
             probes.parse_reports(fields),
             probes.parse_each(fields),
+            hint=str(fields.get_string("hint", "")).strip(),
         )
 
     def _parse_options(self) -> tuple[Option, ...]:

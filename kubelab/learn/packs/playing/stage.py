@@ -21,7 +21,7 @@ from typing import Any, cast
 from kubelab.api.errors import ApiError
 from kubelab.api.formats import manifests
 from kubelab.cluster.cluster import Cluster
-from kubelab.learn.packs.items import INCIDENT, QUESTION, InitialCluster, Item, ScriptCommand
+from kubelab.learn.packs.items import INCIDENT, QUESTION, Check, InitialCluster, Item, ScriptCommand
 from kubelab.learn.packs.loading import paths, source
 from kubelab.learn.packs.loading.evidence import collect_evidence
 from kubelab.learn.packs.loading.parser import INSTALLS, substitute_variables
@@ -72,7 +72,7 @@ class Stage:
         self.has_handed_out = False
         # The work that the checks have last seen, and its first unmet goal, which Hint reuses.
         self._checked_work: object = None
-        self._unmet_goal = ""
+        self._unmet_check: Check | None = None
         if item.needs_helm and (reason := helm.explain_unavailable()):
             raise SetupError(f"{item.id} cannot be started, because {reason}")
         try:
@@ -222,19 +222,19 @@ class Stage:
         results = checks.run_checks(runner, self.before)
         if failure := next((one for one in results if not one.holds), None):
             leftovers.explain_failure(failure, runner, self.before)
-        self._checked_work, self._unmet_goal = work, failure.check.that if failure else ""
+        self._checked_work, self._unmet_check = work, failure.check if failure else None
         return results
 
-    def find_unmet_goal(self) -> str:
-        """Return the first goal that the learner's cluster does not meet, if there is one."""
+    def find_unmet_check(self) -> Check | None:
+        """Return the first check that the learner's cluster does not pass, if there is one."""
         if not self.item.checks or not self.leads_to(self.cluster):
-            return ""
+            return None
         work = self._describe_work()
         if work != self._checked_work:
             results = checks.iter_checks(self.runner, self.before, explains=False)
-            self._unmet_goal = next((one.check.that for one in results if not one.holds), "")
+            self._unmet_check = next((one.check for one in results if not one.holds), None)
             self._checked_work = work
-        return self._unmet_goal
+        return self._unmet_check
 
     def _describe_work(self) -> object:
         """Return all that the checks depend on. A cluster follows from its inputs and its age."""

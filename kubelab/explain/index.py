@@ -36,8 +36,6 @@ class Readings:
         self.starts: StoryStarts | None = None
         # The stories that were read most recently, by their first event.
         self.stories: dict[int, Story] = {}
-        # The length of the trace before each action in a view, which begins a story of its own.
-        self.action_starts: list[int] = []
         # The event by which a question was decided. Its story ends as it stands.
         self.closing_event: Event | None = None
 

@@ -1,7 +1,8 @@
 """The story of one action, kept up to date as the trace grows. A cluster's views share it.
 
 A cell's commands form one story, even during the boot, unless over 0.1 simulated seconds pass
-between them. Each command that is typed or clicked in a view begins a story of its own.
+between them. An action after a displayed view begins a new story, and so does each command that is
+typed or clicked in a view.
 """
 
 from __future__ import annotations
@@ -379,7 +380,7 @@ def _list_starts(cluster: ClusterLike) -> list[int]:
     readings, actions = get_readings(cluster), get_action_log(cluster).actions
     # A command can turn out to be an action after later ones have been read.
     if readings.starts is None or not readings.starts.is_prefix_of(actions):
-        readings.starts = StoryStarts(actions, readings.action_starts)
+        readings.starts = StoryStarts(actions)
     return readings.starts.update(cluster, get_action_log(cluster).events)
 
 
@@ -463,8 +464,8 @@ def _find_return_time(trace: Trace, action: Event, following: Event) -> int:
 class StoryStarts:
     """Selects the actions that begin a story, from a list that grows."""
 
-    def __init__(self, actions: list[int], action_starts: list[int]) -> None:
-        self.actions, self.action_starts = actions, action_starts
+    def __init__(self, actions: list[int]) -> None:
+        self.actions = actions
         self.ids: list[int] = []
         self.count = 0
         self.last: Event | None = None
@@ -487,7 +488,8 @@ class StoryStarts:
             last.verb in ("curl", "resolve") and not event.target.startswith("tools/")
         ):
             return True
-        if bisect_left(self.action_starts, last.id) < bisect_left(self.action_starts, event.id):
+        marks = cluster.history.action_starts
+        if bisect_left(marks, last.id) < bisect_left(marks, event.id):
             return True
         if is_same_invocation(last, event) or _adds_next_member(last, event):
             return False

@@ -134,6 +134,8 @@ class StandIn:
     history = SimpleNamespace(
         hidden_until=-1,
         user_waits=(),
+        action_starts=(),
+        note_action_start=lambda: None,
         note_wait=lambda _: None,
         hides_causes=False,
         created_at=0,

@@ -5,7 +5,6 @@ from __future__ import annotations
 from kubelab import views
 from kubelab.cluster.cluster import Cluster
 from kubelab.explain.chapters.chapter import ACTION, ENDING
-from kubelab.explain.index import get_readings
 from kubelab.explain.story import get_story
 from kubelab.learn.decks.records import Answer, Frame
 from kubelab.learn.packs.items import LETTERS
@@ -81,7 +80,7 @@ def record_actions(cluster: Cluster, after: int) -> list[Frame]:
     """Return the map's chapters for the actions that were taken after an event."""
     fork = cluster.fork()
     # Begin a story here even if no time has passed since the previous action.
-    get_readings(fork).action_starts.append(after)
+    fork.history.note_action_start(after)
     view = views.architecture(fork, by=BY_CHAPTER).pin()
     frames: list[Frame] = []
     story = get_story(view.cluster, len(view.cluster.trace))

@@ -54,6 +54,7 @@ class Recorder:
             except ValueError as error:
                 self._publish({"warning": str(error)})
         recorded = frames.record_view(view)
+        view.note_display()
         story = [frame["what"] for frame in recorded]
         # A lesson may show a story's outcome after the learner has stepped through it.
         self._publish({"frames": recorded[-1:] if story == self.last_story else recorded})

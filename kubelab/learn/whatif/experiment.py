@@ -17,7 +17,6 @@ from dataclasses import replace
 from kubelab import views
 from kubelab.explain.captions import Caption
 from kubelab.explain.chapters.chapter import ENDING, REPEAT, STATE, STEP, Chapter
-from kubelab.explain.index import get_readings
 from kubelab.explain.records.actions import has_actions, has_changes
 from kubelab.explain.records.waits import format_duration
 from kubelab.explain.story import get_story
@@ -197,14 +196,13 @@ class QuestionExperiment:
     def begin(self, view: View) -> View:
         """Run the commands, and return the view that tells their story."""
         cluster, readings = view.cluster, view.desk.readings
+        cluster.history.note_action_start()
         ends_early = False
         if not self.is_edited:
             rehearsal = Runner(fork_cluster(cluster), self.item)
-            get_readings(rehearsal.cluster).action_starts.append(len(cluster.trace))
             self._decide(rehearsal)
             ends_early = len(self.answer) == 1 and not self._holds_at_ending(rehearsal)
         start = view.now().cursor
-        readings.action_starts.append(len(cluster.trace))
         self._run_commands(view, runs_waits=ends_early or not view.player.stepper.tells_waits)
         readings.closing_event = cluster.trace[len(cluster.trace) - 1] if ends_early else None
         cluster.history.end = float("inf")

@@ -64,6 +64,9 @@ class History:
     # The events for which the user has deliberately waited, in which a story tells of every app.
     # An empty range marks the event at which the user has gone on beyond a story's ending.
     user_waits: tuple[range, ...] = ()
+    # The length of the trace whenever the user saw a view or acted in one, in ascending order.
+    # The next action begins a story, however little time has passed.
+    action_starts: tuple[int, ...] = ()
     # The budget of the waits that may end early, which are a terminal's pauses and watches.
     wait_budget: Budget | None = None
     _enforced: Budget | None = None
@@ -165,6 +168,11 @@ class History:
         events = range(after + 1, len(self.world.trace) + 1)
         if events and events not in self.user_waits[-1:]:
             self.user_waits += (events,)
+
+    def note_action_start(self, after: int | None = None) -> None:
+        """Record that the first action after an event begins a story. The default is now."""
+        size = len(self.world.trace) if after is None else after
+        self.action_starts = tuple(sorted({*self.action_starts, size}))
 
     def note_continuation(self) -> None:
         """Record that the user goes on from here until the work of earlier actions is over."""
@@ -327,7 +335,7 @@ class History:
         """Return an independent copy of the current state that shares the past with this one."""
         twin = History(self.world.fork())
         twin.hidden_until, twin.created_at = self.hidden_until, self.created_at
-        twin.hides_causes = self.hides_causes
+        twin.hides_causes, twin.action_starts = self.hides_causes, self.action_starts
         twin.inputs, twin.user_waits = self.inputs.fork(), self.user_waits
         twin.snapshots = list(self.snapshots)
         twin.next_snapshot = self.next_snapshot
@@ -380,6 +388,7 @@ class History:
         with self.shield:
             self.world, self.inputs, self.user_waits = past.world, past.inputs, past.user_waits
             self.snapshots, self.next_snapshot = past.snapshots, past.next_snapshot
+            self.action_starts = past.action_starts
             self.copied, self._recalled_past = 0, None
 
     def _truncate(self, twin: History, number: int) -> History:
@@ -388,6 +397,7 @@ class History:
         twin.user_waits = tuple(
             range(one.start, min(one.stop, size + 1)) for one in self.user_waits if one.start < size
         )
+        twin.action_starts = tuple(one for one in self.action_starts if one <= size)
         twin.next_snapshot = twin.snapshots[-1][0] + SNAPSHOT_EVENTS
         return twin
 

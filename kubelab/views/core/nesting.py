@@ -4,10 +4,19 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, cast
 
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.views.core.desk import lock_of
+
 if TYPE_CHECKING:
     from kubelab.views.core.controls.control import Control
     from kubelab.views.core.view import View
     from kubelab.views.core.widgets.task_pane import TaskPane
+
+
+def list_clusters(view: View) -> list[ClusterLike]:
+    """Return a view's own cluster, followed by any that it compares with."""
+    others = [one for one in view.options.values() if isinstance(one, type(view.cluster))]
+    return [view.cluster, *others]
 
 
 class Nesting:
@@ -24,6 +33,7 @@ class Nesting:
         "is_preview",
         "is_tab",
         "list_shared_controls",
+        "note_display",
         "outer",
         "outermost",
         "owner",
@@ -88,6 +98,12 @@ class Nesting:
         root = self.outermost
         if root.live is not None and not root.live.is_answering:
             root.live.follow_python()
+
+    def note_display(self) -> None:
+        """Record that the user has seen the view, so that the next action begins a new story."""
+        for cluster in list_clusters(self.follow_terminal()):
+            with lock_of(cluster):
+                cluster.history.note_action_start()
 
     # The workbench overrides these methods.
 

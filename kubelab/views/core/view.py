@@ -890,8 +890,9 @@ class View(Nesting, PublicApi):
         return self
 
     def _repr_mimebundle_(self, **kwargs: Any) -> dict[str, str]:
+        self.prepare_display()
+        self.note_display()
         if os.environ.get("KUBELAB_STILL"):
-            self.prepare_display()
             return still.render_bundle(self.follow_terminal().innermost.state())
         from kubelab.views.core.widgets import widget as live
 

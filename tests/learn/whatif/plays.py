@@ -69,7 +69,6 @@ def play(id):
     question, heads = page.head["experiment"], list(iter_steps(page))
     view = page.live.view
     cluster, experiment = view.cluster.fork(), view.desk.experiment
-    get_readings(cluster).action_starts += view.desk.readings.action_starts
     get_readings(cluster).closing_event = view.desk.readings.closing_event
     times = get_time_ns(cluster.trace, view.cursor), experiment.evidence_ns, experiment.decided_ns
     [[_, recorded]] = export.record_states([{**view.state(), "before": None}], view.by)

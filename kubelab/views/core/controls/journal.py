@@ -14,7 +14,6 @@ from __future__ import annotations
 
 import json
 import shlex
-from bisect import bisect_left
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
@@ -26,7 +25,6 @@ from weakref import ref
 from kubelab.api import etcdctl_lines
 from kubelab.api.client import verbs
 from kubelab.api.clusterlike import ClusterLike, TerminalLike
-from kubelab.explain.index import get_readings
 from kubelab.explain.records.actions import has_actions, has_changes
 from kubelab.sim.kernel import Event
 from kubelab.sim.running import time_skip
@@ -112,7 +110,6 @@ class Checkpoint(NamedTuple):
     cluster: ClusterLike
     session: TerminalLike | None
     entries: tuple[Entry, ...]
-    action_starts: tuple[int, ...]
     prompt: str
     editor: tuple[str, str] | None
     restore_view: RestoreView
@@ -448,9 +445,7 @@ class Journal:
         except (ValueError, TypeError) as error:
             self.undo_refusal = f"Undo is not available, because {error}."
             self.forget_actions()
-        self._forget_later_starts()
-        current = self.current_cluster
-        get_readings(current).action_starts.append(len(current.trace))
+        self.current_cluster.history.note_action_start()
         try:
             yield
         except BaseException as error:
@@ -499,14 +494,9 @@ class Journal:
     def _take_checkpoint(self, label: str, restore_view: RestoreView) -> Checkpoint:
         cluster, session = self.cluster, self.get_session()
         copies = cluster.fork(), session and session.copy_for(cluster, cluster)
-        records = tuple(self.entries), tuple(get_readings(self.current_cluster).action_starts)
-        checkpoint = Checkpoint(label, *copies, *records, self.prompt, self.editor, restore_view)
+        entries = tuple(self.entries)
+        checkpoint = Checkpoint(label, *copies, entries, self.prompt, self.editor, restore_view)
         return checkpoint._replace(observed=tuple(self.observed), click=get_desk(cluster).click)
-
-    def _forget_later_starts(self) -> None:
-        current = self.current_cluster
-        starts = get_readings(current).action_starts
-        del starts[bisect_left(starts, len(current.trace)) :]
 
     def _get_refusal(self) -> str:
         return self.undo_refusal or (SERVED if self.cluster.history.is_served else "")
@@ -542,8 +532,7 @@ class Journal:
 
     def forget_rewound(self) -> None:
         """Drop the actions that a rewind has removed from the cluster's history."""
-        if rewound := self._take_rewound(self.entries):
-            self._forget_later_starts()
+        rewound = self._take_rewound(self.entries)
         while self.done and self.done[-1].first >= len(self.entries):
             self.done.pop()
         if rewound := rewound + self._take_rewound(self.observed):
@@ -624,7 +613,6 @@ class Journal:
             session.restore(checkpoint.session)
         self.entries[:], self.observed[:] = checkpoint.entries, checkpoint.observed
         self.prompt, self.editor = checkpoint.prompt, checkpoint.editor
-        get_readings(self.current_cluster).action_starts[:] = checkpoint.action_starts
         desk = get_desk(self.cluster)
         desk.click = checkpoint.click
         desk.forget_trace()
@@ -643,7 +631,7 @@ class Journal:
             has_inputs = any(entry.kind != TASK_FILES for entry in self.entries)
             if has_inputs or self.cluster.world.now != twin.world.now:
                 self.done.append(Action(checkpoint, NO_ENTRY, self.mark(), self.author))
-        self._restore(Checkpoint("", twin, None, (), (), "$ ", None, None))
+        self._restore(Checkpoint("", twin, None, (), "$ ", None, None))
 
     @property
     def is_at_start(self) -> bool:

@@ -23,7 +23,8 @@ from kubelab.explain.story import get_story
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.desk import list_desks, lock_of
-from kubelab.views.core.widgets.pinned_copy import list_clusters, pin_copy
+from kubelab.views.core.nesting import list_clusters
+from kubelab.views.core.widgets.pinned_copy import pin_copy
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View

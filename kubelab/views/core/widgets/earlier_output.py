@@ -16,11 +16,12 @@ from kubelab.explain.story import find_story_span
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls import dispatch, messages
+from kubelab.views.core.nesting import list_clusters
 from kubelab.views.core.stepping import search
 from kubelab.views.core.stepping.results import stay_at_end
 from kubelab.views.core.widgets.bookmark import GONE, Bookmark, find_sequel, list_companions
 from kubelab.views.core.widgets.commands import Content
-from kubelab.views.core.widgets.pinned_copy import fork_with_stories, list_clusters, pin_copy
+from kubelab.views.core.widgets.pinned_copy import fork_with_stories, pin_copy
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View

@@ -13,23 +13,16 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.index import get_readings
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.desk import get_desk
+from kubelab.views.core.nesting import list_clusters
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
 
-def list_clusters(view: View) -> list[ClusterLike]:
-    """Return a view's own cluster, followed by any that it compares with."""
-    others = [one for one in view.options.values() if isinstance(one, type(view.cluster))]
-    return [view.cluster, *others]
-
-
 def fork_with_stories(cluster: ClusterLike, event: int | None = None) -> ClusterLike:
-    """Return a fork whose history is divided into the same stories."""
+    """Return a fork that need not read the actions of the shared past again."""
     fork = cluster.fork(event)
-    readings, original = get_readings(fork), get_readings(cluster)
-    readings.action_starts = [one for one in original.action_starts if one < len(fork.trace)]
-    readings.actions = original.actions[:]
+    get_readings(fork).actions = get_readings(cluster).actions[:]
     return fork
 
 

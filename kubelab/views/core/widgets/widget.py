@@ -78,7 +78,6 @@ def get_widget_class() -> Any:
 def show(view: View) -> dict[str, str]:
     """Return the display data for a view's widget, or for its static form without anywidget."""
     if get_widget_class() is None:
-        view.prepare_display()
         return still.render_bundle(view.follow_terminal().innermost.state())
     _leave_earlier_outputs(view)
     is_new = view.live is None
@@ -101,6 +100,7 @@ def embed(view: View) -> Any:
     live = _connect(view)
     if not live.is_embedded:
         live.is_embedded = True
+        view.note_display()
         reruns.track_output(live)
     return live.widget
 
@@ -540,6 +540,7 @@ def dock(view: View) -> None:
     panel.append_display_data(copy.live.widget)
     copy.live.panel = panel
     view.desk.docked.append(copy)
+    view.note_display()
     _install_cell_hook()
 
 

@@ -50,7 +50,6 @@ def test_a_key_that_does_not_reach_the_pod_is_not_shown():
     assert "safe" not in story.read() + story.ending and len(story.chapters) == 2
 
 
-@pytest.mark.guard
 def test_replicas_differ_in_a_secret_that_stays_hidden():
     old, new = (apply("Secret", "login", stringData={"PASS": one}) for one in ("tulip", "daisy"))
     variables = [{"secretRef": {"name": "login"}, "prefix": "DB_"}]

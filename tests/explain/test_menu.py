@@ -59,7 +59,6 @@ def test_a_story_matches_its_transcript(question, update_golden):
 
 
 @pytest.mark.parametrize("question", CASES)
-@pytest.mark.guard
 def test_no_logic_reads_a_label_or_a_sentence(question, monkeypatch):
     cluster = play(question).cluster
     story = get_story(cluster, len(cluster.trace))
@@ -98,7 +97,6 @@ def read_frames(question, by):
 @pytest.mark.parametrize("by", mark_others(["message", "chapter"], "sweep", keep=1))
 @pytest.mark.parametrize("question", mark_others(QUESTIONS, "sweep", keep=FRAMED))
 @pytest.mark.slow
-@pytest.mark.guard
 def test_no_logic_reads_a_label_or_a_sentence_in_a_views_frames(question, by, monkeypatch):
     frames = read_frames(question, by)
     garble(monkeypatch, SENTENCES)

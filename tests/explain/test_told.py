@@ -28,7 +28,6 @@ def test_narration_matches_the_golden_file(path, update_golden):
 
 
 @pytest.mark.parametrize("path", STORIES, ids=lambda path: path.stem)
-@pytest.mark.guard
 def test_every_sentence_is_complete_and_has_no_internal_names(path):
     cluster = read_and_played(path)[2]
     for event in cluster.trace:

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.support import tiers
-from tests.support.choose_tiers import MIN_RATES, choose_tiers, renew_moves
+from tests.support.choose_tiers import MIN_RATE, choose_tiers, renew_moves
 from tests.support.measure_cases import Work
 from tests.support.tidy import ROOT
 
@@ -60,22 +60,28 @@ def get_tier(nodeid, *markers, fixtures=()):
     return tiers.get_tier(item)
 
 
-def choose(golden="", **cases):
+def choose(**cases):
     names = {letter: f"{TEST}[{letter}]" for letter in cases}
     works = {names[letter]: work for letter, work in cases.items()}
-    chosen = choose_tiers(works, {names[one] for one in golden})
+    chosen = choose_tiers(works)
     return [chosen[name] for name in works]
 
 
 @pytest.mark.parametrize("parameters", ["", "[]", "[a b]", "[# x::y[0]]", f"[{'long ' * 20}]"])
 def test_only_the_measured_case_leaves_its_tier(moves, parameters):
-    tiers.write_moves(moves, {tiers.build_key(TEST + parameters): "sweep"})
-    assert get_tier(TEST + parameters) == "sweep"
+    tiers.write_moves(moves, {tiers.build_key(TEST + parameters): "rest"})
+    assert get_tier(TEST + parameters) == "rest"
     assert get_tier(f"{TEST}_renamed{parameters}") == "default"
-    assert get_tier(f"{TEST}[{parameters[1:-1]}new]", "slow") == "rest"
+    assert get_tier(f"{TEST}[{parameters[1:-1]}new]") == "default"
 
 
-@pytest.mark.parametrize("moved", tiers.TIERS)
+def test_a_stored_move_to_the_sweep_is_refused(moves):
+    tiers.write_moves(moves, {tiers.build_key(TEST): "sweep"})
+    with pytest.raises(pytest.UsageError, match="expected default or rest"):
+        get_tier(TEST)
+
+
+@pytest.mark.parametrize("moved", tiers.MEASURED_TIERS)
 def test_a_stored_move_yields_to_promises_and_to_what_a_case_needs(moves, moved):
     compat = TEST.replace("views", "compat")
     tiers.write_moves(moves, {tiers.build_key(name): moved for name in (TEST, compat)})
@@ -83,41 +89,40 @@ def test_a_stored_move_yields_to_promises_and_to_what_a_case_needs(moves, moved)
     assert get_tier(TEST, "promise") == get_tier(compat) == "default"
     assert get_tier(TEST, "promise", "sweep") == get_tier(TEST, "browser") == "rest"
     assert get_tier(TEST, "slow", fixtures=["fetched"]) == "rest"
-    assert get_tier(TEST, "sweep") == get_tier(TEST, "guard", "sweep") == "sweep"
-    assert get_tier(TEST, "guard", "slow") == ("rest" if moved == "sweep" else moved)
+    assert get_tier(TEST, "sweep") == "sweep"
 
 
 def test_cases_are_chosen_by_new_lines_per_second():
     cases = {"a": Work(1, range(500)), "b": Work(0.5, range(500)), "c": Work(4, range(900))}
-    assert choose(**cases) == ["sweep", "default", "rest"]
-    assert choose(golden="a", **cases) == ["rest", "default", "rest"]
+    assert choose(**cases) == ["rest", "default", "rest"]
 
 
 def test_shared_work_costs_once_and_counts_for_every_user():
-    shared = {Work(8, range(900))}
-    chosen = choose(a=Work(0.01, [], shared), b=Work(0.01, [], shared), c=Work(9, range(900)))
-    assert chosen == ["rest", "rest", "sweep"]
+    shared = {Work(4, range(900))}
+    chosen = choose(a=Work(0, [], shared), b=Work(0, [], shared), c=Work(9, range(900)))
+    assert chosen == ["default", "default", "rest"]
 
 
 @given(st.lists(st.tuples(st.floats(0, 2), st.integers(0, 300), st.integers(0, 300))))
-def test_no_case_in_the_sweep_is_worth_its_time(rows):
+def test_no_case_that_is_left_to_rest_is_worth_its_time(rows):
     cases = {
         f"{TEST}[{index}]": Work(seconds, range(start, end))
         for index, (seconds, start, end) in enumerate(rows)
     }
-    chosen = choose_tiers(cases, set())
-    covered = {line for name in cases if chosen[name] != "sweep" for line in cases[name].lines}
+    chosen = choose_tiers(cases)
+    assert set(chosen.values()) <= {"default", "rest"}
+    covered = {line for name in cases if chosen[name] == "default" for line in cases[name].lines}
     for name, case in cases.items():
-        if chosen[name] == "sweep":
-            assert len(set(case.lines) - covered) < MIN_RATES["rest"] * case.seconds
+        if chosen[name] == "rest":
+            assert len(set(case.lines) - covered) < MIN_RATE * case.seconds
 
 
 def test_renewing_a_folder_forgets_its_old_moves_and_keeps_the_others(moves):
     other = tiers.build_key(TEST.replace("views", "views_2"))
     tiers.write_moves(moves, {other: "rest", tiers.build_key(f"{TEST}_deleted"): "rest"})
-    candidates = SimpleNamespace(marked={TEST: "rest"}, golden=set())
+    candidates = SimpleNamespace(marked={TEST: "default"})
     renew_moves(Path("tests/views"), {TEST: Work(60, [1])}, candidates)
-    assert tiers.read_moves(moves) == {other: "rest", tiers.build_key(TEST): "sweep"}
+    assert tiers.read_moves(moves) == {other: "rest", tiers.build_key(TEST): "rest"}
 
 
 @pytest.mark.slow

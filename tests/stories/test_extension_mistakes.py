@@ -134,7 +134,6 @@ def run_pod(c, name):
     ("install", "act", "message"),
     [(install, act, message) for act, message, points in MISTAKES for install in points],
 )
-@pytest.mark.guard
 def test_a_mistake_is_reported_and_the_cluster_keeps_running(
     booted, install, act, message, capsys, recwarn
 ):
@@ -154,7 +153,6 @@ def test_a_mistake_is_reported_and_the_cluster_keeps_running(
 
 
 @pytest.mark.parametrize("install", POINTS)
-@pytest.mark.guard
 def test_random_numbers_are_replayed(booted, install):
     c, drawn, state = booted.fork(), [], random.getstate()
     install(c, lambda self: drawn.append(random.random()))
@@ -172,7 +170,6 @@ def test_random_numbers_are_replayed(booted, install):
 
 
 @pytest.mark.parametrize("install", CLASSES)
-@pytest.mark.guard
 def test_a_fork_has_its_own_copy_of_ordinary_python_state(booted, install):
     def act(self):
         if not hasattr(self, "state"):

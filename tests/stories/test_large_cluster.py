@@ -144,7 +144,6 @@ def test_changes_have_the_same_effect_on_hollow_nodes(monkeypatch: pytest.Monkey
 
 
 @pytest.mark.usefixtures("large")
-@pytest.mark.guard
 def test_forks_and_rewinds_produce_the_same_trace() -> None:
     cluster = Cluster(nodes=5, seed=3)
     cluster.settle()
@@ -242,7 +241,6 @@ def test_starting_pod_waits_while_its_node_is_powered_off() -> None:
 
 
 @pytest.mark.usefixtures("large")
-@pytest.mark.guard
 def test_events_per_node_and_pod_do_not_grow_with_the_cluster() -> None:
     traces = []
     for nodes, pods in ((5, 10), (25, 10), (25, 40)):

@@ -32,7 +32,6 @@ def ready(pod: dict[str, object]) -> bool:
     ("name", "pods", "services"),
     [("noticeboard", 6, 3), ("weather-station", 5, 4), ("city-library", 12, 12)],
 )
-@pytest.mark.guard
 def test_unmodified_manifest_becomes_ready_and_reachable(
     name: str, pods: int, services: int, capsys: pytest.CaptureFixture[str]
 ) -> None:

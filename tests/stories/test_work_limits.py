@@ -68,7 +68,6 @@ def test_cel(expression):
     "pattern",
     ["(a+)+$", "(a|aa)*b", "(a*)*b", "(?=(a+)+b)", r"(a+)+\1b", ".*" * 12 + "b", "(?i:(A+)+B)"],
 )
-@pytest.mark.guard
 def test_patterns_that_backtrack(pattern):
     with pytest.raises(MatchLimitError):
         BoundedPattern(pattern).search("a" * 60 + "!")

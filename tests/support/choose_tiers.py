@@ -3,8 +3,8 @@
     python -m tests.support.choose_tiers tests/explain
 
 This needs Python 3.12 or later, and rewrites the folder's part of `tests/tiers.txt`. Cases are
-taken in order of their new lines per second. The default tier takes the best, `rest` takes those
-that are still worth their time, and the others go to the sweep.
+taken in order of their new lines per second. The default tier takes the best, and `rest` takes
+the others.
 
 A case keeps the tier of its markers if it is skipped, starts a process or needs the `dev` extra.
 """
@@ -18,8 +18,8 @@ import pytest
 from tests.support import tiers
 from tests.support.measure_cases import Meter
 
-# A tier takes a case that adds at least this many lines per second of CPU time.
-MIN_RATES = {"default": 150, "rest": 30}
+# The default tier takes a case that adds at least this many lines per second of CPU time.
+MIN_RATE = 150
 # Assertions count too, even on lines that have already run. These are their values in lines: for
 # any case, and for the first case of a function and of a file.
 CASE_VALUE, FUNCTION_VALUE, FILE_VALUE = 1, 4, 100
@@ -86,48 +86,39 @@ def sum_seconds(cases):
     return sum(work.seconds for work in collect_work(cases))
 
 
-def choose_tiers(cases, golden):
-    """Return the tier of each case. `.ci/run` keeps those in `golden`, which includes guards."""
-    choice, chosen = Choice(cases), {}
-    for tier, min_rate in MIN_RATES.items():
-        if tier == "rest":
-            for name in golden & choice.remaining.keys():
-                choice.take(name)
-                chosen[name] = tier
-        while choice.remaining:
-            best = max(choice.remaining, key=choice.compute_rate)
-            if choice.compute_rate(best) < min_rate:
-                break
-            choice.take(best)
-            chosen[best] = tier
-    return chosen | dict.fromkeys(choice.remaining, "sweep")
+def choose_tiers(cases):
+    """Return the tier of each case."""
+    choice = Choice(cases)
+    while choice.remaining:
+        best = max(choice.remaining, key=choice.compute_rate)
+        if choice.compute_rate(best) < MIN_RATE:
+            break
+        choice.take(best)
+    return {name: "rest" if name in choice.remaining else "default" for name in cases}
 
 
 class Candidates:
     """A pytest plugin that runs only the cases that may move, and notes what they start with."""
 
     def __init__(self):
-        self.marked, self.golden = {}, set()
+        self.marked = {}
 
     def pytest_collection_modifyitems(self, items):
         items[:] = filter(tiers.is_movable, items)
         self.marked = {item.nodeid: tiers.get_marked_tier(item) for item in items}
-        for item in items:
-            if "update_golden" in item.fixturenames or item.get_closest_marker("guard"):
-                self.golden.add(item.nodeid)
 
 
 def renew_moves(folder, cases, candidates):
     """Replace a folder's moves, and return a table of its tiers before and after them."""
     marked = {name: candidates.marked[name] for name in cases}
-    chosen = choose_tiers(cases, candidates.golden)
+    chosen = choose_tiers(cases)
     old = tiers.read_moves(tiers.MOVES)
     moves = {key: tier for key, tier in old.items() if not Path(key[0]).is_relative_to(folder)}
     moves |= {tiers.build_key(name): tier for name, tier in chosen.items() if tier != marked[name]}
     tiers.write_moves(tiers.MOVES, moves)
     rows = []
     for title, assigned in (("By markers", marked), ("Chosen", chosen)):
-        for tier in tiers.TIERS:
+        for tier in tiers.MEASURED_TIERS:
             own = [cases[name] for name in cases if assigned[name] == tier]
             rows.append(f"{title:11}{tier:8}{len(own):5} cases {sum_seconds(own):6.1f} s")
     return "\n".join(rows)

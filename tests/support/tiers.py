@@ -1,6 +1,7 @@
 """Find a test's tier, mark some cases of a test, and add up their cost.
 
-A case starts in the tier of its markers. Once it has been measured, `tests/tiers.txt` may move it.
+A case starts in the tier of its markers. Once it has been measured, `tests/tiers.txt` may move it
+between `default` and `rest`, so `.ci/run` runs it either way.
 """
 
 from collections import Counter
@@ -10,10 +11,11 @@ from zlib import crc32
 
 import pytest
 
-TIERS = ("default", "rest", "sweep")
+MEASURED_TIERS = ("default", "rest")
+TIERS = (*MEASURED_TIERS, "sweep")
 MOVES = Path(__file__).parents[1] / "tiers.txt"
 HEADER = """\
-# The cases that measuring has moved out of the tier of their markers (see CONTRIBUTING.md).
+# The cases that measuring has moved out of the tier of their markers.
 # Written by `python -m tests.support.choose_tiers FOLDER`. To undo a move, delete its line.
 """
 MAX_ID_LENGTH = 24
@@ -38,8 +40,6 @@ DEV_MODULES = (
 
 def get_tier(item):
     moved = read_moves(MOVES).get(build_key(item.nodeid))
-    if moved == "sweep" and any(marker.name == "guard" for marker in item.iter_markers()):
-        return get_marked_tier(item)
     return moved if moved and is_movable(item) else get_marked_tier(item)
 
 
@@ -78,10 +78,10 @@ def read_moves(path):
                 pass
             case [name]:
                 file = name
-            case [tier, function, *words] if tier in TIERS:
+            case [tier, function, *words] if tier in MEASURED_TIERS:
                 moves |= {(file, function, word): tier for word in words or [""]}
             case _:
-                raise pytest.UsageError(f"{path}: expected a tier and a test, got {line!r}")
+                raise pytest.UsageError(f"{path}: expected default or rest and a test: {line!r}")
     return moves
 
 

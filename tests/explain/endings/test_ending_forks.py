@@ -11,7 +11,6 @@ pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize("code", [None, "plugin", "rate"])
-@pytest.mark.guard
 def test_an_ending_has_no_side_effects(code):
     c = prepare(manifest("web", 1), service("web"), nodes=1)
     calls = []

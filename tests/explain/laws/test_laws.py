@@ -22,7 +22,6 @@ def check(*chosen):
 
 
 @pytest.mark.parametrize("name", QUICK)
-@pytest.mark.guard
 def test_a_quick_sample(name):
     run = Run(cases.Case.parse(name)).play()
     assert run.endings and not run.faults, run.report()
@@ -42,7 +41,6 @@ def test_a_quick_sample(name):
         ("clean:1:typed/create+typed/expose", "creates 2 new pods of api"),
     ],
 )
-@pytest.mark.guard
 def test_a_story_obeys_the_laws_and_tells_a_fact(name, words):
     run = Run(cases.Case.parse(name)).play()
     assert not run.faults and words in " ".join(run.log), run.report()
@@ -64,7 +62,6 @@ def test_a_story_in_which_a_pod_leaves(name):
 
 
 @pytest.mark.slow
-@pytest.mark.guard
 def test_the_scheduler_may_not_end_on_another_pod_or_omit_a_replica():
     run = Run(cases.Case.parse("clean:0:app/replicas"))
     cases.perform(run.page, run.cluster, "app/replicas")
@@ -89,7 +86,6 @@ def test_replay_after_a_second_action_skips_no_step_of_the_first(actions):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("number", mark_others(range(600 if EVERY else 12), "sweep", keep=3))
-@pytest.mark.guard
 def test_a_random_case(number):
     check(cases.draw_case(number))
 

@@ -133,7 +133,6 @@ def test_a_hollow_node_writes_as_its_kubelet():
     assert get_author(write) == get_decision(write).actor == kubelet
 
 
-@pytest.mark.guard
 def test_a_client_cannot_choose_its_author_or_decision():
     c = fork_settled()
     body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "prices"}}
@@ -150,7 +149,6 @@ def test_a_client_cannot_choose_its_author_or_decision():
     assert (get_author(write), get_decision(write)) == ("you", None)
 
 
-@pytest.mark.guard
 def test_decisions_survive_packing():
     events = list(fork_settled().trace)
     restored = _unpack_chunk(pack_chunk(events), 1)
@@ -158,7 +156,6 @@ def test_decisions_survive_packing():
     assert list(map(get_decision, restored)) == list(map(get_decision, events))
 
 
-@pytest.mark.guard
 def test_every_reason_has_one_row_and_every_row_is_used():
     named, decided = set(), set()
     for path in Path(kubelab.__file__).parent.rglob("*.py"):

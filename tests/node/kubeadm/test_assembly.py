@@ -183,7 +183,6 @@ def test_the_api_server_waits_for_etcd(empty):
     assert c.run_until("node/control-plane condition=Ready=False", 30)
 
 
-@pytest.mark.guard
 def test_a_cluster_can_be_saved_and_forked_after_every_step(empty, tmp_path):
     c = empty
     for phases in (

@@ -42,7 +42,6 @@ def c(base):
     return base.fork()
 
 
-@pytest.mark.guard
 def test_kubelet_settings_apply_at_a_restart_and_survive_saving(c, tmp_path):
     c.shell("node-1", f"sed -i -e s/10.96.0.10/10.96.0.99/ -e s/cluster.local/lab/ {CONFIG}")
     c.shell("node-1", f"printf 'maxPods: 9\\nsystemReserved: {{memory: 2Gi}}\\n' >> {CONFIG}")
@@ -201,7 +200,6 @@ def test_real_openssl_signs_with_the_clusters_keys(c, tmp_path):
         assert openssl("verify -no_check_time -CAfile ca.crt crt") == "crt: OK\n"
 
 
-@pytest.mark.guard
 def test_the_stored_primes_are_prime_and_signing_keys_are_distinct():
     numbers = map(primes.get_prime, range(len(primes.OFFSETS)))
     assert all(pow(2, n - 1, n) == 1 and (n - 1) % signing.EXPONENT for n in numbers)
@@ -210,7 +208,6 @@ def test_the_stored_primes_are_prime_and_signing_keys_are_distinct():
         assert len(keys) == 5
 
 
-@pytest.mark.guard
 def test_a_cluster_with_older_keys_keeps_signing_with_them(c, tmp_path):
     c = restore_cluster(WorldReader(c.world).capture()._replace(has_two_prime_keys=False))
     c = Cluster.open(c.save(tmp_path / "c.kubelab").path).fork()

@@ -198,7 +198,6 @@ def test_a_leader_that_loses_its_lease_exits_and_is_restarted(ready):
     assert c.run_until("deployment/web jsonpath={.status.readyReplicas}=2")
 
 
-@pytest.mark.guard
 def test_a_cluster_that_is_saved_as_a_leader_exits_keeps_that_component(ready, tmp_path):
     c = ready.fork()
     c.faults.stop("apiserver")

@@ -43,7 +43,6 @@ def list_edits(c):
 
 
 @pytest.mark.parametrize("name", EDITS)
-@pytest.mark.guard
 def test_a_reopened_cluster_has_the_same_differences(name, tmp_path):
     c = get_healthy_cluster().fork()
     for command, old, new in EDITS[name]:
@@ -59,7 +58,6 @@ def test_a_reopened_cluster_has_the_same_differences(name, tmp_path):
     assert list_edits(reopened) == set()
 
 
-@pytest.mark.guard
 def test_a_proxy_with_the_wrong_server_gains_no_rules_when_it_is_opened(tmp_path):
     c = get_healthy_cluster().fork()
     restart = f"sleep 1; {SYSTEM} delete pod -l k8s-app=kube-proxy; sleep 5"

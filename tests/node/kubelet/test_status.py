@@ -176,7 +176,6 @@ def test_pod_is_ready_only_when_its_readiness_gates_are_true() -> None:
     ]
 
 
-@pytest.mark.guard
 def test_fork_at_any_point_of_a_pod_lifecycle_continues_identically() -> None:
     lab = Lab()
     probe = {"httpGet": {"path": "/healthz", "port": 8080}, "periodSeconds": 3}

@@ -41,7 +41,6 @@ def run(cluster, place, line):
 
 @pytest.mark.parametrize("option", ["--kubelab-unknown", "-%"])
 @pytest.mark.parametrize("place", TABLES)
-@pytest.mark.guard
 def test_every_command_reports_an_unknown_option(cluster, place, option):
     swallowed = {}
     assert len(TABLES[place]) > 15

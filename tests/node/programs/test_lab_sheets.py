@@ -117,7 +117,6 @@ def test_a_well_known_server_listens_on_its_port(c, image, command, port, text):
     assert c.curl("client", f"{address}:{port + 1}").error
 
 
-@pytest.mark.guard
 def test_every_route_of_every_sample_renders(c):
     samples = {sample.routes: (name, sample) for name, sample in load_samples().items()}
     for number, (name, _) in enumerate(samples.values()):

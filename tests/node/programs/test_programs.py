@@ -243,7 +243,6 @@ def test_redis_combines_the_save_lines_of_its_configuration() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.guard
 def test_redis_saves_the_keys_of_an_opened_cluster(tmp_path: Path) -> None:
     start_redis_with_a_key("--save", "200", "1").save(tmp_path / "c.kubelab")
     c = Cluster.open(tmp_path / "c.kubelab")

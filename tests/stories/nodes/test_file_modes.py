@@ -88,7 +88,6 @@ def test_non_root_user_is_denied_access_to_root_files() -> None:
         ("$(P)", "unable to provision SubPath `../a`: must not contain '..'"),
     ],
 )
-@pytest.mark.guard
 def test_expanded_sub_path_cannot_escape_its_volume(path: str, text: str) -> None:
     c = cluster()
     value = "/a" if path == "/a" else "../a"

@@ -10,7 +10,6 @@ pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize("name", stories())
-@pytest.mark.guard
 def test_controllers_follow_their_expected_timelines(name: str) -> None:
     text = read(name)
     assert play(text) == text

@@ -185,7 +185,6 @@ def test_lost_connection_is_reported_and_the_watch_resumes(mock, live):
 
 
 @pytest.mark.parametrize("line", ["<html>", {"type": "ADDED", "object": {}}, {"type": "ADDED"}, []])
-@pytest.mark.guard
 def test_malformed_watch_event_is_reported_and_skipped(mock, live, line):
     before = live.moment().revision
     mock.cluster.line("pods").put(line)

@@ -360,7 +360,6 @@ def test_only_the_metadata_of_custom_owners_is_read(shop, tmp_path):
 
 
 @pytest.mark.parametrize("who", [["--user", "jane"], ["--serviceaccount", "default:eye"], []])
-@pytest.mark.guard
 def test_role_grants_exactly_the_permissions_that_are_needed(shop, capsys, tmp_path, who):
     assert main(["role", *who]) == 0
     c = shop.cluster.fork()

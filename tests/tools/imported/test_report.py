@@ -21,7 +21,6 @@ def real() -> Cluster:
     return Cluster.from_dump(DATA)
 
 
-@pytest.mark.guard
 def test_scheduling_failures_match_the_real_scheduler(real):
     found = real.imported.agreement
     assert str(found) == "agrees on 29 of 29"
@@ -29,7 +28,6 @@ def test_scheduling_failures_match_the_real_scheduler(real):
     assert len({one.theirs for one in found.verdicts}) > 20
 
 
-@pytest.mark.guard
 def test_import_cost_does_not_grow_with_pods_and_nodes(real):
     c = real.fork()
     assert c.settle()

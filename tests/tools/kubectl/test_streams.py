@@ -75,7 +75,6 @@ def test_run_with_rm_streams_output_and_deletes_the_pod(cluster: Cluster) -> Non
     assert execute(cluster, line)[:2] == (0, 'twice\npod "twice" deleted from default namespace\n')
 
 
-@pytest.mark.guard
 def test_run_detaches_from_a_program_that_never_exits(cluster: Cluster) -> None:
     line = "run {} -it --rm --image={} --restart=Never -q{}"
     code, out, err = execute(cluster, line.format("shell", "busybox:1.28", ""))

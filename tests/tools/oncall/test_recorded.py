@@ -33,14 +33,12 @@ def pods_of(cluster: Cluster) -> dict:
     return {f"{pod['metadata']['namespace']}/{pod['metadata']['name']}": pod for pod in found}
 
 
-@pytest.mark.guard
 def test_recorded_pods_are_unchanged_after_a_minute(real: Cluster) -> None:
     later = real.fork()
     later.run(60)
     assert pods_of(later) == pods_of(Cluster.from_dump(DATA))
 
 
-@pytest.mark.guard
 def test_drain_of_twelve_nodes_matches_the_recording(real: Cluster) -> None:
     found = changes.simulate_change(
         real, "drain", [f"highmem-{number}" for number in range(151, 163)]

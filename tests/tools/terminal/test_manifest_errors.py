@@ -93,7 +93,6 @@ def test_a_mistake_is_found_on_its_line(session, right, wrong, words):
     [MANIFEST, "\ufeff---\n" + MANIFEST.replace("\n", "\r\n"), "", "a: 1", "kind: Kustomization"],
     ids=range(5),
 )
-@pytest.mark.guard
 def test_valid_files_have_no_errors_and_change_nothing(session, text):
     before = len(session.cluster.trace), session.cluster.world.now, session.get_state()
     assert session.check_manifest(text) == []
@@ -101,7 +100,6 @@ def test_valid_files_have_no_errors_and_change_nothing(session, text):
 
 
 @pytest.mark.parametrize("text", ["&a [*a]", "\0", "? [a]\n: b", "kind: [1]\nmetadata: 2"])
-@pytest.mark.guard
 def test_odd_text_gets_only_lines_that_exist(session, text):
     assert all(0 <= line <= 2 for line, _ in session.check_manifest(text))
 

@@ -110,7 +110,6 @@ def test_time_passes_deterministically(c):
         ("echo {1..9999}{1..9999}", "out of memory"),
     ],
 )
-@pytest.mark.guard
 def test_endless_command_is_stopped_and_the_script_goes_on(c, command, message):
     output = c.terminal(f"{command}\necho next", timeout=100)
     assert message in output

@@ -190,7 +190,6 @@ def test_every_fault_and_view_is_listed():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", CLUSTERS if EVERY else ["default"])
-@pytest.mark.guard
 def test_every_type_of_ordinary_event_can_be_drawn(kind):
     known = () if kind == "default" else list_ordinary_events("default")
     numbers = [number for one, number in list_ordinary_events(kind).items() if one not in known]

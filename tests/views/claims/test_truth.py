@@ -92,7 +92,6 @@ def acts(draw: Any, cluster: Any) -> None:
 
 @settings(max_examples=3, suppress_health_check=list(HealthCheck), deadline=None)
 @given(data=st.data())
-@pytest.mark.guard
 def test_no_sentence_contradicts_the_trace(built: Any, data: Any) -> None:
     """A sentence of a decision names the node chosen, or says that there is none; one of a pod
     names that pod; one of a call names what was called."""

@@ -101,7 +101,6 @@ def test_a_program_keeps_the_cluster_that_it_has_opened_the_workbench_for(c):
     assert page.live.view.cluster is other and read_tab(page) == "Map of minikube"
 
 
-@pytest.mark.guard
 def test_undo_asks_before_it_takes_back_an_action_from_another_view(c):
     first, second = Page(c.show()), Page(c.show())
     enter(first, WEB)

@@ -86,7 +86,6 @@ def test_a_folder_is_opened_from_the_menu(view):
     assert [row["key"] for row in view.frame["rows"]] == ["/a/x"]
 
 
-@pytest.mark.guard
 def test_text_stays_text(view):
     text = """é "it's" $(echo x); &"""
     assert read(view.use("put", {"key": text, "value": text}), text) == [text.encode()]
@@ -129,7 +128,6 @@ def test_a_pod_deleted_from_etcd_is_replaced():
 @pytest.mark.parametrize(
     ("controls", "count"), [(["add-member"], 2), (["members-3", "remove-member"], 2)]
 )
-@pytest.mark.guard
 def test_a_changed_membership_is_saved(tmp_path, controls, count):
     view = views.etcd(Cluster(nodes=1, dns=False)).run(3).use("put")
     for name in (*controls, "wait"):

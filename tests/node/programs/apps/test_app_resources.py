@@ -49,7 +49,6 @@ def test_a_leak_is_killed_at_the_limit(lab, mebibyte):
         "def f():\n x = {}\n for n in range(3000): x[n] = str(n).ljust(10**5)\nf()",
     ],
 )
-@pytest.mark.guard
 def test_a_leak_without_waits_is_killed_before_it_fills_the_host(lab, source):
     tracemalloc.start()
     try:
@@ -74,7 +73,6 @@ def test_apps_without_limits_share_a_bound(lab, monkeypatch):
     assert top(lab)[1] == 40
 
 
-@pytest.mark.guard
 def test_a_killed_app_frees_the_host_and_its_past_can_still_continue(lab):
     lab.run("app", LEAK.format("[' ' * 2**20, bytearray(2**20)]"), spec=ONCE, **limit("80Mi"))
     tracemalloc.start()

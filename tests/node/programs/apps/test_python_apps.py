@@ -88,7 +88,6 @@ def test_rewinding_restores_the_memory(lab):
     assert "kubelab: app:1 is not simulated" in lab.get("app:5000/add/c").body
 
 
-@pytest.mark.guard
 def test_the_same_seed_gives_the_same_result(tmp_path):
     def result(seed):
         lab = Lab(new_cluster(seed), tmp_path)
@@ -211,7 +210,6 @@ def test_a_worker_runs_indefinitely_and_handles_sigterm(lab):
         ("data = [[]] * 3_000_000\nimport time\ntime.sleep(1)", 137, "values in memory"),
     ],
 )
-@pytest.mark.guard
 def test_failures_end_only_the_container(lab, monkeypatch, source, code, expected):
     monkeypatch.setattr("kubelab.node.programs.pyapp.tasks.MAX_STEPS", 30_000)
     lab.run("app", source)
@@ -377,7 +375,6 @@ def send():
     assert not (tmp_path / "upload.txt").exists()
 
 
-@pytest.mark.guard
 def test_a_tight_loop_of_requests_is_slowed_down(lab):
     lab.run("web", port=80, image="nginx")
     lab.run(

@@ -93,7 +93,6 @@ def test_concurrent_requests_and_forks_match_real_flask(lab, name, monkeypatch, 
         ("careful()", "next(state['x'])"),
     ],
 )
-@pytest.mark.guard
 def test_state_that_cannot_be_restored_stops_the_app_with_its_name(lab, value, use):
     body = f"""
 import csv, ipaddress, itertools, re, zlib

@@ -211,7 +211,6 @@ def test_a_refused_action_changes_nothing(c, page):
 
 
 @pytest.mark.slow
-@pytest.mark.guard
 def test_text_stays_text_in_commands_and_in_the_cell(c):
     twin, page = c.fork(), Page(c.show())
     text = '$(stop scheduler) `x` \'""" \\n é'
@@ -234,7 +233,6 @@ def test_typed_commands_and_the_editor_can_be_undone_and_copied(c):
 
 
 @pytest.mark.slow
-@pytest.mark.guard
 def test_undo_asks_before_it_discards_the_work_of_a_cell(c, page):
     page.use("add-node")
     c.kubectl("create configmap mine")

@@ -40,7 +40,6 @@ def test_an_edited_file_is_never_replaced():
     assert type_line(page, "cat added/batch-job.yaml") == "mine\n"
 
 
-@pytest.mark.guard
 def test_a_file_in_place_of_the_folder_does_not_stop_a_control():
     page = Page(Cluster(1).show())
     type_line(page, "touch added")

@@ -162,7 +162,6 @@ def test_a_copied_cell_marks_what_was_prepared_in_the_terminal(c, line):
     "line",
     ["chmod +x notes", "rm notes", "ln -s notes link", "cd /tmp", "docker pull nginx", "vi notes"],
 )
-@pytest.mark.guard
 def test_undo_asks_about_any_change_in_the_terminal_even_after_a_look(c, page, line):
     c.terminal("echo a > notes")
     type_line(page, "kubectl create configmap mine")

@@ -55,7 +55,6 @@ def test_a_piece_names_its_source(view):
     assert arrow.source == f"event {arrow.event}: actor; event {arrow.event}: target"
 
 
-@pytest.mark.guard
 def test_types_of_events_that_never_occurred_are_reported(view):
     audit = Audit()
     audit.check(view, since=view.cursor.event - 1)

@@ -29,7 +29,6 @@ def test_the_page_stands_alone_and_moves_nothing(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.guard
 def test_a_name_cannot_end_the_script() -> None:
     """Markup in an object's fields cannot close the page's script element."""
     cluster = made()

@@ -279,7 +279,6 @@ def test_the_controls_work_in_any_order(seed):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("value", ["junk", '{"kind":"Pod","metadata":{},"spec":3,"status":[1]}'])
-@pytest.mark.guard
 def test_a_damaged_object_in_etcd_does_not_break_the_story(value):
     cluster = build_cluster()
     cluster.faults.stop("apiserver-1")

@@ -93,7 +93,6 @@ MOVES = {
 @pytest.mark.slow
 @pytest.mark.parametrize("move", MOVES)
 @pytest.mark.parametrize("kind", KINDS)
-@pytest.mark.guard
 def test_python_moves_a_view_by_message(c, kind, move):
     c.dns.resolve("web.default", pod="deploy/web")
     c.kubectl("scale deployment web --replicas=4")
@@ -144,7 +143,6 @@ def test_the_chain_of_writes_begins_at_an_object_that_is_older_than_its_controll
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", [views.scheduler, views.etcd])
-@pytest.mark.guard
 def test_python_steps_through_a_replay_or_a_chapter_by_message(c, kind):
     for start in (lambda view: view.replay(), lambda view: view.open_chapter(1)):
         plain, explicit = (start(kind(c.fork(), by=by)).step() for by in (None, "message"))
@@ -154,7 +152,6 @@ def test_python_steps_through_a_replay_or_a_chapter_by_message(c, kind):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", [views.scheduler, views.etcd])
-@pytest.mark.guard
 def test_python_exports_the_messages_and_leaves_the_view_as_it_was(c, kind):
     plain, explicit = kind(c), kind(c.fork(), by="message")
     before = plain.told

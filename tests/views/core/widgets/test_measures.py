@@ -51,7 +51,6 @@ def looking(cluster: Any) -> list[Any]:
 
 
 @pytest.mark.parametrize("number", range(11))
-@pytest.mark.guard
 def test_a_step_is_small(built: Any, number: int) -> None:
     """Step and Back send at most 50 kB in every view."""
     view = looking(built.fork())[number]
@@ -63,7 +62,6 @@ def test_a_step_is_small(built: Any, number: int) -> None:
     assert max(sizes) <= STEP_BYTES, view.kind.name
 
 
-@pytest.mark.guard
 def test_a_step_among_a_thousand_nodes_is_small() -> None:
     """An update contains only the changed pieces and omits the order of the others."""
     cluster = StandIn()
@@ -111,7 +109,6 @@ def before_and_after(built: Any) -> list[tuple[Any, list[Any]]]:
 
 
 @pytest.mark.parametrize("number", range(11))
-@pytest.mark.guard
 def test_a_picture_does_not_read_the_whole_trace(
     before_and_after: Any, number: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -123,13 +123,13 @@ def test_a_reapplied_ingress_leaves_nothing_behind_but_a_patch_does(monkeypatch)
 def test_a_hint_begins_with_the_goal_that_fails_now():
     task = learn.challenge("kube-proxy/connect")
     first, second = (f"Not true yet: {check.that}." for check in task.item.checks[:2])
-    assert task.hint().plain().startswith(f"{first} Hint 1/3")
+    assert task.hint().plain().startswith(f"{first} Hint: The variable is named")
     task.journal.type("feed", "kubectl expose deployment api --port=80 --target-port=8080")
-    assert task.get_state()["hints"][0].startswith("Hint 1/3")
+    assert task.get_state()["hints"][0].startswith("Hint: The variable is named")
     task.journal.type("feed", "hint")
-    assert task.journal.last_output.startswith(f"{second}\nHint 2 of 3")
+    assert task.journal.last_output.startswith(f"{second}\nHint: A container gets")
     assert task.get_state()["hints"][1].startswith(second)
-    assert f"{second} Hint 3" in learn.hint(task.id).plain()
+    assert f"{second} Hint 1/3" in learn.hint(task.id).plain()
     assert task.sitting.entry.tries == 0
     assert "predates Service api" in task.check().plain()
 
@@ -142,13 +142,13 @@ def test_a_hint_repeats_the_checks_only_for_other_work(monkeypatch):
     task.check()
     with monkeypatch.context() as patch:
         patch.delattr(checks, "iter_checks")
-        assert f"{first} Hint 1/3" in task.hint().plain()
+        assert f"{first} Hint: " in task.hint().plain()
     # The new history is as long as the old one.
     task.again()
     task.journal.type("feed", "kubectl expose deployment api --port=80 --target-port=8080")
-    assert f"{second} Hint 2/3" in task.hint().plain()
+    assert f"{second} Hint: " in task.hint().plain()
     monkeypatch.delattr(checks, "iter_checks")
-    assert f"{second} Hint 3/3" in task.hint().plain()
+    assert f"{second} Hint 1/3" in task.hint().plain()
 
 
 @pytest.mark.slow

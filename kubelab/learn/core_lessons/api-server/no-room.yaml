@@ -17,17 +17,26 @@ checks:
   wait: deployment/web jsonpath={.status.readyReplicas}=4
   # The ReplicaSet controller's retries slow down to one in 1,000 seconds.
   within: 1100
+  hint: >-
+    The events in `kubectl describe replicaset -l app=web` say what refuses the new pods. It counts the pods of every app, and a deleted pod comes
+    back. Keep `web` at 4 replicas, and remove the other app in `kubectl get deployments`, or scale it to 0.
 - that: web still asks for 4 replicas
   kubectl: get deployment web -o jsonpath={.spec.replicas}
   says: 4
   report: deployment web {.spec.replicas}
+  hint: >-
+    Scale `web` back to exactly 4 replicas.
 - that: no policy was changed
   same: resourcequota/budget
+  hint: >-
+    The quota must stay as it was. Type `again` to start over, and make room by removing the Deployment that is no longer needed.
 # This catches a quota that was raised for a moment, and then put back.
 - that: the pods are within the policies' limits
   kubectl: get quota budget -o jsonpath={.status.used.pods}
   matches: ^[0-4]$
   report: quota budget {.status.used.pods} {.status.hard.pods}
+  hint: >-
+    The namespace has more pods than its quota allows. Remove the other app in `kubectl get deployments`, and any pod that you started yourself.
 hints:
 - Your request was accepted. Whose request comes next? Type `kubectl describe replicaset -l app=web`, and read its events.
 - Admission counts all pods in the namespace. Type `kubectl get pods` to see what else is using the quota.

@@ -19,6 +19,10 @@ checks:
   report:
   - pods -l app=cafe
   - deployment cafe {READY} {UP-TO-DATE}
+  hint: >-
+    Read the STATUS in `kubectl get pods`, and the events at the end of `kubectl describe pod NAME`. A `secretKeyRef` needs `name: db` and `key:
+    password`, and `cafe/secret.yaml` must define both and be applied. The volume's `configMap` needs `name: menu`, and its `mountPath` is the folder
+    `/etc/nginx/conf.d`.
 - that: nginx answers with the text from the ConfigMap menu
   after: |
     kubectl patch configmap menu -p '{"data": {"default.conf": "server { listen 80; return 200 pancakes; }"}}'
@@ -28,16 +32,25 @@ checks:
   from: app=cafe
   gives: pancakes
   report: deployment cafe {.spec.template.spec.containers[*].volumeMounts}
+  hint: >-
+    A mount has two halves with the same `name`. `volumes` lines up with `containers`, and its item needs a `configMap` with `name: menu`.
+    `volumeMounts` lines up with `image`, and its item needs `mountPath: /etc/nginx/conf.d`. Leave `cafe/config.yaml` as it was.
 - that: the Secret db has the key password
   kubectl: >-
     get secret db -o go-template='{{range $key, $_ := .data}}the key “{{$key}}” {{else}}a Secret without keys{{end}}'
   matches: “password”
   report: secret db
+  hint: >-
+    In `cafe/secret.yaml`, write `apiVersion: v1`, `kind: Secret` and the `metadata.name` `db`, and apply it. A Secret has no `spec`. Put the key
+    `password`, in lowercase, under `stringData`.
 - that: DB_PASSWORD is still maple
   after: skip 2m
   kubectl: exec deployment/cafe -- sh -c 'echo "DB_PASSWORD=[$DB_PASSWORD]"'
   says: DB_PASSWORD=[maple]
   report: deployment cafe {.spec.template.spec.containers[*].env}
+  hint: >-
+    The Secret's value must be exactly `maple`. Write it under `stringData`, because `data` takes base64, and keep the variable's name `DB_PASSWORD`.
+    A running container keeps its old value, so apply the files and type `kubectl rollout restart deployment cafe`.
 - that: a new pod takes DB_PASSWORD from the Secret
   after: |
     kubectl delete secret db
@@ -47,8 +60,14 @@ checks:
   kubectl: exec deployment/cafe -- printenv DB_PASSWORD
   says: birch
   report: deployment cafe {.spec.template.spec.containers[*].env}
+  hint: >-
+    In the item `DB_PASSWORD`, replace `value` with `valueFrom`. Below that, `secretKeyRef` needs `name: db` and `key: password`. `envFrom` would name
+    the variable after the key instead.
 - that: the files in cafe/ build all this on a new cluster
   rebuild: cafe
+  hint: >-
+    A new cluster gets only what is in `cafe/`, so write every change that you made with a command into a file there, and apply it. The Secret belongs
+    in `cafe/secret.yaml`, even if you have created it with `kubectl create secret`.
 hints:
 - A mount has two halves with the same `name`. `volumes` lines up with `containers`, and `volumeMounts` lines up with `image`.
 - A Secret has no `spec`. Plain text goes under `stringData`.

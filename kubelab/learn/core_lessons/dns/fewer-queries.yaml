@@ -20,14 +20,23 @@ checks:
   kubectl: exec deployment/client -- dig +showsearch +noall +question www.example.com
   count: 1
   report: &setting deployment client {.spec.template.spec.dnsConfig.options}
+  hint: >-
+    A name is tried as written first only if it has at least ndots dots, so count those in `www.example.com`. Use `kubectl edit deployment client`.
+    Under `spec.template.spec`, `dnsConfig` has a list `options`, whose item needs `name: ndots` and a `value` in quotes.
 - that: api.shop takes no more than two
   after: *new-pod
   kubectl: exec deployment/client -- dig +showsearch +noall +question api.shop
   matches: ^[^\n]+(\n[^\n]+)?$
   report: *setting
+  hint: >-
+    Your ndots is too low: `api.shop` is tried as written first, which always fails. Raise it above the number of dots in that name, but not above the
+    number in `www.example.com`.
 - that: both names are still found
   after: *new-pod
   kubectl: exec deployment/client -- sh -c 'host www.example.com && host api.shop'
+  hint: >-
+    `api.shop` needs the cluster's DNS server and its search domains. Keep ndots, but delete any `dnsPolicy`, `nameservers` or `searches` that you
+    have added. The Service `api` must still exist in the namespace `shop`.
 hints:
 - On the workbench's DNS tab, enter each name after "looks up", and drag ndots. A name is tried as written first if it has at least ndots dots.
 - Only one of the two names exists as it is written. Count the dots in each. Which of them should skip the search domains?

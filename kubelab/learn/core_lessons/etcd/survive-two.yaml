@@ -22,15 +22,28 @@ checks:
     skip 10s
   etcdctl: put /demo/color blue
   says: OK
+  hint: >-
+    After two failures, more than half of all members must still run, so four are too few. First run `start NAME` for each unhealthy member in
+    `etcdctl endpoint health --cluster`, and type `skip 10s`. Then use `etcdctl member add NAME --peer-urls=http://NAME:2380`, without `--learner`,
+    and start that member too.
 # These two make the result above hold for any two members.
 - that: any other two members could stop instead
   etcdctl: endpoint health --cluster
+  hint: >-
+    Every member must be running, including one that you have added. Find the unhealthy one with `etcdctl endpoint health --cluster`. Run `start NAME`
+    if you need it, or else `etcdctl member remove ID`.
 - that: every member has a vote
   etcdctl: member list
   lacks: 'unstarted|, true'
+  hint: >-
+    In `etcdctl member list`, the last column is `true` for a learner, which has no vote. Give it one with `etcdctl member promote ID`. An `unstarted`
+    member needs `start NAME`.
 - that: etcd has no more members than it needs
   etcdctl: member list
   lacks: (?s)(started.*){6}
+  hint: >-
+    Five members survive two failures, and six survive no more than that. Find the IDs in `etcdctl member list`, and use `etcdctl member remove ID`
+    until five are left.
 hints:
 - In the workbench, look at Members on the etcd tab. How many are running, and how many would a quorum need after two more have stopped?
 - A stopped member still counts toward the size of the quorum. etcd also refuses to change its size until all members have been healthy for 5 seconds, so if it refuses, press End and try again.

@@ -16,6 +16,9 @@ checks:
   gives: api-
   times: 12
   report: services
+  hint: >-
+    The variable is named after its Service, so that must be called `api` and select the pods of `api`. With `kubectl expose deployment`, `--port` is
+    what clients use, and `--target-port` is where the pods listen. If `kubectl describe services` shows a wrong one, delete that Service first.
 - that: the running shop reaches api at the address in its variable
   # Of several pods, the oldest is the one that can have missed the Service.
   kubectl: >-
@@ -23,6 +26,9 @@ checks:
     -- sh -c 'curl -sS -m 5 http://${API_SERVICE_HOST:?is not set}/'
   matches: api-
   report: pods -l app=shop {.spec.enableServiceLinks}
+  hint: >-
+    A container gets these variables only when it starts, so a pod that is older than the Service lacks the right address. Replace the pod of `shop`,
+    and leave the Service as it is. A headless Service gives no variables.
 - that: the variable is not set by hand
   after: |
     kubectl delete service api --ignore-not-found
@@ -30,9 +36,14 @@ checks:
     skip 20s
   kubectl: exec deployment/shop -- sh -c 'echo API_SERVICE_HOST=$API_SERVICE_HOST'
   says: API_SERVICE_HOST=
+  hint: >-
+    Remove your own variable with `kubectl set env deployment shop API_SERVICE_HOST-`. The kubelet sets it in every pod that starts after the Service
+    exists.
 - that: the pods of api still listen on port 8080
   curl: http://localhost:8080/
   from: app=api
+  hint: >-
+    Undo your change to the Deployment `api` with `kubectl rollout undo`, and give the Service the `targetPort` 8080 instead.
 hints:
 - A Service's name decides the names of its variables. Which name would give API_SERVICE_HOST?
 - A Service has one port for its clients and another for its pods. `kubectl expose --help` lists the options for both.

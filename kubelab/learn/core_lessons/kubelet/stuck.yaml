@@ -12,18 +12,30 @@ checks:
 - that: the pod is Ready
   wait: pod/shop condition=Ready
   within: 360
+  hint: >-
+    Read the newest events in `kubectl describe pod shop` after each fix, because one problem hides another. A missing Secret needs exactly the name
+    in the event, and a key named like the file. If an image cannot be pulled, compare it with the task, and use `kubectl set image pod/shop
+    app=IMAGE`.
 - that: it runs nginx:1.27
   # The runtime reports the full name of the image, however the pod spells it.
   after: skip 6m
   kubectl: get pod shop -o jsonpath='{.status.containerStatuses[?(@.state.running)].image}'
   matches: ^((index|registry-1)\.)?docker\.io/library/nginx:1\.27(@|$)
   report: pod shop {.status.containerStatuses[*].image} {.status.containerStatuses[*].ready}
+  hint: >-
+    Give the container `app` exactly the image in the task, with `kubectl set image pod/shop app=IMAGE`. That keeps the pod.
 - that: the file contains the password
   after: skip 6m
   kubectl: exec shop -- cat /etc/shop/password
   says: tulip
+  hint: >-
+    Each key of the Secret `login` becomes a file, so it needs the key `password` with the value `tulip`. Delete only the Secret, and create it again
+    with `--from-literal=KEY=VALUE`, which takes plain text.
 - that: it is the same pod
   same: pod/shop {.metadata.uid}
+  hint: >-
+    A deleted pod cannot come back, so type `again` to start over. Create what the pod is waiting for, and change its image in place with `kubectl set
+    image`.
 hints:
 - The kubelet works in a fixed order, so one problem can hide another. After each fix, press End in the workbench and see what is red.
 - Type `kubectl describe pod shop`, and read its volumes and events. Each key of a Secret becomes a file with that name.

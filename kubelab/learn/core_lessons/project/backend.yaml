@@ -19,6 +19,9 @@ checks:
   matches: ' 80\b'
   lacks: ^None,
   report: service $backend -n $namespace {CLUSTER-IP} {PORT(S)}
+  hint: >-
+    In `shop/backend.yaml`, the Namespace `$namespace` comes first, with `---` between the objects. Both others need `name: $backend` and `namespace:
+    $namespace` in their `metadata`. The Service has `port: 80`, and no `clusterIP: None`. Then apply `shop/`.
 - that: it selects the backend, and forwards to port $backend_port
   after: settle
   kubectl: >-
@@ -29,6 +32,9 @@ checks:
   - deployment $backend -n $namespace
   - service $backend -n $namespace
   - service $backend -n $namespace {.spec.selector} {.spec.ports[*].targetPort}
+  hint: >-
+    The Service needs the `selector` `app: $backend`, and `targetPort: $backend_port`. It finds only Ready pods of its own namespace, so the
+    Deployment needs `namespace: $namespace` too. Look with `kubectl get pods -n $namespace --show-labels`.
 - that: the backend has the label app=$backend, and listens on port $backend_port
   after: kubectl wait pods -n $namespace -l app=$backend --for=condition=Ready
   curl: http://$backend.$namespace/
@@ -37,6 +43,9 @@ checks:
   report:
   - deployment $backend -n $namespace
   - pods -n $namespace -l app=$backend
+  hint: >-
+    `containerPort` does not make an app listen. Beside the `image` `traefik/whoami:v1.10`, add `env`, with `name: WHOAMI_PORT_NUMBER` and `value:
+    "$backend_port"`, in quotes. The pod's label must be `app: $backend`.
 - that: nginx can start with the present configuration
   after: |
     kubectl delete pods -l app=$app
@@ -44,6 +53,9 @@ checks:
   kubectl: logs deployment/$app
   lacks: emerg
   report: pods -l app=$app
+  hint: >-
+    nginx refuses to start if a line of `shop/config.yaml` lacks its semicolon, or names a host that does not exist. From another namespace, the
+    backend is `http://$backend.$namespace`. Correct the line, apply it, and type `kubectl rollout restart deployment $app`.
 - that: the shop has restarted, and passes /stock on to port 80 of $backend
   after: settle
   curl: http://$app:$service_port/stock
@@ -51,6 +63,9 @@ checks:
   gives: 'Hostname: $backend-'
   times: 8
   report: pods -l app=$app
+  hint: >-
+    In `shop/config.yaml`, replace the `return` line of `/stock` with `proxy_pass http://$backend.$namespace;`, which uses the Service's port, 80.
+    nginx reads the file only when it starts, so apply it, and type `kubectl rollout restart deployment $app`.
 - that: new pods find the backend by name, even at another ClusterIP
   after: |
     kubectl delete service $backend -n $namespace
@@ -63,6 +78,9 @@ checks:
   report:
   - deployment $backend -n $namespace
   - pods -l app=$app
+  hint: >-
+    An IP address changes with its Service or pod. In `proxy_pass`, write the name `$backend.$namespace` instead. Apply the file, and type `kubectl
+    rollout restart deployment $app`.
 - that: only the backend answers /stock
   after: |
     settle
@@ -70,8 +88,14 @@ checks:
     skip 1m
   kubectl: exec deployment/$app -- curl -sS -m 5 http://localhost:$port/stock
   lacks: Hostname
+  hint: >-
+    The shop must pass `/stock` on, and not answer it by itself. Leave only a `proxy_pass` to `$backend.$namespace` in that location, and remove any
+    other copy of whoami. Then apply the files, and restart the shop's pods.
 - that: the files in shop/ build all this on a new cluster
   rebuild: shop
+  hint: >-
+    A new cluster gets only what is in `shop/`, so write every change that you made with a command into a file there, and apply it. The Namespace must
+    come first in `shop/backend.yaml`, even if you have created it with a command.
 hints:
 - The Namespace comes first in the file, and both other objects name it in their `metadata`. A variable's value is a string, so a number needs quotes.
 - A short name is looked up in the namespace of the pod that asks. Try names with `kubectl exec deploy/client -- curl -sS http://NAME/`.

@@ -18,6 +18,9 @@ checks:
   report:
   - pods -l app=$app
   - pods -l app=$app {READY} {STATUS}
+  hint: >-
+    Apply `shop/`, with `app: $app` under both `matchLabels` and the template's `labels`. If a pod is not Ready, compare the template with your pod:
+    the image is `nginx:1.27`, and the volume's ConfigMap is `$app`. `kubectl describe pods` shows the events.
 - that: the Deployment $app has 2 Ready pods of its latest version
   after: settle
   kubectl: get deployment $app -o jsonpath='{.spec.replicas} {.status.replicas} {.status.updatedReplicas} {.status.readyReplicas}'
@@ -25,6 +28,9 @@ checks:
   report:
   - deployment $app
   - deployment $app {READY} {UP-TO-DATE}
+  hint: >-
+    In `shop/deployment.yaml`, write `name: $app`, `replicas: 2`, and `app: $app` under both `matchLabels` and `labels`. Everything under the pod's
+    `spec` goes under `template.spec`, four spaces further right. Then apply `shop/`.
 - that: replacement pods mount the ConfigMap, and serve the shop on port $port
   after: |
     kubectl delete pods -l app=$app
@@ -33,12 +39,21 @@ checks:
   from: app=$app
   gives: Welcome to the $app shop
   report: pods -l app=$app
+  hint: >-
+    The template needs the label `app: $app`, and both halves of the pod's mount: `volumeMounts` beside `image`, and `volumes` beside `containers`.
+    Without them, nginx listens on port 80. To change the selector, delete the Deployment before you apply it again.
 - that: the single pod is gone
   kubectl: get pods --field-selector=metadata.name=$app -o name
   count: 0
   report: pod $app {STATUS}
+  hint: >-
+    Removing a file does not delete its object. Once the Deployment's file has the containers and the volumes, type `rm shop/pod.yaml` and `kubectl
+    delete pod $app`.
 - that: the files in shop/ build all this on a new cluster
   rebuild: shop
+  hint: >-
+    Deleting an object does not remove its file, so type `rm shop/pod.yaml` if that is still there. Keep `shop/config.yaml`, and write any change that
+    you made with a command into `shop/deployment.yaml`.
 hints:
 - The selector and the template need the same label. Everything under the pod's `spec` moves four spaces to the right.
 - Without its volume and its volume mount, nginx does not get your configuration, and listens on port 80.

@@ -20,6 +20,9 @@ checks:
   report:
   - pods -l app=$app
   - pods -l app=$app {READY} {STATUS}
+  hint: >-
+    Apply `shop/`. If a pod is Pending, the events in `kubectl describe pods` say why. Check the units in `cpu: $cpu` and `memory: $memory`, because a
+    number without `m` means whole CPUs. The `topologyKey` must be a label of the nodes, `kubernetes.io/hostname`.
 - that: the Deployment $app has $replicas Ready pods of its latest version
   after: settle
   kubectl: get deployment $app -o jsonpath='{.spec.replicas} {.status.replicas} {.status.updatedReplicas} {.status.readyReplicas}'
@@ -27,6 +30,9 @@ checks:
   report:
   - deployment $app
   - deployment $app {READY} {UP-TO-DATE}
+  hint: >-
+    Write `replicas: $replicas` in `shop/deployment.yaml`, and apply it. If new pods are Pending, check the units in `cpu: $cpu` and `memory:
+    $memory`, and that the `topologyKey` is `kubernetes.io/hostname`.
 - that: each pod requests $cpu of CPU and $memory of memory
   # A container that has only limits requests the same amounts.
   kubectl: >-
@@ -34,6 +40,8 @@ checks:
     -o go-template='{{with (index .spec.template.spec.containers 0).resources}}{{with or .requests .limits}}{{.cpu}} {{.memory}}{{end}}{{end}}'
   says: $cpu $memory
   report: deployment $app {.spec.template.spec.containers[0].resources}
+  hint: >-
+    Beside the container's `image`, add `resources`, then `requests`, and below that `cpu: $cpu` and `memory: $memory`, with exactly these units.
 - that: new pods spread evenly, even if they must wait for a node
   after: |
     settle
@@ -50,8 +58,14 @@ checks:
   - pods -l app=$app
   - pods -l app=$app {NODE}
   - deployment $app {.spec.template.spec.topologySpreadConstraints}
+  hint: >-
+    Beside `containers`, add `topologySpreadConstraints`. Its item needs `maxSkew: 1`, `topologyKey: kubernetes.io/hostname`, and `whenUnsatisfiable:
+    DoNotSchedule`, which makes a pod wait. It counts no pods without a `labelSelector` whose `matchLabels` has `app: $app`.
 - that: the files in shop/ build all this on a new cluster
   rebuild: shop
+  hint: >-
+    A new cluster gets only what is in `shop/`, so write every change that you made with a command into a file there, and apply it. For example,
+    `kubectl scale` does not change `replicas` in `shop/deployment.yaml`.
 hints:
 - Requests belong to the container, beside `image`. The constraint belongs to the pod, beside `containers`.
 - Type `kubectl get nodes --show-labels`. Which label has a different value on every node?

@@ -22,6 +22,10 @@ checks:
   - pods -l app=trainer
   - pods -l app=trainer {STATUS} {NODE}
   - deployment trainer {.spec.template.spec.nodeSelector}
+  hint: >-
+    The pod needs two things under `spec.template.spec` of the Deployment: a `nodeSelector` for the node's label, and an item in `tolerations` for its
+    taint. Copy the label, and the taint's key, value and effect, from `kubectl describe node node-3`. Use `kubectl edit deployment trainer` to add or
+    correct them.
 - that: its replacement runs there too
   after: |
     kubectl delete pods -l app=trainer
@@ -32,6 +36,9 @@ checks:
   - pods -l app=trainer
   - pods -l app=trainer {STATUS} {NODE}
   - deployment trainer {.spec.template.spec.nodeSelector}
+  hint: >-
+    A replacement is made from the Deployment's template. Put both the `nodeSelector` and the `tolerations` under its `spec.template.spec`, with
+    `kubectl edit deployment trainer`.
 # A pod can tolerate a cordon, so the node is removed. The other nodes are emptied, so that nothing
 # but the pod's own rules keeps it off them.
 - that: without node-3, the scheduler would keep it waiting, even if the other nodes were empty
@@ -46,6 +53,9 @@ checks:
   report:
   - pods -l app=trainer {STATUS} {NODE}
   - deployment trainer {.spec.template.spec.nodeSelector}
+  hint: >-
+    A toleration only allows node-3, a preferred affinity only favors it, and `nodeName` skips the scheduler. Under `spec.template.spec`, keep the
+    toleration, delete any `nodeName`, and add a `nodeSelector` for the label that only node-3 has.
 - that: the nodes are unchanged
   same:
   - node/node-1
@@ -54,6 +64,9 @@ checks:
   - node/node-1 {.metadata.labels}
   - node/node-2 {.metadata.labels}
   - node/node-3 {.metadata.labels}
+  hint: >-
+    Put back the labels and taints that you have changed, and uncordon the nodes, or type `again` to start over. Instead of losing its taint, node-3
+    should get a pod whose template has a matching item in `tolerations`.
 hints:
 - On the workbench's Scheduler tab, read why node-3 was ruled out. `kubectl describe node node-3` shows what sets it apart.
 - Being allowed on a node is not the same as being kept off the others. Preview a rule with + Add a rule, and see which nodes still pass the filters.

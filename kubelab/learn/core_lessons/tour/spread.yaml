@@ -14,16 +14,24 @@ checks:
   kubectl: get nodes -o jsonpath='{.items[*].metadata.name} {.items[*].status.conditions[?(@.type=="Ready")].status}'
   says: node-1 node-2 node-3 True True True
   report: nodes {STATUS}
+  hint: >-
+    Find the node that is NotReady with `kubectl get nodes`, and switch it on with `start_node NAME`. Uncordoning it or replacing pods cannot help
+    while it has no power.
 - that: each node runs one pod of web
   kubectl: >-
     get pods -l app=web --sort-by=.spec.nodeName
     -o go-template='{{range .items}}{{if and .spec.nodeName (not .metadata.deletionTimestamp)}} {{.spec.nodeName}}{{end}}{{end}}'
   says: node-1 node-2 node-3
   report: pods -l app=web {STATUS} {NODE}
+  hint: >-
+    A pod never moves, so the scheduler needs a new one to place. Find a node with two pods in `kubectl get pods -o wide`, and delete one of them. If
+    you have cordoned a node or scaled `web`, first uncordon it or return to 3 replicas.
 - that: web still has 3 replicas, and they are Ready
   kubectl: get deployment web -o jsonpath={.status.readyReplicas}/{.spec.replicas}
   says: 3/3
   report: deployment web {READY}
+  hint: >-
+    Return to 3 replicas with `kubectl scale`. If `web` has 3 already, the events in `kubectl describe pods` say why one is not Ready.
 hints:
 - Type `kubectl get nodes` and `kubectl get pods -o wide`. Could the empty node run a pod now?
 - A pod never moves. When does the scheduler get to choose a node again?

@@ -13,6 +13,8 @@ from typing import Any
 
 TASK, QUESTION, INCIDENT = KINDS = ("Task", "Question", "Incident")
 LETTERS = "abcdefgh"
+# The only `view` that a task can ask for.
+TERMINAL = "terminal"
 
 
 @dataclass(frozen=True)
@@ -193,6 +195,11 @@ class Item:
         steps = [step for script in scripts for step in script.steps]
         steps += [one.step for one in self.evidence if isinstance(one, EvidenceCommand)]
         return any(step.word == "helm" for step in steps)
+
+    @property
+    def has_only_terminal(self) -> bool:
+        """Whether the learner has to find the fault without a picture, or Check's findings."""
+        return self.view == TERMINAL
 
     @property
     def exam(self) -> str:

@@ -256,3 +256,12 @@ def test_an_error_inside_a_library_is_located_in_the_learners_cell():
     with pytest.raises(CannotGradeError) as error:
         call_solution(names["f"])
     assert error.value.todo == "look at line 3 of your cell"
+
+
+@pytest.mark.parametrize("lesson", LESSONS)
+def test_every_goal_has_a_short_hint_of_its_own(lesson):
+    pack = packs.load_pack(lesson)
+    for item in (packs.load_item(pack, name) for name in pack.files):
+        # In an incident, the task's own hints lead to the cause step by step.
+        for check in () if item.has_only_terminal else item.checks:
+            assert 0 < len(check.hint.split()) <= 60 and "$" not in check.hint, check.that

@@ -81,8 +81,9 @@ def test_no_hint_or_suggestion_quotes_a_command_of_the_solution(lesson):
     assert answers
     for answer in answers:
         assert answer not in " ".join([*prose, *suggestions])
+    hints = " ".join([*task.hints, *(check.hint for check in task.checks)])
     for script in (task.solution, *task.alternatives):
-        assert not any(step.shown in " ".join(task.hints) for step in script.steps)
+        assert not any(step.shown in hints for step in script.steps)
 
 
 @pytest.mark.slow

@@ -158,7 +158,10 @@ def iter_checks(
         # Only the first failure is shown, so the reports of later ones would be wasted.
         trial = replace(check, reports=()) if has_failed else check
         error = run_check(later, trial, runner, before)
-        if error is not None and explains and not has_failed:
+        if error is not None and runner.item.has_only_terminal:
+            # What a check has seen, and even where it has looked, can point to the cause.
+            error.finding = Finding(condition=check.that)
+        elif error is not None and explains and not has_failed:
             fork = error.finding.fork
             finding = _choose_finding(error.finding, check, runner, before)
             error.finding = observations.describe_new_pods(finding, fork, runner.cluster)

@@ -80,7 +80,8 @@ def format_results(results: Iterable[CheckResult], labels: Labels) -> list[str]:
 
 def describe_finding(finding: Finding, labels: Labels) -> str:
     """Say what is not true yet, what the check saw, and how to look."""
-    return f"{describe_unmet_goal(finding.condition, labels)} {describe_evidence(finding, labels)}"
+    goal = describe_unmet_goal(finding.condition, labels)
+    return f"{goal} {describe_evidence(finding, labels)}".rstrip()
 
 
 def describe_unmet_goal(goal: str, labels: Labels) -> str:

@@ -112,7 +112,7 @@ def build(site: Path, recordings: Mapping[str, Recording]) -> None:
 
 def _locate_lesson(lesson: str) -> tuple[str, str, str]:
     """Return a lesson's section of the index, the number on its card, and its position in words."""
-    for part_name, (part, lessons) in zip(("one", "two"), PARTS.items(), strict=True):
+    for part_name, (part, lessons) in zip(("one", "two", "three"), PARTS.items(), strict=True):
         if lesson in lessons:
             number = lessons.index(lesson) + 1
             return part, f"{number}. ", f"Part {part_name} · Lesson {number} of {len(lessons)}"

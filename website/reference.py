@@ -95,7 +95,7 @@ def slide_links() -> str:
 def list_deck_names() -> dict[str, str]:
     """Name each lesson's deck. The numbered lessons keep the addresses that teachers link to."""
     names = {key: Path(course.NOTEBOOK_FILES[key]).stem for key in course.MAIN_LESSONS}
-    names |= {key: key for key in (*course.APP_LESSONS, course.LECTURE)}
+    names |= {key: key for key in (*course.FOLDER_LESSONS, course.LECTURE)}
     names |= {number: f"{number}-{topic}" for number, topic in course.NUMBERED_LESSONS.items()}
     return names | {"00": "00-tour"}
 

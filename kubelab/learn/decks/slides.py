@@ -92,7 +92,9 @@ def list_lessons(folder: Path) -> list[Path]:
     if not numbered:
         return sorted(folder.glob("*.ipynb"))
     named = [course.NOTEBOOK_FILES[one] for one in (course.LECTURE, *course.UNNUMBERED_LESSONS)]
-    patterns = (*named, "apps/*.ipynb", "more/*.ipynb")
+    # A teacher's own lesson may be in a folder named `ops`.
+    ops = [course.NOTEBOOK_FILES[one] for one in course.OPS_LESSONS]
+    patterns = (*named, "apps/*.ipynb", *ops, "more/*.ipynb")
     return numbered + [path for pattern in patterns for path in sorted(folder.glob(pattern))]
 
 

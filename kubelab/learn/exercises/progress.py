@@ -42,7 +42,11 @@ if TYPE_CHECKING:
 
 EMPTY_MESSAGE = "No progress yet. Your answers and solved tasks will appear here."
 STORED_NOTE = "This report is not live. Run the cell to see your current progress."
-PART_HEADINGS = {"core": "Tasks solved", "apps": "Tasks solved in part two"}
+PART_HEADINGS = {
+    "core": "Tasks solved",
+    "apps": "Tasks solved in part two",
+    "ops": "Lessons completed in part three",
+}
 # A restored entry can have any name, and looking up a URL or an archive would fetch it.
 QUESTION_ID = re.compile(r"[\w -]+/[\w -]+")
 
@@ -308,9 +312,9 @@ def report(lesson: str = "") -> ProgressReport:
 
     Args:
         lesson: The ID of a lesson, such as `scheduler` or `app-jobs`, to show only its task.
-            `core` and `apps` list every lesson of that part of the course. `project` shows the
-            project's parts, and a field for your seed. By default, the report has everything that
-            you have started.
+            `core`, `apps` and `ops` list every lesson of that part of the course. `project` shows
+            the project's parts, and a field for your seed. By default, the report has everything
+            that you have started.
 
     Returns:
         The report, for display. Its `csv` method exports all of your results for a teacher.
@@ -321,7 +325,8 @@ def report(lesson: str = "") -> ProgressReport:
     Example:
         >>> text = learn.report().csv()
     """
-    if lesson in (course.LECTURE, *course.UNNUMBERED_LESSONS) and find_lesson(lesson):
+    replaceable = (course.LECTURE, *course.UNNUMBERED_LESSONS, "ops", *course.OPS_LESSONS)
+    if lesson in replaceable and find_lesson(lesson):
         # A teacher's lesson has its row in the whole report.
         lesson = ""
     choices = (*course.PARTS, *course.NAMED_LESSONS)

@@ -23,7 +23,8 @@ def locate_task(item: GradedItem) -> tuple[Pack, str]:
 
 
 def _is_in_course(folder: str, name: str) -> bool:
-    if folder in (course.PROJECT, course.LECTURE, *course.APP_LESSONS, *course.UNNUMBERED_LESSONS):
+    later = (course.PROJECT, course.LECTURE, *course.FOLDER_LESSONS, *course.UNNUMBERED_LESSONS)
+    if folder in later:
         # A student may also keep a teacher's pack in a folder with this name.
         return name in packs.read_pack(course.CORE_FOLDER / folder).files
     return folder in course.NOTEBOOK_FILES

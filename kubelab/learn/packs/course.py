@@ -1,8 +1,8 @@
 """The lessons of the course, where their notebooks are, and how a copy of the course is found.
 
-A core lesson's ID is its name, such as `scheduler`, and a lesson in `apps/` has a prefix, as in
-`app-jobs`. The ID of a lesson in `more/` is the number that its file name began with in earlier
-releases, such as `07`.
+A core lesson's ID is its name, such as `scheduler`, and a lesson in `apps/` or `ops/` has a prefix,
+as in `app-jobs` or `ops-access`. The ID of a lesson in `more/` is the number that its file name
+began with in earlier releases, such as `07`.
 """
 
 from __future__ import annotations
@@ -27,13 +27,21 @@ APP_LESSONS = (
     *("app-configuration", "app-releases", "app-storage"),
     *("app-traffic", "app-autoscaling", "app-jobs"),
 )
+# The lessons in `ops/`, which end the course.
+OPS_LESSONS = ("ops-access", "ops-maintenance")
 # The lessons of the same form that follow lesson 2. They have no number and belong to no part,
 # because teachers' assignments name the parts.
 UNNUMBERED_LESSONS = ("your-app",)
 # The lessons with experiments and a task, in the order of the course.
-MAIN_LESSONS = (*CORE_LESSONS[:2], *UNNUMBERED_LESSONS, *CORE_LESSONS[2:], *APP_LESSONS)
+MAIN_LESSONS = (
+    *(*CORE_LESSONS[:2], *UNNUMBERED_LESSONS, *CORE_LESSONS[2:]),
+    *(*APP_LESSONS, *OPS_LESSONS),
+)
 # The lessons of each part of the course, by the ID that stands for all of them.
-PARTS: dict[str, tuple[str, ...]] = {"core": CORE_LESSONS, "apps": APP_LESSONS}
+PARTS: dict[str, tuple[str, ...]] = {"core": CORE_LESSONS, "apps": APP_LESSONS, "ops": OPS_LESSONS}
+# The parts whose notebooks and files are in a folder that is named like the part.
+PART_FOLDERS = ("apps", "ops")
+FOLDER_LESSONS = tuple(lesson for part in PART_FOLDERS for lesson in PARTS[part])
 CORE_FOLDER = PACKAGE / "learn" / "core_lessons"
 PROJECT = "project"
 # The lecture borrows its questions and has no task, so its folder has only its settings.
@@ -81,8 +89,9 @@ NUMBERED_LESSONS = {
 NOTEBOOK_FILES = {
     **{name: f"{position}-{name}.ipynb" for position, name in enumerate(CORE_LESSONS, 1)},
     **{
-        name: f"apps/{position}-{name.removeprefix('app-')}.ipynb"
-        for position, name in enumerate(APP_LESSONS, 1)
+        name: f"{part}/{position}-{name.partition('-')[2]}.ipynb"
+        for part in PART_FOLDERS
+        for position, name in enumerate(PARTS[part], 1)
     },
     **{name: f"{name}.ipynb" for name in (LECTURE, *UNNUMBERED_LESSONS, PROJECT)},
     **{number: f"more/{topic}.ipynb" for number, topic in NUMBERED_LESSONS.items()},
@@ -108,7 +117,7 @@ def is_namesake(file_name: str, text: str) -> bool:
     lesson = find_lesson_id(file_name)
     if lesson == LECTURE:
         return f'"{WORKBENCH_TAG}"' not in text
-    return lesson in (*UNNUMBERED_LESSONS, PROJECT) and f'"{lesson}/' not in text
+    return lesson in (*UNNUMBERED_LESSONS, *OPS_LESSONS, PROJECT) and f'"{lesson}/' not in text
 
 
 def get_notebook_title(number: str) -> str:

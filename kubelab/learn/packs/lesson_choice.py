@@ -37,7 +37,7 @@ def choose_lesson(text: str) -> Choice:
         return Choice(own.id, own.folder, is_own=True)
     files = course.NOTEBOOK_FILES
     by_file = {file.removesuffix(".ipynb"): key for key, file in files.items()}
-    by_file |= {Path(files[key]).stem: key for key in course.APP_LESSONS}
+    by_file |= {Path(files[key]).stem: key for key in course.FOLDER_LESSONS}
     name = by_file.get(text.removesuffix(".ipynb"), text)
     if name in (*course.NAMED_LESSONS, course.LECTURE):
         return Choice(name, course.CORE_FOLDER / name)

@@ -16,7 +16,9 @@ from pathlib import Path
 
 from kubelab._compat.course import build_forwarding_notebook
 from kubelab._compat.manual import add_forwarding_notes
-from kubelab.learn.packs.course import NOTEBOOK_FILES, NOTEBOOKS, START_PAGE
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.course import NOTEBOOK_FILES, NOTEBOOKS, PART_FOLDERS, START_PAGE
+from kubelab.learn.packs.loading import lesson_file
 from kubelab.learn.workspace import course_files
 from kubelab.sim.host import storage
 
@@ -38,6 +40,8 @@ class Changes:
     kept: list[str] = field(default_factory=list)
     # The current path of each lesson that the learner has kept under its old name.
     moved: dict[str, str] = field(default_factory=dict)
+    # The folders of the course that were left out, because the user has taken their names.
+    skipped: list[str] = field(default_factory=list)
 
     def describe(self) -> list[str]:
         """Return the lines of a report. Only the learner's own files are listed in full."""
@@ -58,6 +62,11 @@ class Changes:
         if self.kept:
             lines.append(f"Kept, because you have edited or run them: {', '.join(self.kept)}")
             lines.append("To get the current version of one, rename your copy and start again.")
+        lines += [
+            f"Skipped the course's lessons in {name}/, because {name} is your own lesson, pack or "
+            "file. To get them, rename it or use another folder, and start again."
+            for name in self.skipped
+        ]
         return lines or ["Nothing needed updating."]
 
 
@@ -92,10 +101,11 @@ def copy_course() -> None:
 def warn_if_missing(cell: str | None) -> None:
     """Say how to get the course's manifests, if a cell names one in a folder that has none."""
     for parent, name in MANIFEST_PATH.findall(cell or ""):
+        parts = [part for part in PART_FOLDERS if os.path.exists(NOTEBOOKS / part / name)]
         if os.path.exists(NOTEBOOKS / name) and not os.path.exists(f"{parent}manifests"):
             change_folder = " and `%cd more`" if parent else ""
-        elif os.path.exists(NOTEBOOKS / "apps" / name) and not os.path.exists(name):
-            change_folder = " and `%cd apps`"
+        elif parts and not os.path.exists(name):
+            change_folder = f" and `%cd {parts[0]}`"
         else:
             continue
         sys.stderr.write(
@@ -113,6 +123,11 @@ def update_copy(folder: Path, course: Mapping[str, bytes]) -> Changes:
         recorded = course_files.read_record(folder)
         unedited = course_files.find_unedited(folder, course)
         unedited.update(list_forwarding_notebooks(folder))
+        changes.skipped = [part for part in PART_FOLDERS if _is_taken(folder / part)]
+        skipped = tuple(f"{part}/" for part in changes.skipped)
+        course = {name: data for name, data in course.items() if not name.startswith(skipped)}
+        # Whatever an earlier update put there must not be removed as obsolete, either.
+        unedited = {name for name in unedited if not name.startswith(skipped)}
         own_texts = _read_own_texts(folder, unedited)
         addresses = list_old_addresses()
         own = {old for old in addresses.keys() - unedited if os.path.lexists(folder / old)}
@@ -143,6 +158,14 @@ def update_copy(folder: Path, course: Mapping[str, bytes]) -> Changes:
             changes.removed.append(name)
         course_files.write_record(folder, course)
     return changes
+
+
+def _is_taken(path: Path) -> bool:
+    """Check whether a path is a teacher's lesson or pack, or something other than a folder."""
+    if not os.path.isdir(path):
+        return os.path.lexists(path)
+    has_settings = any(os.path.lexists(path / name) for name in (lesson_file.NAME, packs.HEAD))
+    return has_settings or any(map(packs.is_item, path.glob("*")))
 
 
 def forward_old_links(folder: Path, files: Mapping[str, bytes]) -> None:

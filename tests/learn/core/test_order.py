@@ -42,7 +42,7 @@ def test_the_syllabus_has_every_lesson_and_every_part_once():
 @pytest.mark.parametrize("lesson", MAIN_LESSONS)
 def test_a_lesson_leads_only_to_its_part_of_the_project_and_the_next_lesson(lesson):
     following = ORDER[ORDER.index(lesson) + 1 :]
-    has_part = following[0] in PARTS.values()
+    has_part = bool(following) and following[0] in PARTS.values()
     sources = [cell["source"] for cell in read_cells(lesson)]
     linked = list_linked_steps(sources[-1], posixpath.dirname(NOTEBOOK_FILES[lesson]))
     assert linked == following[: 2 if has_part else 1]

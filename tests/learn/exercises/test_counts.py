@@ -84,12 +84,12 @@ def test_lesson_names_its_id_once_above_its_first_section(number):
 def test_course_has_fewer_words_than_release_c517777():
     """Count `len(source.split())` over the cells of every notebook below `notebooks/`.
 
-    By that method, c517777 has 81,586 words of Markdown and 10,448 of code. It has no part two,
-    so those lessons are left out.
+    By that method, c517777 has 81,586 words of Markdown and 10,448 of code. It has no parts two
+    and three, so those lessons are left out.
     """
     words = Counter()
     for path in list_notebooks():
-        if path.parent.name == "apps":
+        if path.parent.name in course.PART_FOLDERS:
             continue
         for cell in json.loads(path.read_text("utf-8"))["cells"]:
             words[cell["cell_type"]] += len(LAST_PICTURE.sub("", "".join(cell["source"])).split())

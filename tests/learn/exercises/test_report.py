@@ -90,7 +90,7 @@ def test_only_a_task_counts_toward_the_core_path():
     title = packs.load_item(*packs.resolve_location(TASK)).title
     assert learn.report("scheduler").plain() == f"✓ Task solved: {title}"
     assert re.fullmatch("Tasks solved: 1 of 9\n.*✓ scheduler.*", learn.report().plain())
-    with pytest.raises(ValueError, match="must be one of core, apps, tour"):
+    with pytest.raises(ValueError, match="must be one of core, apps, ops, tour"):
         learn.report("07")
 
 

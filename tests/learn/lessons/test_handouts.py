@@ -40,7 +40,7 @@ def test_a_copy_of_a_course_lesson_has_its_files_and_no_solutions(file):
     text = "\n".join("".join(cell["source"]) for cell in cells)
     assert not re.search(r"\.\./(manifests|figures)|\.ipynb\)", text)
     named = re.findall(r"(?<!/)(?:manifests|figures)/[\w./-]*\w", text)
-    for folder in (course.NOTEBOOKS, course.NOTEBOOKS / "apps"):
+    for folder in (course.NOTEBOOKS, *(course.NOTEBOOKS / part for part in course.PART_FOLDERS)):
         assert {one for one in named if (folder / one).is_file()} <= set(files)
     assert all(name.startswith(("manifests/", "figures/")) for name in files), files.keys()
 

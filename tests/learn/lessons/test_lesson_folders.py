@@ -276,8 +276,10 @@ def test_a_copy_of_a_built_in_lesson_has_its_own_ids_code_and_files(tmp_path, nu
     # An experiment is found by the ID of its question or exercise.
     assert not re.search(rf"(?:experiment|start)\W+{number}\.\w\b", text)
     for path in re.findall(r"(?<!/)(?:manifests|figures)/[\w./-]*\w", text):
-        is_in_apps = number in course.APP_LESSONS and "/app-" in path
-        base = ROOT / ("notebooks/apps" if is_in_apps else "notebooks")
+        is_in_part = number in course.FOLDER_LESSONS and re.search("/(app|ops)-", path)
+        base = (
+            ROOT / "notebooks" / (Path(course.NOTEBOOK_FILES[number]).parent if is_in_part else "")
+        )
         original = base / path
         for file in (original, *original.rglob("*")):
             assert (folder / file.relative_to(base)).exists() == file.exists()

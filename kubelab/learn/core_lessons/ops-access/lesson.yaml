@@ -1,0 +1,5 @@
+kind: Lesson
+format: 1
+id: ops-access
+title: Teams and access
+minutes: 35

@@ -134,7 +134,9 @@ class FolderJournal(Journal):
         if self.folder is None:
             return
         for path in outside:
-            if path not in outside_before and self.folder.location:
+            # `kubectl edit` removes its temporary file again, so no work is lost with it.
+            is_temporary = "/kubectl-edit-" in path
+            if path not in outside_before and self.folder.location and not is_temporary:
                 self.folder.notify(NOT_SAVED, path, "it is outside the home directory")
         if changes:
             self.folder.write(changes)

@@ -55,7 +55,8 @@ def challenge(id: str | os.PathLike[str], *, tab: str = "", resume: bool = True)
 
     Args:
         id: The ID shown in the notebook, or that of any task in a practice pack.
-        tab: The tab of the workbench to open first, such as `scheduler`.
+        tab: The tab of the workbench to open first, such as `scheduler`. A task that has only a
+            terminal has no tabs.
         resume: Repeat what you did the last time that you opened this challenge.
 
     Returns:
@@ -156,7 +157,9 @@ class Challenge(Renderable):
     def view(self) -> View:
         """The workbench."""
         view = self.cluster.show()
-        view.task_pane = TaskPane(self.get_state, self.on_command, self._render_still)
+        view.task_pane = TaskPane(
+            self.get_state, self.on_command, self._render_still, self.item.has_only_terminal
+        )
         return view.select("tab", self._tab) if self._tab else view
 
     def check(self) -> Renderable:
@@ -353,7 +356,7 @@ class Challenge(Renderable):
             offers["copy"] = labels["working_copy"], partial(self._offer_working_copy, previous)
         if not self.session.needs_files:
             for number, check in enumerate(self.item.checks, 1):
-                if check.story:
+                if check.story and not self.item.has_only_terminal:
                     offers[f"story-{number}"] = check.story, partial(self._open_story, check)
         if self.item.manifests and self.results:
             offers["download"] = labels["download"], self._download
@@ -412,6 +415,13 @@ class Challenge(Renderable):
         body = "".join(f"<div>{row}</div>" for row in rows)
         return f'<div class="tex2jax_ignore mathjax_ignore" style="{BOX}">{body}</div>'
 
+    def _label_tab_link(self) -> str:
+        """Return the label of the link to the task's tab, if that is one of the permanent tabs."""
+        from kubelab.views.dashboard_view.tabs import HOMES, MAIN_TABS
+
+        name = MAIN_TABS.get(HOMES.get(self._tab, self._tab))
+        return self.labels.fill("open_tab", tab=name) if name else ""
+
     def get_state(self) -> dict[str, object]:
         """Return the state that the widget displays."""
         needs_answer = any(check.look.kind == "answer" for check in self.item.checks)
@@ -434,6 +444,9 @@ class Challenge(Renderable):
             "texts": file_tabs.read_tabs(self.session),
             "in_memory": self.session.folder.unsaved,
             "opens_files": not self._tab,
+            "tab": self._tab,
+            "tab_link": self._label_tab_link(),
+            "has_only_terminal": self.item.has_only_terminal,
             "solved": self.labels["solved"] if self._is_solved else "",
             "alert": f"{self.alert} Warning: {problem}.".lstrip() if problem else self.alert,
             "has_files": self.session.has_files,

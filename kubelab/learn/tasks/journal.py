@@ -137,7 +137,8 @@ class TaskJournal(FolderJournal):
         """Offer a fork for a command that the terminal would refuse. Raises Refused."""
         verb = command.strip().partition(" ")[0]
         forbidden = rules.list_forbidden_verbs(rules.list_allowed(self.stage.item))
-        if self.in_workbench and verb in forbidden:
+        # Without a workbench there is no fork to offer, and the terminal itself refuses.
+        if self.in_workbench and verb in forbidden and not self.stage.item.has_only_terminal:
             raise Refused(
                 f"{verb} is not allowed in this challenge, but you can test your answer on a fork. "
                 "What you do there does not count.",

@@ -31,6 +31,8 @@ class TaskCommands:
         """Run a command or a button. The output is truthy if it succeeded."""
         if word == "check":
             return self.sitting.check(self.check)
+        if word == "story" and self.item.has_only_terminal:
+            return TextOutput(self.labels["no_story"], good=False)
         if word != "solution":
             return self.sitting.run_command(word, rest, stdin)
         if self.warns_of_solution and self.solution_costs_points and not self._has_warned:

@@ -20,6 +20,7 @@ from kubelab.learn.packs.items import (
     LETTERS,
     QUESTION,
     TASK,
+    TERMINAL,
     Check,
     InitialCluster,
     Item,
@@ -37,7 +38,7 @@ from kubelab.sim.rng import Rng
 ALL = ("kind", "title", "domain", "minutes", "vary", "start", "notebooks", "files")
 SOLVED = ("text", "checks", "hints", "solution", "alternatives", "cheats")
 FIELDS = {
-    TASK: (*ALL, *SOLVED, "allow", "manifests", "solution_files", "continues"),
+    TASK: (*ALL, *SOLVED, "allow", "manifests", "solution_files", "continues", "view"),
     INCIDENT: (*ALL, *SOLVED, "break", "since"),
     QUESTION: (*ALL, "ask", "then", "options", "view", "subject", "try", "evidence", "conclusion"),
 }
@@ -272,6 +273,8 @@ class _ItemParser:
         return item
 
     def _parse_view(self) -> tuple[str, dict[str, str]]:
+        if self.kind == TASK and "view" in self.fields.table:
+            return self._parse_task_view(), {}
         view = str(self.fields.get_string("view", "map"))
         if view not in VIEWS:
             near = scripts.suggest(view, list(VIEWS))
@@ -285,6 +288,16 @@ class _ItemParser:
         if "/" not in subject.get("pod", "/"):
             subject["pod"] = f"default/{subject['pod']}"
         return view, subject
+
+    def _parse_task_view(self) -> str:
+        view = self.fields.get_string("view")
+        if view != TERMINAL:
+            problem = f"the `view` of a Task can only be `{TERMINAL}`, got `{view}`"
+            raise self.fields.build_error("view", problem)
+        if "manifests" in self.fields.table:
+            problem = f"a Task with `manifests` needs the workbench, so remove `view: {TERMINAL}`"
+            raise self.fields.build_error("view", problem)
+        return TERMINAL
 
     def _parse_allowed(self) -> tuple[str, ...]:
         words, known = self.fields.get_strings("allow"), [*scripts.VERBS, "etcdctl"]

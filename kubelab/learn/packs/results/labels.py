@@ -138,6 +138,8 @@ DEFAULT_LABELS = {
     "leave_fork": "Leave the fork",
     "step_through": "Step through it",
     "whole_workbench": "Open the workbench",
+    "open_tab": "Open the {tab} tab",
+    "no_story": "This task has no story. Look with kubectl, or type `hint`.",
     "new_file": "New file",
     "file_name": "File name",
     "create_file": "Create",
@@ -199,5 +201,8 @@ def _add_defaults(given: Mapping[str, str]) -> Labels:
     if given.get("check", labels["check"]) != labels["check"]:
         # A lesson that was translated before this note existed keeps its language.
         labels["checked_on_fork"] = ""
+    if given.get("whole_workbench", labels["whole_workbench"]) != labels["whole_workbench"]:
+        # This was the label of the same link before it named a tab.
+        labels["open_tab"] = given["whole_workbench"]
     labels.update(given)
     return labels

@@ -63,7 +63,9 @@ export function createConsole(send, dock) {
     const needed = first ? Math.ceil(last.bottom - first.top) : 0;
     const scrollBar = output.offsetHeight - output.clientHeight;
     box.style.setProperty("--needed", `${needed + scrollBar}px`);
-    isCut = !isRaised && needed > output.clientHeight + 2;
+    // A terminal that already has all the room can only scroll.
+    const canRise = !isRaised && !box.matches("[data-only-terminal] *");
+    isCut = canRise && needed > output.clientHeight + 2;
     paint();
     if (wasAtEnd || !isRaised) scrollToEnd();
   }

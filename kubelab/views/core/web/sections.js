@@ -89,6 +89,9 @@ function refill(box, data, build) {
 export function showSections({ root, parts, open, send, toggle, sizing }, head, asked) {
   const { large, scale } = sizing;
   parts.controls.show(head);
+  if (parts.alert.textContent !== head.alert) parts.alert.textContent = head.alert;
+  // The header of a task that has only a terminal has nothing else.
+  if (root.hasAttribute("data-only-terminal")) return;
   parts.quiz.show({ ...head, projector: large() }, open.revealed);
   parts.tabs.show(head);
   const asking = parts.experiment.show(head);
@@ -109,7 +112,6 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
   // A screen reader should not announce every tick of a countdown.
   parts.sentence.ariaBusy = head.between_steps ? "true" : null;
   showSentence(parts.sentence, parts.questions.show(asking));
-  if (parts.alert.textContent !== head.alert) parts.alert.textContent = head.alert;
   fitHeadline(parts.headline);
   parts.closer.hidden = !open.why && !open.table && parts.story.hidden;
   if (root.dataset.focus !== String(head.focus)) parts.terms.hide();

@@ -1,7 +1,8 @@
 // A task around the workbench: its text, its goals, its files and Check (see task_pane.py).
 //
 // In the layout `files`, the picture has only the nodes. The layout `bench` has the whole workbench,
-// with the text and the goals beside it or, where they do not fit, folded away.
+// with the text and the goals beside it or, where they do not fit, folded away. A task that has only
+// a terminal stays in the layout `files`, and the kernel sends no picture for it.
 
 import { renderChecklist } from "./checklist.js";
 import { button, entered, focusStep, listen, make, put } from "./dom.js";
@@ -15,7 +16,7 @@ const ONLY_EDITOR = /^\s*(nano|n?vim?|emacs|code|gedit|editor)\s[^;&|\n]*$/;
 const BESIDE_GOALS_PX = 1050;
 
 export function createTaskPane({ root, parts, send, sizing, redraw }, connection, launch, task) {
-  const { labels } = task;
+  const { labels, has_only_terminal: hasOnlyTerminal } = task;
   let head = null,
     news = {},
     revealed = null,
@@ -23,7 +24,6 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     isApplying = false,
     isArranged = false,
     wantsEditor = false,
-    ownTab = "",
     pressed = "",
     drawnGoals = "",
     submitted = null;
@@ -45,7 +45,11 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     closeMenu();
   });
   const toFiles = button(labels.edit_files, returnToFiles, { class: "kl-text-link" });
-  const toBench = button("", stepThrough, { class: "kl-text-link kl-to-bench" });
+  const toBench = button("", () => openBench(hasStory()), { class: "kl-text-link" });
+  // A lesson can name the task's tab, so a link stands for it wherever the tabs are not shown.
+  const toTab = button(task.tab_link, () => openBench(false), { class: "kl-text-link" });
+  toTab.hidden = !task.tab_link;
+  const links = make("div", { class: "kl-to-bench" }, toBench, toTab);
   hint.className = "kl-text-link";
   const bar = make("div", { class: "kl-task-bar" }, title, answer, toFiles, hint, menu, check);
   const text = make("div", { class: "kl-task-text", dir: "auto" }, ...renderTask(task.text));
@@ -61,7 +65,7 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
   const side = make("div", { class: "kl-task-side" }, alert, offers, versions.box, goals, hints);
   const body = make("div", { class: "kl-task-body" }, text, files.box, side);
   root.prepend(bar, body);
-  parts.headline.after(toBench);
+  parts.headline.after(links);
   const forkNote = make("span", { class: "kl-fork-note", text: labels.typing_in_fork });
   body.append(forkNote);
   side.tabIndex = 0;
@@ -69,7 +73,7 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
   const findFailure = () => goals.querySelector("[data-state=failed]");
   const sizes = new ResizeObserver(fitGoals);
   sizes.observe(side, { box: "border-box" });
-  const widths = new ResizeObserver(() => requestAnimationFrame(() => parts.task && arrange()));
+  const widths = new ResizeObserver(() => requestAnimationFrame(onResize));
   widths.observe(root, { box: "border-box" });
   parts.dock.uncover(files.box);
 
@@ -99,9 +103,13 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     if (hasChanged && !showsFiles()) setFolded(!hasRoom);
     if (isArranged) return;
     isArranged = true;
-    if (hasRoom || showsFiles()) return;
-    ownTab = head.tab;
-    setLayout("files");
+    if (!hasRoom) setLayout("files");
+  }
+  function onResize() {
+    if (!parts.task) return;
+    arrange();
+    // Otherwise, it is the picture whose size is watched.
+    if (hasOnlyTerminal) sizing.fit();
   }
   function closeMenu() {
     menu.open = false;
@@ -146,14 +154,14 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     send({ command: "now" });
     setLayout("files");
     drawBar();
-    toBench.focus({ preventScroll: true });
+    (toBench.hidden ? toTab : toBench).focus({ preventScroll: true });
   }
   const hasStory = () =>
     head.console?.undo && head.chapters?.items.some(([, , kind]) => kind !== "ending");
-  function stepThrough() {
+  function openBench(replays) {
     setLayout("bench");
-    if (ownTab && ownTab !== head.tab) send({ command: "select", kind: "tab", name: ownTab });
-    if (hasStory()) send({ command: "replay" });
+    if (task.tab && task.tab !== head.tab) send({ command: "select", kind: "tab", name: task.tab });
+    if (replays) send({ command: "replay" });
     redraw();
     focusStep(root);
   }
@@ -167,7 +175,7 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     forkNote.hidden = !showsFiles() || !head?.can_leave;
     const hasEditor = wantsEditor || beforePanel || task.folder || !files.isEmpty();
     root.toggleAttribute("data-no-files", !hasEditor);
-    toFiles.hidden = showsFiles() && hasEditor && !head?.can_leave;
+    toFiles.hidden = hasOnlyTerminal || (showsFiles() && hasEditor && !head?.can_leave);
     toFiles.textContent = labels.edit_files;
     if (showsFiles() && head?.can_leave) toFiles.textContent = labels.leave_fork;
     if (!showsFiles() && !hasEditor && !isWide()) toFiles.textContent = labels.back_to_task;
@@ -208,7 +216,8 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     files.show(task);
     drawBar();
     const isRare = (offer) => offer.do === "download";
-    const own = ["test", ...(task.has_files ? ["files"] : []), "again"].map((one) => ({ do: one }));
+    const names = [!hasOnlyTerminal && "test", task.has_files && "files", "again"];
+    const own = names.filter(Boolean).map((one) => ({ do: one }));
     fillButtons(entries, [...task.offers.filter(isRare), ...own]);
     fillButtons(
       offers,
@@ -235,11 +244,13 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     revealNews();
     if (!isApplying || (message.has_output === undefined && !message.refusal)) return;
     isApplying = false;
-    if (!message.refusal && !head.is_over) send({ command: "finish" });
+    if (!message.refusal && !head.is_over && !hasOnlyTerminal) send({ command: "finish" });
   }
   function revealNews() {
     if (!Object.keys(news).length) return;
     fitGoals();
+    // New hints take their room from the terminal, whose last line must stay in sight.
+    if (hasOnlyTerminal) parts.dock.fit();
     if (news.tries && isCrowded() && showsFiles() && files.box.offsetHeight) setFolded(true);
     if (news.tries) reveal(findFailure());
     if (news.hints) reveal(hints.lastChild);
@@ -254,6 +265,7 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     arrange();
     if (hasLeftMap || hasOpenedFork) setLayout("bench");
     drawBar();
+    toBench.hidden = !toTab.hidden && !hasStory();
     toBench.textContent = hasStory() ? labels.step_through : labels.whole_workbench;
     files.setShellIdle(head.console?.prompt === "$ ");
   }
@@ -293,7 +305,9 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     files.close();
   }
   draw(task);
-  root.dataset.layout = task.opens_files && (task.folder || !files.isEmpty()) ? "files" : "bench";
+  const opensFiles = task.opens_files && (task.folder || !files.isEmpty());
+  root.dataset.layout = opensFiles || hasOnlyTerminal ? "files" : "bench";
+  root.toggleAttribute("data-only-terminal", Boolean(hasOnlyTerminal));
   setFolded(false);
   drawBar();
   const { warn } = files;

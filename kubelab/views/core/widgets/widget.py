@@ -45,6 +45,7 @@ from kubelab.views.core.widgets.saved_output import (
     advise_on_cluster,
     define_widget,
 )
+from kubelab.views.core.widgets.task_pane import TERMINAL_FIELDS
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -303,6 +304,8 @@ class LiveView:
         follows.
         """
         pieces = {piece.key: piece for piece in picture.pieces if piece.kind != PLAIN_CONTROL}
+        if self.root.task_pane and self.root.task_pane.has_only_terminal:
+            pieces, head = {}, {key: head[key] for key in TERMINAL_FIELDS if key in head}
         changed = diff_pieces(self.sent, pieces)
         order = diff_order(list(self.sent), list(pieces)) if self.sent else {"order": list(pieces)}
         self.number += 1
@@ -353,6 +356,8 @@ class LiveView:
 
     def render_still(self) -> Mapping[str, object]:
         """Render the output that the notebook saves, in which a task comes before its picture."""
+        if self.root.task_pane and self.root.task_pane.has_only_terminal:
+            return self.root.task_pane.render_still()
         picture = self._held_picture or self._render_picture()
         task = self.root.task_pane.render_still() if self.root.task_pane else {}
         joined = {kind: f"{task[kind]}\n{picture[kind]}" for kind in picture if kind in task}

@@ -16,7 +16,7 @@ TEXT = "# <b>é</b> 😀\n"
 # Only a page with an address has a storage. The browser's requests for it are answered below.
 ADDRESS = "http://drafts.test/"
 # A widget's model, whose kernel a test can stop with `jupyter.status`, or hold up with `hold`.
-MOUNT = """async ({ _esm, _css, ...state }) => {
+MOUNT = """async ({ _esm, _css, width = 830, ...state }) => {
   window.unmount?.();
   const listeners = [], lifetime = new AbortController();
   const emit = (event, value) => listeners.forEach(([name, act]) => name === event && act(value));
@@ -39,7 +39,7 @@ MOUNT = """async ({ _esm, _css, ...state }) => {
       });
     },
   };
-  document.body.innerHTML = `<style>${_css}</style><main style="width: 830px"></main>`;
+  document.body.innerHTML = `<style>${_css}</style><main style="width: ${width}px"></main>`;
   const module = await import(URL.createObjectURL(new Blob([_esm], { type: "text/javascript" })));
   const el = document.querySelector("main");
   const close = await module.default().render({ model, el, signal: lifetime.signal });

@@ -38,7 +38,7 @@ def test_the_frame_stands_still_in_jupyterlab(open_bench):
     task.root.scroll_into_view_if_needed()
     fail_check(task.root)
     print_outputs(task.root, ".kl-task-text", ".kl-goals li")
-    assert "containerd" in task.press("Open the workbench").drawn
+    assert "containerd" in task.press("Open the Node tab").drawn
     task.root.scroll_into_view_if_needed()
     fail_check(task.root)
     assert is_seen(task.press("Back to the task").root, ".kl-goals li")

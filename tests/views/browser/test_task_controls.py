@@ -1,0 +1,75 @@
+"""A task's text names only controls that the student can see, in a narrow and in a wide pane."""
+
+import itertools
+import json
+import re
+
+import pytest
+
+from kubelab import learn
+from kubelab.learn.packs.course import NOTEBOOKS
+from tests.support.tiers import mark_others
+from tests.views.browser.test_drafts import tab as tab
+
+pytestmark = pytest.mark.browser
+
+# The pane's width in JupyterLab at 1280 by 720, with and without the file browser.
+WIDTHS = (830, 1080)
+CALL = re.compile(r'(?m)^challenge\("(.+?)"(?:, tab="(\w+)")?\)')
+# A tab, the first control of a path in bold, or a slider.
+MENTION = re.compile(
+    r"\b(?P<tab>Map|Scheduler|etcd|DNS|Node)\W* tab|\*\*(?P<name>[^*›]+?)(?: ›.*?)?\*\*|\bslider"
+)
+# The controls that appear after an action which the text describes, and terms that it defines.
+LATER = ("Watch", "Apply", "Edit files", "challenge", "exercise", "fork", "Deployment")
+
+
+def list_tasks():
+    """Return the tab of each of the course's tasks, and the text above its cell."""
+    tasks = {}
+    for path in sorted(NOTEBOOKS.rglob("*.ipynb")):
+        cells = json.loads(path.read_text("utf-8"))["cells"]
+        for before, cell in itertools.pairwise(cells):
+            if cell["cell_type"] == "code" and (call := CALL.search("".join(cell["source"]))):
+                tasks[call[1]] = call[2] or "", "".join(before["source"])
+    return tasks
+
+
+TASKS = list_tasks()
+
+
+def follow_text(tab, text):
+    """Open each tab that a text names, and return the controls that were missing at their turn."""
+    missing = []
+    for mention in MENTION.finditer(unbold_tabs(text)):
+        if name := mention["tab"]:
+            control = tab.page.get_by_role(
+                "button", name=re.compile(f"^(Open the )?{name}( tab)?$")
+            )
+        elif name := mention["name"]:
+            control = tab.page.locator("button, summary").filter(has_text=name)
+        else:
+            control = tab.page.locator("input[type=range]")
+        control = control.locator("visible=true")
+        if not control.count():
+            missing.append(name or "slider")
+        elif mention["tab"]:
+            control.first.click()
+            tab.wait()
+    return [name for name in missing if name not in LATER]
+
+
+def unbold_tabs(text):
+    return re.sub(r"\*\*(\w+)\*\* tab", r"\1 tab", text)
+
+
+@pytest.mark.parametrize(
+    "id", mark_others(TASKS, "sweep", keep=["etcd/survive-two", "dns/fewer-queries"])
+)
+def test_the_text_names_only_what_is_in_sight(tab, id):
+    own_tab, introduction = TASKS[id]
+    for width in WIDTHS:
+        task = learn.challenge(id, tab=own_tab, resume=False)
+        tab.page.set_viewport_size({"width": width + 20, "height": 600})
+        tab.show(task.view.widget, width=width)
+        assert follow_text(tab, f"{introduction} {task.item.text}") == [], width

@@ -1,0 +1,3 @@
+format: 4
+title: Week 7
+order: [color, canary]

@@ -1,6 +1,7 @@
 """The aliases in the frozen compatibility table keep working.
 
-`b8b38ae.txt` lists the names of that release that are reached through an alias. For the names that
+`b8b38ae.txt` lists the names of that release that are reached through an alias, and
+`aliased_paths.txt` the module paths that any release reached through one. For the names that
 releases offered to users, see `tests/project/public_api/test_declared.py`.
 """
 
@@ -16,11 +17,13 @@ import pytest
 import kubelab
 from kubelab._compat import importer, table
 
-ROWS = [
-    line.split(":") for line in Path(__file__).with_name("b8b38ae.txt").read_text().splitlines()
-]
-RELEASED = {module: names.split() for module, names in ROWS}
 
+def read_names(file):
+    rows = [line.split(":") for line in Path(__file__).with_name(file).read_text().splitlines()]
+    return {module: names.split() for module, names in rows}
+
+
+RELEASED, ALIASED_PATHS = read_names("b8b38ae.txt"), read_names("aliased_paths.txt")
 NOTEBOOK_IMPORTS = Path(__file__).with_name("notebook_imports.txt").read_text().splitlines()
 
 pytestmark = [pytest.mark.slow, pytest.mark.native]
@@ -37,6 +40,20 @@ def test_every_released_name_still_resolves():
         module = importlib.import_module(path)
         missing += [f"{path}:{name}" for name in names if not hasattr(module, name)]
     assert missing == []
+
+
+@pytest.mark.promise
+def test_every_path_that_an_alias_reached_still_imports():
+    missing = []
+    for package, children in ALIASED_PATHS.items():
+        for child in children:
+            try:
+                importlib.import_module(f"{package}.{child}")
+            except ModuleNotFoundError:
+                missing.append(f"{package}.{child}")
+            else:
+                exec(f"from {package} import {child}", {})
+    assert missing == [], "commit your change, and run `python -m tests.compat.record_paths`"
 
 
 def test_an_old_path_gives_the_current_module_and_not_a_copy():
@@ -90,6 +107,8 @@ def test_what_never_existed_is_reported_as_usual():
 @pytest.mark.parametrize(
     "program",
     [
+        "import kubelab.etcd.raft, kubelab.api.yamltext; kubelab.etcd.raft.__name__",
+        "from kubelab.practice.progress import ProgressStore",
         "import kubelab.ingress.nginx; assert kubelab.ingress.nginx.MANIFEST.exists()",
         "from kubelab.console.kubeadm import joining, certs; joining.__name__, certs.__name__",
         "from kubelab.controllers.deployment import *; DeploymentController",

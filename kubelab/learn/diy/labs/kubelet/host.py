@@ -102,7 +102,7 @@ class HostedWorker(PodWorker):
     """A pod worker that leaves the regular containers to the student's class."""
 
     kubelet: KubeletHost
-    verdict: Verdict | None = None
+    last_verdict: Verdict | None = None
     # Whether `sync_pod` has been called in this pass, and its requests that are still to be done.
     has_asked = False
     requests: tuple[tuple[str, str], ...] = ()
@@ -137,7 +137,7 @@ class HostedWorker(PodWorker):
 
     def is_finished(self) -> bool:
         # Until the regular containers start, only a failed init container can end the pod.
-        return not self.has_started_containers() and super().is_finished() and not self.verdict
+        return not self.has_started_containers() and super().is_finished() and not self.last_verdict
 
     def begin_pass(self) -> None:
         self.has_asked, self.requests = False, ()
@@ -159,8 +159,8 @@ class HostedWorker(PodWorker):
             self.has_asked = True
             self.kubelet.prober.add(self)
             self._call_sync_pod()
-            if self.verdict is not None and self.verdict.phase in TERMINAL_PHASES:
-                self.terminate(f"its phase is {self.verdict.phase}")
+            if self.last_verdict is not None and self.last_verdict.phase in TERMINAL_PHASES:
+                self.terminate(f"its phase is {self.last_verdict.phase}")
                 return
         if not self.requests:
             super().advance()
@@ -185,7 +185,7 @@ class HostedWorker(PodWorker):
             return
         self.requests = tuple((verb, name) for name, verb in kubelet.requests.items())
         self._note_decision(verdict, containers)
-        self.verdict = verdict
+        self.last_verdict = verdict
         for container in self.describe_containers():
             name = container["name"]
             if container["state"] == EXITED and name not in kubelet.requests:
@@ -197,7 +197,7 @@ class HostedWorker(PodWorker):
     def _note_decision(self, verdict: Verdict, containers: list[Obj]) -> None:
         """Record what `sync_pod` decided, for the narration and for the tester."""
         kubelet, pod = self.kubelet, name_of(self.pod)
-        is_new = verdict != self.verdict
+        is_new = verdict != self.last_verdict
         if self.requests or is_new:
             act = _describe_decision(pod, self.requests, verdict if is_new else None)
             kubelet.note(pod=self.key, act=act, verdict=verdict.phase)
@@ -235,10 +235,10 @@ class HostedWorker(PodWorker):
     def mark_started(self, name: str) -> None:
         super().mark_started(name)
         self.retry(FOLLOW_UP_NS)
-        if self.verdict is not None:
+        if self.last_verdict is not None:
             # The last verdict was about the previous container with this name.
-            ready = tuple(other for other in self.verdict.ready if other != name)
-            self.verdict = self.verdict._replace(ready=ready)
+            ready = tuple(other for other in self.last_verdict.ready if other != name)
+            self.last_verdict = self.last_verdict._replace(ready=ready)
 
     def on_stopped(self, name: str) -> None:
         """Continue the pass after a container has stopped."""
@@ -258,20 +258,20 @@ class HostedWorker(PodWorker):
             return
         inputs = (
             self.pod,
-            self.verdict,
+            self.last_verdict,
             self.get_container_statuses(),
             dict(self.waiting),
             self.sandbox,
         )
-        is_steady = self.verdict is not None and not self.ending.begun and not self.unreported
+        is_steady = self.last_verdict is not None and not self.ending.begun and not self.unreported
         if is_steady and inputs == self.reported and not self._has_other_probes():
             return
         self.reported = inputs
         status = generate_pod_status(self)
-        if self.verdict is not None:
-            is_final = self.verdict.phase in TERMINAL_PHASES
+        if self.last_verdict is not None:
+            is_final = self.last_verdict.phase in TERMINAL_PHASES
             if is_final == self.ending.stopped:
-                status = with_(status, ("phase",), self.verdict.phase)
+                status = with_(status, ("phase",), self.last_verdict.phase)
         self.writer.write(freeze(status))
 
     def _has_other_probes(self) -> bool:

@@ -289,7 +289,7 @@ def parse_fields(text: str) -> FieldSelector:
     for part in re.split(r"(?<!\\),", text):
         if not part:
             continue
-        match = re.fullmatch(r"((?:[^=!\\]|\\.)*?)(!=|==|=)(.*)", part)
+        match = re.fullmatch(r"([^=!\\]*(?:\\.[^=!\\]*)*)(!=|==|=)(.*)", part)
         if match is None:
             raise SelectorError(f"invalid selector: '{text}'; can't understand '{part}'")
         field, operator, value = match.groups()

@@ -20,8 +20,9 @@ from yaml.tokens import ScalarToken
 
 BREAKS = "\r\n\x85\u2028\u2029"
 _END = rf"\0 \t{BREAKS}"
-_WORD = re.compile(rf"(?:[^{_END}:]|:(?![{_END}]))+")
-_FLOW_WORD = re.compile(rf"(?:[^{_END}:,?\[\]{{}}]|:(?![{_END}]))+")
+# These look for the word's end, because `re` needs memory for each repetition of a group.
+_WORD = re.compile(rf".*?(?=:?[{_END}])")
+_FLOW_WORD = re.compile(rf".*?(?=:?[{_END}]|[,?\[\]{{}}])")
 _DOCUMENT_MARK = re.compile(rf"(?:---|\.\.\.)[{_END}]")
 _BLANKS = re.compile(r"[ \t]*")
 _SPACES = re.compile(" *")

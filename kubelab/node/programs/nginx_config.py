@@ -22,7 +22,8 @@ if TYPE_CHECKING:
     from kubelab.node.runtime.filesystem.files import FileSystem
 
 _TOKEN = re.compile(
-    r"""#[^\n]*|'(?:\\.|[^'])*'|"(?:\\.|[^"])*"|[{};]|(?:\\.|\$\{\w+\}|[^\s{};])+|\n"""
+    r"""#[^\n]*|'[^'\\]*(?:\\[\s\S][^'\\]*)*'|"[^"\\]*(?:\\[\s\S][^"\\]*)*"|[{};]"""
+    r"|(?:[^\s{};\\$]+|\\.|\$\{\w+\}|[\\$])+|\n"
 )
 
 

@@ -33,7 +33,7 @@ LOCK_RETRY_SECONDS = 0.005
 STALE_DRAFT_SECONDS = 3600
 # A quoted string, the start of a UNC path, a backslash that separates folders, or any other escape.
 _BACKSLASH = re.compile(
-    r"""'[^']*'|"(?:[^"\\]|\\.)*"|(?<![^\s=])(\\\\(?=\w))|(\\(?=[\w.~@%+-]| +-|\s*$))|\\."""
+    r"""'[^']*'|"[^"\\]*(?:\\.[^"\\]*)*"|(?<![^\s=])(\\\\(?=\w))|(\\(?=[\w.~@%+-]| +-|\s*$))|\\."""
 )
 
 StrPath = str | os.PathLike[str]

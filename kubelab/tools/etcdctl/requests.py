@@ -27,7 +27,7 @@ COMPARE_TARGETS = {
     "lease": ("LEASE", "lease"),
 }
 COMPARE_RESULTS = {"=": "EQUAL", "!=": "NOT_EQUAL", "<": "LESS", ">": "GREATER"}
-QUOTED = r'("(?:[^"\\]|\\.)*")'
+QUOTED = r'("[^"\\]*(?:\\.[^"\\]*)*")'
 COMPARISON = re.compile(rf"(\w+)\({QUOTED}\) +(!=|[=<>]) +{QUOTED}")
 
 

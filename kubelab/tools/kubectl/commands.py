@@ -84,7 +84,7 @@ UNSUPPORTED = {
     ),
     "kuberc": "it does not store preferences",
 }
-_WORD = re.compile(r"""#[^\n]*|(?:[^\s'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+""", re.DOTALL)
+_WORD = re.compile(r"""#[^\n]*|(?:[^\s'"\\]+|\\.|'[^']*'|"[^"\\]*(?:\\.[^"\\]*)*")+""", re.DOTALL)
 _OPERATORS = ("|", "||", "&", "&&", ";", "<", ">", ">>")
 RECORD = "Flag --record has been deprecated, --record will be removed in the future"
 # Commands that only group subcommands.

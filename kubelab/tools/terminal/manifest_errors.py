@@ -27,7 +27,8 @@ NO_LINE = 0
 # The API versions of files that configure a tool, and never reach the API server.
 TOOL_VERSION = re.compile(r"(.*\.config|kubeadm|audit)\.k8s\.io/|kind\.x-k8s\.io/")
 PREAMBLE = re.compile(
-    r'\A.*(?:STDIN"?: |cannot be handled as a \w+: |patch: Invalid value: "(?:[^"\\]|\\.)*": )',
+    r'\A.*(?:STDIN"?: |cannot be handled as a \w+: |'
+    r'patch: Invalid value: "[^"\\]*(?:\\.[^"\\]*)*": )',
     re.S,
 )
 PATCH_FAILURE = "creating patch with:"

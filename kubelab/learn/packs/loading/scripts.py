@@ -27,7 +27,7 @@ MAX_COMMANDS = 500
 MAX_COMMAND_LINES = 200
 MAX_COMMAND_LENGTH = 20_000
 MAX_SUBSTITUTIONS = 50
-_BALANCED = re.compile(r"""(?:[^'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")*""", re.S)
+_BALANCED = re.compile(r"""[^'"\\]*(?:(?:\\.|'[^']*'|"[^"\\]*(?:\\.[^"\\]*)*")[^'"\\]*)*""", re.S)
 _HEREDOC = re.compile(r"<<-?\s*(['\"]?)(\w+)\1")
 # The one pipe that a script may have, because a lease's ID cannot be known in advance.
 _NEW_LEASE = re.compile(r"--lease=\$\(etcdctl lease grant \d+ \| cut -d' ' -f2\)$")

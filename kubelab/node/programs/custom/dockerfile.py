@@ -22,7 +22,7 @@ INSTRUCTIONS = (
     "STOPSIGNAL USER VOLUME WORKDIR"
 )
 _HEREDOC = re.compile(r"""(?:^|\s)<<(-?)(["']?)([A-Za-z_][\w.]*)\2""")
-_VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)(?:(:?)([-+?])((?:[^{}]|\{[^{}]*\})*))?\})")
+_VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)(?:(:?)([-+?])([^{}]*(?:\{[^{}]*\}[^{}]*)*))?\})")
 
 
 class Instruction(NamedTuple):

@@ -19,8 +19,8 @@ from kubelab.tools.kubectl.printers.go_functions import TemplateError, format_va
 
 _ACTION = re.compile(r"\{\{(-\s)?\s*(/\*.*?\*/|.*?)\s*(\s-)?\}\}", re.DOTALL)
 _TOKEN = re.compile(
-    r"""\s*(?:(?P<text>"(?:[^"\\]|\\.)*"|`[^`]*`)|(?P<number>[-+]?\d[\w.]*)|(?P<name>[A-Za-z_]\w*)
-    |(?P<variable>\$\w*)|(?P<field>\.[A-Za-z_]\w*)|(?P<symbol>:=|[|(),=.]))""",
+    r"""\s*(?:(?P<text>"[^"\\]*(?:\\.[^"\\]*)*"|`[^`]*`)|(?P<number>[-+]?\d[\w.]*)
+    |(?P<name>[A-Za-z_]\w*)|(?P<variable>\$\w*)|(?P<field>\.[A-Za-z_]\w*)|(?P<symbol>:=|[|(),=.]))""",
     re.VERBOSE,
 )
 # The position given to literal text, which never appears in errors.

@@ -10,10 +10,10 @@ from kubelab.node.programs.shell.language.lexer import expand_escapes
 
 Node = tuple[Any, ...]
 _TOKEN = re.compile(
-    r'"(?:\\.|[^"\\\n])*"|(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?|[A-Za-z_]\w*\(?'
+    r'"[^"\\\n]*(?:\\.[^"\\\n]*)*"|(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?|[A-Za-z_]\w*\(?'
     r"|\+\+|--|[-+*/%^<>=!]=|!~|&&|\|\||>>|\S|\n"
 )
-_BLANKS = re.compile(r"(?:[ \t\r]|\\\n|#[^\n]*)*")
+_BLANKS = re.compile(r"(?:[ \t\r]+|\\\n|#[^\n]*)*")
 _REGEX = re.compile(r"/((?:\\.|\[[^\]\n]*\]|[^/\\\n])*)/")
 COMPARISONS = ("==", "!=", "<", ">", "<=", ">=")
 ASSIGNMENTS = ("=", "+=", "-=", "*=", "/=", "%=", "^=")

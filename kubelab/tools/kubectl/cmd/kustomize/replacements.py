@@ -123,7 +123,7 @@ def _new_value(old: Any, value: Any, options: Any) -> Any:
 
 def _find_fields(obj: Any, path: str, *, create: bool = False) -> list[tuple[Any, Any]]:
     """Return the parent and key of each field at a path like `spec.containers.[name=a].image`."""
-    steps = re.findall(r"\[[^\]]*\]|(?:\\.|[^.\[])+", path)
+    steps = re.findall(r"\[[^\]]*\]|(?:\\.|[^.\[\\]+|\\)+", path)
     fields: list[tuple[Any, Any]] = [({"": obj}, "")]
     for step in steps:
         children: list[tuple[Any, Any]] = []

@@ -6,7 +6,7 @@ import json
 import re
 
 WORD = re.compile(r'[^\s"\[\]{}:,]+')
-STRING = re.compile(r'"(?:[^"\\]|\\.)*"')
+STRING = re.compile(r'"[^"\\]*(?:\\.[^"\\]*)*"')
 LITERAL = re.compile(r"true|false|null|-?\d+(\.\d+)?([eE][-+]?\d+)?")
 
 

@@ -11,7 +11,7 @@ from kubelab.node.programs.shell.commands.jq.values import normalize_number
 
 Node = tuple[Any, ...]
 IDENTITY: Node = ("identity",)
-_BLANKS = re.compile(r"(?:\s|#[^\n]*)*")
+_BLANKS = re.compile(r"(?:\s+|#[^\n]*)*")
 _TOKEN = re.compile(
     r"(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?|[.$@]?[A-Za-z_]\w*|\.\.|//=?|[-+*/%|<>=!]=|\S", re.ASCII
 )
@@ -220,7 +220,9 @@ class JqParser:
         """Parse the rest of a string. Each interpolation is piped through the formatter."""
         node: Node | None = None
         while True:
-            match = re.match(r'((?:[^"\\]|\\[^(])*)("|\\\()', self.text[self.at :], re.DOTALL)
+            match = re.match(
+                r'([^"\\]*(?:\\[^(][^"\\]*)*)("|\\\()', self.text[self.at :], re.DOTALL
+            )
             if match is None:
                 raise JqSyntaxError("syntax error, unterminated string")
             try:

@@ -38,7 +38,7 @@ checks:
   hint: It needs a Role with both verbs and a RoleBinding, both in sales. Bind it with `--serviceaccount=NAMESPACE:NAME`, because `--user` means a person.
 - that: it can do nothing but read those pods
   access: --as=system:serviceaccount:sales:dashboard
-  limit: get,list,watch pods sales
+  limit: get,list,watch pods,pods/log,pods/status sales
   hint: Even the built-in role `view` covers much more than pods. Delete the binding or the Role that gives too much, and use a Role with only pods.
 - that: other pods in sales cannot list pods
   access: --as=system:serviceaccount:sales:default

@@ -23,8 +23,10 @@ checks:
 - that: no pod of tickets is on node-1
   kubectl: get pods -l app=tickets -o jsonpath={.items[*].spec.nodeName}
   lacks: node-1
-  report: pods -l app=tickets {STATUS} {NODE}
-  hint: A drain needs a Ready pod to spare, and a node for the replacements. `kubectl get pdb` and `kubectl get nodes` show whether you have them.
+  report:
+  - pods -l app=tickets {STATUS} {NODE}
+  - pdb tickets {.status.disruptionsAllowed}
+  hint: A drain of node-1 needs another node that is not cordoned, and more Ready pods than the budget requires. `kubectl get nodes` and `kubectl get pdb` show what is missing. Supply it, and drain with `--ignore-daemonsets`.
 - that: node-1 is cordoned
   kubectl: get node node-1 -o jsonpath={.spec.unschedulable}
   says: "true"

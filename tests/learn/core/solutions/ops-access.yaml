@@ -48,3 +48,15 @@ ops-access/team:
     a quota of six: [*ben, *account, *use, *role, *bind, *level, kubectl create quota six -n sales --hard=pods=6]
     a quota on requests too: [*ben, *account, *use, *role, *bind, *level, "kubectl create quota five -n sales --hard=pods=5,requests.cpu=2"]
     no dashboard: [*ben, *account, *use, *role, *bind, *level, *quota, kubectl scale deployment dashboard -n sales --replicas=0]
+  feedback:
+    a Role named edit: '"edit" not found'
+    ben is admin: create rolebindings
+    ben edits everywhere: in namespace default
+    an unused account: no serviceAccountName
+    an account in default: no serviceaccount dashboard in the namespace sales
+    only get: permission to list pods
+    the role view: nothing but read those pods
+    every account of sales: other pods in sales
+    only a warning: warn=baseline
+    restricted: enforce=restricted
+    a quota of six: pods=6

@@ -27,3 +27,9 @@ ops-maintenance/empty-node:
     opened again: [*open, *three, *drain, kubectl uncordon node-1]
     scaled down too soon: [*open, kubectl scale deployment tickets --replicas=0, *drain, *three]
     the node deleted: [*open, *three, *drain, kubectl delete node node-1]
+  feedback:
+    no pod to spare: disruptionsAllowed 0
+    no node to go to: Pending
+    no evictions: fall to 1
+    no budget: was deleted
+    opened again: node-1 is cordoned

@@ -32,7 +32,8 @@ from kubelab.learn.packs.results.rendering import escape_csv_cell
 from kubelab.learn.predictions.misconceptions import claim_of, get_correction, is_misconception
 from kubelab.learn.rendering import format_html_table, format_table
 from kubelab.learn.saved_work import work
-from kubelab.learn.tasks import attempts, saved_notebooks
+from kubelab.learn.tasks import saved_notebooks
+from kubelab.learn.tasks.standing import Standing, get_standing, has_unaided_pass, is_counted
 from kubelab.learn.whatif import menu
 from kubelab.learn.workspace import student
 from kubelab.views.core.widgets.saved_output import AFTER_RESTART
@@ -46,6 +47,16 @@ PART_HEADINGS = {
     "core": "Tasks solved",
     "apps": "Tasks solved in part two",
     "ops": "Lessons completed in part three",
+}
+TASK_LINES = {
+    Standing.OPEN: "○ Task not solved yet",
+    Standing.SOLVED: "✓ Task solved",
+    Standing.IN_DOUBT: "? Task solved, but your teacher will review it, as its solution was shown",
+    Standing.WITHOUT_POINTS: "○ Task solved after its solution was shown, so it earns no points",
+}
+AIDED_HEADINGS = {
+    Standing.IN_DOUBT: "For your teacher to review, as the solution was shown",
+    Standing.WITHOUT_POINTS: "No points, because the solution was shown first",
 }
 # A restored entry can have any name, and looking up a URL or an archive would fetch it.
 QUESTION_ID = re.compile(r"[\w -]+/[\w -]+")
@@ -83,23 +94,34 @@ class ProgressReport(work.WithButtons):
     def _is_solved(self, id: str) -> bool:
         entry = self.entries.get(id, {})
         if not id.startswith(f"{course.PROJECT}/"):
-            return bool(entry.get("passed"))
+            return is_counted(entry)
         # As in grading, a part counts only with the student's seed and without its solution.
         with suppress(ValueError):
-            return any(
-                one.is_unaided_pass and one.seed == student.get_seed()
-                for one in attempts.read_progress({id: entry})
-            )
+            return has_unaided_pass(entry, id, student.get_seed())
         return False
 
     def _describe_core(self) -> list[str]:
         """Return the lines about one core lesson's task, or about all of them."""
         if self.lesson in course.NAMED_LESSONS:
-            return [
-                f"✓ Task solved: {title}" if is_solved else f"○ Task not solved yet: {title}"
-                for title, is_solved in self._list_tasks(self.lesson)
-            ]
-        return [line for part in course.PARTS for line in self._describe_part(part)]
+            return [self._describe_task(*task) for task in _read_titles(self.lesson).items()]
+        lines = [line for part in course.PARTS for line in self._describe_part(part)]
+        return lines + self._describe_aided()
+
+    def _describe_task(self, id: str, title: str) -> str:
+        standing = get_standing(self.entries.get(id, {}))
+        if standing is Standing.SOLVED and not self._is_solved(id):
+            # This part of the project was solved with another seed.
+            standing = Standing.OPEN
+        return f"{TASK_LINES[standing]}: {title}"
+
+    def _describe_aided(self) -> list[str]:
+        """Name the tasks that passed only after their solution had been shown."""
+        standings = {name: get_standing(self.entries[name]) for name in sorted(self.entries)}
+        lines = []
+        for standing, heading in AIDED_HEADINGS.items():
+            if ids := [name for name in standings if standings[name] is standing]:
+                lines.append(f"{heading}: {', '.join(ids)}")
+        return lines
 
     def _describe_part(self, part: str) -> list[str]:
         lessons = course.PARTS[part]
@@ -140,7 +162,7 @@ class ProgressReport(work.WithButtons):
                 packs.setdefault(name.rpartition("/")[0], []).append(self.entries[name])
         rows = []
         for name, pack_entries in packs.items():
-            solved = sum(bool(entry.get("passed") or entry.get("right")) for entry in pack_entries)
+            solved = sum(is_counted(entry) or bool(entry.get("right")) for entry in pack_entries)
             row = [f"practice {name}", "", "", f"{solved} of {len(pack_entries)}"]
             with suppress(PackError):
                 if name in course.list_lesson_folders():
@@ -170,7 +192,7 @@ class ProgressReport(work.WithButtons):
     def _build_row(self, title: str, questions: list[str], exercises: list[str]) -> list[str]:
         guessed = [one for name in questions if "key" in (one := self.entries.get(name, {}))]
         right = sum(bool(one.get("right")) for one in guessed)
-        solved = sum(bool(self.entries.get(name, {}).get("passed")) for name in exercises)
+        solved = sum(is_counted(self.entries.get(name, {})) for name in exercises)
         predictions = f"{len(guessed)} of {len(questions)}"
         return [title, predictions, str(right), f"{solved} of {len(exercises)}"]
 

@@ -25,6 +25,7 @@ from kubelab.learn.grading.tasks import AssignedTasks
 from kubelab.learn.lessons.handout import remove_solutions
 from kubelab.learn.packs.loading import lesson_file
 from kubelab.learn.packs.results import progress
+from kubelab.learn.saved_work.inner_folders import is_progress_name
 from kubelab.learn.tasks import unrestored
 
 VERDICT = re.compile(r"^([^\n✓]+) ✓  ([^\n✓]*)$", re.M)
@@ -142,6 +143,9 @@ class _ClaimReader:
                 yield Claim(item.id, len(passed) / len(stages), source)
 
     def _read_records(self, name: str, text: str) -> Iterator[Claim]:
+        if is_progress_name(name):
+            # Its entries have the same claims.
+            return
         for attempt in doubts.read_attempts(name, text):
             if attempt.solution_shown and name.endswith(unrestored.FILE):
                 continue

@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
-from kubelab.learn.grading import feedback, lms, reports, submissions
+from kubelab.learn.grading import feedback, lms, reports, shared_work, submissions
 from kubelab.learn.grading.assignment import (
     EXAMPLES,
     Assignment,
@@ -26,6 +26,7 @@ from kubelab.learn.grading.assignment import (
 from kubelab.learn.grading.gradebook import Gradebook
 from kubelab.learn.grading.results import StudentResult
 from kubelab.learn.grading.roster import ROSTER_NAME, Roster, strip_copy_marks
+from kubelab.learn.grading.shared_work import SharedWork
 from kubelab.learn.grading.students import Student, match_students
 from kubelab.learn.packs.results.rendering import escape_controls
 from kubelab.sim.host import storage
@@ -36,11 +37,7 @@ WARNING = (
     "Grade them in a container, or pass --replay-only."
 )
 GRADEBOOK = "gradebook.csv"
-REPORTS = {
-    "grades.csv": reports.format_csv,
-    "junit.xml": reports.format_junit,
-    "overview.html": reports.format_overview,
-}
+REPORTS = ("grades.csv", "junit.xml", "overview.html")
 # The outputs that a teacher may edit or upload, which a later run neither replaces nor leaves.
 KEPT = ("grades.csv", GRADEBOOK, feedback.FOLDER, feedback.ARCHIVE)
 TABLE_SUFFIXES = (".csv", ".csv.txt", ".tsv", ".xlsx", ".xls", ".ods", ".numbers")
@@ -199,7 +196,11 @@ def _run(arguments: argparse.Namespace, scratch: Path) -> None:
     if not arguments.dry_run:
         _prepare_output(arguments.output)
         results = _grade_class(assignment, students, arguments)
-        _write_outputs(_build_outputs(assignment, students, results, gradebook), arguments.output)
+        changes = [result.change_ids for result in results]
+        shared = shared_work.find_shared_work(assignment.items, students, changes)
+        _report_findings(students, results, shared)
+        outputs = _build_outputs(assignment, students, results, shared, gradebook)
+        _write_outputs(outputs, arguments.output)
         if count := sum(result.needs_review for result in results):
             _print(f"Review {format_count(count, 'student')} by hand; see overview.html for why.")
 
@@ -248,17 +249,33 @@ def _report_matches(students: list[Student], is_verbose: bool) -> None:
             _print(" ".join([f"{student.name}: {seed}, {files}.", *one.problems]))
 
 
+def _report_findings(
+    students: list[Student], results: list[StudentResult], shared: list[SharedWork]
+) -> None:
+    """Print what grading has found, besides the marks and the warnings about the roster."""
+    for student, result in zip(students, results, strict=True):
+        for warning in result.warnings:
+            if warning not in student.warnings:
+                _warn(f"{student.name}: {warning}")
+    if shared:
+        _print(shared_work.EXPLANATION)
+    for group in shared:
+        _print(f"  {group.describe()}")
+
+
 def _build_outputs(
     assignment: Assignment,
     students: list[Student],
     results: list[StudentResult],
+    shared: list[SharedWork],
     gradebook: Gradebook | None,
 ) -> dict[str, bytes]:
-    outputs = {}
-    for name, format_report in REPORTS.items():
+    outputs = {
         # Excel needs the byte order mark to recognize UTF-8.
-        encoding = "utf-8-sig" if name.endswith(".csv") else "utf-8"
-        outputs[name] = format_report(assignment, results).encode(encoding)
+        "grades.csv": reports.format_csv(assignment, results).encode("utf-8-sig"),
+        "junit.xml": reports.format_junit(assignment, results).encode(),
+        "overview.html": reports.format_overview(assignment, results, shared).encode(),
+    }
     if gradebook is not None:
         points = {
             student.member: result.sum_points(assignment.items)

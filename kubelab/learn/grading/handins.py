@@ -71,11 +71,15 @@ class HandIn(NamedTuple):
 
 
 def plan_hand_ins(
-    files: Files, items: Sequence[GradedItem], saved: Container[Path] = ()
+    files: Files,
+    items: Sequence[GradedItem],
+    saved: Container[Path] = (),
+    inner_progress: Container[Path] = (),
 ) -> tuple[list[HandIn], Outcome]:
     """Return what to grade, and the flags and notes for the files that cannot be graded.
 
     `saved` has the members of work files, whose notebooks may hold another person's records.
+    So may `inner_progress`, which has the progress files of other folders inside those.
     """
     tasks = tuple(item for item in items if item.kind == "task")
     replayable = tuple(item for item in items if item.kind in ("task", "incident"))
@@ -92,7 +96,7 @@ def plan_hand_ins(
         if _is_course_material(name, text):
             continue
         format_ = detect_format(name, text)
-        is_unrestored = PurePosixPath(name).name == unrestored.FILE
+        is_unrestored = PurePosixPath(name).name == unrestored.FILE or path in inner_progress
         has_records = attempts.MIME_TYPE in text and format_ != "attempts"
         may_be_others = is_unrestored or (has_records and (path in saved or '"unrestored"' in text))
         if may_be_others and replayable:

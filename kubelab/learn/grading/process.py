@@ -14,7 +14,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from kubelab.api.formats.manifests import decode_text
-from kubelab.learn.grading import doubts, lessons, seeds
+from kubelab.learn.grading import doubts, lessons, seeds, shared_work, whole_folders
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.claims import flag_lower_marks
 from kubelab.learn.grading.handins import (
@@ -31,6 +31,7 @@ from kubelab.learn.grading.predictions import read_predictions
 from kubelab.learn.grading.results import Mark, Outcome, StudentResult, choose_best_marks, flag_item
 from kubelab.learn.grading.students import Student
 from kubelab.learn.grading.submissions import Files, add_without_replacing, encode_file_name
+from kubelab.learn.grading.tasks import AssignedTasks
 from kubelab.learn.workspace.student import SEED_VARIABLE
 from kubelab.sim.host.storage import TASKS_FOLDER
 
@@ -66,6 +67,7 @@ class Grader:
         self.is_cancelled = False
         self.lesson_folders = lessons.list_lesson_folders(item.location for item in items)
         self.lesson_files = lessons.list_lesson_files(*self.lesson_folders)
+        self.tasks = AssignedTasks(items)
 
     def grade(self, student: Student, classmates: Sequence[Student]) -> StudentResult:
         """Grade all hand-ins of a student."""
@@ -82,8 +84,14 @@ class Grader:
             and not is_as_shipped(name, path, shipped)
         }
         saved = {path for one in student.submissions for path in one.list_saved_files()}
-        hand_ins, (marks, notes, *_) = plan_hand_ins(own, self.items, saved)
-        doubted: list[Mark] = []
+        inner = {path for one in student.submissions for path in one.list_inner_progress()}
+        accompanying = {
+            path for one in student.submissions for path in one.list_accompanying_files()
+        }
+        hand_ins, (marks, notes, *_) = plan_hand_ins(own, self.items, saved, inner)
+        doubted: list[tuple[str, Mark]] = []
+        # The marks from the files that accompany a progress file, by the name of the file.
+        unbacked: dict[str, list[Mark]] = {}
         problems = [problem for one in student.submissions for problem in one.problems]
         if not own and not problems:
             notes.append(ONLY_MATERIAL if files else "Nothing was handed in.")
@@ -95,7 +103,12 @@ class Grader:
         in_python = {
             item for one in hand_ins if one.is_code for item in list_python_tasks(one, own)
         }
-        for planned in hand_ins:
+        # A progress file goes first, so that the files beside it earn only what it lacks.
+        records_first = sorted(
+            hand_ins, key=lambda one: one.format != "attempts" or own[one.files[0]] in accompanying
+        )
+        for planned in records_first:
+            name = planned.files[0]
             passed = [mark.item for mark in marks if mark.share >= planned.enough]
             hand_in = planned.keep_items(self._choose_items(planned, files, in_python))
             if skipped := [item for item in planned.items if item not in hand_in.items]:
@@ -106,8 +119,10 @@ class Grader:
                 if outcome.needs_code and self.runs_code:
                     outcome = self._grade_hand_in(student, files, hand_in, passed, runs_code=True)
                 if hand_in.format == "unrestored":
-                    doubted += outcome.marks
+                    doubted += [(name, mark) for mark in outcome.marks]
                     continue
+                if hand_in.format in ("attempts", "notebook") and own[name] in accompanying:
+                    unbacked.setdefault(name, []).extend(outcome.marks)
                 marks += outcome.marks
                 notes += outcome.notes
                 seed = outcome.seed if seed is None else seed
@@ -115,16 +130,27 @@ class Grader:
             notes += lessons.describe_replaced_files(files, folder)
         notes = list(dict.fromkeys([*notes, *problems]))
         best = doubts.flag_unrestored(choose_best_marks(marks, self.items), doubted)
-        best = flag_lower_marks(best, marks, self.items, files)
+        # The student never saw the results in an inner folder as their own.
+        seen = {name: path for name, path in files.items() if path not in inner}
+        best = flag_lower_marks(best, marks, self.items, seen)
         records = {one.files[0]: own[one.files[0]] for one in hand_ins if one.format == "attempts"}
         project = seeds.read_project_attempts(records, self.items)
+        best = seeds.flag_working_copies(best, project, student)
+        own_records = {name: path for name, path in records.items() if path not in accompanying}
+        progress_files = {name: path for name, path in own.items() if path not in accompanying}
+        warnings = (
+            *student.warnings,
+            *seeds.describe_classmates_seeds(project, student, classmates),
+            *whole_folders.describe_unbacked_marks(best, unbacked, progress_files, self.items),
+        )
         return StudentResult(
             student.name,
             seed or 0,
-            seeds.flag_working_copies(best, project, student),
+            best,
             tuple(notes),
-            (*student.warnings, *seeds.describe_classmates_seeds(project, student, classmates)),
-            read_predictions(own),
+            warnings,
+            read_predictions({name: path for name, path in own.items() if path not in inner}),
+            shared_work.read_change_ids(own_records, self.tasks),
         )
 
     def cancel(self) -> None:

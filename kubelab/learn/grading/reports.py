@@ -12,6 +12,7 @@ from xml.etree import ElementTree
 from kubelab.learn.grading.assignment import Assignment, GradedItem
 from kubelab.learn.grading.predictions import MissedQuestion, list_missed
 from kubelab.learn.grading.results import NEEDS_REVIEW, Mark, StudentResult, group_by_reason
+from kubelab.learn.grading.shared_work import EXPLANATION, SharedWork
 from kubelab.learn.packs.results.rendering import escape_controls, escape_csv_cell
 from kubelab.sim.interface.plurals import format_count
 
@@ -110,7 +111,9 @@ def format_junit(assignment: Assignment, results: Sequence[StudentResult]) -> st
     return f'<?xml version="1.0" encoding="UTF-8"?>\n{ElementTree.tostring(root, "unicode")}\n'
 
 
-def format_overview(assignment: Assignment, results: Sequence[StudentResult]) -> str:
+def format_overview(
+    assignment: Assignment, results: Sequence[StudentResult], shared: Sequence[SharedWork] = ()
+) -> str:
     """Return a page that groups the class's mistakes by item, starting with the hardest item."""
     items, title = assignment.items, _escape(assignment.title)
     graded = [result for result in results if not result.needs_review]
@@ -140,10 +143,16 @@ def format_overview(assignment: Assignment, results: Sequence[StudentResult]) ->
         "<h2>What the class got wrong</h2>",
         *(_format_item(items[i], [(one.name, one.marks[i]) for one in results]) for i in order),
         _format_predictions(list_missed(items, results)),
+        _format_shared_work(shared),
         f"<h2>Problems with hand-ins</h2>{_format_list(problems)}" if problems else "",
         f"<h2>Points</h2>{_format_table(items, results)}</html>\n",
     ]
     return "\n".join(parts)
+
+
+def _format_shared_work(shared: Sequence[SharedWork]) -> str:
+    lines = _format_list(_escape(one.describe()) for one in shared)
+    return f"<h2>Shared work</h2><p>{EXPLANATION}</p>{lines}" if shared else ""
 
 
 def _format_item(item: GradedItem, marks: Sequence[tuple[str, Mark]]) -> str:

@@ -11,6 +11,9 @@ from kubelab.learn.packs.results.predictions import FirstPrediction
 NOT_HANDED_IN = "No answer was handed in."
 NEEDS_REVIEW = "Needs review."
 
+# The IDs of the changes that a student's work has been through, by the ID of the task.
+ChangeIds = dict[str, set[str]]
+
 
 class Mark(NamedTuple):
     """The grade for one item.
@@ -58,6 +61,7 @@ class StudentResult(NamedTuple):
     # Lateness, and problems with the roster, which can name others. Only the teacher sees them.
     warnings: tuple[str, ...] = ()
     predictions: Mapping[str, FirstPrediction] = {}
+    change_ids: ChangeIds = {}
 
     @property
     def needs_review(self) -> bool:

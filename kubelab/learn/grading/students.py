@@ -29,6 +29,8 @@ class Student:
     # Whether a submission that matched no name could be this student's.
     may_be_unmatched: bool = False
     warnings: list[str] = field(default_factory=list)
+    # For a submission that matched no name, those of the students to whom it could belong.
+    possible_originals: list[Submission] = field(default_factory=list)
 
 
 def match_students(
@@ -133,6 +135,7 @@ def _flag_possible_owners(stray: Student, students: list[Student], roster: Roste
         elif student is not stray and not lms_id:
             if student.member in members or fold_name(student.name) == original:
                 student.may_be_unmatched = True
+                stray.possible_originals += student.submissions
                 student.warnings.append(f"The hand-in named {name} may also be this student's.")
 
 

@@ -17,7 +17,7 @@ from kubelab.learn.grading.assignment import GradingError
 from kubelab.learn.grading.roster import fold_name
 from kubelab.learn.packs.loading import archives
 from kubelab.learn.packs.results import progress
-from kubelab.learn.saved_work import work_file
+from kubelab.learn.saved_work import inner_folders, work_file
 from kubelab.learn.saved_work.grader_limits import ARCHIVE_LIMITS, Quota
 from kubelab.learn.tasks import unrestored
 from kubelab.learn.tasks.marker import find_task_files
@@ -36,12 +36,11 @@ Files = dict[str, Path]
 
 @dataclass(eq=False)
 class Submission:
-    """The files that were handed in under one name. `seed` is the one in a saved work file."""
+    """The files that were handed in under one name."""
 
     name: str
     lms_id: str = ""
     feedback_path: str = ""
-    seed: int | None = None
     is_late: bool = False
     files: Files = field(default_factory=dict)
     # The fingerprints of the course's files, from the record that `kubelab lab` left among them.
@@ -53,10 +52,60 @@ class Submission:
     has_task_folders: bool = False
     # The prefixes of the work files in which only the progress is known to be the student's.
     work_folders: tuple[str, ...] = ()
+    # The prefixes of all course folders and work files, which may be inside each other.
+    roots: set[str] = field(default_factory=set)
+    # The seed in each work file, by its prefix.
+    seeds: dict[str, int] = field(default_factory=dict)
 
     def list_saved_files(self) -> list[Path]:
         """Return the files that are part of those work files."""
         return [path for name, path in self.files.items() if name.startswith(self.work_folders)]
+
+    def list_inner_progress(self) -> list[Path]:
+        """Return the progress files that Hand in has found in other course folders or work files.
+
+        It merges the progress of every other subfolder, so their files are never in a work file.
+        """
+        folders = []
+        for prefix in self.work_folders:
+            for name in self._list_progress_folders():
+                inside = name.removeprefix(prefix).split("/")
+                # Hand in does not look into an archive, so it has not called that work unrestored.
+                if _is_below(name, prefix) and not any(map(archives.is_archive, inside)):
+                    folders.append(name)
+        return [
+            path
+            for name, path in self.files.items()
+            if name.startswith(tuple(folders)) and inner_folders.is_progress_name(name)
+        ]
+
+    def list_accompanying_files(self) -> list[Path]:
+        """Return the files that have come along with a progress file, and may not be the student's.
+
+        These are all files in its folder, except the progress files of the course's own subfolders.
+        """
+        folders = tuple(self._list_progress_folders())
+        inner = tuple(one for one in self.roots if any(_is_below(one, top) for top in folders))
+        return [
+            path
+            for name, path in self.files.items()
+            if name.startswith(inner)
+            or (name.startswith(folders) and not inner_folders.is_progress_name(name))
+        ]
+
+    def _list_progress_folders(self) -> list[str]:
+        names = [name for name in self.files if PurePosixPath(name).name == progress.FILE]
+        return [name.removesuffix(progress.FILE) for name in names]
+
+    @property
+    def seed(self) -> int | None:
+        """The seed in a saved work file. One that is unpacked inside it may be a partner's."""
+        tops = [one for one in self.seeds if not any(_is_below(one, top) for top in self.seeds)]
+        return next((self.seeds[top] for top in reversed(tops) if self.seeds[top]), None)
+
+
+def _is_below(prefix: str, other: str) -> bool:
+    return prefix != other and prefix.startswith(other)
 
 
 def list_files(source: Path, scratch: Path, excluded: Sequence[Path]) -> Files:
@@ -175,10 +224,13 @@ def _add_file(submission: Submission, name: str, path: Path, scratch: Path, dept
                 _add_file(submission, inner_name, file, scratch, depth + 1)
         elif PurePosixPath(name).name == work_file.MANIFEST:
             version, seed = work_file.parse_manifest(path.read_bytes(), name)
-            submission.seed = seed or submission.seed
+            prefix = name.removesuffix(work_file.MANIFEST)
+            submission.roots.add(prefix)
+            submission.seeds[prefix] = seed
             if version >= work_file.UNRESTORED_VERSION:
-                submission.work_folders += (name.removesuffix(work_file.MANIFEST),)
+                submission.work_folders += (prefix,)
         elif PurePosixPath(name).name == course_files.RECORD_NAME:
+            submission.roots.add(name.removesuffix(course_files.RECORD_NAME))
             with suppress(NewerVersionError):
                 submission.shipped |= course_files.read_record(path.parent, path.name)
         else:

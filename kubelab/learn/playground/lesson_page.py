@@ -18,6 +18,7 @@ from kubelab.learn.packs.results import predictions, progress
 from kubelab.learn.packs.results.progress_entries import Entries, clean_entry
 from kubelab.learn.playground import worker
 from kubelab.learn.saved_work import work, work_file
+from kubelab.learn.tasks import standing
 from kubelab.learn.tasks.challenge_widget import Challenge, challenge
 from kubelab.sim.host import storage
 from kubelab.views.core.widgets.widget import LiveView
@@ -181,7 +182,7 @@ class LessonPage(worker.Page):
                 if "key" in entry
             },
             "tasks": {
-                name: bool(entry.get("passed"))
+                name: standing.is_counted(entry)
                 for name, entry in collected.entries.items()
                 if entry.get("attempts")
             },

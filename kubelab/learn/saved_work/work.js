@@ -194,7 +194,7 @@ export function render({
     const reply = await send({ isConfirmed });
     if (reply.question) {
       question.replaceChildren(
-        element("p", { class: "klq-alert" }, reply.question.text),
+        element("p", { class: "klq-alert klq-text" }, reply.question.text),
         button("Yes, both are mine", () => restoreOrAsk(send, onRestored, true)),
         button("No, change nothing", () => reply.question.advice),
       );

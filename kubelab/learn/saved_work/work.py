@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+import shlex
 import sys
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
@@ -11,7 +12,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from kubelab.learn.packs import course
+from kubelab.learn.packs.results import sides
 from kubelab.learn.packs.results.progress import get_progress_store, parse_entries
+from kubelab.learn.packs.results.progress_entries import Entries
 from kubelab.learn.packs.results.rendering import Renderable, escape_controls, is_static, pluralize
 from kubelab.learn.predictions import page
 from kubelab.learn.saved_work import grader_limits, work_file
@@ -37,9 +40,10 @@ OWN_BROWSER = (
     "your work there."
 )
 OWN_FOLDER = (
-    "To get a folder of your own, run `kubelab lab YOUR-NAME` in a terminal, and restore your work "
+    "To get a folder of your own, run `kubelab lab {folder}` in a terminal, and restore your work "
     "there. On Binder or the website, use a private window."
 )
+HOW_TO_RESTORE = 'If that work is yours, press "Hand in…" and then "It is mine: restore it".'
 # The digests of the work files that this kernel has written or restored, which need no backup.
 _KNOWN_FILES: set[str] = set()
 
@@ -120,7 +124,7 @@ def save_work(path: str | os.PathLike[str] = DEFAULT_NAME) -> WorkReport:
         work = work_file.collect_work(course.find_work_folder())
         data = work_file.format_work(work)
         lines = [*list_grader_warnings(work, data), f"Saved {summarize(work)} to {target}."]
-        lines += describe_unrestored(work_file.list_unrestored(work)).values()
+        lines += _warn_of_unrestored(work_file.list_unrestored(work))
         # The existing file may be an upload that the student has not restored yet.
         _KNOWN_FILES.add(_digest(data))
         if target.is_file() and _digest(target.read_bytes()) not in _KNOWN_FILES:
@@ -179,10 +183,36 @@ def _ask_about_owner(work: Work, name: str, is_in_jupyter: bool) -> dict[str, st
         reason = f"There is already work in {place}, which was begun separately from {name}."
     else:
         return {}
+    here, there = work_file.list_begun_tasks(work, course.find_work_folder())
+    lines = [
+        reason,
+        f"Tasks in {place}: {_describe_begun(here)}",
+        f"Tasks in {name}: {_describe_begun(there)}",
+        "Restoring combines them for good. Are both yours?",
+    ]
+    advice = OWN_FOLDER.format(folder=_suggest_folder()) if is_in_jupyter else OWN_BROWSER
     return {
-        "text": escape_controls(f"{reason} Restoring combines them for good. Are both yours?"),
-        "advice": f"Nothing was changed. {OWN_FOLDER if is_in_jupyter else OWN_BROWSER}",
+        "text": escape_controls("\n".join(lines)),
+        "advice": escape_controls(f"Nothing was changed. {advice}"),
     }
+
+
+def _describe_begun(entries: Entries) -> str:
+    """List tasks with what helps a student to recognize their own."""
+    tasks = []
+    for item, entry in sorted(entries.items()):
+        state = "solved" if entry.get("passed") else "not solved"
+        latest = [one for side in sides.list_open(entry) for one in side.attempts.values()]
+        if any(map(sides.is_aided, latest)):
+            state += ", solution shown"
+        tasks.append(f"{item} ({state})")
+    return ", ".join(tasks) or "none"
+
+
+def _suggest_folder() -> str:
+    """Return a folder beside the shared one, as an argument that works from any directory."""
+    path = str(course.find_work_folder().resolve().parent / "YOUR-NAME")
+    return f'"{path}"' if sys.platform == "win32" else shlex.quote(path)
 
 
 def describe_unrestored(works: unrestored.Works) -> dict[str, str]:
@@ -195,6 +225,10 @@ def describe_unrestored(works: unrestored.Works) -> dict[str, str]:
             "yours without your teacher's review."
         )
     return sentences
+
+
+def _warn_of_unrestored(works: unrestored.Works) -> list[str]:
+    return [*describe_unrestored(works).values(), HOW_TO_RESTORE] if works else []
 
 
 def _find_unrestored() -> unrestored.Works:
@@ -380,7 +414,10 @@ class WorkConnection:
                 name = request.get("name", DEFAULT_NAME)
                 warnings = list_grader_warnings(work, data)
                 if request.get("isHandIn"):
-                    warnings += describe_unrestored(work_file.list_unrestored(work)).values()
+                    warnings += _warn_of_unrestored(work_file.list_unrestored(work))
+                else:
+                    # Unlike a notebook's work, this opens in no task after it has been taken home.
+                    warnings += _warn_of_unrestored(work_file.list_inner_works(work))
                 report = _report(work, *warnings, f"Downloaded {summarize(work)} as {name}.")
             elif action == "upload":
                 if not request.get("offset"):

@@ -26,6 +26,7 @@ from kubelab.learn.packs import course
 from kubelab.learn.packs.loading import archives, paths
 from kubelab.learn.packs.results import progress, sides
 from kubelab.learn.packs.results.progress_entries import Entries
+from kubelab.learn.saved_work import inner_folders
 from kubelab.learn.tasks import marker, saved_notebooks, transfer, unrestored
 from kubelab.learn.tasks.attempts import MIME_TYPE
 from kubelab.learn.tasks.disk import INVALID_NAME
@@ -34,7 +35,7 @@ from kubelab.learn.tasks.unrestored import Works
 from kubelab.learn.workspace import course_copy, course_files, student
 from kubelab.sim.host import storage
 
-MANIFEST = "kubelab-work.json"
+MANIFEST = progress.WORK_MANIFEST
 # Since version 2, the tasks' markers and attempts have an ancestry. Since version 3, work that is
 # only in a notebook or in the file of unrestored work is not known to be the student's.
 VERSION = UNRESTORED_VERSION = 3
@@ -68,6 +69,8 @@ class Work:
     # The markers of the task folders, and the earlier versions of their files.
     task_records: dict[str, bytes] = field(default_factory=dict)
     unrestored: Works = field(default_factory=list)
+    # The files that hold the progress of other course folders or work files inside this one.
+    inner_progress: list[str] = field(default_factory=list)
 
 
 class Manifest(NamedTuple):
@@ -86,7 +89,10 @@ def collect_work(folder: Path) -> Work:
         _add_progress(work, storage.get_data_folder() / progress.FILE)
     for name, path in list(files.items()):
         is_progress = path.name in (progress.FILE, store.path().name)
-        if is_progress and not name.startswith(in_tasks) and _add_progress(work, path):
+        if not name.startswith(in_tasks) and inner_folders.is_inner_progress(folder, name):
+            # It may be another person's, so it travels as it is, like a notebook's records.
+            work.inner_progress.append(name)
+        elif is_progress and not name.startswith(in_tasks) and _add_progress(work, path):
             del files[name]
         elif path.name == unrestored.FILE and not name.startswith(in_tasks):
             with suppress(OSError, ValueError):
@@ -216,13 +222,20 @@ def _add_progress(work: Work, path: Path) -> bool:
 
 
 def list_unrestored(work: Work) -> Works:
-    """Return the unrestored work in collected work, including notebooks that were never run."""
+    """Return the unrestored work in collected work, with that of notebooks and inner folders."""
     works = list(work.unrestored)
     for name, data in work.files.items():
         if name.endswith(".ipynb") and MIME_TYPE.encode() in data:
             notebook = unrestored.name_notebook(course.find_work_folder() / name)
             with suppress(ValueError):
                 works += saved_notebooks.read_works(data, notebook)
+    return [one for one in works if not one.is_restored()] + list_inner_works(work)
+
+
+def list_inner_works(work: Work) -> Works:
+    """Return the unrestored work of the course folders and work files inside collected work."""
+    names = sorted(name for name in work.inner_progress if name in work.files)
+    works = [one for name in names for one in inner_folders.read_works(name, work.files[name])]
     return [one for one in works if not one.is_restored()]
 
 
@@ -420,18 +433,38 @@ def _list_tasks(work: Work) -> dict[str, transfer.SavedTask]:
     return tasks
 
 
-def is_unrelated(work: Work, folder: Path) -> bool:
-    """Check whether a folder and saved work both have work on tasks, but no common history."""
-    base, tasks = _find_task_base(folder), _list_tasks(work)
-    if any(task.shares_history(base) for task in tasks.values()):
-        return False
+def _list_all_tasks(work: Work, base: Path) -> list[transfer.SavedTask]:
+    """Return the tasks of both sides, including those that only have edited files here."""
+    tasks = _list_tasks(work)
     with suppress(OSError):
         storage.forget_if_deleted(base / storage.TASKS_FOLDER)
         for child in os.listdir(base / storage.TASKS_FOLDER):
             name = f"{storage.TASKS_FOLDER}/{child}"
-            tasks.setdefault(name, transfer.SavedTask(name))
+            tasks.setdefault(name, transfer.SavedTask(name, item=parse_folder_name(name)[0]))
+    return list(tasks.values())
+
+
+def list_begun_tasks(work: Work, folder: Path) -> tuple[Entries, Entries]:
+    """Return the progress on each task that has been begun in a folder, and in saved work."""
+    base = _find_task_base(folder)
+    here: Entries = {}
+    there: Entries = {}
+    for task in _list_all_tasks(work, base):
+        own, saved = task.read_sides(base)
+        for begun, side, entry in (here, own, task.own_entry), (there, saved, task.entry):
+            # A shown solution leaves no history.
+            if side.present or any(map(sides.is_aided, side.attempts.values())):
+                begun[task.item or task.name] = entry
+    return here, there
+
+
+def is_unrelated(work: Work, folder: Path) -> bool:
+    """Check whether a folder and saved work both have work on tasks, but no common history."""
+    base = _find_task_base(folder)
+    if any(task.shares_history(base) for task in _list_tasks(work).values()):
+        return False
     has_own = has_other = False
-    for task in tasks.values():
+    for task in _list_all_tasks(work, base):
         own, saved = task.read_sides(base)
         # A shown solution leaves no history, so it counts only if the saved work lacks it.
         has_own |= bool(own.present) or not sides.includes(task.entry, task.own_entry)

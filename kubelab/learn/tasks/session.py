@@ -32,6 +32,7 @@ from kubelab.learn.tasks.attempts import Attempt
 from kubelab.learn.tasks.folder import TaskFolder, find_base
 from kubelab.learn.tasks.folder_journal import find_changes
 from kubelab.learn.tasks.journal import TaskJournal
+from kubelab.learn.tasks.standing import has_unaided_pass
 from kubelab.learn.tasks.task_commands import TaskCommands
 from kubelab.learn.tasks.unrestored import NotebookWork
 from kubelab.learn.tasks.versions import Offer, list_offers, list_whole_offers
@@ -135,6 +136,7 @@ class TaskSession(TaskCommands):
             self._adopt_old_attempts()
             self._mention_other_seed()
             self._mention_notebook()
+        self._mention_solution(self._seen)
         self.journal.load_files()
         self._work = self._describe_work()
         self._recorded_files = self.journal.files
@@ -153,6 +155,7 @@ class TaskSession(TaskCommands):
             return False
         shown, doubted = self._seen.solution_shown, self._seen.solution_doubted
         if replace(stored, solution_shown=shown, solution_doubted=doubted) == self._seen:
+            self._mention_solution(stored)
             return False
         if stored.ancestry is None and not stored.commands:
             return False
@@ -184,6 +187,18 @@ class TaskSession(TaskCommands):
             if self.folder.starting or any(one.folder for one in stored):
                 location = TaskFolder(self.item.id, other, {}).location
                 self._add_alert(self.labels.fill("other_seed_files", folder=location))
+
+    def _mention_solution(self, latest: Attempt) -> None:
+        """Say that the solution has been shown, before the learner works for a mark in vain."""
+        if not (self._is_kept and (latest.solution_shown or latest.solution_doubted)):
+            return
+        entries = [get_progress_store().get_entry(self.item.id)]
+        entries += [self._preview.entry] if self._preview else []
+        if any(has_unaided_pass(entry, self.item.id, self.sitting.seed) for entry in entries):
+            return
+        notice = self.labels["solution_shown" if latest.solution_shown else "solution_doubted"]
+        if notice not in self.alert:
+            self._add_alert(notice, self.labels["solution_of_other"])
 
     def _load(self) -> Attempt:
         if self._preview is not None:
@@ -579,6 +594,7 @@ class TaskSession(TaskCommands):
         self._open_afresh()
         if self._base is self._seen:
             self.alert = self.labels["side_opened"]
+            self._mention_solution(self._seen)
         for name, reason in problems.items():
             self.folder.notify(NOT_RESTORED, name, reason)
         self._add_alert(*self.folder.take_notices())

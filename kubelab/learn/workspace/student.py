@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 
 from kubelab.learn.packs.results.progress import get_progress_store
+from kubelab.learn.packs.results.progress_entries import Entries
 
 SEED_VARIABLE = "KUBELAB_STUDENT_SEED"
 # The progress entry that holds the seed that was set last, and the default of all notebooks.
@@ -75,5 +76,10 @@ def restore_seed(seed: int) -> bool:
 
 
 def _get_saved_seed(name: str) -> int:
-    seed = get_progress_store().entries.get(SEED_ENTRY, {}).get(name)
+    return read_seed(get_progress_store().entries, name)
+
+
+def read_seed(entries: Entries, name: str = "last") -> int:
+    """Return a seed from the entries of any progress file, or 0."""
+    seed = entries.get(SEED_ENTRY, {}).get(name)
     return seed if type(seed) is int and seed > 0 else 0

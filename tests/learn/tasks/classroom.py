@@ -2,6 +2,7 @@
 
 import json
 import tempfile
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -55,9 +56,10 @@ def open_buttons():
     return work.WorkConnection(WorkButtons, work.WorkReport()).widget
 
 
-def grade(item, data):
-    """Return the share that a work file or a notebook earns, or `REVIEW`."""
-    with tempfile.TemporaryDirectory() as scratch, pytest.MonkeyPatch.context() as patch:
+@contextmanager
+def grading_in_process():
+    """Make the grader run its jobs in this process, without limits."""
+    with pytest.MonkeyPatch.context() as patch:
 
         def run_worker(_, job, home, directory):
             job.files = [str(directory / name) for name in job.files]
@@ -67,6 +69,12 @@ def grade(item, data):
         patch.setattr(progress, "_OPEN", {})
         patch.setattr(Grader, "_run_worker", run_worker)
         patch.setattr(Job, "run_check", lambda _, item, check: check())
+        yield
+
+
+def grade(item, data):
+    """Return the share that a work file or a notebook earns, or `REVIEW`."""
+    with tempfile.TemporaryDirectory() as scratch, grading_in_process():
         path = Path(scratch, "ada.zip" if data.startswith(b"PK") else "ada.ipynb")
         path.write_bytes(data)
         grouped = submissions.group_files({path.name: path}, Path(scratch), lambda _: False)

@@ -39,6 +39,15 @@ def derive(ancestry: str, contents: str) -> str:
     return _format([*ancestry.split(), digest[:NAME_BYTES].hex()])
 
 
+def list_random(ancestry: str) -> list[str]:
+    """Return the states that work has only if it continues the work in which they were added.
+
+    The first state is left out, because `derive` may have made it from the commands or files of an
+    earlier release, which two students can have in common.
+    """
+    return ancestry.split()[1:]
+
+
 def _format(states: list[str]) -> str:
     newest_first = list(dict.fromkeys(reversed(states)))
     return " ".join(reversed(newest_first[:MAX_STATES]))

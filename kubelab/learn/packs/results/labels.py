@@ -89,6 +89,7 @@ DEFAULT_LABELS = {
     ),
     "take_copy": "Take the working copy",
     "solution_shown": "You have seen the solution of this task, so it earns no points.",
+    "solution_of_other": "If someone else opened it, tell your teacher.",
     "solution_costs": (
         "If you see the solution before Check has passed, this task earns no points. "
         "To see it anyway, ask for it again."

@@ -25,6 +25,8 @@ from kubelab.sim.host import storage
 FILE = "kubelab-progress.json"
 # Every release keeps the entries and fields that it does not know, so new ones need no new version.
 VERSION = 1
+# The manifest of a work file, which stays beside its progress file when a student unpacks it.
+WORK_MANIFEST = "kubelab-work.json"
 
 
 def parse_entries(data: bytes, name: storage.StrPath = FILE) -> Entries:
@@ -60,7 +62,9 @@ class ProgressStore:
         if not (is_static() or os.environ.get("KUBELAB_PROGRESS") or self.path() == Path(FILE)):
             # Earlier releases gave each subfolder of the course its own file.
             with suppress(OSError, ValueError):
-                self.add(parse_entries(Path(FILE).read_bytes()))
+                # A notebook may also run in an unpacked work file, which may be another person's.
+                if not Path(WORK_MANIFEST).exists():
+                    self.add(parse_entries(Path(FILE).read_bytes()))
 
     @staticmethod
     def path() -> Path:

@@ -41,18 +41,19 @@ class Side:
     attempts: dict[str, Entry]
     folder: Entry = field(default_factory=dict)
 
-    def _list_ancestries(self) -> list[str]:
+    def list_ancestries(self) -> list[str]:
+        """Return the ancestry of the files, and that of each attempt."""
         return [_get_states(self.folder), *map(get_ancestry, self.attempts.values())]
 
     @cached_property
     def states(self) -> set[str]:
         """Every state that the files and the clusters have been through."""
-        return set(" ".join(self._list_ancestries()).split())
+        return set(" ".join(self.list_ancestries()).split())
 
     @cached_property
     def present(self) -> set[str]:
         """The states that they are in, of which work that has not been begun has none."""
-        return {state for one in self._list_ancestries() for state in one.split()[-1:]}
+        return {state for one in self.list_ancestries() for state in one.split()[-1:]}
 
     @property
     def name(self) -> str:

@@ -1,0 +1,97 @@
+"""Find the students whose hand-ins contain the same changes to a task.
+
+Every change gets a random ID, so two records with a common ID continue the same work. That does not
+show who did the work, and a teacher may allow pairs, so no mark depends on it.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from typing import NamedTuple
+
+from kubelab.learn.grading.assignment import GradedItem
+from kubelab.learn.grading.results import ChangeIds
+from kubelab.learn.grading.roster import fold_name, strip_copy_marks
+from kubelab.learn.grading.students import Student
+from kubelab.learn.grading.submissions import Files, Submission
+from kubelab.learn.grading.tasks import AssignedTasks
+from kubelab.learn.packs.results import ancestry, progress, sides
+from kubelab.learn.packs.results.progress_entries import Entry
+from kubelab.learn.tasks import saved_notebooks
+
+EXPLANATION = (
+    "These hand-ins contain the same recorded changes, as after working in pairs, sharing a "
+    "computer or continuing a demo. This does not show who did the work, and no mark was changed."
+)
+
+
+class SharedWork(NamedTuple):
+    """The names of the students who have some changes in common, and the IDs of those tasks."""
+
+    students: tuple[str, ...]
+    items: tuple[str, ...]
+
+    def describe(self) -> str:
+        """Return a sentence for the teacher."""
+        names = f"{', '.join(self.students[:-1])} and {self.students[-1]}"
+        return f"{names} share work on {', '.join(self.items)}."
+
+
+def read_change_ids(records: Files, tasks: AssignedTasks) -> ChangeIds:
+    """Return the random IDs in a student's own progress files and notebooks, by assigned task."""
+    ids: ChangeIds = {}
+    for path in records.values():
+        for location, entry in _read_entries(path.read_bytes()):
+            if entry.get("attempts") and (item := tasks.find_item(location)):
+                # A pass also counts if it belongs to a side that Restore has closed.
+                for side in (*sides.list_open(entry), *sides.list_closed(entry)):
+                    for states in side.list_ancestries():
+                        ids.setdefault(item.id, set()).update(ancestry.list_random(states))
+    return ids
+
+
+def _read_entries(data: bytes) -> Iterator[tuple[str, Entry]]:
+    """Yield the entries of a progress file or a notebook. Grading reports a damaged file."""
+    try:
+        yield from progress.parse_entries(data).items()
+    except ValueError:
+        with suppress(ValueError):
+            works = saved_notebooks.read_works(data)
+            yield from ((work.item, work.entry) for work in works if work.is_main)
+
+
+def find_shared_work(
+    items: Sequence[GradedItem], students: Sequence[Student], changes: Sequence[ChangeIds]
+) -> list[SharedWork]:
+    """Group the students by the latest ID that they have in common, smallest groups first.
+
+    The IDs along a common history have the same students until one of them branches off, so each
+    distinct set of students is one group. A class that continued a demo is one, and a pair that
+    went on together from there is another.
+    """
+    groups: defaultdict[tuple[int, ...], list[str]] = defaultdict(list)
+    for item in items:
+        holders: defaultdict[str, list[int]] = defaultdict(list)
+        for index, own in enumerate(changes):
+            for change in own.get(item.id, ()):
+                holders[change].append(index)
+        for group in {tuple(indexes) for indexes in holders.values() if len(indexes) > 1}:
+            groups[group].append(item.id)
+    return [
+        SharedWork(tuple(students[index].name for index in group), tuple(groups[group]))
+        for group in sorted(groups, key=lambda group: (len(group), group))
+        if not set.intersection(*(_list_sources(students[index]) for index in group))
+    ]
+
+
+def _list_sources(student: Student) -> set[Submission | str]:
+    """Return what a student has in common with another row only if both are the same hand-in.
+
+    The members of a group get the same submission, and a resubmitted `Ada (1).zip` gets a row of
+    its own if no roster matches it to `Ada.zip`.
+    """
+    own = student.submissions
+    names = [fold_name(strip_copy_marks(one.name)) for one in own if not one.lms_id]
+    return {*own, *student.possible_originals, *names}

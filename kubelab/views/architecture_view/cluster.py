@@ -14,7 +14,7 @@ from kubelab.sim.links import get_role
 from kubelab.sim.trace import Trace
 from kubelab.views.architecture_view import frame, view
 from kubelab.views.architecture_view.facts.store import get_pod_name
-from kubelab.views.architecture_view.frame import Frame
+from kubelab.views.architecture_view.frame import Frame, count_nodes
 from kubelab.views.architecture_view.steps import is_write
 from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter
 from kubelab.views.core.cursor import Cursor
@@ -128,7 +128,7 @@ def describe_frame(data: Frame) -> Words:
 KIND = replace(
     view.KIND,
     name="cluster",
-    title=lambda data: f"cluster · {plural(len(data['nodes']), 'node')}",
+    title=lambda data: f"cluster · {plural(count_nodes(data), 'node')}",
     frame=build_frame,
     words=describe_frame,
     matters=make_stop_filter,

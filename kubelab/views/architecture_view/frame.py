@@ -7,7 +7,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.status_conditions import get_condition
-from kubelab.api.objects import Obj, get, name_of
+from kubelab.api.objects import Obj, get, labels_of, name_of
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import CORDONED
 from kubelab.control_plane.controllers.podautoscaler.horizontal import HorizontalController
 from kubelab.explain.cut import Cut
@@ -174,6 +174,11 @@ def _list_leaderless(data: Frame, index: Index, moment: int) -> list[str]:
     return names
 
 
+def count_nodes(data: Frame) -> int:
+    """Count a frame's nodes, without the deleted ones that are still drawn."""
+    return sum(not node.get("is_deleted") for node in data["nodes"])
+
+
 def get_in_transit_frame(data: Frame) -> Frame | None:
     """Return the frame to show while a step's messages are still traveling."""
     if not data["hops"]:
@@ -201,7 +206,10 @@ def _read_state(
     if event and has_happened and steps.is_write(event) and written is None:
         rows = [store.build_plain_key_row(event), *rows]
 
-    nodes = sorted(snapshot.list("Node"), key=lambda node: get_natural_sort_key(name_of(node)))
+    stored = snapshot.list("Node")
+    deleted = _find_deleted_nodes(story, stored, pods)
+    nodes = [*stored, *(node for node, _ in deleted.values())]
+    nodes.sort(key=lambda node: get_natural_sort_key(name_of(node)))
     names = [name_of(node) for node in nodes]
     pod_rows = describe_pods(pods, outages, colors)
     pods_by_node: dict[str, list[Frame]] = {name: [] for name in (*names, "")}
@@ -235,6 +243,9 @@ def _read_state(
             row |= describe_allocation(node, pods, colors)
     if options.get("requests"):
         add_requests(node_rows, nodes, pods, stopped)
+    for row in node_rows:
+        if row["name"] in deleted:
+            row |= _describe_deleted_node(deleted[row["name"]][1], outages)
     own = [pod for pod in pods if _is_in_queue(pod, cluster.world)]
     services = traffic.list_services(story)
     last_write = _cite_revision(cluster, index, cut, events)
@@ -266,6 +277,37 @@ def _read_state(
         # A single Service needs no ranking.
         "clicked_services": _list_clicked_services(topic) if services[1:] else [],
         **_describe_story(story, tree, topic, own, versions),
+    }
+
+
+def _find_deleted_nodes(
+    story: StoryState, stored: list[Obj], pods: list[Obj]
+) -> dict[str, tuple[Obj, Obj]]:
+    """Return a stand-in and a pod for each machine that pods name although its Node is gone."""
+    names = {"", *map(name_of, stored)}
+    strays = {pod["spec"].get("nodeName", ""): pod for pod in pods}
+    deleted = {}
+    for name in strays.keys() - names:
+        # The original's zone keeps its tile in place.
+        original = story.find_original(Subject("Node", name))
+        # Any other name is a typing mistake, or a node that an import has not read.
+        if original or name in story.cluster.machines:
+            metadata = Obj(name=name, labels=labels_of(original) if original else Obj())
+            info = Obj(nodeInfo=get(original, "status", "nodeInfo", default=Obj()))
+            deleted[name] = Obj(kind="Node", metadata=metadata, status=info), strays[name]
+    return deleted
+
+
+def _describe_deleted_node(pod: Obj, outages: Outages) -> Frame:
+    """Return what differs in the row of a node that only its pods still refer to."""
+    name = pod["spec"]["nodeName"]
+    return {
+        "is_deleted": True,
+        "status": "deleted",
+        "short_statuses": ["deleted"],
+        "word": "deleted",
+        "failed": f"kernel/{name}" in outages.stopped or outages.is_cut_off(name),
+        "facts": [cite_object(pod, "spec", "nodeName")],
     }
 
 

@@ -8,7 +8,12 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.links import get_role
 from kubelab.views.architecture_view import controls
-from kubelab.views.architecture_view.frame import Frame, build_frame, get_in_transit_frame
+from kubelab.views.architecture_view.frame import (
+    Frame,
+    build_frame,
+    count_nodes,
+    get_in_transit_frame,
+)
 from kubelab.views.architecture_view.picture.drawing import build_layout, draw
 from kubelab.views.architecture_view.picture.fleet import place_tiles
 from kubelab.views.architecture_view.picture.nodes_only import draw_nodes_only
@@ -56,7 +61,7 @@ def describe_frame(data: Frame) -> Words:
         (hop["sender"]["value"], hop["receiver"]["value"], hop["label"]) for hop in data["hops"]
     )
     alt = (
-        f"A map of the control plane and {plural(len(nodes), 'node')} with "
+        f"A map of the control plane and {plural(count_nodes(data), 'node')} with "
         f"{plural(len(pods), 'pod')}."
     )
     alt += "".join(f" From {sender} to {receiver}: {label}." for sender, receiver, label in hops)

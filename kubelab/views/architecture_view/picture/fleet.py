@@ -11,13 +11,15 @@ from kubelab.views.architecture_view.layout import Box, fit_grid, split_row
 from kubelab.views.architecture_view.picture.nodes import label_node
 from kubelab.views.architecture_view.picture.pieces import choose_wording
 from kubelab.views.core.drawing.diagram import draw_panel, draw_verdict, get_deep_shade
-from kubelab.views.core.drawing.evidence import compute, constant
+from kubelab.views.core.drawing.evidence import Fact, compute, constant
+from kubelab.views.core.drawing.fonts import measure_text
 from kubelab.views.core.drawing.picture import GROUND, Picture, draw_path, draw_text, format_number
 from kubelab.views.core.frames.words import plural
 
 # Beyond this many nodes, a zone is a single piece, so that the page stays small.
 MAX_TILE_PIECES = 120
 MAX_ZONES = 4
+TITLE_SIZE, TITLE_INSET, TITLE_HEIGHT, MIN_DOTS_HEIGHT = 12, 3, 15, 10
 
 Tile = tuple[Frame, Box]
 
@@ -50,16 +52,23 @@ def place_tiles(data: Frame, fleet: Box) -> Iterator[tuple[str, Box, list[Tile]]
 
 def draw_fleet(picture: Picture, fleet: Box, data: Frame) -> None:
     for zone, box, tiles in place_tiles(data, fleet):
-        count = compute("count", *(node["facts"][0] for node, _ in tiles))
-        failed = compute("count", *(node["facts"][0] for node, _ in tiles if node["failed"]))
+        nodes = [node for node, _ in tiles if not node.get("is_deleted")]
+        count = compute("count", *(node["facts"][0] for node in nodes))
+        failed = compute("count", *(node["facts"][0] for node in nodes if node["failed"]))
         title = " · ".join(filter(None, (zone, plural(count["value"], "node"))))
         wordings, ink = [title, zone or title], "muted"
         if failed["value"]:
             down = f"{failed['value']} down"
             wordings, ink = [f"{title} · {down}", f"{zone} · {down}", down], "deep-alarm"
+        if deleted := len(tiles) - len(nodes):
+            wordings.insert(0, f"{wordings[0]} · {deleted} deleted")
         words = choose_wording(wordings, box.w - 20, 13)
         body = draw_panel(box.w, box.h) + draw_text(10, 19, words, fill=ink)
-        place, facts = (box.x, box.y, box.w, box.h), (count, failed, constant(zone))
+        place = box.x, box.y, box.w, box.h
+        facts: tuple[Fact, ...] = (count, failed, constant(zone))
+        if deleted:
+            gone = (node["facts"][0] for node, _ in tiles if node.get("is_deleted"))
+            facts += (compute("count", *gone),)
         picture.put(f"zone/{zone}", *place, body, layer=GROUND, facts=facts)
         if len(data["nodes"]) > MAX_TILE_PIECES:
             # The frames rarely change, so a step only has to send what is inside them.
@@ -69,21 +78,36 @@ def draw_fleet(picture: Picture, fleet: Box, data: Frame) -> None:
             ):
                 picture.put(f"{key}/{zone}", *place, body, kind="mosaic", name=title, label=title)
             continue
+        titles = _fit_titles(tiles)
         for node, tile in tiles:
             alone = [(node, Box(0, 0, tile.w, tile.h))]
+            body = _draw_frames(alone) + _draw_contents(alone, data, has_titles=bool(titles))
+            if titles:
+                ink = "deep-alarm" if node["failed"] else "ink"
+                body += draw_text(TITLE_INSET, 13, titles[node["name"]], size=TITLE_SIZE, fill=ink)
             picture.put(
                 f"tile/{node['name']}",
                 box.x + tile.x,
                 box.y + tile.y,
                 tile.w,
                 tile.h,
-                _draw_frames(alone) + _draw_contents(alone, data),
+                body,
                 kind="Node",
                 name=node["name"],
                 state=node["status"],
                 label=label_node(node),
                 facts=tuple(node["facts"]),
             )
+
+
+def _fit_titles(tiles: list[Tile]) -> dict[str, str]:
+    """Return the nodes' names, without their domains, if every tile has room for its own."""
+    tile = tiles[0][1]
+    titles = {node["name"]: node["name"].partition(".")[0] for node, _ in tiles}
+    widest = max(measure_text(title, TITLE_SIZE) for title in titles.values())
+    fits = tile.h >= TITLE_HEIGHT + MIN_DOTS_HEIGHT and widest <= tile.w - TITLE_INSET - 1
+    # Nodes that are named after their IP addresses would all get the same title.
+    return titles if fits and len(set(titles.values())) == len(titles) else {}
 
 
 def _outline(tile: Box) -> str:
@@ -96,24 +120,28 @@ def _draw_frames(tiles: list[Tile]) -> str:
     return draw_path(outlines, fill="paper", stroke="rule", width=1 if tiles[0][1].h > 6 else 0.4)
 
 
-def _draw_contents(tiles: list[Tile], data: Frame) -> str:
+def _draw_contents(tiles: list[Tile], data: Frame, *, has_titles: bool = False) -> str:
     """Mark the nodes that stand out, and draw a dot for each pod, with one path for each style."""
     dots: dict[tuple[str, float], list[str]] = {}
     marks = ""
-    for node, tile in tiles:
+    top, largest = (TITLE_HEIGHT, 14) if has_titles else (0, 9)
+    for node, whole in tiles:
+        tile = Box(whole.x, whole.y + top, whole.w, whole.h - top)
         if node["failed"]:
-            marks += draw_path(_outline(tile), fill="tint-alarm", stroke="deep-alarm")
+            marks += draw_path(_outline(whole), fill="tint-alarm", stroke="deep-alarm")
             marks += draw_verdict(tile.cx, tile.cy, passed=False, r=max(tile.h / 3, 3))
             continue
-        if node["detailed"]:
-            marks += draw_path(_outline(tile), stroke="ink")
+        if node.get("is_deleted"):
+            marks += draw_path(_outline(whole), stroke="deep-etcd", dash="4 4")
+        elif node["detailed"]:
+            marks += draw_path(_outline(whole), stroke="ink")
         if node["restrictions"]:
             x, y, side = map(format_number, (tile.right, tile.bottom, min(tile.h / 2, 9)))
             marks += draw_path(f"M{x} {y}h-{side}l{side} -{side}z", fill="deep-etcd")
         if not node["pods"]:
             continue
         inset = min(3, tile.h / 8)
-        pitch = fit_grid(len(node["pods"]), tile.w - 2 * inset, tile.h - 2 * inset, largest=9)
+        pitch = fit_grid(len(node["pods"]), tile.w - 2 * inset, tile.h - 2 * inset, largest=largest)
         columns = max(int((tile.w - 2 * inset) // pitch), 1)
         for at, pod in enumerate(node["pods"]):
             tone = "rule" if pod["name"].startswith("kube-system/") else pod["tone"]

@@ -95,6 +95,8 @@ def _draw_node(
     body = draw_rect(0, 0, box.w, box.h, radius=10, fill="paper", stroke="rule", width=1)
     if has_failed:
         body = draw_card(0, 0, box.w, box.h, failed=True, radius=10)
+    elif node.get("is_deleted"):
+        body = draw_outline(box.w, box.h, 10)
     has_switch = box.w >= 103 and data["has_switches"]
     end = box.w - 10 - (SWITCH_WIDTH + 4) * has_switch
     size = 14 if measure_text(name, 14, True) <= end - 12 else 12
@@ -116,7 +118,7 @@ def _draw_node(
     # Stacked components take some of their room from the margins around the pods.
     squeeze = 3 if len({part.y for _, part in parts}) > 1 else 0
     top = max(part.bottom for _, part in parts) - box.y + 6 - squeeze
-    if data["shows_requests"]:
+    if data["shows_requests"] and not node.get("is_deleted"):
         body, top = body + _draw_requests(node, box.w, top + 10), top + 18
         facts = [*facts, node["requested"], node["allocatable"]]
     names = _list_names(node)

@@ -15,6 +15,7 @@ from kubelab.explain.apps.reach import ActionReach
 from kubelab.explain.endings import forks
 from kubelab.explain.endings.comparison import State
 from kubelab.explain.endings.traffic import measure_traffic
+from kubelab.explain.records.corefile import COREFILE, can_reload, list_outdated_servers
 from kubelab.sim import fork
 from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.sim.kernel import SECOND
@@ -29,6 +30,8 @@ CHECK_SECONDS = (4, 12, 32, 64, 100, 120)
 MAX_EVENTS = 2600
 # A watch resumes within this time after a partition has healed.
 CATCH_UP_NS = 60 * SECOND
+# A kubelet updates a mounted file within 90 s, and CoreDNS checks its Corefile every 30 s.
+MAX_RELOAD_NS = 125 * SECOND
 
 
 class Outlook(NamedTuple):
@@ -38,6 +41,17 @@ class Outlook(NamedTuple):
     is_quiet: bool = False
     # The apps and nodes beyond the action's reach that made progress there, and until when.
     unfinished: Mapping[Subject, int] = {}
+
+
+def find_reload_deadline(cluster: ClusterLike, story: Story) -> int:
+    """Return the time by which CoreDNS should load a Corefile that a story has changed, or 0.
+
+    This needs no fork, which a busy cluster would use up long before.
+    """
+    writes = [one.ns for one in story.milestones if one.is_user and one.subject == COREFILE]
+    if writes and any(map(can_reload, list_outdated_servers(cluster))):
+        return writes[-1] + MAX_RELOAD_NS
+    return 0
 
 
 @pause_gc()

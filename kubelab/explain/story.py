@@ -28,7 +28,7 @@ from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.endings.wording import write_ending, write_label
 from kubelab.explain.health.cycles import CycleDetector
 from kubelab.explain.index import MAX_SCANNED_EVENTS, get_readings
-from kubelab.explain.lookahead import Outlook, look_ahead
+from kubelab.explain.lookahead import Outlook, find_reload_deadline, look_ahead
 from kubelab.explain.readers.event_reader import read_action
 from kubelab.explain.readers.milestone_kinds import NODE, MilestoneKind
 from kubelab.explain.readers.milestone_reader import MilestoneReader
@@ -308,6 +308,8 @@ class Story:
             return self._build_pause(trace, wait) if is_new and not wait.is_background else None
         if self.reader.has_fault and world.now < self.wave_ends_ns and world.next_time():
             # The next action would otherwise come at the same moment, and join this story.
+            return None
+        if world.now < find_reload_deadline(cluster, self):
             return None
         outlook = self._look_ahead(cluster)
         if world.now < outlook.news_ns:

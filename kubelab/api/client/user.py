@@ -61,15 +61,23 @@ class UserClient(Client):
             body=request.body,
             headers=_with_default_headers(request.headers),
             reply="answered",
-            context=(token, str(request.headers.get("User-Agent")).startswith("kubectl")),
+            context=(
+                token,
+                str(request.headers.get("User-Agent")).startswith("kubectl"),
+                request.headers.get(IGNORED_HEADER, ""),
+            ),
             watch="streams" if watch else "",
             decision=self.action
             if self.action and self.action["event"] == self.world.cause
             else None,
         )
 
-    def answered(self, response: Response, token: int, shows_warnings: bool = False) -> None:
+    def answered(
+        self, response: Response, token: int, shows_warnings: bool = False, ignored: str = ""
+    ) -> None:
         """Store the response to a user's request, with any new notices about edited settings."""
+        if str(response.status) in ignored.split(","):
+            self.note(is_ignored=True)
         if shows_warnings and self.world.differences.unread and response.body is not None:
             lines = response.headers.get("Warning", "").splitlines()
             lines += (f"299 - {json.dumps(one)}" for one in self.world.differences.take_notices())
@@ -329,6 +337,8 @@ def _summarize_chunk(piece: Obj) -> dict[str, Any]:
 
 # On a write of `kubectl apply`, the error for an earlier manifest of the same command.
 REFUSAL_HEADER = "Kubelab-Earlier-Refusal"
+# The status codes that kubectl will not report as a failure of its command.
+IGNORED_HEADER = "Kubelab-Ignored-Codes"
 HELM = "Helm"
 # Descriptions of requests to the streaming and proxy subresources.
 SUBRESOURCE_DESCRIPTIONS = {

@@ -14,7 +14,7 @@ from kubelab.sim.tree import Obj
 
 MAX_NAMED_NODES = 2
 # The values that tell two faults of one filter apart. The others differ from node to node.
-IDENTIFIERS = ("taint", "key", "wants", "lacks", "port", "claim")
+IDENTIFIERS = ("taint", "key", "wants", "lacks", "port", "claim", "volume")
 # This stands in for a plugin's name if the nodes were excluded before the filters ran.
 PRE_FILTER = "PreFilter"
 

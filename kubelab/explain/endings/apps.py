@@ -35,12 +35,22 @@ def find_result(old: App | None, new: App) -> Fact:
     if kind == "Job" and not count:
         return Fact("job complete", {"count": get(obj, "status", "succeeded", default=0)})
     if kind == "Pod":
-        was_ready = old and old.active and not old.problem
-        name = "pod ready again" if was_ready else "pod ready"
-        return Fact(name if count else "pod complete", {"node": get(obj, "spec", "nodeName")})
+        return Fact(_name_pod_result(old, new), {"node": get(obj, "spec", "nodeName")})
     if old is None:
-        return Fact("running" if count else "no pods", {"count": count})
+        return Fact("running" if count else "no pods", {"count": _count_ready(new)})
     return _find_rollout(old, new) or _compare_sizes(old, new)
+
+
+def _name_pod_result(old: App | None, new: App) -> str:
+    if not new.active:
+        return "pod complete"
+    if not _count_ready(new):
+        return "pod not ready"
+    return "pod ready again" if old and old.active and not old.problem else "pod ready"
+
+
+def _count_ready(app: App) -> int:
+    return sum(map(is_ready, app.active))
 
 
 def _find_rollout(old: App, new: App) -> Fact | None:
@@ -60,7 +70,7 @@ def _compare_sizes(old: App, new: App) -> Fact:
     if count_wanted_pods(new.obj) != wanted:
         return Fact("resized", {"count": count, "earlier": wanted})
     if old.problem and old.problem.reason != "rollout":
-        return Fact("recovered", {"count": count})
+        return Fact("recovered", {"count": _count_ready(new)})
     if new.obj["kind"] == "DaemonSet" and _list_nodes(old.active) != _list_nodes(new.active):
         return Fact("moved", {"nodes": _list_nodes(new.active)})
     return Fact("healed", {"count": count})

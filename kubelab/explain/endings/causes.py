@@ -25,7 +25,7 @@ from kubelab.explain.records.actions import is_action
 from kubelab.explain.records.logs import NETWORK_ERROR, read_log
 from kubelab.explain.sentences import shorten_note
 from kubelab.explain.traffic import own_requests
-from kubelab.explain.traffic.probes import find_problem
+from kubelab.explain.traffic.probes import explain_search_exit, find_problem
 from kubelab.explain.traffic.requests import describe_request
 from kubelab.sim.records.reasons import Subject
 
@@ -123,11 +123,12 @@ def _explain_request(story: Comparison, pod: Obj, root: Problem) -> str:
     if not (is_active(pod) and forks.can_run(cluster)):
         has_exited = root.reason in ("crash back-off", "failed")
         is_current = story.action is not None and calls[0].id > story.action.id
-        return own_requests.recall_failure(cluster, calls) if has_exited and is_current else ""
+        failure = own_requests.recall_failure(cluster, calls) if has_exited and is_current else ""
+        return failure or explain_search_exit(cluster, calls[0])
     twin, probes = forks.fork_frozen(cluster), own_requests.build_probes(pod, calls)
     failures = [one for one in own_requests.list_failures(twin, probes) if one.was_sent]
     if not failures:
-        return ""
+        return explain_search_exit(cluster, calls[0])
     result = failures[0]
     verdict = describe_request(twin, result.events[0], result.events[-1].id)
     if result.is_denied and not result.failed_lookup:

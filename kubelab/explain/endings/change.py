@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterator
 
@@ -9,7 +10,7 @@ from kubelab.api.objects import Obj, get, key_of, uid_of
 from kubelab.explain.endings import access, apps, network_rules
 from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.components import count_objects
-from kubelab.explain.endings.configuration import list_source_facts
+from kubelab.explain.endings.configuration import list_corefile_facts, list_source_facts
 from kubelab.explain.endings.record import Change, Fact, Fate, Rank
 from kubelab.explain.health.cycles import OUSTING_KINDS
 from kubelab.explain.health.faults import lacks_majority
@@ -20,6 +21,7 @@ from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import Milestone, is_well_formed
 from kubelab.explain.readers.transitions import list_ready_endpoints
 from kubelab.explain.records.actions import get_action_log, is_action
+from kubelab.explain.records.corefile import COREFILE
 from kubelab.explain.records.holds import describe_hold, find_subject
 from kubelab.explain.records.permissions import explain_access
 from kubelab.explain.records.settings import describe_setting, name_setting
@@ -68,8 +70,10 @@ def find_change(story: Comparison, repeated: Milestone | None) -> Change:
         or _find_new_permissions(story)
         or _build_success(story)
     )
-    actor = () if change.fate is Fate.REFUSED else access.iter_actor_facts(story)
-    return change._replace(written=tuple(story.writes), access=tuple(actor))
+    if change.fate is not Fate.REFUSED:
+        facts = *_iter_late_writes(story), *access.iter_actor_facts(story)
+        change = change._replace(access=facts)
+    return change._replace(written=tuple(story.writes))
 
 
 def _find_loss(story: Comparison) -> Change | None:
@@ -130,6 +134,8 @@ def _find_refusal(story: Comparison) -> Change | None:
     problems = story.now.problems
     for one in reversed(story.milestones):
         if one.kind is MilestoneKind.REFUSED and one.actor == "you":
+            if one.values["is_timeout"]:
+                return _find_timeout(story, one)
             facts = [Fact("refused", {"reason": one})]
             if "access" in one.values:
                 facts.append(Fact("cause", {"reason": explain_access(one.values["access"])}))
@@ -144,6 +150,33 @@ def _find_refusal(story: Comparison) -> Change | None:
         fact = Fact("unanswered", {"reason": outage.root.brief})
         return Change(Fate.REFUSED, outage.subject, Rank.REJECTED, (fact,), outage)
     return _find_skipped_manifest(story)
+
+
+def _find_timeout(story: Comparison, timeout: Milestone) -> Change | None:
+    """Return a write that has timed out, unless it was stored all the same."""
+    if _was_stored(story, timeout):
+        return None
+    problems, has_response = story.now.problems, "code" in timeout.values
+    # If an API server has responded, a task leaves what lies behind it to the learner.
+    outage = None if has_response and problems.hides_causes else problems.find_outage()
+    reason = outage.root.brief if outage else timeout.values["message"]
+    facts = Fact("timed out"), Fact("cause", {"reason": reason}), Fact("may be stored")
+    if outage and not has_response:
+        return Change(Fate.REFUSED, outage.subject, Rank.REJECTED, facts, outage)
+    return Change(Fate.REFUSED, None, Rank.REJECTED, facts)
+
+
+def _was_stored(story: Comparison, timeout: Milestone) -> bool:
+    """Check for a write by the request that timed out. The user sends one request at a time."""
+    actions = get_action_log(story.cluster).actions
+    request = actions[bisect_left(actions, timeout.event) - 1]
+    return any(one.is_user and one.decided == request for one in story.milestones)
+
+
+def _iter_late_writes(story: Comparison) -> Iterator[Fact]:
+    timeouts = (one for one in story.milestones if one.values.get("is_timeout"))
+    if any(_was_stored(story, one) for one in timeouts):
+        yield Fact("stored anyway")
 
 
 def _find_skipped_manifest(story: Comparison) -> Change | None:
@@ -248,7 +281,9 @@ def _build_success(story: Comparison) -> Change:
     """Return a change that is in effect. Its facts are told only if it has changed no app."""
     for subject, write in story.writes.items():
         facts = tuple(_iter_write_facts(story, write))
-        if subject.kind in SETTINGS:
+        if subject == COREFILE:
+            facts = list_corefile_facts(story) or facts
+        elif subject.kind in SETTINGS:
             refreshed, outdated = list_source_facts(story, subject)
             facts = (*(refreshed or facts), *outdated)
         if facts:

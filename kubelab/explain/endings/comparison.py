@@ -22,6 +22,8 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
 
 OWNERS = (*WORKLOADS, "CronJob")
+# These change what a pod reads, and not the pod.
+NEW_FILES = (MilestoneKind.REFRESHED, MilestoneKind.RELOADED)
 
 
 def is_system(subject: Subject) -> bool:
@@ -33,7 +35,8 @@ def is_failing(problem: Problem) -> bool:
     root = problem.root
     if root.reason == "restarts":
         return bool(root.values["may_recur"])
-    return root.reason != "first consumer"
+    # A claim may wait for its first pod, but a pod that waits for such a claim is stuck.
+    return problem.reason != "first consumer"
 
 
 class App(NamedTuple):
@@ -215,7 +218,7 @@ class Comparison:
     def changed(self) -> list[App]:
         """The apps that the story has changed. Those that the user wrote come first."""
         # A pod that was not Ready for a while ends as it began, but the story has told of it.
-        steps = (one for one in self.milestones if one.kind is not MilestoneKind.REFRESHED)
+        steps = (one for one in self.milestones if one.kind not in NEW_FILES)
         told = {one.subject for one in steps if not one.is_user}
         changed = [
             app

@@ -10,6 +10,7 @@ from kubelab.explain.endings.record import Fact
 from kubelab.explain.health.inference import get_subject
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import get_workload
+from kubelab.explain.records.corefile import COREFILE, can_reload, list_outdated_servers
 from kubelab.sim.records.reasons import Subject
 
 OUTDATED = {Way.VARIABLE: "old variable", Way.SUB_PATH: "old subPath", Way.FILE: "old file"}
@@ -48,6 +49,19 @@ def list_source_facts(story: Comparison, source: Subject) -> tuple[list[Fact], l
         name, known = outdated[0]
         outdated[0] = Fact(name, {**known, "who": Fact("same pods", known)})
     return refreshed, outdated or reminder
+
+
+def list_corefile_facts(story: Comparison) -> tuple[Fact, ...]:
+    """Return whether CoreDNS has loaded a changed Corefile."""
+    if outdated := list_outdated_servers(story.cluster):
+        result = Fact("not reloaded", {"count": len(outdated)})
+        is_told = not (any(map(can_reload, outdated)) or story.now.problems.hides_causes)
+        return (result, Fact("no reload")) if is_told else (result,)
+    times = {one.subject: one.ns for one in story.milestones if one.kind is MilestoneKind.RELOADED}
+    if not times:
+        return ()
+    delay_ns = max(times.values()) - story.writes[COREFILE].ns
+    return (Fact("reloaded", {"count": len(times), "ns": delay_ns}),)
 
 
 def list_app_facts(story: Comparison, app: App) -> list[Fact]:

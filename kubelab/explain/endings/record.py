@@ -67,7 +67,8 @@ class Change(NamedTuple):
         is_contested: Whether it keeps being undone and redone.
         is_failed_request: Whether it was a lookup or a request to an app, and has failed.
         request: The event in which that lookup or request began.
-        access: Who made it and with which permission, unless that was the administrator.
+        access: Whether it was stored despite a timeout, and who made it with which permission,
+            unless that was the administrator.
     """
 
     fate: Fate

@@ -59,6 +59,9 @@ TEXTS = {
     # What became of the change.
     "problem": "{problem}",
     "refused": "the API server refused your request: {reason}",
+    "timed out": "Your request timed out, and is not stored so far",
+    "may be stored": "A write that times out may still be stored later",
+    "stored anyway": "Your request timed out, but it was stored",
     "skipped": "kubectl could not apply a manifest: {reason}",
     "unanswered": "Your request is not stored, because {reason}",
     "cycle": "the same change keeps repeating: {step}",
@@ -90,6 +93,9 @@ TEXTS = {
     # The values from ConfigMaps and Secrets.
     "refreshed": "{who} {count:has|have} {what}{after}",
     "mounted": "The kubelet has mounted {source} as the {names:file|files} {names}",
+    "reloaded": "CoreDNS has reloaded its Corefile in {count:pod}{after}",
+    "not reloaded": "CoreDNS still uses its old Corefile in {count:pod}",
+    "no reload": "That one has no reload plugin, so the pods have to be restarted",
     "same program": "A program sees the change only when it reads the file again",
     "has value": "{who} {count:has|have} {what}",
     "old variable": STILL_HAS + "variables are set only when a container starts",
@@ -176,6 +182,7 @@ TEXTS = {
     "job came and went": "{app} completed with {count:successful pod}, and is gone{after}",
     "failed job gone": "{app} failed with {count:successful pod}, and is gone{after}",
     "pod ready": "{app} is Ready on {node}{after}",
+    "pod not ready": "{app} is not Ready",
     "pod ready again": "{app} is Ready again on {node}{after}",
     "pod complete": "{app} has completed on {node}{after}",
     "released": "{owner} has released {app}, which keeps running",

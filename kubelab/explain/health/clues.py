@@ -12,6 +12,8 @@ from collections.abc import Iterator
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, controller_of, get, key_of, labels_of, name_of, namespace_of
 from kubelab.api.selectors import selector_from_set
+from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
+from kubelab.control_plane.scheduler.plugins.volume_helpers import get_pod_claim_refs
 from kubelab.explain.health.inference import Stored, is_active, is_rolling_out
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.readers.transitions import get_container, list_container_statuses
@@ -36,6 +38,8 @@ def list_clues(problems: Problems, root: Problem) -> list[str]:
         return list(_iter_pod_clues(problems, root, obj))
     if root.reason == "no matching pods":
         return list_near_pods(stored, obj)
+    if root.reason == "first consumer":
+        return _list_pinned_users(stored, obj)
     if root.reason == "no volume":
         volumes = stored.list_kind("PersistentVolume")
         unbound = [one for one in volumes if get(one, "status", "phase") != "Bound"]
@@ -52,6 +56,15 @@ def _list_misplaced(problems: Problems, user: Obj, kind: str, name: str | None) 
     """Tell of an object that another refers to, if it exists only in other namespaces."""
     place = problems.locate_missing(Subject(kind, f"{namespace_of(user)}/{name}")) if name else ""
     return [f"{kind} {name} does not exist{place}"] if place else []
+
+
+def _list_pinned_users(stored: Stored, claim: Obj) -> list[str]:
+    """Tell of a pod that uses a claim, and that has its node without the scheduler."""
+    for pod in filter(is_active, stored.list_kind("Pod")):
+        node = get(pod, "spec", "nodeName")
+        if node and any(one.key == key_of(claim) for one in get_pod_claim_refs(parse_pod(pod))):
+            return [f"nodeName: {node} bypasses the scheduler, which the claim waits for"]
+    return []
 
 
 def _iter_pod_clues(problems: Problems, root: Problem, pod: Obj) -> Iterator[str]:
@@ -104,19 +117,31 @@ def _describe_probe(cluster: ClusterLike, pod: Obj, container: Obj, kind: str) -
         return f"{text} runs “{format_command(probe.get('exec') or Obj())}”"
     statuses = [one for one in list_container_statuses(pod) if one["name"] == container["name"]]
     is_running = any(get(one, "state", "running") for one in statuses)
-    ports = name_open_ports(cluster, pod) if is_running else ""
-    if ports in ("", f"{action['port']}/TCP"):
+    numbers = {one.get("name"): one.get("containerPort") for one in container.get("ports") or ()}
+    port = numbers.get(action["port"], action["port"])
+    if port != action["port"]:
+        text += f" ({port})"
+    ports = _list_open_ports(cluster, pod) if is_running else None
+    # The ports are evidence only if the probe misses them all.
+    if ports is None or ("TCP", port) in ports:
         return text
-    return f"{text}, and the pod listens on {ports}"
+    return f"{text}, and the pod listens on {name_open_ports(cluster, pod)}"
+
+
+def _list_open_ports(cluster: ClusterLike, pod: Obj) -> list[tuple[str, int]] | None:
+    """Return the protocols and ports that a pod listens on, or None if that is unknown."""
+    kernel = cluster.world.components.get(f"kernel/{get(pod, 'spec', 'nodeName')}")
+    if kernel is None or cluster.imported is not None:
+        return None
+    return sorted({key[1:] for key, one in kernel.listeners.items() if one.pod == key_of(pod)})
 
 
 def name_open_ports(cluster: ClusterLike, pod: Obj) -> str:
     """Name the ports that a pod listens on, or return "" if that is unknown."""
-    kernel = cluster.world.components.get(f"kernel/{get(pod, 'spec', 'nodeName')}")
-    if kernel is None or cluster.imported is not None:
+    ports = _list_open_ports(cluster, pod)
+    if ports is None:
         return ""
-    ports = [key[1:] for key, one in kernel.listeners.items() if one.pod == key_of(pod)]
-    names = [f"{port or 'any port'}/{protocol}" for protocol, port in sorted(set(ports))]
+    names = [f"{port or 'any port'}/{protocol}" for protocol, port in ports]
     return join_names(names, MAX_NAMES, empty="no port")
 
 

@@ -36,7 +36,7 @@ from kubelab.explain.records.holds import fill_hold_text, find_subject, get_reas
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.records.settings import SETTING, Settings
 from kubelab.explain.sentences import shorten_message
-from kubelab.sim.interface.plurals import join_names
+from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.sim.links import get_role
 from kubelab.sim.records.differences import Difference
 from kubelab.sim.records.reasons import Hold, Subject
@@ -473,7 +473,11 @@ class Problems:
             )
             for failure in filter(None, map(self.settings.find_failure, [component, *needed])):
                 return problem._replace(cause=blame_setting(failure))
-        names = (*settings.SUSPECTS.get(problem.reason, ()), f"{problem.values.get('probe')}Probe")
+        probe = f"{problem.values.get('probe')}Probe"
+        container = transitions.get_container(obj, str(problem.values.get("container")))
+        names = [*settings.SUSPECTS.get(problem.reason, ()), probe]
+        if plugin := settings.PROBED_PLUGINS.get(get(container, probe, "httpGet", "path")):
+            names.append(plugin)
         if setting := self.settings.find(component, names):
             return problem._replace(cause=blame_setting(setting)._replace(is_inferred=True))
         return problem
@@ -566,8 +570,18 @@ class Problems:
             if settings.get_pod_component(obj) not in ("", *self.outages.stopped):
                 return None
         if problem and obj["kind"] in ("Pod", "Node") and problem.subject == get_subject(obj):
-            return self._add_setting(obj, problem)
+            return self._add_setting(obj, self._add_stopped_server(obj, problem))
         return problem
+
+    def _add_stopped_server(self, pod: Obj, problem: Problem) -> Problem:
+        """Continue a failing probe to the fault that has stopped CoreDNS inside its container."""
+        server = f"coredns/{name_of(pod)}"
+        if problem.reason != "probe fails" or problem.cause or self.hides_causes:
+            return problem
+        if server not in self.outages.stopped:
+            return problem
+        cause = _from_fault(faults.describe_stopped([server], self.outages))
+        return problem._replace(cause=cause)
 
     def _find_symptom(self, obj: Obj) -> Problem | None:
         kind, subject = obj["kind"], get_subject(obj)
@@ -722,7 +736,7 @@ class Problems:
             return _from_state(subject, Inference("job failed", {"message": message}), cause)
         active, wanted = list(filter(is_active, pods)), inference.count_wanted_pods(obj)
         problems = [problem for pod in active if (problem := self.find_for(pod))]
-        ready = len(active) - len(problems)
+        ready = sum(is_ready(pod) and not self.find_for(pod) for pod in active)
         if inference.is_unobserved(obj):
             cause, hold = self._find_controller_outage(obj["kind"]), self._choose_hold(obj)
             if hold and hold.reason == "refused":
@@ -744,11 +758,34 @@ class Problems:
             values = {"count": len(active), "wanted": wanted}
             unknown = _from_state(subject, Inference("not created", values))
             causes.append(self._find_controller_outage(obj["kind"]) or unknown)
-        problem = _from_state(subject, state, max(causes, key=lambda one: one.is_lasting))
+        cause = max(causes, key=lambda one: one.is_lasting)
+        problem = _from_state(subject, state, self._join_faults(cause, causes))
         if obj["kind"] == "Job":
             # A Job's goal is for its pods to finish, and not to be Ready.
             return problem._replace(text=f"{name_subject(subject)} is not complete")
         return problem
+
+    def _join_faults(self, problem: Problem, others: list[Problem]) -> Problem:
+        """Extend a root cause on one node or in one process to the others that have cost pods."""
+        root = problem.root
+        roots = [one.root for one in (problem, *others) if one.root.names]
+        if not root.names or len({one.subject for one in roots}) < 2:
+            return problem
+        if problem.cause:
+            return problem._replace(cause=self._join_faults(problem.cause, others))
+        groups: dict[tuple[str, str], set[str]] = defaultdict(set)
+        for one in roots:
+            groups[one.subject.kind, one.reason].update(one.names)
+        joined = []
+        for (kind, reason), group in groups.items():
+            names = sorted(group, key=get_natural_sort_key)
+            if kind == COMPONENT:
+                joined.append(self._explain_fault(faults.describe_stopped(names, self.outages)))
+            else:
+                remedy = f"Power on {join_names(names)}." if reason == "powered off" else ""
+                joined.append(self._explain_fault(faults.describe_nodes(names, reason, remedy)))
+        text = ", and ".join(one.text for one in joined)
+        return joined[0]._replace(subject=root.subject, text=text, brief=text, cause=None)
 
     def _is_forbidden(self, pod: Obj) -> bool:
         return any(one.reason == "forbidden" for one in self.holds.get(get_subject(pod), ()))

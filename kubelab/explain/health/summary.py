@@ -77,8 +77,8 @@ def explain(problem: Problem, text: str = "") -> str:
         return text if root is problem and problem.is_passing else f"{text}, because {root.brief}"
     if root is problem or root.brief in problem.text:
         return problem.text
-    if root.reason == "missing" and root is problem.cause:
-        # The error only says once more that the object is missing.
+    if root.reason in ("missing", "first consumer") and root is problem.cause:
+        # The error only says once more that the object is missing, or not bound.
         symptom = problem.text.removesuffix(f": {problem.values.get('message')}")
         return f"{symptom}, because {root.brief}"
     return f"{problem.text.partition(', because ')[0]}, because {root.brief}"

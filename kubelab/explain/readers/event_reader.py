@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable
 from kubelab.api.client.reasons import REASONS
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj
+from kubelab.control_plane.etcd.errors import TIMED_OUT
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import NO_SUBJECT, OWN_CONTROLLERS, SYSTEM, Milestone
 from kubelab.explain.records.actions import (
@@ -37,6 +38,7 @@ DECISION_KINDS = {
 }
 # A fault calls the first replica of these "the scheduler", as if there were no other.
 REPLICATED_ROLES = ("apiserver", "controller-manager", "scheduler")
+GATEWAY_TIMEOUT = 504
 
 Reader = Callable[[ClusterLike, Event], Milestone | None]
 
@@ -215,6 +217,15 @@ def _read_election(cluster: ClusterLike, event: Event) -> Milestone | None:
     return _build(event, MilestoneKind.ELECTED) if event.detail.get("role") == "leader" else None
 
 
+def _read_reload(cluster: ClusterLike, event: Event) -> Milestone | None:
+    role, _, name = event.target.partition("/")
+    server = cluster.world.components.get(event.target)
+    if role != "coredns" or not getattr(server, "is_addon", False):
+        return None
+    milestone = _build(event, MilestoneKind.RELOADED, Subject("Pod", f"{SYSTEM}/{name}"))
+    return milestone._replace(actor="", is_system=False)
+
+
 def _read_mistake(cluster: ClusterLike, event: Event) -> Milestone:
     return _narrate(cluster, event, MilestoneKind.MISTAKE)
 
@@ -234,6 +245,7 @@ def _read_refusal(cluster: ClusterLike, event: Event) -> Milestone | None:
         message=str(detail.get("message") or source.detail.get("message") or detail["code"]),
         creates=created,
         is_eviction=resource == "eviction",
+        is_timeout=event.target == "you" and _is_timeout(event),
         **({} if "authorized_by" in source.detail else read_access(source)),
     )
     decision = get_decision(source)
@@ -242,8 +254,26 @@ def _read_refusal(cluster: ClusterLike, event: Event) -> Milestone | None:
     return milestone._replace(actor=decision.actor, source=decision.subject)
 
 
+def _is_timeout(response: Event) -> bool:
+    # As upstream, the API server passes etcd's error on as an internal error.
+    is_from_etcd = str(response.detail.get("message")).endswith(TIMED_OUT.message)
+    return is_from_etcd or response.detail["code"] == GATEWAY_TIMEOUT
+
+
+def _read_lost_write(cluster: ClusterLike, event: Event) -> Milestone | None:
+    """Return the user's write to an API server that never responded, and may have received it."""
+    detail = event.detail
+    if event.target != "you" or detail["why"] == "refused" or detail["tried"][0] == "GET":
+        return None
+    message = "The API server does not respond"
+    values = {"message": message, "is_eviction": False, "is_timeout": True}
+    return _build(event, MilestoneKind.REFUSED, NO_SUBJECT, "timeout", **values)
+
+
 def _is_refusal(response: Event) -> bool:
     code = response.detail.get("code") or 0
+    if "is_ignored" in response.detail:
+        return False
     if response.target == "you":
         return code == FORBIDDEN or (code >= 400 and response.detail.get("method") != "GET")
     if response.actor == response.target:
@@ -338,4 +368,6 @@ DETAIL_READERS: dict[str, Reader] = {
     "in_a_row": _read_probe,
     "waits_for": _read_blocked_pod,
     "mistake": _read_mistake,
+    "reloaded": _read_reload,
+    "tried": _read_lost_write,
 }

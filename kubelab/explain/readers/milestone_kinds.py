@@ -531,6 +531,12 @@ class MilestoneKind(Enum):
         lists_notes=True,
         note_is_news=False,
     )
+    RELOADED = Row(
+        "Reload",
+        "CoreDNS reloads its Corefile in {who}",
+        "A kubelet updates the file about once a minute, and CoreDNS checks it every 30 s",
+        is_ageless=True,
+    )
     DROPPED = Row(
         "Dropped",
         {
@@ -583,13 +589,14 @@ class MilestoneKind(Enum):
 
     # The control plane.
     REFUSED = Row(
-        "Refused",
+        {"is_timeout": "Timeout", "": "Refused"},
         {
+            "is_timeout": "Your request times out",
             "is_eviction": "The API server refuses {request} to evict a pod",
             "creates": "The API server refuses {request} to create {creates}",
             "": "The API server refuses {request}",
         },
-        "{error}",
+        {"is_timeout": "{error}. A write that times out may still be stored", "": "{error}"},
         is_failure=True,
         is_minor=True,
     )

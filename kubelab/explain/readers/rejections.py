@@ -116,6 +116,12 @@ def format_selector(
     return ", ".join(terms) or "any labels"
 
 
+def format_node_terms(required: Obj | None, name_key: Callable[[str], str] = shorten_key) -> str:
+    """Format the required node affinity of a pod or a volume."""
+    terms = parse_node_terms(required) or ()
+    return " or ".join(format_selector(one.expressions + one.fields, name_key) for one in terms)
+
+
 def describe_group(group: Record, spec: Obj, *, names_nodes: bool = False, who: str = "") -> str:
     """Describe one row of a tally, with the keys in full and the values that were compared."""
     count, fault = group["node_count"], _describe_fault(group, in_full=True)
@@ -166,9 +172,10 @@ def _describe_values(group: Record, spec: Obj) -> str:
         short = {} if "pods" in group["short"] else group["short"]
         return ", ".join(_describe_supply(*row) for row in short.items())
     if plugin == "NodeAffinity" and nodeaffinity.REASON_ENFORCED not in reasons:
-        terms = parse_node_terms(get(spec, "affinity", "nodeAffinity", REQUIRED)) or ()
-        rules = [format_selector(term.expressions + term.fields, str) for term in terms]
-        return "" if "wants" in group else " or ".join(rules)
+        required = get(spec, "affinity", "nodeAffinity", REQUIRED)
+        return "" if "wants" in group else format_node_terms(required, str)
+    if "volume_affinity" in group:
+        return f"volume {group['volume']} is in {format_node_terms(group['volume_affinity'], str)}"
     if plugin == "InterPodAffinity":
         return _describe_peers(reasons, spec)
     if plugin == "PodTopologySpread" and "maxSkew" in group:

@@ -25,10 +25,9 @@ NODE_PROGRAMS = {"kubelet": "kubelet", "containerd": "runtime"}
 STATIC_PROGRAMS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
 # The add-ons, by the label `k8s-app` of their pods.
 ADD_ONS = {"kube-proxy": "kube-proxy", "kube-dns": "coredns"}
-PROBED = (
-    *("ports", "hostNetwork", "--secure-port", "--listen-metrics-urls"),
-    *("health", "ready", "healthzBindAddress"),
-)
+PROBED = ("ports", "hostNetwork", "--secure-port", "--listen-metrics-urls", "healthzBindAddress")
+# The plugins of CoreDNS that answer a probe, by the path that each one serves.
+PROBED_PLUGINS = {"/health": "health", "/ready": "ready"}
 # The settings that can give a component's pod, or a kubelet's node, a problem with some reason.
 SUSPECTS = {
     "pull failed": ("image", "imagePullPolicy"),
@@ -177,4 +176,7 @@ def describe_setting(one: Difference) -> str:
     if one.generated is None:
         return f"{name} was added"
     value = shorten_note(one.actual.removeprefix('["').removesuffix('"]'), MAX_VALUE_LENGTH)
-    return f"{name} was changed" + ("" if set(value) & set('{"…') else f" to {value or 'nothing'}")
+    # A plugin's line begins with its name, and may have nothing else.
+    if value == one.setting or set(value) & set('{"…'):
+        return f"{name} was changed"
+    return f"{name} was changed to {value or 'nothing'}"

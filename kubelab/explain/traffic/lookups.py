@@ -15,6 +15,7 @@ from kubelab.explain.records.writers import iter_causes
 from kubelab.explain.traffic.packets import Failure, list_consequences, name_root_cause, shorten
 from kubelab.network.dns.narration import NO_RESPONSE, explain_missing_name
 from kubelab.network.dns.resolver import PORT
+from kubelab.network.dns.upstream import ONLY_SITE, PUBLIC_NAME
 from kubelab.network.resolvconf import CLUSTER_DNS, CLUSTER_DOMAIN, parse
 from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.kernel import Event
@@ -261,7 +262,11 @@ class LookupRecord:
         stored = problems.stored.list_kind("Service")
         services = {namespace_of(one): one for one in stored if name_of(one) == labels[-1]}
         is_internal = bool(services or wanted) or short != self.name.lower() or "." not in short
+        unsimulated = Caption("that outside host is not simulated", ONLY_SITE)
+        is_public = not is_internal and PUBLIC_NAME.fullmatch(f"{short}.")
         if not self.responses:
+            if is_public:
+                return unsimulated
             setting = explain_name_server(self.start)
             if is_internal and setting:
                 return Caption("the pod does not use the cluster's DNS", setting)
@@ -292,9 +297,11 @@ class LookupRecord:
         if labels[1:] and not wanted and (homes or is_internal):
             why = f"Service {labels[0]} is in {join_names(homes)}." if homes else ""
             return Caption(f"there is no namespace {labels[-1]}", why)
+        if is_public:
+            return unsimulated
         if not is_internal:
-            why = "The only site on the simulated internet is example.com."
-            return Caption("it is neither a Service nor a name that the upstream server knows", why)
+            title = "it is neither a Service nor a name that the upstream server knows"
+            return Caption(title, ONLY_SITE)
         pods = [one for one in problems.stored.list_kind("Pod") if name_of(one) == labels[-1]]
         why = "A pod has that name, but only a Service gives a pod a DNS name." * bool(pods)
         return Caption(f"no Service is named {labels[-1]}", why)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from ipaddress import ip_address
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
@@ -13,6 +14,7 @@ from kubelab.explain.health.problems import Problem, Problems, build_problem
 from kubelab.explain.past import find_object
 from kubelab.explain.records.writers import iter_causes
 from kubelab.explain.traffic.policies import explain_drop, name_policies
+from kubelab.network.dns.upstream import ONLY_SITE
 from kubelab.network.fabric import NO_POD_ROUTE, OUTSIDE_MACHINE
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.interface.plurals import join_names
@@ -134,6 +136,10 @@ class Failure:
         why = str(detail.get("why", ""))
         if detail.get("denied_by"):
             return self._explain_denial(detail["gates"][-1], noun)
+        if stop and (stop.target == OUTSIDE_MACHINE or detail.get("verdict") == "lost"):
+            if not self.service and ip_address(self.address).is_global:
+                title = f"the outside host {self.address} is not simulated"
+                return build_problem(Subject("Node", self.node), "no route", title, ONLY_SITE)
         if stop and stop.target == OUTSIDE_MACHINE and detail.get("verdict") == "lost":
             if cause := self._explain_outside(is_pod_address="is_pod_address" in detail):
                 return cause

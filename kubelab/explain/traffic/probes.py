@@ -13,7 +13,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj, freeze
 from kubelab.explain.health.problems import Problem, Problems, build_problem
 from kubelab.explain.traffic.lookups import explain_name_server, find_lookup_setting
-from kubelab.explain.traffic.packets import Failure
+from kubelab.explain.traffic.packets import Failure, list_consequences
 from kubelab.explain.traffic.requests import describe_request
 from kubelab.network.dns.resolver import PORT
 from kubelab.network.payloads import Exchange, Resolution
@@ -26,6 +26,8 @@ DNS_SERVICE = Subject("Service", "kube-system/kube-dns")
 # This allows for a resolver that retries each of several name servers.
 MAX_WAIT_SECONDS = 60
 MAX_EXPLAINED = 8
+# A lookup that succeeds is over within this many events, even on a busy cluster.
+MAX_LOOKUP_EVENTS = 500
 # With these settings, a node looks up names as a pod would.
 POD_RESOLVER = freeze(
     {"nameservers": [CLUSTER_DNS], "searches": [f"svc.{CLUSTER_DOMAIN}"], "options": ["ndots:5"]}
@@ -182,3 +184,17 @@ def get_client(pod: Obj) -> Client:
     """Return a scheduled pod as the sender of a request."""
     meta = pod["metadata"]
     return Client(pod["spec"]["nodeName"], f"{meta['namespace']}/{meta['name']}")
+
+
+def explain_search_exit(cluster: ClusterLike, call: Event) -> str:
+    """Say so if a recorded call is a lookup that succeeded, and still fails BusyBox's nslookup."""
+    if call.verb != "resolve":
+        return ""
+    events = list_consequences(cluster, call, min(call.id + MAX_LOOKUP_EVENTS, len(cluster.trace)))
+    is_search = any("tries_others" in one.detail or "typed" in one.detail for one in events)
+    if not (is_search and any(one.detail.get("found") for one in events)):
+        return ""
+    return (
+        f"The name {call.detail['name'].partition('.')[0]} resolves, but BusyBox's nslookup exits "
+        "with code 1, because the other search domains return NXDOMAIN."
+    )

@@ -9,6 +9,7 @@ never refer to real hosts. The same DNS server also stands in for the usual publ
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from kubelab.network.dns import narration, wire
@@ -32,6 +33,15 @@ RECORDS = {
     "example.com.": (("A", WEB), ("AAAA", WEB_IPV6)),
     "www.example.com.": (("A", WEB), ("AAAA", WEB_IPV6)),
 }
+ONLY_SITE = "The only site on the simulated internet is example.com."
+# Names that may exist on the real internet. Every country has a two-letter ending, but endings
+# such as `.dev` and `.qa` are more often namespaces, unless the name starts with `www`.
+PUBLIC_NAME = re.compile(
+    r"(?!(.*\.)?example\.|.*\.(local|svc|internal|test|invalid|localhost)\.$)"
+    r"(www\..+\.[a-z]+|.+\.(?!(db|ns|qa|ci|ui)\.$)([a-z]{2}|com|org|net|edu|gov|mil|int|info|biz|"
+    r"name|pro|aero|asia|coop|mobi|museum|travel|run|xyz|online|site|tech|top|club|cloud|page|"
+    r"link|live|news|wiki|space|website|google|goog))\."
+)
 
 
 def resolve_external_name(name: str, type_: str) -> tuple[str, tuple[ResourceRecord, ...]]:

@@ -11,12 +11,13 @@ Upstream: k8s.io/cli-runtime/pkg/genericclioptions and pkg/resource.
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from datetime import datetime, timedelta, timezone
 from typing import Any
 from urllib.parse import quote_plus
 
-from kubelab.api.client.user import REFUSAL_HEADER
+from kubelab.api.client.user import IGNORED_HEADER, REFUSAL_HEADER
 from kubelab.api.errors import ApiError
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, with_
@@ -68,6 +69,7 @@ class Session:
         # Manifest errors, which are reported after the valid objects have been processed.
         self.later: list[CommandError] = []
         self.refusal = ""
+        self._ignored: tuple[int, ...] = ()
         # Alternative wording to use if there are multiple errors, by index in `err`.
         self.among: dict[int, str] = {}
         self.documents = 0
@@ -207,12 +209,23 @@ class Session:
             sent[f"Impersonate-Extra-{key}"] = value
         return sent
 
+    @contextmanager
+    def ignoring(self, *codes: int) -> Iterator[None]:
+        """Mark the requests of a block, for which some status codes will not fail the command."""
+        earlier, self._ignored = self._ignored, codes
+        try:
+            yield
+        finally:
+            self._ignored = earlier
+
     def call(self, method: str, path: str, body: Any = None, headers: Any = None) -> Any:
         """Send a request, print any warnings and return the body. Raises ApiError on failure."""
         sent = {"User-Agent": AGENT, "Accept": "application/json", **dict(headers or {})}
         sent |= self._get_impersonation_headers()
         if self.refusal and method != "GET":
             sent[REFUSAL_HEADER] = quote_plus(shorten_message(self.refusal), errors="replace")
+        if self._ignored:
+            sent[IGNORED_HEADER] = ",".join(map(str, self._ignored))
         if self.flags.on("record") and method != "GET" and "/scale?" not in path:
             body = self.with_change_cause(body)
         response = self.cluster.request(method, path, body, sent)
@@ -246,7 +259,8 @@ class Session:
         """Return the namespace's NotFound error if it is missing, or else the original error."""
         if error.code == 404 and namespace not in ("", "default"):
             try:
-                self.call("GET", f"/api/v1/namespaces/{namespace}")
+                with self.ignoring(403):
+                    self.call("GET", f"/api/v1/namespaces/{namespace}")
             except ApiError as deeper:
                 return deeper if deeper.code == 404 else error
         return error

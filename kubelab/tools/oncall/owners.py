@@ -163,7 +163,9 @@ def _diagnose_pods(case: Case, pods: list[Obj]) -> tuple[Answer, ...]:
     groups: dict[tuple[str, str, str], list[Obj]] = {}
     for pod in pods:
         if problem := case.problems.find_for(pod):
-            key = PodSummary(pod).word, get_owner_uid(pod), problem.root.reason
+            # The fault of one node does not explain the pods of another.
+            cause = problem.root.text if problem.root.names else problem.root.reason
+            key = PodSummary(pod).word, get_owner_uid(pod), cause
             groups.setdefault(key, []).append(pod)
     parts = []
     for rows in sorted(groups.values(), key=len, reverse=True)[:MAX_PROBLEMS]:

@@ -9,6 +9,8 @@ from kubelab.explain.health.problems import IN_PROGRAM, Problem, blame_setting
 from kubelab.explain.readers import transitions
 from kubelab.explain.records.logs import read_errors
 from kubelab.explain.records.settings import get_pod_component
+from kubelab.explain.traffic.own_requests import list_recent_calls
+from kubelab.explain.traffic.probes import explain_search_exit
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.tools.oncall import clients, services
 from kubelab.tools.oncall.answer import LIKELY, Answer, format_age, format_count
@@ -47,6 +49,8 @@ def diagnose_scheduled_pod(case: Case, pod: Obj) -> Answer:
     if problem.reason not in IN_PROGRAM or not (container := find_container(pod, problem)):
         return answer
     failures, parts = clients.replay_requests(case, pod)
+    for call in () if failures else list_recent_calls(case.cluster, pod)[:1]:
+        failures = tuple(filter(None, [explain_search_exit(case.cluster, call)]))
     flags = f"-c {container['name']}" + " --previous" * (state == "CrashLoopBackOff")
     hint = f"Check the logs: kubectl logs {name_of(pod)} -n {namespace_of(pod)} {flags}"
     # A request that fails may be unrelated to the problem.

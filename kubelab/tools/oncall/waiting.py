@@ -80,7 +80,18 @@ def diagnose_pending_pod(cluster: ClusterLike, scheduler: Any, pod: Obj, most: i
         if not reported or SchedulerVerdicts(name, reported, decision.message).agree
         else LIKELY
     )
-    return Answer(about, "Unschedulable", headline, reasons, tuple(remedies), maybe, sure, notes)
+    advice = (*_advise_on_stray_volumes(decision), *maybe)
+    return Answer(about, "Unschedulable", headline, reasons, tuple(remedies), advice, sure, notes)
+
+
+def _advise_on_stray_volumes(decision: Decision) -> list[str]:
+    """Point at a volume that no node can reach, because the remedies abandon its data."""
+    return [
+        f"No node matches the nodeAffinity of volume {group['volume']}. To use that volume, "
+        "create it again for an existing node, or add the node that it names."
+        for group in tally_decision(decision)
+        if "volume_affinity" in group and group["node_count"] == decision.total
+    ]
 
 
 def _describe_missing_claim(scheduler: Any, pod: Obj) -> str:

@@ -590,7 +590,7 @@ def _describe_row(
     if node and group.verdict == "rejected":
         rejection = record.get("rejected", node)
         result["plugin"] = rejection["plugin"]
-        result["reason"] = explain_rejection(rejection, scene.requirements)
+        result["reason"] = explain_rejection(rejection)
         result["reason_facts"] = record.cite_all("rejected", node)
         for name in rejection.get("short", ()):
             amounts = (record.cite("rejected", node, "short", name, one) for one in ("of", "free"))

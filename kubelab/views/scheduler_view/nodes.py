@@ -19,6 +19,7 @@ from kubelab.explain.past import find_object
 from kubelab.explain.readers.rejections import (
     describe_fault,
     format_amount,
+    format_node_terms,
     format_resource,
     shorten_key,
 )
@@ -184,7 +185,7 @@ def _describe_labels(node: Obj, requirements: Requirements) -> list[str]:
     return list(dict.fromkeys(parts))
 
 
-def explain_rejection(rejection: Mapping[str, Any], requirements: Requirements) -> str:
+def explain_rejection(rejection: Mapping[str, Any]) -> str:
     """Explain a filter's verdict with the values that it compared, or else in its own words."""
     plugin, has = rejection["plugin"], rejection.__contains__
     if plugin in ("NodeUnschedulable", "TaintToleration", "NodePorts") or has("lacks"):
@@ -206,8 +207,8 @@ def explain_rejection(rejection: Mapping[str, Any], requirements: Requirements) 
     if plugin == "InterPodAffinity" and has("place"):
         key, _, value = rejection["place"].partition("=")
         return f"anti-affinity with a pod in {shorten_key(key)}={value}"
-    if plugin == "VolumeBinding" and rejection.get("volume") in requirements.volume_locations:
-        return f"the volume is in {requirements.volume_locations[rejection['volume']]}"
+    if has("volume_affinity"):
+        return f"the volume is in {format_node_terms(rejection['volume_affinity'])}"
     if plugin == "DynamicResources" and has("asks"):
         devices = plural(rejection["asks"], "device")
         return f"needs {devices} of class {rejection['device_class']}, has {rejection['free']} free"

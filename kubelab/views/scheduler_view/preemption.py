@@ -129,10 +129,7 @@ def _describe_row(scene: Scene, record: DecisionRecord, name: str, resource: str
     elif failure:
         outcome = f"evicting is not enough: {format_reasons([failure])}"
     else:
-        outcome = (
-            "evicting cannot help: "
-            f"{explain_rejection(record.get('rejected', name), scene.requirements)}"
-        )
+        outcome = f"evicting cannot help: {explain_rejection(record.get('rejected', name))}"
     row["facts"] += [
         *record.cite_all("rejected", name),
         record.cite("preemption", "failures", name),

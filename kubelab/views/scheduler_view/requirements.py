@@ -32,8 +32,6 @@ class Requirements:
     label_keys: dict[str, None] = field(default_factory=dict)
     # The selectors of the pod's affinity terms and spread constraints.
     peer_selectors: list[Selector] = field(default_factory=list)
-    # Where each volume can be used, by the name of the volume and of its claim.
-    volume_locations: dict[str, str] = field(default_factory=dict)
 
     def add(self, text: str, *facts: Fact) -> None:
         """Add a constraint to the summary. Its first fact cites the field of the pod's spec."""
@@ -146,7 +144,5 @@ def _add_volume(
         terms = [(Requirement(key, "In", tuple(labels[key].split("__"))),) for key in zones]
     location = " or ".join(map(format_selector, terms))
     result.label_keys |= dict.fromkeys(rule.key for term in terms for rule in term)
-    if location:
-        result.volume_locations[volume["metadata"]["name"]] = location
     fact = cite_object(volume, *path, event=event, kind="PersistentVolume")
     result.add(f"volume {claim}" + (f" in {location}" if location else ""), source, fact)

@@ -84,6 +84,19 @@ SSD = {"nodeSelector": {"disk": "ssd"}}
 WAIT = {"initContainers": [{"name": "wait", **_run("until nslookup menu; do sleep 5; done")}]}
 SERVER = {"image": "nginx", "command": [], "args": []}
 ELSEWHERE = "does not exist in namespace default, only in shop"
+DATA = _mount(persistentVolumeClaim={"claimName": "data"})
+MOUNTED = {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}
+HOST = {"key": "kubernetes.io/hostname", "operator": "In", "values": ["worker-a"]}
+AFFINITY = {"required": {"nodeSelectorTerms": [{"matchExpressions": [HOST]}]}}
+LATE = {"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "local"}}
+LATE |= {"provisioner": "kubernetes.io/no-provisioner", "volumeBindingMode": "WaitForFirstConsumer"}
+
+
+def _place_volume(name):
+    spec = {**VOLUME, "nodeAffinity": AFFINITY, "storageClassName": name}
+    return make("PersistentVolume", "disk", **spec), claim("data", "1Gi", storageClassName=name)
+
+
 MISTAKES = {
     "selector": Mistake("lack the label disk=ssd", pod=SSD),
     "host": Mistake("no Service is named menus", container=_run("wget http://menus")),
@@ -127,6 +140,20 @@ MISTAKES = {
     ),
     "job's host": Mistake("no Service is named menus", container=_run("wget menus"), kind="Job"),
     "init": Mistake("the Service is in shop", _in_shop("service clusterip menu --tcp=80"), WAIT),
+    "nslookup": Mistake(
+        "nslookup exits with code 1", ("create service clusterip menu --tcp=80",), WAIT
+    ),
+    "pinned claim": Mistake(
+        "nodeName: node-2", (claim("data", "1Gi"),), DATA | {"nodeName": "node-2"}, MOUNTED
+    ),
+    "volume's node": Mistake("hostname=worker-a", _place_volume(""), DATA),
+    "late volume's node": Mistake("hostname=worker-a", (LATE, *_place_volume("local")), DATA),
+    "outside host": Mistake(
+        "outside host is not simulated", (), {"dnsPolicy": "Default"}, _run("wget info.cern.ch")
+    ),
+    "outside address": Mistake(
+        "93.184.216.34 is not simul", container=_run("wget -T 2 93.184.216.34")
+    ),
     "probe's port": Mistake(
         "port 81, and the pod listens on 80",
         container={**SERVER, "readinessProbe": {"tcpSocket": {"port": 81}}},

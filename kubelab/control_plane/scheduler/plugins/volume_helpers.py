@@ -88,11 +88,12 @@ def is_topology_allowed(storage_class: Obj, node: NodeInfo) -> bool:
 
 
 def find_matching_volume(
-    claim: Obj, volumes: Iterable[Obj], node: NodeInfo, taken: dict[str, str]
+    claim: Obj, volumes: Iterable[Obj], node: NodeInfo | None, taken: dict[str, str]
 ) -> Obj | None:
     """Return the smallest volume that a delayed claim can bind to on a node, or None.
 
     If a volume is pre-bound to the claim, no other is considered, even if it does not fit the node.
+    Without a node, the volumes' node affinity is ignored.
     """
     size, claim_spec = get_requested_bytes(claim), get(claim, "spec", default=EMPTY)
     selector = parse_label_selector(claim_spec.get("selector"))
@@ -112,9 +113,10 @@ def find_matching_volume(
             continue
         if get_storage_class_name(volume) != get_storage_class_name(claim):
             continue
+        fits = node is None or fits_node(volume, node)
         if claim_ref:
-            return volume if fits_node(volume, node) else None
-        if get(volume, "status", "phase") != "Available" or not fits_node(volume, node):
+            return volume if fits else None
+        if get(volume, "status", "phase") != "Available" or not fits:
             continue
         if selector is not None and not selector_matches(selector, meta.get("labels") or EMPTY):
             continue

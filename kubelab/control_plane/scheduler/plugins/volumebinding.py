@@ -91,6 +91,12 @@ class BindingConflict(NamedTuple):
     claim: Obj
 
 
+def _locate(volume: Obj) -> Obj:
+    """Return the detail of a rejection by a volume's node affinity."""
+    required = get(volume, "spec", "nodeAffinity", "required")
+    return Obj(volume=volume["metadata"]["name"], volume_affinity=required)
+
+
 class VolumeBinding(Plugin):
     """Checks a pod's bound claims, and binds those with delayed binding."""
 
@@ -160,6 +166,7 @@ class VolumeBinding(Plugin):
                 numbers["volume"] = get(claim, "spec", "volumeName")
                 if volume is not None:
                     reasons.append(REASON_NODE)
+                    numbers.update(_locate(volume))
                 break
         plan = self.find_pod_volumes(cycle, node)
         if isinstance(plan, BindingConflict):
@@ -167,6 +174,12 @@ class VolumeBinding(Plugin):
             numbers.update(
                 claim=plan.claim["metadata"]["name"], size=get_requested_bytes(plan.claim)
             )
+            if plan.reason == REASON_BIND and "volume" not in numbers:
+                # Record a volume that only its node affinity rules out.
+                taken = cycle.handle.assumed_volumes
+                volume = find_matching_volume(plan.claim, lister.list(PV), None, taken)
+                if volume and not fits_node(volume, node):
+                    numbers.update(_locate(volume))
         if missing:
             reasons.append(REASON_MISSING)
         return Status(UNRESOLVABLE, tuple(reasons), detail=Obj(numbers)) if reasons else None

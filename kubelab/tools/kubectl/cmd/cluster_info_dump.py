@@ -84,9 +84,10 @@ def _dump_logs(session: Session, space: str, pod: Obj) -> None:
     for container in (*(spec.get("initContainers") or ()), *spec["containers"]):
         about = f"logs for container {container['name']} of pod {space}/{name} ====\n"
         try:
-            log = session.call(
-                "GET", f"{path}?container={container['name']}", None, {"Accept": "*/*"}
-            )
+            with session.ignoring(403):
+                log = session.call(
+                    "GET", f"{path}?container={container['name']}", None, {"Accept": "*/*"}
+                )
             text = log if isinstance(log, str) else str(log or "")
         except ApiError:
             # The response includes the reason, but kubectl ignores it.

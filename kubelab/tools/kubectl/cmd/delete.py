@@ -115,11 +115,13 @@ def delete_targets(
     """Delete objects and wait for them. If `told` is false, `--force` is not mentioned."""
     flags, ending, options = session.flags, get_dry_run_suffix(session), _delete_options(session)
     left: list[tuple[Target, str]] = []
+    ignored = (404,) if flags.on("ignore-not-found") else ()
     for target in targets:
         try:
-            uid = _send_delete(session, target, options)
+            with session.ignoring(*ignored):
+                uid = _send_delete(session, target, options)
         except ApiError as error:
-            if not (flags.on("ignore-not-found") and error.code == 404):
+            if error.code not in ignored:
                 about = f'error when deleting "{target.source}"' if target.source else ""
                 session.record_failure(error, about)
             continue

@@ -188,10 +188,11 @@ def _evict_pod(session: Session, pod: Obj) -> None:
         **({"deleteOptions": options} if options else {}),
     }
     try:
-        if session.flags.on("disable-eviction"):
-            session.call("DELETE", build_resource_path(POD, namespace, name), options)
-        else:
-            session.call("POST", build_resource_path(POD, namespace, name, "eviction"), body)
+        with session.ignoring(404):
+            if session.flags.on("disable-eviction"):
+                session.call("DELETE", build_resource_path(POD, namespace, name), options)
+            else:
+                session.call("POST", build_resource_path(POD, namespace, name, "eviction"), body)
     except ApiError as error:
         if error.code != 404:
             raise

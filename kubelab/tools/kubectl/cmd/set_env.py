@@ -172,7 +172,8 @@ def _print_resolved_variable(session: Session, target: Target, obj: Any, item: A
         if field in source:
             kind = resolve_kind(session, word)
             try:
-                source_object = session.get(kind, target.namespace, source[field]["name"])
+                with session.ignoring(403):
+                    source_object = session.get(kind, target.namespace, source[field]["name"])
             except ApiError as error:
                 session.print(f"# {name} retrieval error: {error.status.get('message', '')}")
                 return

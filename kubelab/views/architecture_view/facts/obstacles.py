@@ -50,6 +50,7 @@ class Refusal(TypedDict):
     refuser: str
     rule: list[str]
     message: str
+    is_timeout: bool
 
 
 class PodTrouble(TypedDict):
@@ -117,6 +118,7 @@ def _build_refusal(last: Milestone, request: Event, verdict: Event, response: Ev
         "refuser": refuser,
         "rule": rule,
         "message": message,
+        "is_timeout": last.values["is_timeout"],
     }
 
 

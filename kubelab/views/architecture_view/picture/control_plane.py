@@ -337,7 +337,8 @@ def _draw_api_server(picture: Picture, box: Box, data: Frame) -> None:
         stages = stages if "failed" in outcomes.values() else []
     x, extra = box.w - 12 - (len(names) > 1) * len(names) * (REPLICA_SIZE + 3), ""
     # The step of a refusal shows how far the request got, and later pictures keep its mark.
-    if data["refusal"] and not stages and not _find_trouble(data, "apiserver"):
+    is_refused = data["refusal"] and not data["refusal"]["is_timeout"]
+    if is_refused and not stages and not _find_trouble(data, "apiserver"):
         extra = _draw_refusal(data["refusal"], x)
     for stage in reversed(stages if not _find_trouble(data, "apiserver") else []):
         outcome = outcomes.get(stage)

@@ -17,6 +17,7 @@ from urllib.parse import quote_plus, urljoin, urlsplit
 
 from kubelab.api.command_line import NotSimulated, Syntax
 from kubelab.network.addresses import join_host_port
+from kubelab.network.dns.upstream import ONLY_SITE, PUBLIC_NAME
 from kubelab.network.payloads import Exchange, Resolution, get_note
 from kubelab.node.programs.shell.commands import benchmarks, clients, dnscommands, getent, ping
 from kubelab.node.programs.shell.commands.nc import finish_nc, nc
@@ -30,14 +31,6 @@ if TYPE_CHECKING:
 
 
 MAX_REDIRECTS = 50
-# Names that may exist on the real internet. Every country has a two-letter ending, but endings
-# such as `.dev` and `.qa` are more often namespaces, unless the name starts with `www`.
-PUBLIC_NAME = re.compile(
-    r"(?!(.*\.)?example\.|.*\.(local|svc|internal|test|invalid|localhost)\.$)"
-    r"(www\..+\.[a-z]+|.+\.(?!(db|ns|qa|ci|ui)\.$)([a-z]{2}|com|org|net|edu|gov|mil|int|info|biz|"
-    r"name|pro|aero|asia|coop|mobi|museum|travel|run|xyz|online|site|tech|top|club|cloud|page|"
-    r"link|live|news|wiki|space|website|google|goog))\."
-)
 # Like BusyBox, wget accepts a number of tries but makes only one.
 WGET = Syntax(
     "q|quiet S|server-response O|output-document= P|directory-prefix= U|user-agent= spider "
@@ -201,10 +194,7 @@ def _report_public_name(script: Script, result: object) -> None:
         is_dangling = bool(step.answers) and step.type == "A"
         name = step.answers[-1].data if is_dangling else step.name
         if (is_dangling or step.rcode == "NXDOMAIN") and PUBLIC_NAME.fullmatch(name.lower()):
-            script.error(
-                f"kubelab: {name.rstrip('.')} is not simulated. "
-                "The only site on the simulated internet is example.com."
-            )
+            script.error(f"kubelab: {name.rstrip('.')} is not simulated. {ONLY_SITE}")
             return
 
 

@@ -70,7 +70,8 @@ def _describe_node(session: Session, page: PrefixWriter, node: Obj, events: Any)
 
 def _write_lease(session: Session, page: PrefixWriter, name: str) -> None:
     try:
-        lease = session.get(LEASE, "kube-node-lease", name)
+        with session.ignoring(403):
+            lease = session.get(LEASE, "kube-node-lease", name)
     except ApiError as error:
         page.write(0, f"Lease:\tFailed to get lease: {error.status.get('message')}")
         return

@@ -115,7 +115,8 @@ def _search_events(session: Session, obj: Obj) -> Any:
     for uid in (own, name_of(obj)) if obj.get("kind") == "Node" else (own,):
         asked = ",".join([*fields, f"involvedObject.uid={uid}"])
         try:
-            events += session.list(EVENT, namespace_of(obj), "", asked)
+            with session.ignoring(403):
+                events += session.list(EVENT, namespace_of(obj), "", asked)
         except ApiError:
             return []
     events.sort(key=_get_last_timestamp)

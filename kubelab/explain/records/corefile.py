@@ -1,0 +1,25 @@
+"""Find the CoreDNS servers that have yet to load the Corefile in their ConfigMap."""
+
+from __future__ import annotations
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import get
+from kubelab.explain.records.holds import find_subject
+from kubelab.network.dns.server import CoreDNS
+from kubelab.sim.records.reasons import Subject
+
+COREFILE = Subject("ConfigMap", "kube-system/coredns")
+
+
+def list_outdated_servers(cluster: ClusterLike) -> list[CoreDNS]:
+    """Return the running servers of the cluster's DNS that last read another Corefile."""
+    stored = get(find_subject(cluster.moment(), COREFILE), "data", "Corefile")
+    return [
+        one
+        for _, one in (cluster.world.components.peek_items() if stored is not None else ())
+        if isinstance(one, CoreDNS) and one.is_addon and not one.stopped and one.corefile != stored
+    ]
+
+
+def can_reload(server: CoreDNS) -> bool:
+    return any(block.reloads for block in server.blocks)

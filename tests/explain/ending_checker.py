@@ -1,5 +1,7 @@
 """Checks a story's ending against the stored pods and the loads, without the code that wrote it."""
 
+import re
+
 from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import get, name_of, namespace_of
 from kubelab.explain.endings.wording import list_details
@@ -31,5 +33,5 @@ def find_silent_endings(cluster, start=1):
             yield f"the ending leaves out pod {name_of(pod)}: {label}: {text}"
     for load in getattr(cluster.world.components.get("load"), "loads", {}).values():
         if load.is_running and load.recorder.seconds and load.recorder.seconds[-1].errors:
-            if label == "Done" or "of the requests fail" not in text:
+            if label == "Done" or not re.search("(requests|those) (to|of) .* fail", text):
                 yield f"the ending leaves out the failures of {load.name}: {label}: {text}"

@@ -22,6 +22,8 @@ from kubelab.sim.kernel import Component, World
 from kubelab.sim.records.reasons import Subject
 
 # Default headers for `Cluster.request`.
+# kubectl names its subcommand in this header.
+COMMAND_HEADER, DRAIN_COMMAND = "Kubectl-Command", "kubectl drain"
 DEFAULT_HEADERS = {"User-Agent": "kubelab", "Accept": "application/json"}
 
 
@@ -369,6 +371,9 @@ def _note_invocation(you: UserClient, request: Request) -> None:
     invocation = HELM if is_helm else request.headers.get("Kubectl-Session")
     if invocation and request.method != "GET":
         you.note(invocation=invocation)
+    if request.headers.get(COMMAND_HEADER) == DRAIN_COMMAND and request.method != "GET":
+        # Without an eviction, its writes would be those of `kubectl cordon`.
+        you.note(is_drain=True)
 
 
 def _note_target(you: UserClient, request: Request) -> None:

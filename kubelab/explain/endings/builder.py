@@ -11,14 +11,16 @@ from kubelab.explain.endings.causes import find_clues, find_other_clues
 from kubelab.explain.endings.change import find_change
 from kubelab.explain.endings.comparison import Comparison, State, find_action
 from kubelab.explain.endings.connections import Prober
+from kubelab.explain.endings.drains import add_drain_facts
 from kubelab.explain.endings.effects import list_effects
 from kubelab.explain.endings.record import Clients, Effect, EffectKind, Ending, Rank
 from kubelab.explain.endings.scaling import iter_scaling_effects
 from kubelab.explain.endings.storage import list_data_effects
-from kubelab.explain.endings.traffic import EndpointHistory, is_own_outage, measure_traffic
+from kubelab.explain.endings.traffic import EndpointHistory, is_own_outage, split_traffic
 from kubelab.explain.endings.wording import MAX_LISTED
 from kubelab.explain.health.problems import Problem, RootCause
 from kubelab.explain.readers.milestones import Milestone
+from kubelab.explain.records.namesakes import find_homes
 from kubelab.explain.wording.preemptions import find_preemption
 
 
@@ -65,16 +67,17 @@ class EndingBuilder:
                 effects.append(Effect(EffectKind.BROKEN, trouble.subject, problem=trouble))
         effects += components.iter_effects(story, new_faults)
         effects += _list_deciders(story, effects)
-        traffic = measure_traffic(cluster, action.id if action else 0, len(cluster.trace))
+        traffic, other_traffic = split_traffic(story)
         cause = self.endpoints.find_interruption(story, traffic)
         clients = self._probe(story, new_faults)._replace(traffic=traffic, interruption=cause)
+        clients = clients._replace(other_traffic=other_traffic)
         if (
             action
             and traffic
             and is_own_outage(story.now.problems.stored.moment, traffic, milestones)
         ):
             clients = clients._replace(has_outage=True)
-        change = find_change(story, repeated)
+        change = add_drain_facts(story, find_change(story, repeated))
         has_recovered = traffic and not (traffic.failing_share or traffic.has_stopped)
         if action and traffic and traffic.failed and has_recovered and change.rank is Rank.CHANGE:
             if any(one.rank is Rank.BROKEN for one in effects):
@@ -82,6 +85,8 @@ class EndingBuilder:
                 change = change._replace(subject=None, rank=Rank.INTERRUPTION)
         ending = Ending(change, tuple(effects), clients, (*earlier, *old_faults))
         ending = ending._replace(preemption=find_preemption(milestones) if action else None)
+        if story.now.problems.has_api:
+            ending = ending._replace(homes=find_homes(story.now.problems.stored.moment))
         ending = ending._replace(clues=find_clues(story, ending.headline))
         ending = ending._replace(other_clues=find_other_clues(story, ending))
         return ending._replace(has_remedy=self._try_remedy(cluster, ending))

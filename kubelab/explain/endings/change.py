@@ -51,8 +51,6 @@ NO_EFFECT = {
     "Node": "placement",
     "PodDisruptionBudget": "evictions",
 }
-# The API server answers an eviction that a budget forbids with Too Many Requests.
-BUDGET_CODE = "429"
 MAX_REQUEST_NS = 30 * SECOND
 
 
@@ -139,9 +137,8 @@ def _find_refusal(story: Comparison) -> Change | None:
             facts = [Fact("refused", {"reason": one})]
             if "access" in one.values:
                 facts.append(Fact("cause", {"reason": explain_access(one.values["access"])}))
-            holds = [hold for holds in problems.holds.values() for hold in holds]
-            budgets = [hold for hold in holds if hold.reason == "budget"]
-            if budgets and one.note == BUDGET_CODE:
+            holds = problems.holds.get(one.values.get("budget"), ())
+            if budgets := [hold for hold in holds if hold.reason == "budget"]:
                 facts.append(Fact("cause", {"reason": describe_hold(budgets[0])}))
             return Change(Fate.REFUSED, None, Rank.REJECTED, tuple(facts))
         if one.is_user:
@@ -311,7 +308,9 @@ def _iter_write_facts(story: Comparison, write: Milestone) -> Iterator[Fact]:
         # That its pods outlive a Service is worth saying.
         is_podless = kind in PODLESS and kind != "Service"
         omits_pods = is_podless or kind == "Pod" or _has_removed_pod(story)
-        yield Fact("gone" if omits_pods else "deleted", {"kind": kind, "name": write.name})
+        yield Fact(
+            "gone" if omits_pods else "deleted", {"kind": kind, "name": write.qualified_name}
+        )
     elif kind == "Deployment" and subject in story.before.apps and not story.list_fields(subject):
         yield Fact("unchanged")
     elif kind == "Ingress" and obj:

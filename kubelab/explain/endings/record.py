@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.api.objects import Obj
 from kubelab.explain.health.problems import Problem, RootCause
+from kubelab.explain.records.namesakes import Homes
 from kubelab.explain.wording.preemptions import Preemption
 from kubelab.sim.records.reasons import Subject
 
@@ -69,6 +70,7 @@ class Change(NamedTuple):
         request: The event in which that lookup or request began.
         access: Whether it was stored despite a timeout, and who made it with which permission,
             unless that was the administrator.
+        drain: The budgets and DaemonSets that a drain has met.
     """
 
     fate: Fate
@@ -81,6 +83,7 @@ class Change(NamedTuple):
     is_failed_request: bool = False
     request: int = 0
     access: tuple[Fact, ...] = ()
+    drain: tuple[Fact, ...] = ()
 
 
 class EffectKind(Enum):
@@ -154,12 +157,14 @@ class Traffic(NamedTuple):
 
     Attributes:
         failed: The failures during the story, and in an outage that was under way at its start.
-        failing_share: The share of the latest requests that failed.
+        failing_share: The share of the latest requests to `targets` that failed.
         origin: Where the most common failure began, among the latest ones if there are any.
         cut_off: The loads whose latest requests all failed, unless another fails only in part.
         spared: The loads whose latest requests all succeeded.
         has_stopped: Whether a load that lost requests has stopped, so no recovery is known.
         is_new: Whether a load fails that did not fail just before the story.
+        targets: Where requests fail now, or else where they have failed, or else where they go.
+        spared_targets: The targets of the other running loads.
     """
 
     failed: int
@@ -169,6 +174,8 @@ class Traffic(NamedTuple):
     spared: tuple[str, ...] = ()
     has_stopped: bool = False
     is_new: bool = False
+    targets: tuple[str, ...] = ()
+    spared_targets: tuple[str, ...] = ()
 
 
 class Clients(NamedTuple):
@@ -180,6 +187,7 @@ class Clients(NamedTuple):
         traffic: The results of the running loads.
         interruption: Why requests failed on the way, or else what a Service went through.
         has_outage: Whether requests still fail, and the story has to do with that.
+        other_traffic: The results of the loads that the action has nothing to do with.
     """
 
     connections: tuple[Connection, ...] = ()
@@ -187,6 +195,7 @@ class Clients(NamedTuple):
     traffic: Traffic | None = None
     interruption: Fact | None = None
     has_outage: bool = False
+    other_traffic: Traffic | None = None
 
     @property
     def lost(self) -> list[Connection]:
@@ -211,6 +220,7 @@ class Ending(NamedTuple):
         unfinished: An object beyond the action's reach on which earlier work is still going on.
         clues: The setting or the request behind the headline. A task's endings have none.
         other_clues: The same for the other apps that the action has broken.
+        homes: The namespaces that have an app of each name, to tell namesakes apart.
     """
 
     change: Change
@@ -223,6 +233,7 @@ class Ending(NamedTuple):
     unfinished: Subject | None = None
     clues: tuple[Fact, ...] = ()
     other_clues: tuple[tuple[Subject, Fact], ...] = ()
+    homes: Homes = {}
 
     @property
     def headline(self) -> Finding:
@@ -275,8 +286,8 @@ class Ending(NamedTuple):
     @property
     def has_problems(self) -> bool:
         """Whether anything is wrong, even if it was intended."""
-        traffic = self.clients.traffic
-        if self.earlier or self.clients.lost or (traffic and traffic.failing_share):
+        loads = filter(None, (self.clients.traffic, self.clients.other_traffic))
+        if self.earlier or self.clients.lost or any(one.failing_share for one in loads):
             return True
         is_held_up = self.change.rank is Rank.BLOCKED or self.change.fate is Fate.WAITING
         return is_held_up or bool(self.change.problem) or any(one.problem for one in self.effects)

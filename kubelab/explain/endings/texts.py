@@ -90,6 +90,11 @@ TEXTS = {
     "limits": "these limits apply only to new pods",
     "placement": "this change to the node affects only where new pods go",
     "evictions": "a budget only limits evictions",
+    # Drains.
+    "none evicted": "the drain evicted no pod from {nodes}",
+    "budget": "{budget} held back an eviction, because it requires {least:healthy pod}",
+    "daemons stay": "{names:DaemonSet|DaemonSets} {names} still {names:has|have} {count:pod} on "
+    "{nodes}, because a drain never evicts the pods of a DaemonSet",
     # The values from ConfigMaps and Secrets.
     "refreshed": "{who} {count:has|have} {what}{after}",
     "mounted": "The kubelet has mounted {source} as the {names:file|files} {names}",

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from itertools import pairwise
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import get, labels_of, namespace_of
@@ -15,6 +15,7 @@ from kubelab.explain.endings.record import Fact, Traffic
 from kubelab.explain.health.inference import count_restarts, is_active
 from kubelab.explain.readers.milestones import Milestone, read_object
 from kubelab.explain.readers.transitions import list_ready_endpoints
+from kubelab.explain.traffic.loads import find_target
 from kubelab.explain.traffic.packets import find_service
 from kubelab.explain.traffic.probes import DNS_SERVICE
 from kubelab.sim.kernel import Event
@@ -27,37 +28,93 @@ if TYPE_CHECKING:
 RECENT_SECONDS = 3
 
 
+class LoadResult(NamedTuple):
+    """How one load has fared. `requests` and `errors` count only its latest requests."""
+
+    name: str
+    service: Subject | None
+    target: str
+    requests: int
+    errors: Counter[FailureOrigin]
+    failures: Counter[FailureOrigin]
+    was_failing: bool
+    is_running: bool
+
+    @property
+    def is_steady(self) -> bool:
+        """Whether it has only succeeded during the story, or fails now as it did before."""
+        return bool(self.errors) if self.was_failing else not self.failures
+
+
 def measure_traffic(cluster: ClusterLike, start: int, end: int) -> Traffic | None:
     """Return how the requests of the loads fared between two events, if there were any."""
-    recent, has_stopped, is_new = 0, False, False
-    errors: Counter[FailureOrigin] = Counter()
-    failures: Counter[FailureOrigin] = Counter()
-    shares: dict[str, float] = {}
+    return _sum_up(list(_iter_results(cluster, start, end)))
+
+
+def split_traffic(story: Comparison) -> tuple[Traffic | None, Traffic | None]:
+    """Return the results of the loads that belong to a story, and those of the others."""
+    own, others = [], []
+    start = story.action.id if story.action else 0
+    for one in _iter_results(story.cluster, start, len(story.cluster.trace)):
+        is_beyond = one.service is not None and not story.reach.includes(one.service)
+        # Most of a load's requests leave no trace, so the reach may lack an app that calls another.
+        if is_beyond and one.is_steady:
+            others.append(one)
+        else:
+            own.append(one)
+    return _sum_up(own), _sum_up(others)
+
+
+def _iter_results(cluster: ClusterLike, start: int, end: int) -> Iterator[LoadResult]:
     for load in getattr(cluster.world.components.get("load"), "loads", {}).values():
         seconds = load.recorder.seconds
         first, last = (bisect_right(seconds, at, key=lambda one: one.event) for at in (start, end))
         if first == last and not load.is_running:
             continue
         latest = seconds[max(first, last - RECENT_SECONDS) : last] if load.is_running else []
-        if requests := sum(second.requests for second in latest):
-            shares[load.name] = sum(second.errors for second in latest) / requests
-        recent += requests
-        errors += load.recorder.count_origins(latest)
-        was_failing = any(one.errors for one in seconds[max(first - RECENT_SECONDS, 0) : first])
-        is_new |= not was_failing and any(one.errors for one in latest)
+        onset = first
         # An outage that was under way at the start counts from its own beginning.
-        while any(one.errors for one in seconds[max(first - RECENT_SECONDS, 0) : first]):
-            first -= 1
-        failures += load.recorder.count_origins(seconds[first:last])
-        has_stopped |= not load.is_running and any(one.errors for one in seconds[first:last])
-    if not (recent or has_stopped):
+        while any(one.errors for one in seconds[max(onset - RECENT_SECONDS, 0) : onset]):
+            onset -= 1
+        service, target = find_target(cluster.at(event=end), load.spec)
+        yield LoadResult(
+            load.name,
+            service,
+            target,
+            requests=sum(second.requests for second in latest),
+            errors=load.recorder.count_origins(latest),
+            failures=load.recorder.count_origins(seconds[onset:last]),
+            was_failing=onset < first,
+            is_running=load.is_running,
+        )
+
+
+def _sum_up(results: list[LoadResult]) -> Traffic | None:
+    running = [one for one in results if one.requests]
+    has_stopped = any(one.failures and not one.is_running for one in results)
+    if not (running or has_stopped):
         return None
-    origin = (errors or failures).most_common(1)[0][0] if failures else None
-    spared = tuple(name for name, share in shares.items() if not share)
-    failing = tuple(name for name, share in shares.items() if share)
-    cut_off = failing if all(shares[name] >= 1 for name in failing) else ()
-    share = errors.total() / max(recent, 1)
-    return Traffic(failures.total(), share, origin, cut_off, spared, has_stopped, is_new)
+    errors: Counter[FailureOrigin] = sum((one.errors for one in results), Counter())
+    failures: Counter[FailureOrigin] = sum((one.failures for one in results), Counter())
+    failing = [one for one in running if one.errors]
+    targets = _list_targets(failing or [one for one in results if one.failures] or running)
+    requests = sum(one.requests for one in running if one.target in targets)
+    is_total = all(one.errors.total() >= one.requests for one in failing)
+    return Traffic(
+        failed=failures.total(),
+        failing_share=errors.total() / max(requests, 1),
+        origin=(errors or failures).most_common(1)[0][0] if failures else None,
+        cut_off=tuple(one.name for one in failing if is_total),
+        spared=tuple(one.name for one in running if not one.errors),
+        has_stopped=has_stopped,
+        is_new=any(not one.was_failing for one in failing),
+        targets=targets,
+        spared_targets=_list_targets([one for one in running if one.target not in targets]),
+    )
+
+
+def _list_targets(results: list[LoadResult]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(one.target for one in results))
 
 
 def is_own_outage(store: SnapshotLike, traffic: Traffic, milestones: Iterable[Milestone]) -> bool:

@@ -29,6 +29,7 @@ from kubelab.explain.health.problems import Problem
 from kubelab.explain.health.summary import explain
 from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.records.holds import format_duration, name_subject
+from kubelab.explain.records.namesakes import Homes, get_qualifier
 from kubelab.explain.sentences import (
     join_sentences,
     name_object,
@@ -44,6 +45,7 @@ from kubelab.explain.wording.titles import MAX_REASON_LENGTH, describe_reason, w
 from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.templates import describe_component, fill_template, truncate_words
+from kubelab.sim.tree import EMPTY
 
 DONE, SETTLED, STUCK, FAILING, FAILED = "Done", "Settled", "Stuck", "Failing", "Failed"
 # The space for the headline and the rest together, in the smallest type.
@@ -125,7 +127,7 @@ def list_evidence(ending: Ending) -> list[str]:
     finding = ending.headline
     facts = [one for one in (*finding.facts[1:], *ending.clues) if one.name in CAUSES]
     settings = [one for one in facts if one.name == "setting"]
-    return [describe_fact(one, finding.subject) for one in settings or facts]
+    return [describe_fact(one, finding.subject, ending.homes) for one in settings or facts]
 
 
 def list_details(ending: Ending) -> list[str]:
@@ -133,11 +135,13 @@ def list_details(ending: Ending) -> list[str]:
     shown = write_ending(ending).text
     texts = [text for _, text in _list_sentences(ending)[1] + list(_iter_clients(ending))]
     for app, clue in ending.other_clues:
-        texts.append(f"As for {name_app(app)}, {to_lower(describe_fact(clue))}")
+        texts.append(f"As for {name_app(app, ending.homes)}, {to_lower(describe_fact(clue))}")
     texts += [one.text for one in _list_other_problems(ending, *ending.earlier)]
     called = [one for one in ending.clients.connections if one.has_called]
     if failing := [one for one in called if one.problem and not one.is_news]:
         texts.append(_describe_connections(failing[0], failing))
+    if ending.clients.other_traffic:
+        texts.append(describe_requests(ending.clients.other_traffic))
     texts += [describe_fact(ending.clients.untested)] if ending.clients.untested else []
     if ending.effects and not ending.has_looked_ahead:
         texts.append("This is the present state, and what follows it was not tested")
@@ -155,6 +159,7 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
         title, cause = describe_requests(traffic).rstrip("."), headline
     parts = [(Need.CAUSE, cause), *details, *_iter_clues(ending), *_iter_results(ending)]
     parts += [(Need.OUTAGE, describe_fact(one)) for one in ending.change.access]
+    parts += _iter_drain_results(ending)
     parts += _iter_policy_results(ending)
     if ending.headline.rank not in (Rank.RESPONSE, Rank.INTERRUPTION):
         parts += _iter_clients(ending)
@@ -163,7 +168,8 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     if ending.has_remedy and ending.headline.problem:
         parts.append((Need.REMEDY, ending.headline.problem.remedy))
     if ending.unfinished:
-        parts.append((Need.UNFINISHED, describe_fact(Fact("unfinished"), ending.unfinished)))
+        text = describe_fact(Fact("unfinished"), ending.unfinished, ending.homes)
+        parts.append((Need.UNFINISHED, text))
     passages = [(need, join_sentences([text])) for need, text in parts if text]
     sentences = [(need, one) for need, text in passages for one in SENTENCE_END.split(text)]
     return to_upper(title), sentences
@@ -175,24 +181,35 @@ def _iter_clues(ending: Ending) -> Iterator[Sentence]:
         yield Need.SETTING if fact.name == "setting" else Need.QUOTATION, describe_fact(fact)
 
 
+def _iter_drain_results(ending: Ending) -> Iterator[Sentence]:
+    # The cause of a refusal in the headline already names its budget.
+    is_told = ending.headline is ending.change and ending.change.fate is Fate.REFUSED
+    for fact in ending.change.drain:
+        if fact.name != "budget":
+            yield Need.LINK, describe_fact(fact)
+        elif not is_told:
+            yield Need.OUTAGE, describe_fact(fact)
+
+
 # Facts.
 
 
-def name_app(subject: Subject) -> str:
-    name = subject.key.rpartition("/")[2]
+def name_app(subject: Subject, homes: Homes) -> str:
     if subject.kind == COMPONENT:
         return describe_component(subject.key)
+    namespace, _, name = subject.key.rpartition("/")
+    name = get_qualifier(homes, namespace, name) + name
     if subject.kind in ("Deployment", "StatefulSet", "DaemonSet"):
         return name_object(subject.kind, name)
     return name_subject(Subject(subject.kind, name))
 
 
-def describe_fact(fact: Fact, subject: Subject | None = None) -> str:
+def describe_fact(fact: Fact, subject: Subject | None = None, homes: Homes = EMPTY) -> str:
     """Fill in a fact's row of `texts.py`."""
-    values = {name: _describe_value(name, value) for name, value in fact.values.items()}
+    values = {name: _describe_value(name, value, homes) for name, value in fact.values.items()}
     values |= {"after": "", "took": ""}
     if subject:
-        values |= {"subject": name_subject(subject), "app": name_app(subject)}
+        values |= {"subject": name_subject(subject), "app": name_app(subject, homes)}
     if isinstance(ns := values.get("ns"), int):
         length = values["duration"] = format_duration(ns, exact_below=120)
         values |= {"after": f" after {length}", "took": f", which took {length}"}
@@ -201,7 +218,7 @@ def describe_fact(fact: Fact, subject: Subject | None = None) -> str:
     return fill_template(TEXTS[fact.name], values)
 
 
-def _describe_value(name: str, value: object) -> object:
+def _describe_value(name: str, value: object, homes: Homes) -> object:
     if isinstance(value, Milestone):
         text = to_lower(write_title([value])) if name == "step" else describe_reason(value)
         return text.rstrip(".")
@@ -210,12 +227,12 @@ def _describe_value(name: str, value: object) -> object:
     if isinstance(value, Subject):
         return name_subject(value)
     if isinstance(value, Problem):
-        return _describe_problem(value)
+        return _describe_problem(value, homes)
     return "" if value is None else value
 
 
-def _describe_problem(problem: Problem, *, is_lasting: bool = False) -> str:
-    app = name_app(problem.subject)
+def _describe_problem(problem: Problem, homes: Homes, *, is_lasting: bool = False) -> str:
+    app = name_app(problem.subject, homes)
     if problem.root.reason == "paused":
         return problem.root.text
     if problem.reason == "job failed" and problem.cause:
@@ -252,11 +269,15 @@ def _write_headline(ending: Ending) -> tuple[str, list[Sentence]]:
         return title.rstrip("."), [cause, *((Need.OUTAGE, one.text) for one in broken)]
     if finding.rank is Rank.APP and (total := _count_results(ending)):
         return describe_fact(total), []
-    title = describe_fact(finding.facts[0], finding.subject)
+    title = describe_fact(finding.facts[0], finding.subject, ending.homes)
     if isinstance(problem := finding.facts[0].values.get("problem"), Problem):
-        title = _describe_problem(problem, is_lasting=ending.has_looked_ahead and ending.is_failure)
+        is_lasting = ending.has_looked_ahead and ending.is_failure
+        title = _describe_problem(problem, ending.homes, is_lasting=is_lasting)
     details = [
-        (Need.CAUSE if fact.name in CAUSES else Need.DETAIL, describe_fact(fact, finding.subject))
+        (
+            Need.CAUSE if fact.name in CAUSES else Need.DETAIL,
+            describe_fact(fact, finding.subject, ending.homes),
+        )
         for fact in finding.facts[1:]
     ]
     if finding.problem:
@@ -313,7 +334,7 @@ def _iter_results(ending: Ending) -> Iterator[Sentence]:
     """Yield what the headline leaves out of the change's fate and of the apps' results."""
     headline, change = ending.headline, ending.change
     if change.fate is Fate.REFUSED and headline is not change:
-        yield Need.OUTAGE, describe_fact(change.facts[0], change.subject)
+        yield Need.OUTAGE, describe_fact(change.facts[0], change.subject, ending.homes)
     if change.rank is Rank.RESPONSE and headline is not change:
         # A lost connection already says that the request has failed.
         if not (change.is_failed_request and isinstance(headline, Connection) and headline.problem):
@@ -324,17 +345,17 @@ def _iter_results(ending: Ending) -> Iterator[Sentence]:
         if not total and one is not headline:
             is_asked_for = one.subject in change.written and headline.rank is Rank.BROKEN
             need = Need.OUTAGE if one.kind is EffectKind.GONE or is_asked_for else Need.DETAIL
-            yield need, describe_fact(one.facts[0], one.subject)
+            yield need, describe_fact(one.facts[0], one.subject, ending.homes)
     for one in ending.effects:
         if one.kind is EffectKind.DECIDER and one is not headline:
             need = Need.DETAIL if headline.problem and one.rank is Rank.ASIDE else Need.PROBLEM
-            yield need, describe_fact(one.facts[0], one.subject)
+            yield need, describe_fact(one.facts[0], one.subject, ending.homes)
         if one is headline or one.rank <= Rank.APP:
             continue
         if one.facts and one.kind is EffectKind.CHANGED and one.subject in change.written:
-            yield Need.LINK, describe_fact(one.facts[0], one.subject)
+            yield Need.LINK, describe_fact(one.facts[0], one.subject, ending.homes)
         elif one.facts and one.kind is EffectKind.GONE and one.subject in change.written:
-            yield Need.OUTAGE, describe_fact(one.facts[0], one.subject)
+            yield Need.OUTAGE, describe_fact(one.facts[0], one.subject, ending.homes)
         elif PODS_SPARED in one.facts and not ending.clients.lost:
             yield Need.DETAIL, describe_fact(PODS_SPARED)
 
@@ -462,17 +483,22 @@ def describe_traffic(cluster: ClusterLike, start: int, end: int) -> str:
 
 
 def describe_requests(traffic: Traffic, error: str = "") -> str:
+    targets = join_names(traffic.targets, MAX_LISTED)
     if traffic.failing_share:
         reason = f": {truncate_words(error, MAX_ERROR_WORDS)}" if error else ""
-        if traffic.spared and traffic.cut_off:
+        if traffic.cut_off and traffic.failing_share < 1:
+            # Several loads have the same target, so only their names tell them apart.
             spared, cut_off = join_names(traffic.spared), join_names(traffic.cut_off)
             return f"The requests of {spared} succeed, but those of {cut_off} fail{reason}."
-        return f"{max(traffic.failing_share, 0.01):.0%} of the requests fail{reason}."
+        if traffic.cut_off and traffic.spared_targets:
+            spared = join_names(traffic.spared_targets, MAX_LISTED)
+            return f"The requests to {spared} succeed, but those to {targets} fail{reason}."
+        return f"{max(traffic.failing_share, 0.01):.0%} of the requests to {targets} fail{reason}."
     if traffic.has_stopped:
-        return f"{format_count(traffic.failed, 'request')} failed."
+        return f"{format_count(traffic.failed, 'request')} to {targets} failed."
     if traffic.failed:
-        return f"Requests succeed again, after {traffic.failed:,} failed."
-    return "All requests to the app succeed."
+        return f"Requests to {targets} succeed again, after {traffic.failed:,} failed."
+    return f"All requests to {targets} succeed."
 
 
 # What else is wrong.

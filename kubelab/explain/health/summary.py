@@ -13,6 +13,7 @@ from kubelab.explain.health.inference import get_subject, is_deleted, is_ready
 from kubelab.explain.health.problems import WORKLOADS, Problem, Problems
 from kubelab.explain.readers import transitions
 from kubelab.explain.readers.milestones import get_workload
+from kubelab.explain.records.namesakes import find_homes, get_qualifier
 from kubelab.sim.interface.plurals import format_count
 
 MAX_PROBLEMS = 2
@@ -91,11 +92,13 @@ def list_troubles(problems: Problems) -> list[Problem]:
     """
     pods = {get_subject(pod): pod for pod in problems.stored.list_kind("Pod") if problems.has_api}
     groups: dict[tuple[bool, str, str, str], list[Problem]] = defaultdict(list)
-    others = []
-    for problem in problems.list_all():
+    others, found = [], problems.list_all()
+    homes = find_homes(problems.stored.moment) if found else {}
+    for problem in found:
         if problem.subject.kind == "Pod" and problem.subject in pods:
             pod = pods[problem.subject]
             name = get_workload(pod) or name_of(pod)
+            name = get_qualifier(homes, namespace_of(pod), name) + name
             status = _describe_status(problems, pod, problem)
             root = problem.root
             place = root.subject.key if root.subject.kind == "Node" else root.reason

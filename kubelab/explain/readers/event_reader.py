@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 
 from kubelab.api.client.reasons import REASONS
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import Obj
+from kubelab.api.objects import Obj, get
 from kubelab.control_plane.etcd.errors import TIMED_OUT
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import NO_SUBJECT, OWN_CONTROLLERS, SYSTEM, Milestone
@@ -246,6 +246,7 @@ def _read_refusal(cluster: ClusterLike, event: Event) -> Milestone | None:
         creates=created,
         is_eviction=resource == "eviction",
         is_timeout=event.target == "you" and _is_timeout(event),
+        **_read_budget(detail, source),
         **({} if "authorized_by" in source.detail else read_access(source)),
     )
     decision = get_decision(source)
@@ -268,6 +269,15 @@ def _read_lost_write(cluster: ClusterLike, event: Event) -> Milestone | None:
     message = "The API server does not respond"
     values = {"message": message, "is_eviction": False, "is_timeout": True}
     return _build(event, MilestoneKind.REFUSED, NO_SUBJECT, "timeout", **values)
+
+
+def _read_budget(response: Obj, decision: Event) -> dict[str, object]:
+    """Return the budget that has refused an eviction, and how many healthy pods it requires."""
+    if "budget" not in decision.detail:
+        return {}
+    namespace = response["path"].partition("/namespaces/")[2].partition("/")[0]
+    budget = Subject("PodDisruptionBudget", f"{namespace}/{decision.detail['budget']}")
+    return {"budget": budget, "least": get(decision.detail, "status", "desiredHealthy", default=0)}
 
 
 def _is_refusal(response: Event) -> bool:

@@ -15,6 +15,7 @@ from kubelab.explain.readers.write_reader import HEARTBEAT_KEYS, WriteReader
 from kubelab.explain.records.actions import get_action_log, is_action
 from kubelab.explain.records.hold_reasons import Telling
 from kubelab.explain.records.holds import get_reason
+from kubelab.explain.records.namesakes import Homes, find_homes, get_qualifier
 from kubelab.explain.records.outages import list_unstarted_components
 from kubelab.explain.records.waits import MIN_WAIT_NS
 from kubelab.explain.records.writers import iter_causes
@@ -38,6 +39,7 @@ class MilestoneReader:
         self.writes: dict[int, int] = {}
         self._write_reader = WriteReader()
         self._written: set[Subject] = set()
+        self._homes: Homes | None = None
 
     def read(
         self, cluster: ClusterLike, event: Event, holds: Sequence[Hold] = ()
@@ -56,7 +58,18 @@ class MilestoneReader:
         self.events[event.id] = found[-1]
         self._written.update(one.subject for one in found if one.is_user)
         self.may_drop |= any(map(_may_cause_drops, found))
-        return [one._replace(cause=cause) for one in found]
+        return [one._replace(cause=cause, qualifier=self._qualify(cluster, one)) for one in found]
+
+    def _qualify(self, cluster: ClusterLike, milestone: Milestone) -> str:
+        if milestone.kind is MilestoneKind.USER_CREATED:
+            self._homes = None
+        namespace = split_name(milestone.subject.key)[0]
+        # Most stories never leave these namespaces, and so need not read the others.
+        if milestone.subject.kind in ("", "Key") or namespace in ("", "default", SYSTEM):
+            return ""
+        if self._homes is None:
+            self._homes = find_homes(cluster.at(event=milestone.event))
+        return get_qualifier(self._homes, namespace, milestone.workload or milestone.name)
 
     def _find_cause(self, trace: Trace, event: Event) -> int:
         """Return the nearest recent milestone among the causes of an event, or 0."""

@@ -55,6 +55,7 @@ class Milestone(NamedTuple):
         decision: The decision that its actor recorded, if any.
         hold: The hold that it tells, if any.
         effects: What the API server added to the request, by the keys of `SERVER_EFFECTS`.
+        qualifier: The namespace and a slash, if the subject's app has a namesake in another one.
         narration: What `c.tell` says about the event, for a row that has no text of its own.
     """
 
@@ -75,6 +76,7 @@ class Milestone(NamedTuple):
     hold: Hold | None = None
     effects: Obj = EMPTY
     narration: str = ""
+    qualifier: str = ""
 
     @property
     def row(self) -> Row:
@@ -85,6 +87,11 @@ class Milestone(NamedTuple):
         """The subject's name without its namespace."""
         kind, key = self.subject
         return key if kind in ("", "Key") else split_name(key)[1]
+
+    @property
+    def qualified_name(self) -> str:
+        """The subject's name, with its namespace if that tells it from a namesake."""
+        return self.qualifier + self.name
 
     @property
     def target(self) -> Subject:
@@ -137,7 +144,13 @@ class Milestone(NamedTuple):
         """What a milestone has in common with the same step in another round of a cycle."""
         note = self.note if self.row.note_is_news else ""
         name = self.name if self.subject.kind in UNIQUE_KINDS else ""
-        return self.role, self.case, self.subject.kind, note, self.workload or name
+        return (
+            self.role,
+            self.case,
+            self.subject.kind,
+            note,
+            self.qualifier + (self.workload or name),
+        )
 
 
 def get_workload(pod: Obj) -> str:

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import key_of, name_of, namespace_of
+from kubelab.explain.past import split_name
 from kubelab.explain.records.actions import get_action_log
-from kubelab.explain.traffic.packets import find_service
+from kubelab.explain.traffic.packets import find_service, shorten
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
+
+if TYPE_CHECKING:
+    from kubelab.addons.load.state import LoadSpec
 
 
 def read_switches(cluster: ClusterLike, until: int) -> dict[str, Event]:
@@ -33,8 +38,18 @@ def _list_names(action: Event) -> list[str]:
 
 def get_host(begin: Event) -> str:
     """Return the host in the URL with which a load was started."""
-    url = str(begin.detail.get("url", ""))
+    return _parse_host(str(begin.detail.get("url", "")))
+
+
+def _parse_host(url: str) -> str:
     return urlsplit(url if "://" in url else f"//{url}").hostname or ""
+
+
+def find_target(moment: SnapshotLike, spec: LoadSpec) -> tuple[Subject | None, str]:
+    """Return the Service that a load's URL names, if there is one, and what to call the target."""
+    host, home = _parse_host(spec.url), split_name(spec.source)[0] or spec.namespace
+    key = _find_key(moment, host if "." in host else f"{host}.{home}")
+    return (Subject("Service", key), shorten(key)) if key else (None, host)
 
 
 def list_loaded_services(

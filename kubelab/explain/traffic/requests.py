@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
+from itertools import takewhile
+
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get
+from kubelab.explain import sentences
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.past import find_object
+from kubelab.explain.records.actions import FORBIDDEN
+from kubelab.explain.records.permissions import explain_access, name_user, read_access
+from kubelab.explain.records.writers import iter_causes
 from kubelab.explain.traffic import routing
 from kubelab.explain.traffic.lookups import LookupRecord
 from kubelab.explain.traffic.packets import Failure, list_consequences, name_root_cause, shorten
@@ -48,6 +54,10 @@ def describe_request(
         verdict = Caption(f"{request} fails", f"{error.rstrip('.')}.", is_failure=True)
     elif end is start:
         verdict = Caption(f"{request} gets no response", is_failure=True)
+    elif access := _find_refused_access(cluster, start, end):
+        title = f"{noun} to the API server as {name_user(access['user'])} gets HTTP {status}"
+        reason = sentences.join_sentences([explain_access(access)])
+        verdict = Caption(title, reason, is_failure=True)
     else:
         verdict, cause = _describe_response(cluster, events, request, status, get_responder(end))
     for call in calls[::-1] if verdict.is_failure else ():
@@ -55,6 +65,16 @@ def describe_request(
         if inner.is_failure:
             return verdict._replace(why=inner.text)
     return _add_cause(verdict, cause)
+
+
+def _find_refused_access(cluster: ClusterLike, start: Event, end: Event) -> Obj | None:
+    """Return the API server's record of a request that RBAC has refused."""
+    # In a task, finding the account and its roles is the learner's job.
+    if end.detail.get("status") != FORBIDDEN or cluster.history.hides_causes:
+        return None
+    causes = takewhile(lambda one: one.id > start.id, iter_causes(cluster.trace, end))
+    access = next((read_access(one)["access"] for one in causes if "grants" in one.detail), None)
+    return access if access and not access["is_allowed"] else None
 
 
 def describe_routed_request(cluster: ClusterLike, routed: Event, until: int) -> Caption:

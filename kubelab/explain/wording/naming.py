@@ -70,14 +70,14 @@ def _name_kind(group: list[Milestone], more: str) -> str:
     if kind != "Pod":
         return f"{noun} " + PROVISIONED_NAME.sub(r"\1…", names[0])
     # A StatefulSet's pods are known by their names, and other pods by their workload.
-    if not workload or names[0].removeprefix(f"{workload}-").isdigit():
+    if not workload or group[0].name.removeprefix(f"{workload}-").isdigit():
         return f"pod {names[0]}"
     return _count_subjects(group, names, more + noun)
 
 
 def _list_names(group: list[Milestone]) -> list[str]:
     """Return the subjects' names, with their namespaces if two have the same name."""
-    names, keys = {one.name for one in group}, {one.subject.key for one in group}
+    names, keys = {one.qualified_name for one in group}, {one.subject.key for one in group}
     return sorted(names if len(names) == len(keys) else keys, key=get_natural_sort_key)
 
 
@@ -95,7 +95,7 @@ def _count_subjects(group: list[Milestone], names: list[str], noun: str) -> str:
     if not first.workload:
         is_short = first.subject.kind != "Node" and len("".join(names)) <= MAX_LISTED_LENGTH
         return f"{counted} ({join_names(names)})" if is_short else counted
-    owners = list(dict.fromkeys(one.workload for one in group))
+    owners = list(dict.fromkeys(one.qualifier + one.workload for one in group))
     if len(owners) > 3:
         return f"{counted} of {len(owners)} workloads"
     return f"{counted} {'from' if owners[1:] else 'of'} {join_names(owners)}"

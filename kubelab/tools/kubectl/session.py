@@ -17,7 +17,7 @@ from datetime import datetime, timedelta, timezone
 from typing import Any
 from urllib.parse import quote_plus
 
-from kubelab.api.client.user import IGNORED_HEADER, REFUSAL_HEADER
+from kubelab.api.client.user import COMMAND_HEADER, DRAIN_COMMAND, IGNORED_HEADER, REFUSAL_HEADER
 from kubelab.api.errors import ApiError
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, with_
@@ -222,6 +222,8 @@ class Session:
         """Send a request, print any warnings and return the body. Raises ApiError on failure."""
         sent = {"User-Agent": AGENT, "Accept": "application/json", **dict(headers or {})}
         sent |= self._get_impersonation_headers()
+        if self.flags.command == "drain":
+            sent[COMMAND_HEADER] = DRAIN_COMMAND
         if self.refusal and method != "GET":
             sent[REFUSAL_HEADER] = quote_plus(shorten_message(self.refusal), errors="replace")
         if self._ignored:

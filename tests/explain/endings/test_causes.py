@@ -114,7 +114,7 @@ def test_a_setting_leaves_room_for_failing_requests():
     play(c, [manifest("web", 1, spec=strategy), "expose deployment web --port=80", 10])
     c.load.start("http://web", rps=1)
     text = tell(c, manifest("web", 1, spec=strategy, readinessProbe={"tcpSocket": {"port": 81}}))
-    assert "port 81" in text and "of the requests fail" in text
+    assert "port 81" in text and "of the requests to web fail" in text
 
 
 def test_a_request_is_explained_as_it_would_fare_now():

@@ -100,7 +100,7 @@ ENDINGS = {
         "Stuck: Service web has no endpoints, because no pod matches app=wbe",
     ),
     "no API": (crash_without_api, "Settled: The kubelet has restarted the|no control plane"),
-    "no DNS": (remove_coredns, "Settled: No name can be resolved|100% of the requests fail"),
+    "no DNS": (remove_coredns, "Settled: No name can be resolved|100% of the requests to web fail"),
     "silent probe": (fail_silent_probe, "Stuck|readiness probe fails: its command"),
     "repair": (repair_probe, "rm /tmp/x|quiet now has 1 Ready pod"),
     "class": (use_missing_class, "Stuck: album|StorageClass fast does not exist|Create Storage"),
@@ -114,7 +114,7 @@ ENDINGS = {
     ),
     "broken API": (delete_namespace_with_broken_api, "Stuck: Namespace team|v1.a.example.com"),
     "older problem": (scale_beside_a_crash_loop, "Settled: web now has 4 pods instead of 3"),
-    "target port": (break_target_port, "Stuck|sends to port 8080|100% of the requests fail"),
+    "target port": (break_target_port, "Stuck|sends to port 8080|100% of the requests to web fail"),
     "target port without clients": (
         run("""patch service web -p '{"spec":{"ports":[{"port":80,"targetPort":8080}]}}'"""),
         "Stuck: Service web sends to port 8080, where its pods do not listen|They listen on 80",

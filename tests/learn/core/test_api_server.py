@@ -66,7 +66,7 @@ def test_any_api_server_can_take_over():
 
 def test_apps_outlive_the_api_server():
     page, headlines = take_page("api-server/off")
-    assert_in_order(headlines, "lose their leader Leases", "All requests to the app succeed")
+    assert_in_order(headlines, "lose their leader Leases", "All requests to web succeed")
     assert "refused" in follow_suggestion(page)
 
 

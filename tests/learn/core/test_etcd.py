@@ -97,7 +97,7 @@ def test_the_app_works_without_etcd():
     page, story = finish("down")
     assert "lose their leader Leases" in story
     ending = press_end(page)
-    assert "nothing can be changed" in ending and "All requests to the app succeed" in ending
+    assert "nothing can be changed" in ending and "All requests to web succeed" in ending
 
 
 def test_the_story_of_a_restore_tells_which_pods_are_lost():

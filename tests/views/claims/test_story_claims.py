@@ -335,7 +335,7 @@ def test_a_pod_on_a_hollow_node_starts_without_etcd():
 
 
 @pytest.mark.slow
-def test_traffic_does_not_separate_a_wait_from_its_reason():
+def test_a_wait_has_its_own_reason_and_nothing_about_traffic():
     c = break_cluster("")
     c.load.start("http://web/", rps=1)
     c.run(2)
@@ -343,7 +343,7 @@ def test_traffic_does_not_separate_a_wait_from_its_reason():
     c.run(6)
     view.now().play(0.1)
     why = view.state()["head"]["sentence"]["why"]
-    assert why.startswith("Without a renewal") and why.endswith("requests to the app succeed.")
+    assert why.startswith("Without a renewal") and "requests" not in why
 
 
 @pytest.mark.slow

@@ -248,7 +248,7 @@ def test_the_headline_mentions_a_failing_load():
     c.run(2)
     c.load.start("http://wrong/", rps=20)
     c.run(20)
-    assert "100% of the requests fail" in get_sentence(views.dashboard(c))
+    assert "100% of the requests to wrong fail" in get_sentence(views.dashboard(c))
     c.load.stop()
     assert not list_faults(c)
 

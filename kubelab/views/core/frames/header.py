@@ -95,13 +95,15 @@ def build_header(
         is_first = cursor.shows == CHAPTER and view.is_present and not out["chapters"]["at"]
         if is_first and "tone" not in sentence:
             sentence["why"] = PRESS_STEP
-        elif (traffic := describe_traffic(cluster, story.start, cursor.event)) and (
-            traffic[:-1] not in sentence["text"] and "details" not in sentence
+        elif (
+            cursor.shows == STATE
+            and "details" not in sentence
+            and not headline.find_countdown(view)
         ):
-            # The reason for a wait continues its headline.
-            why = sentence["why"]
-            parts = (why, traffic) if headline.find_countdown(view) else (traffic, why)
-            sentence["why"] = " ".join(parts).strip()
+            # A chapter or a countdown has its own subject, and an ending tells the traffic itself.
+            traffic = describe_traffic(cluster, story.start, cursor.event)
+            if traffic[:-1] not in sentence["text"]:
+                sentence["why"] = f"{traffic} {sentence['why']}".strip()
     out |= _describe_end(view)
     out["outage"] = "" if swept or is_hypothetical else _find_outage(view, frame)
     if not (swept or is_hypothetical) and (standstill := _describe_standstill(view, frame)):

@@ -135,10 +135,10 @@ def test_a_bad_version_has_the_effect_that_its_label_promises(page, control, val
 def test_the_headline_says_what_became_of_the_traffic(page):
     page.select(*WEB)
     page.use("selected-traffic")
-    assert "All requests to the app succeed" in page.head["sentence"]["why"]
+    assert "All requests to web succeed" in page.head["sentence"]["why"]
     page.use("selected-deny")
     page.use("skip-10s")
-    assert "100% of the requests fail" in page.head["sentence"]["why"]
+    assert "100% of the requests to web fail" in page.head["sentence"]["why"]
 
 
 @pytest.mark.slow

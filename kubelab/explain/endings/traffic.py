@@ -53,16 +53,16 @@ def measure_traffic(cluster: ClusterLike, start: int, end: int) -> Traffic | Non
 
 def split_traffic(story: Comparison) -> tuple[Traffic | None, Traffic | None]:
     """Return the results of the loads that belong to a story, and those of the others."""
-    own, others = [], []
     start = story.action.id if story.action else 0
-    for one in _iter_results(story.cluster, start, len(story.cluster.trace)):
-        is_beyond = one.service is not None and not story.reach.includes(one.service)
-        # Most of a load's requests leave no trace, so the reach may lack an app that calls another.
-        if is_beyond and one.is_steady:
-            others.append(one)
-        else:
-            own.append(one)
-    return _sum_up(own), _sum_up(others)
+    results = list(_iter_results(story.cluster, start, len(story.cluster.trace)))
+    # Most of a load's requests leave no trace, so the reach may lack an app that calls another.
+    reached = {
+        one.target
+        for one in results
+        if one.service is None or story.reach.includes(one.service) or not one.is_steady
+    }
+    own = [one for one in results if one.target in reached]
+    return _sum_up(own), _sum_up([one for one in results if one.target not in reached])
 
 
 def _iter_results(cluster: ClusterLike, start: int, end: int) -> Iterator[LoadResult]:

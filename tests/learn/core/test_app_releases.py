@@ -25,7 +25,7 @@ def test_the_old_pod_goes_after_the_probe_succeeds_and_no_request_fails():
 
 def test_without_a_probe_the_rollout_succeeds_and_the_outage_ends_by_itself():
     page, headlines = take_page("app-releases/no-probe")
-    assert_in_order(headlines[-1:], "no readiness probe", "requests fail")
+    assert_in_order(headlines[-1:], "no readiness probe", "requests to web fail")
     assert "The rollout waited" not in headlines[-1]
     assert "Failed to connect" in page.head["experiment"]["evidence"][0]["output"]
     assert "successfully rolled out" in follow_suggestion(page)
@@ -52,7 +52,7 @@ def test_a_rollback_leaves_the_color():
 
 def test_a_drain_cordons_and_evicts_before_there_is_a_replacement():
     page, headlines = take_page("app-releases/drain")
-    assert_in_order(headlines, "cordon", "evict", "creates 1 new pod", "requests fail")
+    assert_in_order(headlines, "cordon", "evict", "creates 1 new pod", "requests to web fail")
     assert "an eviction does not wait" in headlines[-1] and "probe" not in headlines[-1]
     follow_suggestion(page)
     press_end(page)

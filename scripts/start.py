@@ -1,3 +1,6 @@
+# /// script
+# requires-python = ">=3.10"
+# ///
 """Set up `.venv` in this clone, then open the notebooks or run the tests.
 
     python3 scripts/start.py lab [OPTIONS FOR kubelab lab]
@@ -21,6 +24,10 @@ ROOT = Path(__file__).resolve().parent.parent
 VENV = ROOT / ".venv"
 PYTHON = VENV / ("Scripts/python.exe" if os.name == "nt" else "bin/python")
 MIN_PYTHON = (3, 10)
+UV_PAGE = "https://docs.astral.sh/uv/getting-started/installation/"
+# A package's newest release may have no wheel for this machine, and students have no compiler.
+PIP_OPTIONS = ("--no-compile", "--prefer-binary")
+UV_OPTIONS = ("--only-binary=:all:", "--no-binary=kubelab")
 # Each command installs the extra of the same name, and runs this module.
 COMMANDS = {
     "lab": "kubelab lab",
@@ -36,19 +43,31 @@ def can_run(*arguments: str) -> bool:
     return subprocess.run([PYTHON, *arguments], capture_output=True, check=False).returncode == 0
 
 
-def find_installer() -> list[str]:
-    """Return a command that installs packages into the environment."""
-    if uv := shutil.which("uv"):
-        return [uv, "pip", "install", "--python", str(PYTHON)]
+def find_pip() -> list[str]:
+    """Return a command that runs pip on the environment."""
     if can_run("-c", "import pip") or can_run("-m", "ensurepip", "--default-pip"):
-        return [str(PYTHON), "-m", "pip", "install", "--no-compile"]
+        return [str(PYTHON), "-m", "pip"]
     # Debian and Ubuntu ship ensurepip in a separate package, which only root can install.
     if find_spec("pip"):
-        return [sys.executable, "-m", "pip", "--python", str(PYTHON), "install", "--no-compile"]
+        return [sys.executable, "-m", "pip", "--python", str(PYTHON)]
     sys.exit(
-        "This Python has neither pip nor ensurepip. Install uv (https://docs.astral.sh/uv/), "
+        f"This Python has neither pip nor ensurepip. Install uv ({UV_PAGE}), "
         "which needs no root, or your system's python3-venv package. Then run this command again."
     )
+
+
+def install_packages(extra: str) -> None:
+    """Install wheels, and build from source only a package that has none."""
+    packages = ["--quiet", "pip", "-e", f".[{extra}]"]
+    if uv := shutil.which("uv"):
+        uv_install = [uv, "pip", "install", "--python", str(PYTHON)]
+        wheels_only = [*uv_install, *UV_OPTIONS, *packages]
+        if subprocess.run(wheels_only, cwd=ROOT, check=False).returncode == 0:
+            return
+        # uv can only require wheels, whereas pip can prefer them.
+        sys.stderr.write("Trying again with pip, which can build a package that has no wheel.\n")
+        subprocess.run([*uv_install, "--quiet", "pip"], cwd=ROOT, check=True)
+    subprocess.run([*find_pip(), "install", *PIP_OPTIONS, *packages], cwd=ROOT, check=True)
 
 
 def install(extra: str) -> None:
@@ -61,7 +80,7 @@ def install(extra: str) -> None:
     if stamp.exists() and stamp.read_bytes() == digest and can_run("-c", "import yaml"):
         return
     sys.stderr.write(f"Installing kubelab[{extra}] into {VENV}. This can take a few minutes.\n")
-    subprocess.run([*find_installer(), "--quiet", "pip", "-e", f".[{extra}]"], cwd=ROOT, check=True)
+    install_packages(extra)
     stamp.write_bytes(digest)
 
 
@@ -70,7 +89,12 @@ def main(arguments: list[str]) -> int:
         sys.stderr.write(__doc__)
         return 0 if arguments in (["-h"], ["--help"]) else 2
     if sys.version_info < MIN_PYTHON:
-        sys.exit(f"kubelab needs Python 3.10 or newer, but this is {sys.version.split()[0]}.")
+        sys.exit(
+            f"kubelab needs Python 3.10 or newer, but this is {sys.version.split()[0]}.\n"
+            f"Install uv, which gets a newer Python for you and needs no root: {UV_PAGE}\n"
+            "Then run this command in a new terminal, in kubelab's folder:\n\n"
+            f"    uv run scripts/start.py {arguments[0]}"
+        )
     name, *options = arguments
     try:
         install(name)

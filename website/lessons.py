@@ -101,9 +101,10 @@ def build(site: Path, recordings: Mapping[str, Recording]) -> None:
         section, number, position = _locate_lesson(lesson)
         page.write(position, summary)
         experiments = " ".join(list_experiments(lesson))
+        tasks = " ".join(page.tasks)
         cards[section] += (
             f'<a href="{lesson}/"><b>{number}{escape(page.title)}</b> {escape(summary)}'
-            f'<small data-experiments="{experiments}" data-task="{page.task}"></small></a>'
+            f'<small data-experiments="{experiments}" data-tasks="{tasks}"></small></a>'
         )
     body = frame.fill_template("lessons.html", {"about": ABOUT, "start": START_PAGE, **cards})
     index = frame.page("The course", body, root="../", here="lessons/", description=ABOUT)
@@ -136,7 +137,7 @@ class LessonPage:
         self.cells = [first._replace(source=introduction), *rest]
         # The anchor of the latest heading, which is the same as in Jupyter.
         self.anchor = ""
-        self.task = ""
+        self.tasks = [task[1] for cell in self.cells if (task := TASK.search(cell.source))]
         # Each file is shown once, after the first cell that names it.
         self.shown_files: set[str] = set()
 
@@ -148,7 +149,7 @@ class LessonPage:
             "notebook": _locate_notebook(self.file),
             "cells": "\n".join(self._render_cell(cell, at) for at, cell in enumerate(self.cells)),
         }
-        values["work"] = WORK_NOTE if self.task else ""
+        values["work"] = WORK_NOTE if self.tasks else ""
         body = frame.fill_template("lesson.html", values)
         page = frame.page(
             self.title, body, root="../../", layout="lesson", here="lessons/", description=summary
@@ -177,11 +178,15 @@ class LessonPage:
         return f"<details><summary>The code and its result</summary>{html}</details>"
 
     def _render_task(self, name: str, tab: str) -> str:
-        self.task, item = name, packs.load_item(*packs.resolve_location(name), 0)
-        return (
+        item = packs.load_item(*packs.resolve_location(name), 0)
+        html = (
             f'<aside class="task" id="{name}" data-tab="{tab}"><div class="view">'
             f"<h3>{escape(item.title)}</h3>{MARKDOWN.render(item.text)}"
             '<button class="button primary">Start the task</button></div></aside>'
+        )
+        if name != self.tasks[-1]:
+            return html
+        return html + (
             f'<p class="note"><a href="{_locate_notebook(self.file)}#{self.anchor}">'
             "Do the task in Jupyter</a> instead, after a larger download.</p>"
         )

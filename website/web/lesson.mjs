@@ -161,13 +161,20 @@ export function startLesson() {
   startCachedPython();
 }
 
+// A lesson gets its check mark only when all its tasks are solved.
+function describeTasks(names, entries) {
+  const solved = names.filter((name) => entries[name]?.passed).length;
+  if (solved < names.length) return solved && `${solved} of ${names.length} tasks solved`;
+  return solved > 1 ? `✓ All ${solved} tasks solved` : "✓ Task solved";
+}
+
 export function markLessons() {
   const entries = readEntries();
   for (const mark of document.querySelectorAll("[data-experiments]")) {
     const names = mark.dataset.experiments.split(" ");
     const count = names.filter((name) => entries[name]?.key).length;
     const parts = [
-      entries[mark.dataset.task]?.passed && "✓ Task solved",
+      describeTasks(mark.dataset.tasks.split(" "), entries),
       count && `${count} of ${names.length} questions answered`,
     ];
     mark.textContent = parts.filter(Boolean).join(" · ");

@@ -129,7 +129,7 @@ class ProgressReport(work.WithButtons):
         started = [name for name in lessons if name in with_entries]
         if not (started or self.lesson == part):
             return []
-        solved = [name for name in started if any(done for _, done in self._list_tasks(name))]
+        solved = [name for name in started if all(done for _, done in self._list_tasks(name))]
         marks = [f"{'✓' if name in solved else '○'} {name}" for name in lessons]
         return [f"{PART_HEADINGS[part]}: {len(solved)} of {len(marks)}", "   ".join(marks)]
 

@@ -28,7 +28,7 @@ APP_LESSONS = (
     *("app-traffic", "app-autoscaling", "app-jobs"),
 )
 # The lessons in `ops/`, which end the course.
-OPS_LESSONS = ("ops-access", "ops-maintenance")
+OPS_LESSONS = ("ops-access", "ops-maintenance", "ops-troubleshooting")
 # The lessons of the same form that follow lesson 2. They have no number and belong to no part,
 # because teachers' assignments name the parts.
 UNNUMBERED_LESSONS = ("your-app",)

@@ -25,6 +25,13 @@ LESSONS = list_cases(MAIN_LESSONS)
 for_each_lesson = pytest.mark.parametrize("lesson", LESSONS)
 
 
+def list_tasks(lesson):
+    items = (load(f"{lesson}/{name}") for name in packs.load_pack(lesson).files)
+    tasks = [item for item in items if item.kind == TASK]
+    assert tasks
+    return tasks
+
+
 def list_code(lesson):
     return [cell["source"] for cell in read_cells(lesson) if cell["cell_type"] == "code"]
 
@@ -35,15 +42,17 @@ def test_a_lesson_is_short_and_needs_no_python(lesson):
     texts = [LAST_PICTURE.sub("", cell["source"]) for cell in read_cells(lesson)]
     assert sum(len(text.split()) for text in texts) <= MAX_WORDS
     if lesson in CORE_LESSONS:
-        first, *experiments, task, report, _optional = list_code(lesson)
-        assert 5 <= len(experiments) <= 8
+        first, *middle, report, _optional = list_code(lesson)
     else:
-        first, *experiments, task, report = list_code(lesson)
-        assert 4 <= len(experiments) <= 6
+        first, *middle, report = list_code(lesson)
+    count = 3 if lesson == "ops-troubleshooting" else 1
+    experiments, tasks = middle[:-count], middle[-count:]
+    assert len(experiments) in (range(5, 9) if lesson in CORE_LESSONS else range(4, 7))
     assert "%load_ext kubelab" in first and report == f'report("{lesson}")'
     assert all(source.startswith("%%experiment ") for source in experiments)
     start = "from kubelab.learn import challenge\n\n"
-    assert re.fullmatch(rf'{start}challenge\("{lesson}/[\w-]+"(, tab="\w+")?\)', task)
+    for source, task in zip(tasks, list_tasks(lesson), strict=True):
+        assert re.fullmatch(rf'{start}challenge\("{task.id}"(, tab="\w+")?\)', source)
 
 
 @pytest.mark.parametrize("lesson", [*LESSONS, "lecture"])
@@ -73,17 +82,17 @@ def test_a_lesson_shows_yaml_and_links_to_the_documentation(lesson):
 @pytest.mark.slow
 @for_each_lesson
 def test_no_hint_or_suggestion_quotes_a_command_of_the_solution(lesson):
-    items = [load(f"{lesson}/{name}") for name in packs.load_pack(lesson).files]
-    (task,) = (item for item in items if item.kind == TASK)
     prose = [cell["source"] for cell in read_cells(lesson) if cell["cell_type"] == "markdown"]
     suggestions = [load(one).suggestion for one in find_experiments(lesson)]
-    answers = [step.shown for step in task.solution.steps[:1]] + list(task.solution_files.values())
-    assert answers
-    for answer in answers:
-        assert answer not in " ".join([*prose, *suggestions])
-    hints = " ".join([*task.hints, *(check.hint for check in task.checks)])
-    for script in (task.solution, *task.alternatives):
-        assert not any(step.shown in hints for step in script.steps)
+    for task in list_tasks(lesson):
+        answers = [step.shown for step in task.solution.steps[:1]]
+        answers += task.solution_files.values()
+        assert answers
+        for answer in answers:
+            assert answer not in " ".join([*prose, *suggestions])
+        hints = " ".join([*task.hints, *(check.hint for check in task.checks)])
+        for script in (task.solution, *task.alternatives):
+            assert not any(step.shown in hints for step in script.steps)
 
 
 @pytest.mark.slow
@@ -117,7 +126,7 @@ def test_each_experiment_soon_reaches_its_verdict(lesson):
 @for_each_lesson
 def test_the_task_accepts_only_its_solutions(lesson):
     pack = packs.load_pack(lesson)
-    (name,) = (name for name in pack.files if packs.load_item(pack, name).kind == TASK)
-    report = selftest.check_item(pack, name, seeds=1)
-    assert report.problems == []
-    assert not [remark for remark in report.remarks if "when a learner types it" in remark]
+    for task in list_tasks(lesson):
+        report = selftest.check_item(pack, task.id.partition("/")[2], seeds=1)
+        assert report.problems == []
+        assert not [remark for remark in report.remarks if "when a learner types it" in remark]

@@ -87,6 +87,28 @@ def test_a_hand_in_is_graded_and_restored_as_from_a_notebook(open_tab, enter, tm
     assert state["solved"] and state["texts"]["notes.txt"] == "mine\n"
 
 
+@pytest.mark.slow
+def test_each_of_a_lessons_three_tasks_earns_its_own_point(open_tab, tmp_path):
+    names = packs.list_ids(read_lesson_file(CORE_FOLDER / "ops-troubleshooting"))[1]
+    for name in names:
+        task = learn.challenge(name)
+        task.journal.type("feed", format_solution(task.item))
+        assert task.check()
+    assert learn.save_work("work.zip")
+    files = {"notebook.zip": Path("work.zip").read_bytes()}
+    tab = open_tab("page")
+    tab.solve(names[1])
+    files["one.zip"] = tab.hand_in()
+    tab = open_tab("reloaded", tab.copy)
+    tab.solve(names[2])
+    tab.solve(names[0])
+    assert tab.copy["tasks"] == dict.fromkeys(names, True)
+    files["page.zip"] = tab.hand_in()
+    rows = grade(tmp_path, "ops", files, "--replay-only")
+    points = {student: row["points"] for student, row in rows.items()}
+    assert points == {"notebook": "3", "one": "1", "page": "3"}
+
+
 def test_a_page_keeps_the_parts_that_it_cannot_show(open_tab):
     student.keep_seed(7)
     write_files(Path(), {"project.ipynb": make_notebook("mine"), "my-kubernetes/übung.sh": "ls"})

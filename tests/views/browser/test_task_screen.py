@@ -161,3 +161,24 @@ def test_the_prompt_does_not_cover_step_in_a_small_window(tab, task):
     tab.field.fill(task.item.solution_files[POD])
     step = tab.press("Apply").press("Step through it").button("Step").bounding_box()
     assert step["y"] + step["height"] <= tab.page.locator(".kl-console").bounding_box()["y"]
+
+
+@pytest.mark.parametrize("width", [830, pytest.param(1080, marks=pytest.mark.sweep)])
+def test_an_incident_is_solved_with_only_a_terminal(tab, width):
+    tab.page.set_viewport_size({"width": width + 20, "height": 600})
+    task = learn.challenge("ops-troubleshooting/incident-2")
+    root = tab.show(task.view.widget, width=width).page.locator(".kl")
+    buttons = root.locator("button:visible, summary:visible").all_inner_texts()
+    assert buttons == ["Challenge: Incident 2", "Hint", "More", "Check", "Undo"]
+    assert root.locator(".kl-task-menu button").all_text_contents() == ["Start over"]
+    tab.type("kubectl describe pods").press("Check").press("Hint").press("Hint")
+    log = tab.page.get_by_role("log")
+    assert log.bounding_box()["height"] > 250
+    assert log.evaluate("log => log.scrollHeight - log.scrollTop - log.clientHeight") < 2
+    tab.type(f"kubectl edit deployment {task.item.names['app']}")
+    tab.field.fill(tab.text.replace("/redy", "/ready"))
+    assert "Not saved" not in tab.press("Save and close").page.get_by_role("log").inner_text()
+    assert tab.press("Check again") and task.get_state()["solved"]
+    for part in ("[data-do=check]", ".kt-line"):
+        assert find_out_of_sight(root, part) == []
+    assert not root.locator("g[data-key]").count()

@@ -3,7 +3,8 @@
     python scripts/set_repository.py https://github.com/OWNER/NAME
 
 Run it again if the repository moves, and for each release, because the link to Binder names the
-version's tag. The site reads the URL from pyproject.toml.
+version's tag. The site reads the URL from pyproject.toml. The script runs no command itself, and
+prints those that publish the result (see docs/reference/publishing.md).
 """
 
 from __future__ import annotations
@@ -72,8 +73,12 @@ def set_urls(pyproject: str, slug: str) -> str:
     return pyproject.replace("[project.urls]\n", f"[project.urls]\n{rows}")
 
 
-def set_repository(url: str, root: Path = ROOT) -> None:
-    """Write the URL into `FILES` and the manual, or raise ValueError and change nothing."""
+def set_repository(url: str, root: Path = ROOT) -> str:
+    """Write the URL into `FILES` and the manual, and return it in its usual form.
+
+    Raises:
+        ValueError: The URL is not that of a GitHub repository. Nothing has been changed.
+    """
     match = GITHUB_URL.fullmatch(url)
     if match is None:
         raise ValueError(f"expected a URL like https://github.com/OWNER/NAME, got {url!r}")
@@ -94,16 +99,35 @@ def set_repository(url: str, root: Path = ROOT) -> None:
 
     for path, text in texts.items():
         path.write_text(text, "utf-8", newline="\n")
+    return url
+
+
+def format_next_steps(url: str, tag: str) -> str:
+    """Return the commands that publish the clone. They push to the URL, so it needs no remote."""
+    return f"""\
+The files now name {url}. Create that repository, empty and public, and in its settings:
+
+  - under Pages, set the source to "GitHub Actions"
+  - turn on private vulnerability reporting
+
+Then paste these commands in the clone:
+
+git commit --all --message "Record the repository's address for {tag}"
+git tag {tag}
+git push --atomic {url} HEAD:refs/heads/main {tag}
+
+When the workflow `site` has finished, open the links at the top of the README.
+"""
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description="Record the project's GitHub URL.")
     parser.add_argument("url", help="https://github.com/OWNER/NAME")
     try:
-        set_repository(parser.parse_args().url)
+        url = set_repository(parser.parse_args().url)
     except ValueError as error:
         parser.error(str(error))
-    sys.stdout.write(f"Commit the changes. The link to Binder needs the tag {read_tag(ROOT)}.\n")
+    sys.stdout.write(format_next_steps(url, read_tag(ROOT)))
 
 
 if __name__ == "__main__":

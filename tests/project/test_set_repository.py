@@ -3,6 +3,8 @@
 import json
 import re
 import shutil
+import subprocess
+import sys
 
 import pytest
 import yaml
@@ -96,6 +98,27 @@ def test_the_link_to_binder_names_the_current_release(clone):
     assert BINDER_REF.findall((clone / "README.md").read_text("utf-8")) == [f"v{__version__}"]
     published = set(BINDER_REF.findall((ROOT / "README.md").read_text("utf-8")))
     assert published <= {f"v{__version__}"}, "run scripts/set_repository.py again"
+
+
+@pytest.mark.native
+@pytest.mark.skipif(not (shutil.which("git") and shutil.which("sh")), reason="needs Git and sh")
+def test_the_printed_commands_publish_a_clone_that_has_no_remote(clone, tmp_path_factory):
+    def run(*command):
+        return subprocess.check_output(command, cwd=clone, text=True)
+
+    url, server = "https://github.com/owner/k8s-class", tmp_path_factory.mktemp("server")
+    shutil.copytree(ROOT / "scripts", clone / "scripts")
+    run("git", "init", "--quiet", "--bare", server)
+    run("git", "init", "--quiet", "--initial-branch=master")
+    settings = {"user.name": "a", "user.email": "a@example.org", f"url.{server}.insteadOf": url}
+    for name, value in settings.items():
+        run("git", "config", name, value)
+    run("sh", "-c", "git add --all && git commit --quiet --message Start")
+    output = run(sys.executable, "scripts/set_repository.py", f"{url}.git")
+    assert run("git", "-C", server, "for-each-ref") == ""
+    run("sh", "-ec", "\n".join(re.findall(r"(?m)^git .*", output)))
+    for revision in ("main", f"v{__version__}"):
+        assert "owner/k8s-class" in run("git", "-C", server, "show", f"{revision}:README.md")
 
 
 def test_the_site_is_built_once_and_that_folder_is_tested_and_uploaded():

@@ -97,6 +97,10 @@ nav:
   - For contributors:
       - About kubelab: about.md
       - contributing.md
+      - reference/recipes.md
+      - reference/testing.md
       - reference/source-index.md
       - reference/style.md
       - reference/performance.md
+      - reference/site-internals.md
+      - reference/publishing.md

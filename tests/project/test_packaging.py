@@ -23,7 +23,10 @@ ARCHITECTURE = "".join(
     (ROOT / "docs" / name).read_text("utf-8")
     for name in ("architecture.md", "reference/source-index.md")
 )
-CONTRIBUTING = (ROOT / "CONTRIBUTING.md").read_text("utf-8")
+CONTRIBUTING = (ROOT / "CONTRIBUTING.md").read_text("utf-8") + "".join(
+    (ROOT / f"docs/reference/{name}.md").read_text("utf-8")
+    for name in ("recipes", "testing", "site-internals", "publishing")
+)
 
 # Modules that only some features need or that are unavailable in a browser.
 HEAVY = """matplotlib numpy networkx anywidget ipywidgets IPython jupyterlab http.server

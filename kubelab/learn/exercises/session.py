@@ -435,7 +435,7 @@ def hint(id: str) -> Renderable:
             "make your best guess; you learn the most from a wrong one",
         )
     task = practice_widget.find_session(item.id)
-    if task and task.item.has_check_hints:
+    if task and task.sitting.item.has_check_hints:
         # Only the open task knows which goal fails, and which hints it has given.
         return task.hint()
     entry = get_progress_store().get_entry(item.id)

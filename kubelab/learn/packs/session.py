@@ -288,22 +288,31 @@ class PracticeSession:
         unmet = self._find_unmet_check() if entry.has_more_hints else None
         hint = entry.choose_hint(unmet)
         if hint is None:
-            has_hints = self.item.hints or self.item.has_check_hints
-            word = "no more hints" if has_hints else "no hints for this task"
-            if not self.has_solution:
-                return Note(f"there are {word}")
-            return Note(
-                f"there are {word}",
-                "type `solution` to see a solution, but a hand-in that uses it earns no points",
-            )
+            return self._report_no_hints()
+        is_exhausted = hint in entry.given_hints and unmet == entry.hinted_check
         entry.hints += 1
         entry.given_hints = [*(one for one in entry.given_hints if one != hint), hint]
         kept = get_progress_store().get_entry(self.item.id)
         kept["hints"] = max(len(entry.given_hints), kept.get("hints", 0))
         get_progress_store().save()
         entry.hinted_check, entry.hinted_goal = unmet, self._describe_goal(unmet)
+        if unmet is not None and unmet.hint:
+            # A check's hint is about the cluster, so it misses a file that has not reached it.
+            entry.hinted_goal = f"{entry.hinted_goal} {self.stage.advise_on_files()}".rstrip()
         title = f"Hint {hint.number} of {len(self.item.hints)}" if hint.number else "Hint"
-        return TextOutput(*filter(None, [entry.hinted_goal, f"{title}: {hint.text}"]))
+        note = self._report_no_hints().plain() if is_exhausted else ""
+        lines = filter(None, [entry.hinted_goal, f"{title}: {hint.text}", note])
+        return TextOutput(*lines, good=not is_exhausted)
+
+    def _report_no_hints(self) -> Note:
+        has_hints = self.item.hints or self.item.has_check_hints
+        word = "no more hints" if has_hints else "no hints for this task"
+        if not self.has_solution:
+            return Note(f"there are {word}")
+        return Note(
+            f"there are {word}",
+            "type `solution` to see a solution, but a hand-in that uses it earns no points",
+        )
 
     def describe_unmet_goal(self) -> str:
         """Say which goal fails now, without counting a try. Exams and graders get nothing."""

@@ -48,6 +48,9 @@ class OpenSession(Protocol):
     def record(self, is_solved: bool) -> None:
         """Save the work on the current item, and whether it has passed a check."""
 
+    def hint(self) -> Renderable:
+        """Give the next hint."""
+
     def show_restored_work(self) -> None:
         """Continue with the work that Restore has brought."""
 

@@ -87,6 +87,19 @@ def tokenize(command: str) -> list[Token]:
         return []
 
 
+def list_simple_commands(command: str) -> list[list[str]]:
+    """Return the words of each command in a line. What only running it can tell is left out."""
+    commands: list[list[str]] = [[]]
+    is_redirected = False
+    for token in tokenize(command):
+        if token.kind == "operator":
+            commands.append([])
+        elif token.kind == "word" and not is_redirected:
+            commands[-1].append("".join(part.text for part in token.word if part.kind == "text"))
+        is_redirected = token.kind == "redirect"
+    return [words for words in commands if words]
+
+
 class PathReader:
     """Finds the paths in consecutive commands, and follows the variables that they assign."""
 

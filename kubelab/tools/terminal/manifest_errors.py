@@ -152,7 +152,7 @@ def _check_document(
         # It stops at a line that is left of the first one, and then misses the kind.
         if re.search("error converting YAML|document separator|kind not set", output):
             message = _drop_yaml_line(output.partition("\n")[0])
-            row, advice = lines.advise_on_syntax(text, error)
+            row, advice = header.find_other_text(text) or lines.advise_on_syntax(text, error)
             yield Mistake(row, message, advice, symptoms=[message])
         return
     if root is None or not (is_refused or _is_manifest(root)):
@@ -171,6 +171,8 @@ def _check_document(
     if second := _find_second_object(root):
         # kubectl has seen a mixture of both objects, so the lines of its errors would mislead.
         mistakes = [second._replace(error="".join(messages[:1]))]
+    elif messages and (other := header.find_other_text(text)):
+        mistakes = [Mistake(other.row, messages[0], other.text)]
     elif repair := lines.repair_repetition(text, root):
         mistakes = [Mistake(repair.row, "", repair.text)]
     elif misfits:

@@ -5,10 +5,12 @@ from __future__ import annotations
 import re
 import unicodedata
 from dataclasses import dataclass, field
-from posixpath import basename
+from posixpath import basename, splitext
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.tools.terminal import command_text, manifest_errors
+from kubelab.tools.terminal.advice import arguments, patches
+from kubelab.tools.terminal.advice.fields import find_similar
 from kubelab.tools.terminal.files import TerminalFiles
 
 # What slides, word processors and web pages put in the place of the shell's own characters.
@@ -28,6 +30,7 @@ PASTED = re.compile(f"[{''.join(REMEDIES)}]")
 # A comment, and the apostrophes and dashes of ordinary prose.
 PROSE = re.compile(r"(?:^| )#.*|(?<=\w)\u2019(?=\w)|(?<=\w )[\u2013\u2014](?= \w)")
 CONTEXT_LENGTH = 12
+MISSING_PATH = re.compile(r'error: the path "([^"]+)" does not exist')
 
 
 @dataclass
@@ -87,6 +90,40 @@ def advise_on_manifests(
         # The files were tried without these flags, so the advice would name another object.
         return []
     return [mistake.format_advice().removeprefix("~/")]
+
+
+def advise_on_command(
+    command: str, stderr: str, files: TerminalFiles, cluster: ClusterLike
+) -> list[str]:
+    """Say what to do about the flags, names or patch that kubectl has refused."""
+    if match := MISSING_PATH.search(stderr):
+        return _suggest_file(match[1], files)
+    return _advise_on_arguments(command, stderr, cluster)
+
+
+def _advise_on_arguments(command: str, stderr: str, cluster: ClusterLike) -> list[str]:
+    for name, *words in command_text.list_simple_commands(command):
+        if name in ("kubectl", "k") and (advice := arguments.advise(words, stderr, cluster)):
+            return [advice]
+    return []
+
+
+def advise_on_warning(command: str, stderr: str, cluster: ClusterLike) -> list[str]:
+    """Say where a field belongs that a successful patch has dropped."""
+    if patches.UNKNOWN_FIELD_WARNING not in stderr:
+        return []
+    return _advise_on_arguments(command, stderr, cluster)
+
+
+def _suggest_file(path: str, files: TerminalFiles) -> list[str]:
+    """Name a file with a similar name, in the working directory or in one of its folders."""
+    names = [name for name in files.list_names(".") if not name.startswith(".")]
+    for folder in [name for name in names if files.is_directory(name)]:
+        names += [f"{folder}/{name}" for name in files.list_names(folder)]
+    # All manifests end alike, so the suffix would make any two short names similar.
+    stems = {splitext(basename(name))[0]: name for name in reversed(names)}
+    similar = find_similar(splitext(basename(path.rstrip("/")))[0], stems)
+    return [f"Did you mean {stems[similar]}?"] if similar else []
 
 
 def _read_named_files(command: str, files: TerminalFiles) -> dict[str, str]:

@@ -424,6 +424,9 @@ class TerminalSession:
         elif computer.is_interactive or not self._has_keyboard:
             if remarks.has_pasted_syntax(command):
                 self.last_hints = remarks.name_pasted_characters(command)
+            elif self._is_typed and shell.errors:
+                stderr = "".join(shell.errors)
+                added.notices += remarks.advise_on_warning(command, stderr, self.cluster)
         for sentence in dict.fromkeys([*added.notices, *self.last_hints]):
             self._report(sentence)
 
@@ -433,7 +436,8 @@ class TerminalSession:
             hints = remarks.explain_failure(command, files)
             if hints or not self._is_typed:
                 return hints
-            return remarks.advise_on_manifests(command, self.last_error, files, self.cluster)
+            failure = command, self.last_error, files, self.cluster
+            return remarks.advise_on_manifests(*failure) or remarks.advise_on_command(*failure)
         except (OSError, OutOfMemory):
             # The command has already reported a file that it cannot read.
             return []

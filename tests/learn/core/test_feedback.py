@@ -15,6 +15,7 @@ from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.packs.results.verdicts import CheckFailedError
 from kubelab.learn.packs.session import PracticeSession
 from tests.learn.core.test_solutions import FILES
+from tests.learn.tasks.test_session import enter
 from tests.support.checklist import assert_one_visible_failure
 from tests.support.tiers import mark_others
 
@@ -41,7 +42,11 @@ HALF_STEPS = [
     ("tour/spread", "start_node node-2; kubectl cordon node-2", "node-2 is cordoned"),
     ("scheduler/gpu", SELECT_NODE.replace("LABEL", "gpu"), "taint dedicated=gpu:NoSchedule"),
     ("scheduler/gpu", SELECT_NODE.replace("LABEL", "GPU"), "No node has the label hardware=GPU"),
-    ("kube-proxy/connect", "kubectl expose deploy api --name=x --port=8080", "api, but you have x"),
+    (
+        "kube-proxy/connect",
+        "kubectl expose deploy api --name=x --port=8080",
+        "You have x, but none",
+    ),
     (
         "kube-proxy/connect",
         "kubectl create service clusterip api --tcp=80 -n kube-public",
@@ -265,3 +270,47 @@ def test_every_goal_has_a_short_hint_of_its_own(lesson):
         # In an incident, the task's own hints lead to the cause step by step.
         for check in () if item.has_only_terminal else item.checks:
             assert 0 < len(check.hint.split()) <= 60 and "$" not in check.hint, check.that
+
+
+@pytest.mark.slow
+def test_a_hint_first_says_why_a_file_has_not_reached_the_cluster():
+    task = learn.challenge("your-app/write")
+    generate = "kubectl create deployment greeter --image=nginx --dry-run=client"
+    assert "http-echo:1.0. Hint: " in task.hint().plain()
+    task.journal.type("feed", f"{generate} > app/deployment.yaml")
+    assert "app/deployment.yaml, line 1: This file holds kubectl's reply" in task.hint().plain()
+    task.journal.type("feed", f"{generate} -o yaml > app/deployment.yaml")
+    assert "Press Apply to apply app/deployment.yaml. Hint" in task.hint().plain()
+    assert "Press Apply" not in learn.challenge("app-storage/keep-data").hint().plain()
+
+
+@pytest.mark.slow
+def test_a_missing_object_is_reported_with_what_the_learner_has_made_instead():
+    task = learn.challenge("your-app/write")
+    service = "kubectl create service clusterip greeter --tcp=80 --dry-run=client -o yaml"
+    task.journal.type("feed", f"{service} > app/service.yaml; kubectl apply -f app/")
+    assert "no deployment greeter. To look" in task.check().plain()
+    for line, remedy in {
+        "create deployment web --image=nginx": "You have web, but none named greeter.",
+        "run greeter --image=nginx": "You have a Pod named greeter, but no Deployment.",
+        "create deployment greeter --image=nginx -n kube-public": "in the namespace kube-public.",
+    }.items():
+        task.journal.type("feed", f"kubectl {line}")
+        assert remedy in task.check().plain()
+
+
+@pytest.mark.slow
+def test_an_object_that_a_task_began_with_is_not_offered_for_a_missing_one():
+    task = learn.challenge("api-server/no-room")
+    task.journal.type("feed", "kubectl delete deployment web")
+    text = task.check().plain()
+    assert "no deployment web" in text and "demo" not in text
+
+
+@pytest.mark.slow
+def test_the_command_with_which_hints_say_to_start_over_works_in_a_challenge():
+    task = learn.challenge("kubelet/stuck")
+    enter(task, "kubectl delete pod shop")
+    assert "type `again`" in task.hint().plain() and not task.cluster.list("Pod", "default")
+    enter(task, "again")
+    assert task.cluster.get("pod", "shop")

@@ -43,7 +43,8 @@ def test_a_goals_hint_comes_first_and_returns_with_its_goal(tmp_path):
     enter(task, "kubectl delete configmap a")
     assert enter(task, "hint") == for_a
     assert enter(task, "hint").endswith("Hint 2 of 2: Read it again.")
-    assert enter(task, "hint") == for_a
+    last = enter(task, "hint; echo status $?")
+    assert last.startswith(for_a) and "no more hints" in last and last.endswith("status 1")
     enter(task, "kubectl create configmap a; kubectl create configmap b")
     assert task.get_state()["has_more_hints"]
     assert task.hint().plain().splitlines() == [

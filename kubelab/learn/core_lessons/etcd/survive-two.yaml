@@ -23,9 +23,9 @@ checks:
   etcdctl: put /demo/color blue
   says: OK
   hint: >-
-    After two failures, more than half of all members must still run, so four are too few. First run `start NAME` for each unhealthy member in
-    `etcdctl endpoint health --cluster`, and type `skip 10s`. Then use `etcdctl member add NAME --peer-urls=http://NAME:2380`, without `--learner`,
-    and start that member too.
+    A majority must survive two failures, so four voting members are too few. Run `start NAME` for each unhealthy member in `etcdctl endpoint health
+    --cluster`, and type `skip 10s`. Then use `etcdctl member add NAME --peer-urls=http://NAME:2380`, and start that member too. A learner votes only
+    after `etcdctl member promote ID`.
 # These two make the result above hold for any two members.
 - that: any other two members could stop instead
   etcdctl: endpoint health --cluster
@@ -46,7 +46,7 @@ checks:
     until five are left.
 hints:
 - In the workbench, look at Members on the etcd tab. How many are running, and how many would a quorum need after two more have stopped?
-- A stopped member still counts toward the size of the quorum. etcd also refuses to change its size until all members have been healthy for 5 seconds, so if it refuses, press End and try again.
+- A stopped member still counts toward the size of the quorum. etcd also refuses to change its size until all members have been healthy for 5 seconds, so if it refuses, type `skip 10s` and try again.
 solution: |
   start etcd-2
   skip 5s

@@ -13,9 +13,9 @@ checks:
   wait: pod/shop condition=Ready
   within: 360
   hint: >-
-    Read the newest events in `kubectl describe pod shop` after each fix, because one problem hides another. A missing Secret needs exactly the name
-    in the event, and a key named like the file. If an image cannot be pulled, compare it with the task, and use `kubectl set image pod/shop
-    app=IMAGE`.
+    Read the newest events in `kubectl describe pod shop` after each fix. A missing Secret needs exactly the name in the event, and a key named like
+    the file. If an image cannot be pulled, compare it with the task, and use `kubectl set image pod/shop app=IMAGE`. If you have deleted the pod,
+    type `again`.
 - that: it runs nginx:1.27
   # The runtime reports the full name of the image, however the pod spells it.
   after: skip 6m
@@ -37,7 +37,7 @@ checks:
     A deleted pod cannot come back, so type `again` to start over. Create what the pod is waiting for, and change its image in place with `kubectl set
     image`.
 hints:
-- The kubelet works in a fixed order, so one problem can hide another. After each fix, press End in the workbench and see what is red.
+- The kubelet works in a fixed order, so one problem can hide another. After each fix, press End on the Node tab and see what is red.
 - Type `kubectl describe pod shop`, and read its volumes and events. Each key of a Secret becomes a file with that name.
 - Most fields of a pod cannot be changed, but a few can. Compare `kubectl get pod shop -o yaml` with the task, and see what `kubectl set --help` offers.
 solution: |

@@ -20,8 +20,8 @@ checks:
   lacks: ^None,
   report: service $backend -n $namespace {CLUSTER-IP} {PORT(S)}
   hint: >-
-    In `shop/backend.yaml`, the Namespace `$namespace` comes first, with `---` between the objects. Both others need `name: $backend` and `namespace:
-    $namespace` in their `metadata`. The Service has `port: 80`, and no `clusterIP: None`. Then apply `shop/`.
+    In `shop/backend.yaml`, the Namespace `$namespace` comes first, with `---` between the objects. The Deployment and the Service need `name:
+    $backend` and `namespace: $namespace` in their `metadata`. The Service has `port: 80`, and no `clusterIP: None`. Then apply `shop/`.
 - that: it selects the backend, and forwards to port $backend_port
   after: settle
   kubectl: >-

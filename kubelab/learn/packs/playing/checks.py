@@ -261,9 +261,14 @@ def _run_trial(
     runner.limit_events()
     finding = error.finding
     has_load = check.look.kind == "failed_requests"
-    if reported := observations.describe_reports(runner, reports, finding, has_load=has_load):
+    start = before.moment
+    if reported := observations.describe_reports(
+        runner, reports, finding, start, has_load=has_load
+    ):
         finding, prepared = reported, succeeded
-    elif absence := observations.describe_not_found(error.saw, finding.command):
+    elif absence := observations.describe_not_found(
+        error.saw, finding.command, runner.cluster, start
+    ):
         finding, prepared = absence, succeeded
     elif reports and finding.probe:
         should_time_out = check.look.wants["gives"] == "timeout"

@@ -12,12 +12,22 @@ from kubelab.api import kinds
 from kubelab.api.formats import manifests
 from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.cluster.cluster import Cluster
-from kubelab.learn.packs.playing import observations
-from kubelab.learn.packs.playing.runner import CommandFailedError
+from kubelab.learn.packs.playing import folders, observations
+from kubelab.learn.packs.playing.runner import CommandFailedError, Runner
 from kubelab.learn.packs.results.verdicts import Finding
 from kubelab.tools.terminal import manifest_errors
 
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
+
+
+def advise_on_files(runner: Runner) -> str:
+    """Say why the learner's files have not reached their cluster, or return an empty string."""
+    files, applied = runner.read_manifests(), runner.fork()
+    try:
+        folders.apply_manifests(applied, files)
+    except CommandFailedError as error:
+        return explain_refusal(error, runner.cluster, files).advice
+    return explain_omission(runner.cluster, applied.cluster, files)
 
 
 def explain_refusal(

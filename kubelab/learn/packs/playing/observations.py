@@ -15,6 +15,7 @@ from itertools import product
 
 from kubelab.addons.load.statistics import FailureKind
 from kubelab.api import kinds
+from kubelab.api.clusterlike import SnapshotLike
 from kubelab.api.formats import jsonpath
 from kubelab.api.objects import Obj, freeze, get, labels_of, name_of, namespace_of
 from kubelab.cluster.cluster import Cluster
@@ -23,7 +24,7 @@ from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.records.holds import find_subject
 from kubelab.explain.traffic.probes import Client, Probe, find_problem, send_probes
 from kubelab.learn.packs.items import Report
-from kubelab.learn.packs.playing import pod_causes, settings
+from kubelab.learn.packs.playing import neighbors, pod_causes, settings
 from kubelab.learn.packs.playing.runner import CommandFailedError, Runner
 from kubelab.learn.packs.results.verdicts import Finding, truncate_value
 from kubelab.sim.interface.plurals import format_count, join_names
@@ -42,6 +43,7 @@ _PREAMBLE = re.compile(
     r"|,? regex used for validation is '.*?'(?=\))"
 )
 _NOT_FOUND = re.compile(r'Error from server \(NotFound\): (\w+)\S* "([^"]+)" not found')
+_NAMED_TARGET = re.compile(r"(\w+)[ /](\w\S*)(?: -n (\S+))?")
 _ADDRESS = re.compile(r"\d+(?:\.\d+){3}")
 # The start of a reason, which tells of the pods that only passed a request on.
 _CALLERS = re.compile(r"^.*://\S+(?: failed)?: ")
@@ -54,7 +56,7 @@ def format_namespace(namespace: str) -> str:
 
 
 def describe_reports(
-    runner: Runner, reports: Iterable[Report], seen: Finding, *, has_load: bool
+    runner: Runner, reports: Iterable[Report], seen: Finding, start: SnapshotLike, *, has_load: bool
 ) -> Finding | None:
     """Return the first missing object or problem, or else add the reports' fields to a finding."""
     listed: list[tuple[Report, Sequence[Obj]]] = []
@@ -68,7 +70,7 @@ def describe_reports(
             continue
         objects = answer.get("items", [answer])
         if not objects:
-            return _describe_absence(report.target)
+            return _describe_absence(report.target, runner.cluster, start)
         if "RESTARTS" in report.fields and (restart := _describe_restart(objects)):
             return restart
         if report.fields:
@@ -119,14 +121,20 @@ def describe_new_pods(finding: Finding, fork: Cluster | None, own: Cluster) -> F
     return finding._replace(observation=saw)
 
 
-def _describe_absence(target: str) -> Finding:
+def _describe_absence(target: str, cluster: Cluster, start: SnapshotLike) -> Finding:
     what = target.replace(" -l ", " with the label ").replace(" -n ", " in the namespace ")
     # The list shows an object that has another name, label or namespace.
     flags = (" -A" if " -n " in target else "") + (" --show-labels" if " -l " in target else "")
-    return Finding(f"no {what}", f"kubectl get {target.split()[0]}{flags}")
+    cause, match = "", _NAMED_TARGET.fullmatch(target)
+    if match and (kind := kinds.resolve(match[1])):
+        namespace = match[3] or "default"
+        cause = neighbors.explain_absence(cluster.moment(), kind.kind, match[2], namespace, start)
+    return Finding(f"no {what}", f"kubectl get {target.split()[0]}{flags}", cause=cause)
 
 
-def describe_not_found(error: str, command: str) -> Finding | None:
+def describe_not_found(
+    error: str, command: str, cluster: Cluster, start: SnapshotLike
+) -> Finding | None:
     """Name the object that a command has missed, if that is its error."""
     match = _NOT_FOUND.fullmatch(error.strip())
     kind = match and kinds.resolve(match[1])
@@ -134,7 +142,7 @@ def describe_not_found(error: str, command: str) -> Finding | None:
         return None
     flag = re.search(r" (?:-n|--namespace)[ =](\S+)", command.partition(" -- ")[0])
     namespace = format_namespace(flag[1]) if flag and kind.namespaced else ""
-    return _describe_absence(f"{kind.kind.lower()} {match[2]}{namespace}")
+    return _describe_absence(f"{kind.kind.lower()} {match[2]}{namespace}", cluster, start)
 
 
 def count_objects(runner: Runner, command: str, output: str) -> str:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kubelab.api.objects import Obj, get, name_of, namespace_of
+from kubelab.api.objects import Obj, get
 from kubelab.cluster.cluster import Cluster
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.past import split_name
@@ -10,6 +10,7 @@ from kubelab.explain.records.holds import find_subject
 from kubelab.explain.traffic import policies, routing
 from kubelab.explain.traffic.probes import Result, find_problem, send_probes
 from kubelab.explain.traffic.requests import describe_routed_request
+from kubelab.learn.packs.playing import neighbors
 from kubelab.learn.packs.results.verdicts import Finding
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
@@ -50,12 +51,7 @@ def _explain_unknown_name(cluster: Cluster, result: Result) -> str:
     lookup, namespace = result.failed_lookup, split_name(result.probe.client.pod)[0]
     if lookup is None or "." in lookup.name:
         return ""
-    name, services = lookup.name, cluster.moment().list("Service")
-    if homes := [namespace_of(one) for one in services if name_of(one) == name]:
-        return "" if namespace in homes else f"Service {name} is in the namespace {homes[0]}."
-    names = [name_of(one) for one in services if namespace_of(one) == namespace]
-    others = [one for one in names if one != "kubernetes"]
-    return f"No Service is named {name}, but you have {join_names(others, 2)}." if others else ""
+    return neighbors.explain_absence(cluster.moment(), "Service", lookup.name, namespace)
 
 
 def _explain_drop(cluster: Cluster, gate: Obj) -> str:

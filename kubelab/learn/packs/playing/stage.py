@@ -26,7 +26,7 @@ from kubelab.learn.packs.loading import paths, source
 from kubelab.learn.packs.loading.evidence import collect_evidence
 from kubelab.learn.packs.loading.parser import INSTALLS, substitute_variables
 from kubelab.learn.packs.loading.scripts import parse_duration
-from kubelab.learn.packs.playing import causes, checks, helm, leftovers
+from kubelab.learn.packs.playing import causes, checks, file_advice, helm, leftovers
 from kubelab.learn.packs.playing.checks import CheckResult, InitialState
 from kubelab.learn.packs.playing.runner import CommandFailedError, Runner
 from kubelab.sim.host import storage
@@ -235,6 +235,14 @@ class Stage:
             self._unmet_check = next((one.check for one in results if not one.holds), None)
             self._checked_work = work
         return self._unmet_check
+
+    def advise_on_files(self) -> str:
+        """Say why the learner's changes to the manifests are not in the cluster, if they aren't."""
+        files = self.runner.read_manifests() if self.item.manifests else {}
+        # The files that a task begins with may not be meant to be applied as they are.
+        if not files or files.items() <= self.read_handouts().items():
+            return ""
+        return file_advice.advise_on_files(self.runner)
 
     def _describe_work(self) -> object:
         """Return all that the checks depend on. A cluster follows from its inputs and its age."""

@@ -1,9 +1,10 @@
-"""Say what to do about a manifest that kubectl has refused.
+"""Say what to do about a manifest or a command that kubectl has refused.
 
 The errors themselves stay as Kubernetes words them, and nothing here decides whether a manifest is
 valid. Each advice can be read without its error.
 
 `fields` pairs a document with its schema. `lines` repairs indentation and punctuation, `header`
 the apiVersion and kind, `placement` unknown fields, and `shapes` values of the wrong type.
-`refusals` covers what fits the schema but fails validation.
+`refusals` covers what fits the schema but fails validation. `arguments` covers the flags and
+names of a command, and `patches` the text of `kubectl patch`.
 """

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from kubelab.api import kinds
 from kubelab.api.schema import openapi
 from kubelab.tools.terminal.advice.fields import Advice, Field, find_similar, fits, list_misfits
@@ -9,6 +11,29 @@ from kubelab.tools.terminal.advice.fields import Advice, Field, find_similar, fi
 HEADER = ("apiVersion", "kind")
 # The kinds that a beginner writes, and that are therefore worth guessing.
 FIRST_KINDS = {"Pod": "v1", "Service": "v1", "Deployment": "apps/v1"}
+# Plain text that is no attempt at YAML, by how one of its lines begins.
+OTHER_TEXTS = {
+    r"[\w.]+/\S+ \w+ \((server )?dry run\)": (
+        "This file holds kubectl's reply, not a manifest. Run that command again with `-o yaml`."
+    ),
+    r"[\w.]+/\S+ (created|exposed|configured|unchanged)": (
+        "This file holds kubectl's reply, not a manifest. "
+        "Run that command again with `--dry-run=client -o yaml`."
+    ),
+    "NAME(SPACE)?  ": "This file holds kubectl's table. Run that command again with `-o yaml`.",
+    r"(\$ )?(kubectl|docker) ": (
+        "This is a command, not a manifest. Delete it here. kubectl's commands go in the terminal."
+    ),
+}
+
+
+def find_other_text(text: str) -> Advice | None:
+    """Recognize a command, or kubectl's output, in a document that kubectl has refused."""
+    for row, line in enumerate(text.split("\n")):
+        for pattern, advice in OTHER_TEXTS.items():
+            if re.match(pattern, line):
+                return Advice(row, advice)
+    return None
 
 
 def advise_on_header(root: Field) -> Advice:

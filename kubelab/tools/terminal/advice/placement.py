@@ -115,9 +115,17 @@ def advise_on_unknown(field: Field, parent: Field) -> str:
     return f"{problem} Delete it, or use a field such as {shapes.list_fields(parent.schema, 'or')}."
 
 
-def advise_on_place(field: Field, parent: Field, max_levels: int) -> str:
-    """Name the parent of a misplaced field, or return an empty string."""
-    strays = [child for child in parent.children if child.is_unknown or child is field]
+def list_places(field: Field, parent: Field) -> list[str]:
+    """Return the places that suit a misplaced field, such as `under spec.template.spec`."""
+    homes = _find_homes(field, parent, _list_strays(field, parent))
+    return list(dict.fromkeys(describe_place((*one.base.steps, *one.levels)) for one in homes))
+
+
+def _list_strays(field: Field, parent: Field) -> list[Field]:
+    return [child for child in parent.children if child.is_unknown or child is field]
+
+
+def _find_homes(field: Field, parent: Field, strays: list[Field]) -> list[Home]:
     ranked = [
         (_rank(home, field, parent, strays), home)
         for base in _list_bases(parent)
@@ -125,7 +133,13 @@ def advise_on_place(field: Field, parent: Field, max_levels: int) -> str:
         if _accepts(home, field) and _is_plausible(home, parent, strays)
     ]
     best = min((rank for rank, _ in ranked), default=None)
-    homes = [home for rank, home in ranked if rank == best]
+    return [home for rank, home in ranked if rank == best]
+
+
+def advise_on_place(field: Field, parent: Field, max_levels: int) -> str:
+    """Name the parent of a misplaced field, or return an empty string."""
+    strays = _list_strays(field, parent)
+    homes = _find_homes(field, parent, strays)
     lacks_level = any(
         home.base is parent and fields.fits(field, fields.get_child_schema(home.schema, field.name))
         for home in homes

@@ -31,6 +31,12 @@ RULES = {
     r"spec\.ports\[\d+\]\.name: Required": "A Service with several ports needs a name for each.",
     "pathType must be specified": "Add pathType: Prefix or pathType: Exact beside the path.",
     r'Invalid value: "_{3,}"': "Fill in the gap.",
+    r'tolerations\[\d+\]\.key: Invalid value: "([\w./-]+)=([\w.-]+)': (
+        r"A toleration has a field for each part of the taint. Its key is \1, and its value \2."
+    ),
+    "value must be empty when `operator` is 'Exists'": (
+        "Exists tolerates any value, so delete the value, or use the operator Equal."
+    ),
     r"nodePort: Forbidden.*'ClusterIP'": "Set `type: NodePort` under spec, or delete nodePort.",
     r"valid ports is (\d+)-(\d+)": r"Choose a nodePort from \1 to \2, or delete it to get any.",
     r'"([^"]+)": must be a standard resource (type|for containers)': (
@@ -65,9 +71,8 @@ def advise(root: Field, message: str) -> Advice:
     if cause is None:
         return Advice(None, "")
     field, absent = _locate(root, cause[1])
-    for pattern, advice in RULES.items():
-        if match := re.search(pattern, message):
-            return Advice(field.row, match.expand(advice))
+    if advice := apply_rules(message):
+        return Advice(field.row, advice)
     if cause[1].rpartition(".")[2] in LABEL_MAPS and not IMMUTABLE.search(message):
         if labels := _advise_on_labels(root) or _advise_on_selector(root):
             return labels
@@ -78,6 +83,14 @@ def advise(root: Field, message: str) -> Advice:
             return _advise_on_missing(field, absent, "")
         return Advice(field.row, "")
     return Advice(field.row, _advise_on_value(field, cause[2], cause[3]))
+
+
+def apply_rules(message: str) -> str:
+    """Return the advice that follows from an error alone, or an empty string."""
+    for pattern, advice in RULES.items():
+        if match := re.search(pattern, message):
+            return match.expand(advice)
+    return ""
 
 
 def advise_on_immutable(kind: str, name: str, namespace: str) -> tuple[str, str]:

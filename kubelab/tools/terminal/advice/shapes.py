@@ -24,6 +24,7 @@ USUAL_FIELDS = {
     "ResourceRequirements": ("requests", "limits"),
     "ServicePort": ("port", "targetPort", "nodePort", "name", "protocol"),
     "ServiceSpec": ("selector", "ports", "type"),
+    "Toleration": ("key", "value", "effect", "operator"),
     "Volume": ("name", "configMap", "secret", "emptyDir", "persistentVolumeClaim", "hostPath"),
 }
 # Docker's short forms, whose groups are named after the fields that they stand for.
@@ -39,10 +40,14 @@ PAIR = re.compile(r"([A-Za-z][\w./-]*) ?[:=] ?([^\s,=]+)")
 
 def list_fields(schema: Schema, conjunction: str = "and") -> str:
     """Name the most important fields of a type."""
+    return join_words(choose_fields(schema), conjunction)
+
+
+def choose_fields(schema: Schema) -> list[str]:
     names = USUAL_FIELDS.get(fields.get_type_name(schema))
     names = names or (*fields.get_required(schema), *fields.get_properties(schema))
     written = [name for name in dict.fromkeys(names) if name != "status"]
-    return join_words(written[:MAX_LISTED_FIELDS], conjunction)
+    return written[:MAX_LISTED_FIELDS]
 
 
 def describe_items(name: str, schema: Schema, text: str = "") -> str:

@@ -4,8 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
+from itertools import takewhile
+
+from kubelab.sim.interface.plurals import join_names
 
 MAX_NOTE_LENGTH = 130
+MAX_MERGED = 4
 # A title fills one line at about 75 characters. One that is clearly longer is split.
 MAX_TITLE_LENGTH = 85
 SENTENCE_STARTS = (
@@ -39,6 +43,26 @@ def join_sentences(clauses: Iterable[str]) -> str:
     """Make a sentence of each clause that is not empty."""
     sentences = [to_upper(one.strip().rstrip(".")) for one in clauses if one]
     return " ".join(one if one.endswith("…") else f"{one}." for one in sentences)
+
+
+def merge_actions(groups: list[list[str]]) -> str:
+    """Make one sentence of several that begin with "You". Those of a group have the same verb."""
+    sentences = list(dict.fromkeys(one for group in groups for one in group))
+    if len(sentences) == 1:
+        return sentences[0]
+    return f"You {join_names(map(_merge_objects, groups), MAX_MERGED)}"
+
+
+def _merge_objects(sentences: list[str]) -> str:
+    # A consequence would seem to follow from all the actions.
+    clauses = (re.split(", so | so that |, but ", one)[0] for one in sentences)
+    rows = [one.removeprefix("You ").split() for one in dict.fromkeys(clauses)]
+    columns = takewhile(lambda words: len(set(words)) == 1, zip(*rows, strict=False))
+    shared = min(len(list(columns)), *(len(row) - 1 for row in rows))
+    # Each object keeps its article.
+    shared -= rows[0][shared - 1] == "the"
+    objects = join_names((" ".join(row[shared:]) for row in rows), MAX_MERGED)
+    return " ".join([*rows[0][:shared], objects])
 
 
 def split_title(title: str) -> tuple[str, str]:

@@ -85,6 +85,9 @@ class Grouping:
         is_repeat = self._is_told(milestone) and milestone.kind is not MilestoneKind.ACTION
         self.steps.add(step)
         self._series.setdefault(step[:-1], set()).add(step[-1])
+        if self._drafts and _is_fault(milestone) and _is_fault(self._drafts[-1].milestones[0]):
+            # The faults of one line are one action, unless a write comes between them.
+            return self._drafts[-1]
         free = self._list_free_drafts(causes)
         for draft in free:
             if not draft.is_repeat and draft.milestones[0].key == key:
@@ -128,6 +131,10 @@ class Grouping:
                 self.steps.add(rules.step)
                 return True
         return False
+
+
+def _is_fault(milestone: Milestone) -> bool:
+    return milestone.kind is MilestoneKind.ACTION and bool(milestone.values.get("is_fault"))
 
 
 def _list_links(milestone: Milestone) -> list[object]:

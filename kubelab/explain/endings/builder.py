@@ -15,6 +15,7 @@ from kubelab.explain.endings.drains import add_drain_facts
 from kubelab.explain.endings.effects import list_effects
 from kubelab.explain.endings.record import Clients, Effect, EffectKind, Ending, Rank
 from kubelab.explain.endings.scaling import iter_scaling_effects
+from kubelab.explain.endings.stalls import list_stalls
 from kubelab.explain.endings.storage import list_data_effects
 from kubelab.explain.endings.traffic import EndpointHistory, is_own_outage, split_traffic
 from kubelab.explain.endings.wording import MAX_LISTED
@@ -85,6 +86,8 @@ class EndingBuilder:
                 change = change._replace(subject=None, rank=Rank.INTERRUPTION)
         ending = Ending(change, tuple(effects), clients, (*earlier, *old_faults))
         ending = ending._replace(preemption=find_preemption(milestones) if action else None)
+        has_failed = change.is_failed_request or bool(traffic and traffic.failing_share)
+        ending = ending._replace(stalls=list_stalls(story, clients, has_failed=has_failed))
         if story.now.problems.has_api:
             ending = ending._replace(homes=find_homes(story.now.problems.stored.moment))
         ending = ending._replace(clues=find_clues(story, ending.headline))

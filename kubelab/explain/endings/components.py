@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
+from kubelab.explain.endings.stalls import find_blocker
 from kubelab.explain.health.faults import COMPONENT, name_component
 from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.problems import Problem
@@ -26,13 +27,20 @@ def iter_effects(story: Comparison, new_faults: list[Problem]) -> Iterator[Effec
     has_members = len(problems.outages.members) > 1
     if assembly := _find_assembly(story):
         yield assembly
-    elif not problems.has_api or (action and has_members and _concerns_etcd(action)):
+    elif not problems.has_api or (action and has_members and _is_about_etcd(story, action)):
         facts = find_etcd_state(story.cluster), *_list_spared(story)
         yield Effect(EffectKind.CHANGED, Subject(COMPONENT, "etcd"), Rank.COMPONENT, facts)
     yield from _iter_repairs(story)
     yield from _iter_node_changes(story)
     for fault in new_faults:
         yield _build_fault(story, fault)
+
+
+def _is_about_etcd(story: Comparison, action: Event) -> bool:
+    """Check whether etcd's state is the result. A healthy etcd that is out of reach is not."""
+    outages = story.now.problems.outages
+    is_bypassed = _list_lost_roles(story) and any(map(outages.has_quorum, outages.members))
+    return _concerns_etcd(action) and not (is_bypassed and action.verb == "partition")
 
 
 def split_faults(story: Comparison) -> tuple[list[Problem], list[Problem]]:
@@ -76,6 +84,11 @@ def _build_fault(story: Comparison, fault: Problem) -> Effect:
     if fault.setting and fault.setting.node and fault.setting.component != "containerd":
         outage = story.now.problems.find_outage(fault.subject.key)
         fault = outage if outage and outage.root == fault else fault
+    problems = story.now.problems
+    blocker = find_blocker(problems, lost[0]) if lost and not problems.hides_causes else None
+    if blocker and _is_part_of(fault, blocker):
+        # An earlier fault of another replica decides as much as the new one does.
+        fault = fault._replace(text=blocker.text, brief=blocker.text, values=blocker.values)
     facts = [Fact(f"no {lost[0]}" if lost else "fault", {"fault": fault.text})]
     if not story.writes:
         facts += _list_spared(story)
@@ -91,6 +104,12 @@ def _build_fault(story: Comparison, fault: Problem) -> Effect:
         # Whatever else has happened follows from the edit.
         rank, facts = Rank.BLOCKED, facts[:1] + [Fact("suspected")] * fault.root.is_inferred
     return Effect(EffectKind.BROKEN, fault.subject, rank, tuple(facts), fault)
+
+
+def _is_part_of(fault: Problem, outage: Problem) -> bool:
+    if fault.reason == "partitioned":
+        return outage.reason == "partitioned"
+    return bool(fault.names) and set(fault.names) <= set(outage.names)
 
 
 def _list_spared(story: Comparison) -> list[Fact]:

@@ -206,6 +206,22 @@ class Clients(NamedTuple):
         return [one for one in self.connections if one.is_news and not one.problem]
 
 
+class Stall(NamedTuple):
+    """Work that is left undone because of a fault.
+
+    Attributes:
+        outage: The fault that was injected.
+        work: What nothing does now.
+        trigger: Another fault that has made the work necessary, such as a node's power cut.
+        symptom: The outage as it appears among the causes of an object's problem.
+    """
+
+    outage: Problem
+    work: Fact
+    trigger: Problem | None = None
+    symptom: Problem | None = None
+
+
 Finding = Change | Effect | Connection
 
 
@@ -220,6 +236,7 @@ class Ending(NamedTuple):
         unfinished: An object beyond the action's reach on which earlier work is still going on.
         clues: The setting or the request behind the headline. A task's endings have none.
         other_clues: The same for the other apps that the action has broken.
+        stalls: The faults that decide the outcome, whenever they began. A task's endings have none.
         homes: The namespaces that have an app of each name, to tell namesakes apart.
     """
 
@@ -233,6 +250,7 @@ class Ending(NamedTuple):
     unfinished: Subject | None = None
     clues: tuple[Fact, ...] = ()
     other_clues: tuple[tuple[Subject, Fact], ...] = ()
+    stalls: tuple[Stall, ...] = ()
     homes: Homes = {}
 
     @property

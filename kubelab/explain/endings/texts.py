@@ -246,6 +246,23 @@ TEXTS = {
     "etcd leaderless": "etcd accepts no writes, because it has no leader",
     "etcd no quorum": "etcd accepts no writes, because a quorum needs {quorum} of its "
     "{size:member}",
+    # The work that a fault holds up.
+    "stall": "{work}, because {fault}",
+    "no mark": "Nothing marks {nodes} NotReady",
+    "no recovery": "Nothing marks {nodes} NotReady or replaces {nodes:its|their} {count:pod|pods}",
+    "no eviction": "Nothing evicts the {count:pod|pods} on {node}",
+    "no cleanup": "Nothing removes the {count:pod|pods} of the deleted {node}",
+    "no collection": "Nothing deletes the remaining {count:pod|pods}",
+    "no observation": "Nothing acts on the latest change to {name}",
+    "no reaction": "Nothing acts on {name}",
+    "no runs": "Nothing starts the runs of {name}",
+    "no pods created": "Nothing creates the missing {count:pod|pods} of {name}",
+    "no endpoints": "Nothing updates the endpoints of {name}",
+    "no placement": "Nothing chooses a node for {count:Pending pod} of {name}",
+    "no node": "Nothing chooses a node for {name}",
+    "no start": "Nothing starts the containers of {name}",
+    "no rules": "Nothing updates the Service rules on {node}",
+    "no room": "No new pod can go to {node}",
     # Clients.
     "closed port": "{subject} sends to port {port}, where its pods do not listen",
     "several apps": "{subject} selects the pods of {names}",

@@ -20,6 +20,7 @@ from kubelab.explain.endings.record import (
     Fate,
     Rank,
     Reach,
+    Stall,
     Traffic,
 )
 from kubelab.explain.endings.texts import CAUSES, TEXTS
@@ -56,6 +57,8 @@ MAX_ERROR_PARTS, MAX_SYMPTOM_LENGTH = 2, 90
 MAX_LISTED = 2
 # The links of a chain that add nothing between the symptom and the root cause.
 OBVIOUS = ("node lost", "NotReady", "degraded", "rollout", "no endpoints", "no class", "undecided")
+# These problems already say what a stopped component would have done.
+SELF_EXPLAINING = ("unobserved", "stale rules")
 SENTENCE_END = re.compile(r"(?<=\.) (?![^“]*”)")
 SYMPTOMS = {
     "rollout": "the rollout of {app} is {state}",
@@ -68,9 +71,11 @@ class Need(IntEnum):
 
     SETTING = auto()
     CAUSE = auto()
+    FAULT = auto()
     OUTAGE = auto()
     UNFINISHED = auto()
     QUOTATION = auto()
+    WORK = auto()
     REMEDY = auto()
     LINK = auto()
     PROBLEM = auto()
@@ -159,7 +164,7 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
         title, cause = describe_requests(traffic).rstrip("."), headline
     parts = [(Need.CAUSE, cause), *details, *_iter_clues(ending), *_iter_results(ending)]
     parts += [(Need.OUTAGE, describe_fact(one)) for one in ending.change.access]
-    parts += _iter_drain_results(ending)
+    parts += [*_iter_stalls(ending), *_iter_drain_results(ending)]
     parts += _iter_policy_results(ending)
     if ending.headline.rank not in (Rank.RESPONSE, Rank.INTERRUPTION):
         parts += _iter_clients(ending)
@@ -372,7 +377,8 @@ def _write_connection_headline(ending: Ending, first: Connection) -> tuple[str, 
     title = f"{_describe_connections(first, clients.lost)}, because {problem.root.brief}"
     link = problem.text if problem.cause and problem.reason not in OBVIOUS else ""
     detail = "" if problem.setting else problem.detail.replace("default/", "")
-    return title, [*_iter_root_cause(problem), (Need.DETAIL, link), (Need.DETAIL, detail)]
+    need = Need.WORK if problem.reason in SELF_EXPLAINING else Need.DETAIL
+    return title, [*_iter_root_cause(problem), (need, link), (Need.DETAIL, detail)]
 
 
 def _iter_policy_results(ending: Ending) -> Iterator[Sentence]:
@@ -451,7 +457,9 @@ def _iter_clients(ending: Ending) -> Iterator[Sentence]:
 def _iter_outage_causes(ending: Ending, error: str) -> Iterator[Sentence]:
     """Yield the faults that are in force while requests fail, and then the clients' error."""
     for problem in _list_other_problems(ending, *ending.earlier):
-        if problem.subject.kind == COMPONENT:
+        # Requests need no control plane, so its faults are told only by the work that they hold up.
+        is_in_path = "/" in problem.subject.key or problem not in ending.earlier
+        if problem.subject.kind == COMPONENT and is_in_path:
             yield Need.OUTAGE, problem.text
     yield Need.OUTAGE, f"The error is: {truncate_words(error, MAX_ERROR_WORDS)}"
 
@@ -504,6 +512,27 @@ def describe_requests(traffic: Traffic, error: str = "") -> str:
 # What else is wrong.
 
 
+def _iter_stalls(ending: Ending) -> Iterator[Sentence]:
+    """Yield what each deciding fault holds up, and name the faults that the headline does not."""
+    problem = ending.headline.problem
+    for stall in ending.stalls:
+        is_trigger_told = problem and stall.trigger and _is_among(stall.trigger, problem.chain)
+        trigger = stall.trigger.text if stall.trigger and not is_trigger_told else ""
+        yield Need.OUTAGE, trigger
+        if not (problem and _names_outage(problem, stall)):
+            fact = Fact("stall", {"work": stall.work, "fault": stall.outage.root.brief})
+            yield Need.FAULT, describe_fact(fact)
+        elif problem.reason not in SELF_EXPLAINING:
+            yield Need.FAULT if trigger else Need.WORK, describe_fact(stall.work)
+
+
+def _names_outage(problem: Problem, stall: Stall) -> bool:
+    root, outage = problem.root, stall.outage
+    if outage.names:
+        return root.reason == outage.reason and set(outage.names) <= set(root.names)
+    return any(one and one.root.brief == root.brief for one in (outage, stall.symptom))
+
+
 def _iter_failed_nodes(ending: Ending) -> Iterator[Sentence]:
     """Yield a node's new fault, if the headline is about a failure that does not name the node."""
     problem = ending.headline.problem
@@ -518,6 +547,7 @@ def _list_other_problems(ending: Ending, *earlier: Problem) -> list[Problem]:
     """Return the problems and faults that neither the headline nor another accounts for."""
     headline = ending.headline
     told = headline.problem.chain if headline.problem else []
+    told += [one.outage for one in ending.stalls]
     # An app's own effect is left out, because those of its pods say the same in more detail.
     caused = [one.problem for one in ending.effects if one.problem and one.rank > Rank.BROKEN]
     others: list[Problem] = []

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterator, Mapping
+from copy import copy
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
@@ -70,6 +71,32 @@ def describe_partition(outages: Outages, text: str = "the network is partitioned
     nodes = [name.partition("/")[2] for name in names if name.startswith("kernel/")]
     subject = Subject("Node", nodes[0]) if nodes else Subject(COMPONENT, names[0])
     return Fault(subject, "partitioned", text, "Heal the network.")
+
+
+def describe_cut(outages: Outages, replicas: list[str]) -> Fault | None:
+    """Say where a partition keeps some replicas from writing, unless they would fail without it."""
+    whole, healed = copy(outages), copy(outages)
+    whole.stopped, healed.links = set(), Links()
+    running = [name for name in replicas if name not in outages.stopped] or replicas
+    if any(map(outages.can_write, running)) or not any(map(healed.can_write, running)):
+        return None
+    servers = [name for name in outages.servers if name not in outages.stopped]
+    if not any(map(outages.has_quorum, outages.members)):
+        text, group = "a network partition leaves etcd without a quorum", outages.members
+    elif not any(map(outages.has_quorum, servers)):
+        who = join_names(name_component(name, outages.cluster.world) for name in servers)
+        text, group = f"a network partition cuts {who} off from etcd", outages.servers
+    else:
+        who = join_names(name_component(name, outages.cluster.world) for name in running)
+        text = f"a network partition cuts {who} off from the API server"
+        group = [*replicas, *outages.servers]
+    # A stopped replica matters only if it could have made up for the partition.
+    stopped = [name for name in group if name in outages.stopped]
+    if not stopped or not any(map(whole.can_write, replicas)):
+        return describe_partition(outages, text)
+    labels = join_names(name_component(name, outages.cluster.world) for name in stopped)
+    text += f" while {labels} {'are' if stopped[1:] else 'is'} stopped"
+    return describe_partition(outages, text)._replace(values={"names": stopped})
 
 
 def name_component(name: str, world: World) -> str:

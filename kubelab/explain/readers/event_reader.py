@@ -54,6 +54,7 @@ def read_action(cluster: ClusterLike, event: Event) -> Milestone:
         restores_power=verb == "begin" and has_node,
         stops_load=(event.target, verb) == ("load", "end"),
         is_request=verb in WRITING_VERBS,
+        is_fault=event.target == "faults",
         is_command=verb in (*NODE_COMMAND_VERBS, "write", "login_reply"),
         may_repair=verb in ("begin", "heal", "write_file", *NODE_COMMAND_VERBS),
         pod=find_target_pod(event),

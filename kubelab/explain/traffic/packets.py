@@ -186,6 +186,12 @@ class Failure:
         if self.target:
             slices = list_slices(self.moment, self.service)
             rows = [row for one in slices for row in one.get("endpoints") or ()]
+            if (
+                self.problems.find_outage(f"kube-proxy/{self.node}")
+                and not self.problems.hides_causes
+            ):
+                # kube-proxy would have dropped an endpoint that is listed, but no longer serves.
+                rows = [row for row in rows if get(row, "conditions", "serving") is not False]
             if any(self.target[0] in row["addresses"] for row in rows):
                 return self._explain_stale_endpoint(rows, self.target[0])
             return self._explain_stale_rules(f"They still send it to {self.target[0]}.")

@@ -22,6 +22,7 @@ from kubelab.explain.records.permissions import explain_access, name_user
 from kubelab.explain.sentences import (
     MAX_NOTE_LENGTH,
     join_sentences,
+    merge_actions,
     shorten_message,
     shorten_note,
     to_lower,
@@ -297,15 +298,25 @@ def _quote_command(sentence: str) -> str:
 
 
 def _quote_narration(group: Group) -> str:
-    """Fit the sentence of `c.tell` into a title."""
-    first = group[0]
+    """Fit the sentence of `c.tell` into a title. Several faults share one."""
+    if not group[0].values.get("is_fault"):
+        return shorten_note(_quote_one(group[0]))
+    verbs: dict[object, list[str]] = {}
+    for one in group:
+        verbs.setdefault(
+            (one.values["verb"], one.values["cuts_power"], one.values["restores_power"]), []
+        ).append(_quote_one(one))
+    return shorten_note(merge_actions(list(verbs.values())))
+
+
+def _quote_one(first: Milestone) -> str:
     text = _quote_command(first.narration) if first.is_user else first.narration
     if first.kind is MilestoneKind.NOT_DELIVERED:
         # Without the source address, the title has room for the reason. A ping has no port.
         text = re.sub(r"packet \S+ > (\S+?)(?::0)?(?=:? )", r"a packet to \1", text)
     for role in first.values.get("replicated", ()):
         text = text.replace(ROLE_NAMES[role], f"{ROLE_NAMES[role].removeprefix('the ')} 1")
-    return shorten_note(text.rstrip("."))
+    return text.rstrip(".")
 
 
 # The placeholders that are made from a whole group, or that need more than a value's plain text.

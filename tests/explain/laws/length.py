@@ -16,6 +16,7 @@ def check_length(cluster, chapter, shown=None):
         yield f"what was not tested belongs in Details: {why}"
     headline = chapter.ending.headline.problem
     causes = [one.root_cause for one in (headline.chain if headline else ())]
+    causes += [one.trigger.root_cause for one in chapter.ending.stalls if one.trigger]
     sentences = why.lower().rstrip(".").split(". ")
     for problem in chapter.ending.earlier:
         if problem.root_cause not in causes and problem.text.lower() in sentences:

@@ -85,7 +85,7 @@ class Grouping:
         is_repeat = self._is_told(milestone) and milestone.kind is not MilestoneKind.ACTION
         self.steps.add(step)
         self._series.setdefault(step[:-1], set()).add(step[-1])
-        if self._drafts and _is_fault(milestone) and _is_fault(self._drafts[-1].milestones[0]):
+        if self._drafts and _continues_faults(milestone, self._drafts[-1].milestones[0]):
             # The faults of one line are one action, unless a write comes between them.
             return self._drafts[-1]
         free = self._list_free_drafts(causes)
@@ -133,8 +133,11 @@ class Grouping:
         return False
 
 
-def _is_fault(milestone: Milestone) -> bool:
-    return milestone.kind is MilestoneKind.ACTION and bool(milestone.values.get("is_fault"))
+def _continues_faults(milestone: Milestone, earlier: Milestone) -> bool:
+    """Check for two faults, or two repairs. A repair keeps apart from the fault that it ends."""
+    if not (milestone.values.get("is_fault") and earlier.values.get("is_fault")):
+        return False
+    return bool(milestone.values["may_repair"] == earlier.values["may_repair"])
 
 
 def _list_links(milestone: Milestone) -> list[object]:

@@ -153,11 +153,12 @@ def _find_timeout(story: Comparison, timeout: Milestone) -> Change | None:
     """Return a write that has timed out, unless it was stored all the same."""
     if _was_stored(story, timeout):
         return None
-    problems, has_response = story.now.problems, "code" in timeout.values
+    problems, has_response = story.now.problems, "is_lost" not in timeout.values
     # If an API server has responded, a task leaves what lies behind it to the learner.
     outage = None if has_response and problems.hides_causes else problems.find_outage()
     reason = outage.root.brief if outage else timeout.values["message"]
-    facts = Fact("timed out"), Fact("cause", {"reason": reason}), Fact("may be stored")
+    result = Fact("not stored yet", {"failure": _name_failure(timeout)})
+    facts = result, Fact("cause", {"reason": reason}), Fact("may be stored")
     if outage and not has_response:
         return Change(Fate.REFUSED, outage.subject, Rank.REJECTED, facts, outage)
     return Change(Fate.REFUSED, None, Rank.REJECTED, facts)
@@ -171,9 +172,13 @@ def _was_stored(story: Comparison, timeout: Milestone) -> bool:
 
 
 def _iter_late_writes(story: Comparison) -> Iterator[Fact]:
-    timeouts = (one for one in story.milestones if one.values.get("is_timeout"))
-    if any(_was_stored(story, one) for one in timeouts):
-        yield Fact("stored anyway")
+    for one in story.milestones:
+        if one.values.get("is_timeout") and _was_stored(story, one):
+            yield Fact("stored anyway", {"failure": _name_failure(one)})
+
+
+def _name_failure(timeout: Milestone) -> Fact:
+    return Fact("no response" if "is_lost" in timeout.values else "timeout")
 
 
 def _find_skipped_manifest(story: Comparison) -> Change | None:
@@ -279,7 +284,9 @@ def _build_success(story: Comparison) -> Change:
     for subject, write in story.writes.items():
         facts = tuple(_iter_write_facts(story, write))
         if subject == COREFILE:
-            facts = list_corefile_facts(story) or facts
+            # In a task, another difference in the file may be the one to find.
+            changes = () if story.now.problems.hides_causes else _iter_setting_facts(story)
+            facts = (*(list_corefile_facts(story) or facts), *changes)
         elif subject.kind in SETTINGS:
             refreshed, outdated = list_source_facts(story, subject)
             facts = (*(refreshed or facts), *outdated)

@@ -268,7 +268,7 @@ def _read_lost_write(cluster: ClusterLike, event: Event) -> Milestone | None:
     if event.target != "you" or detail["why"] == "refused" or detail["tried"][0] == "GET":
         return None
     message = "The API server does not respond"
-    values = {"message": message, "is_eviction": False, "is_timeout": True}
+    values = {"message": message, "is_eviction": False, "is_timeout": True, "is_lost": True}
     return _build(event, MilestoneKind.REFUSED, NO_SUBJECT, "timeout", **values)
 
 

@@ -589,14 +589,15 @@ class MilestoneKind(Enum):
 
     # The control plane.
     REFUSED = Row(
-        {"is_timeout": "Timeout", "": "Refused"},
+        {"is_lost": "No response", "is_timeout": "Timeout", "": "Refused"},
         {
+            "is_lost": "Your request gets no response",
             "is_timeout": "Your request times out",
             "is_eviction": "The API server refuses {request} to evict a pod",
             "creates": "The API server refuses {request} to create {creates}",
             "": "The API server refuses {request}",
         },
-        {"is_timeout": "{error}. A write that times out may still be stored", "": "{error}"},
+        {"is_timeout": "{error}. The write may still be stored", "": "{error}"},
         is_failure=True,
         is_minor=True,
     )

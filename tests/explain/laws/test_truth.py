@@ -166,7 +166,7 @@ OBSTACLES = {
     "etcd": "stop etcd-1",
     "server": "stop apiserver-1",
     "split": "partition etcd-1 from apiserver-1",
-    "slow server": "set_latency you apiserver-1 40s",
+    "slow link": "set_latency apiserver-1 etcd-1 40s",
     "manager": "stop controller-manager",
 }
 REQUESTS = [("none", one) for one in ("all", "ignored", "missing", "no events")]
@@ -192,7 +192,8 @@ def read_wishes(cluster):
 @pytest.mark.parametrize(("obstacle", "command"), mark_others(REQUESTS, "sweep", keep=6))
 def test_only_a_request_that_failed_and_was_not_stored_is_refused(obstacle, command):
     cluster = cases.build_cluster("clean", 0).fork()
-    cluster.terminal(f"{READER}\n{OBSTACLES[obstacle]}\nskip 1s")
+    for line in filter(None, [READER, OBSTACLES[obstacle], "skip 1s"]):
+        assert not cluster.terminal(line).status
     line, before = f"kubectl {cases.fill_in(cluster, COMMANDS[command])}", read_wishes(cluster)
     has_failed = bool(cluster.fork().terminal(line).status)
     page = Page(cluster.show())

@@ -256,7 +256,7 @@ def _report_findings(
     for student, result in zip(students, results, strict=True):
         for warning in result.warnings:
             if warning not in student.warnings:
-                _warn(f"{student.name}: {warning}")
+                _print(f"{student.name}: {warning}")
     if shared:
         _print(shared_work.EXPLANATION)
     for group in shared:

@@ -7,7 +7,7 @@ import shlex
 import shutil
 import tempfile
 import zipfile
-from contextlib import redirect_stderr, redirect_stdout
+from contextlib import redirect_stdout
 from pathlib import Path
 from typing import NamedTuple
 
@@ -41,7 +41,7 @@ class Graded(NamedTuple):
 
 def grade_class(hand_ins, assignment=ID, *options):
     """Run `kubelab grade` on the contents of files, or on copies of folders, by their names."""
-    out, err = io.StringIO(), io.StringIO()
+    out = io.StringIO()
     with tempfile.TemporaryDirectory() as scratch, grading_in_process():
         folder, output = Path(scratch, "hand-ins"), Path(scratch, "grades")
         for name, one in hand_ins.items():
@@ -51,7 +51,7 @@ def grade_class(hand_ins, assignment=ID, *options):
             else:
                 (folder / name).write_bytes(one)
         arguments = [assignment, str(folder), "-o", str(output), "--replay-only", "--jobs", "1"]
-        with redirect_stdout(out), redirect_stderr(err):
+        with redirect_stdout(out):
             assert command.main([*arguments, *options]) == 0
         paths = [path for path in output.rglob("*") if path.is_file() and path.suffix != ".zip"]
         files = {path.name: path.read_text("utf-8-sig") for path in paths}
@@ -59,7 +59,8 @@ def grade_class(hand_ins, assignment=ID, *options):
     marks = {row["student"]: float(row["points"]) if row["points"] else REVIEW for row in rows}
     shared = [line.strip() for line in out.getvalue().splitlines() if " share work on " in line]
     assert files["overview.html"].count(" share work on ") == len(shared)
-    return Graded(marks, shared, err.getvalue().splitlines(), files)
+    warnings = [line for line in out.getvalue().splitlines() if " comes only from " in line]
+    return Graded(marks, shared, warnings, files)
 
 
 def hand_in():
@@ -166,7 +167,10 @@ def continue_demo(start, name, demo):
 
 
 def test_a_class_that_continued_a_demo_gets_one_line_that_hides_no_pair(start):
-    demo = format_notebook(solve())
+    task = learn.challenge(ID)
+    enter(task, "kubectl create configmap a --from-literal=v=right")
+    assert task.check()
+    demo = format_notebook(task)
     files = {f"{name}.zip": continue_demo(start, name, demo) for name in ("ada", "ben", "cyd")}
     start("dot")
     open_buttons().restore(files["ben.zip"])

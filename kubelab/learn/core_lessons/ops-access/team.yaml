@@ -12,17 +12,14 @@ start:
     kubectl apply -f dashboard.yaml
     settle
 checks:
-- that: ben can deploy apps in sales
+- that: ben can deploy apps in sales, but no more
   access: --as=ben
   can: get,list,create,patch,delete deployments,services sales
-  hint: The built-in ClusterRole `edit` has what ben needs. Grant it with a RoleBinding, and do not forget `-n sales`.
-- that: ben cannot change the rules of sales, or see other namespaces
-  access: --as=ben
   cannot:
   - create,patch,delete rolebindings,resourcequotas,namespaces sales
   - list,create pods,deployments,secrets default
   - list,create pods,deployments,secrets kube-system
-  hint: Bindings only add permissions, so delete the one that gives too much. The role `admin` can change bindings, and a ClusterRoleBinding applies in every namespace.
+  hint: Give ben a RoleBinding with `-n sales` and `--clusterrole=edit`. Delete any binding that gives more, because `admin` can change bindings, and a ClusterRoleBinding applies in every namespace.
 - that: dashboard runs as the ServiceAccount dashboard
   after: skip 1m
   kubectl: get pods -n sales -l app=dashboard -o jsonpath={.items[*].spec.serviceAccountName}
@@ -32,14 +29,11 @@ checks:
   - pods -n sales -l app=dashboard
   - deployment dashboard -n sales {.spec.template.spec.serviceAccountName}
   hint: Create the ServiceAccount in sales, and then put it into the Deployment's pod template with `kubectl set serviceaccount`.
-- that: that ServiceAccount can get and list the pods in sales
+- that: that ServiceAccount can read the pods in sales, but no more
   access: --as=system:serviceaccount:sales:dashboard
   can: get,list pods sales
-  hint: It needs a Role with both verbs and a RoleBinding, both in sales. Bind it with `--serviceaccount=NAMESPACE:NAME`, because `--user` means a person.
-- that: it can do nothing but read those pods
-  access: --as=system:serviceaccount:sales:dashboard
   limit: get,list,watch pods,pods/log,pods/status sales
-  hint: Even the built-in role `view` covers much more than pods. Delete the binding or the Role that gives too much, and use a Role with only pods.
+  hint: It needs a Role that allows get and list on pods, and a RoleBinding with `--serviceaccount=sales:dashboard`, both in sales. Delete any role or binding that gives more. Even `view` covers much more than pods.
 - that: other pods in sales cannot list pods
   access: --as=system:serviceaccount:sales:default
   cannot: get,list pods sales

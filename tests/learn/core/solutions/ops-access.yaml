@@ -55,7 +55,7 @@ ops-access/team:
     an unused account: no serviceAccountName
     an account in default: no serviceaccount dashboard in the namespace sales
     only get: permission to list pods
-    the role view: nothing but read those pods
+    the role view: permission to get bindings
     every account of sales: other pods in sales
     only a warning: warn=baseline
     restricted: enforce=restricted

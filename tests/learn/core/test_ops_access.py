@@ -1,0 +1,52 @@
+"""What the lesson on teams and access says about its pictures."""
+
+import pytest
+
+from tests.learn.core.playing import assert_in_order, follow_suggestion, press_end, type_command
+from tests.learn.whatif.plays import group_by_lesson, take_page
+
+pytestmark = [pytest.mark.slow, group_by_lesson("ops-access")]
+
+
+def test_the_full_name_reaches_the_other_team_and_the_short_name_stays_at_home():
+    page, headlines = take_page("ops-access/wall")
+    assert_in_order(headlines[-1:], "HTTP 200", "blue")
+    assert "Hello from green" in follow_suggestion(page)
+
+
+def test_the_controllers_request_is_refused_until_the_pod_has_requests():
+    page, headlines = take_page("ops-access/quota")
+    assert_in_order(headlines, "refuses a request from the ReplicaSet controller", "requests.cpu")
+    follow_suggestion(page)
+    press_end(page)
+    assert "1/1" in type_command(page, "kubectl get pods -n green")
+    assert "500m" in type_command(page, "kubectl describe quota -n green")
+
+
+def test_ann_can_get_one_pod_but_cannot_list_them():
+    page, headlines = take_page("ops-access/verbs")
+    assert_in_order(headlines[-1:], "cannot list", "Role reader")
+    assert "Running" in page.head["experiment"]["evidence"][1]["output"]
+
+
+def test_a_pod_acts_as_the_default_account_of_its_namespace():
+    page, headlines = take_page("ops-access/token")
+    assert "ServiceAccount" in headlines[-1]
+    assert "system:serviceaccount:green:default" in follow_suggestion(page)
+
+
+def test_the_kubelet_fetches_a_secret_that_no_rule_gives_to_ann():
+    page, headlines = take_page("ops-access/secret")
+    assert "although user ann may not get it" in headlines[-1]
+    rules = follow_suggestion(page)
+    assert "pods/log" in rules and "secrets" not in rules
+
+
+def test_the_privileged_pod_gets_a_warning_and_is_not_replaced():
+    page, headlines = take_page("ops-access/privileged")
+    assert_in_order(headlines[-1:], "1 of 2", "violates PodSecurity")
+    label = "pod-security.kubernetes.io/enforce=restricted --overwrite --dry-run=server"
+    assert "existing pods" in type_command(page, f"kubectl label namespace green {label}")
+    follow_suggestion(page)
+    press_end(page)
+    assert "No resources" in type_command(page, "kubectl get pods -n green")

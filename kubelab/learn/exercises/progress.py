@@ -123,10 +123,18 @@ class ProgressReport(work.WithButtons):
                 lines.append(f"{heading}: {', '.join(ids)}")
         return lines
 
+    def _is_replaced(self, lesson: str) -> bool:
+        """Check whether a lesson's entries all come from a teacher's pack with the same ID."""
+        # Teachers could use these IDs before the course did.
+        if lesson not in course.OPS_LESSONS:
+            return False
+        names = read_pack(course.CORE_FOLDER / lesson).files
+        return not any(self.entries.get(f"{lesson}/{name}") for name in names)
+
     def _describe_part(self, part: str) -> list[str]:
         lessons = course.PARTS[part]
         with_entries = {name.partition("/")[0] for name, entry in self.entries.items() if entry}
-        started = [name for name in lessons if name in with_entries]
+        started = [name for name in lessons if name in with_entries and not self._is_replaced(name)]
         if not (started or self.lesson == part):
             return []
         solved = [name for name in started if all(done for _, done in self._list_tasks(name))]
@@ -173,7 +181,7 @@ class ProgressReport(work.WithButtons):
                     row = self._build_row(lesson.title, *list_ids(lesson))
                 elif name in course.UNNUMBERED_LESSONS:
                     row = self._build_unnumbered_row(name) or row
-                elif name in course.MAIN_LESSONS:
+                elif name in course.MAIN_LESSONS and not self._is_replaced(name):
                     continue
                 elif name == course.PROJECT and load_pack(name).folder.parent == course.CORE_FOLDER:
                     parts = [is_solved for _, is_solved in self._list_tasks(name)]

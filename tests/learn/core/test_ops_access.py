@@ -10,8 +10,8 @@ pytestmark = [pytest.mark.slow, group_by_lesson("ops-access")]
 
 def test_the_full_name_reaches_the_other_team_and_the_short_name_stays_at_home():
     page, headlines = take_page("ops-access/wall")
-    assert_in_order(headlines[-1:], "HTTP 200", "blue")
-    assert "Hello from green" in follow_suggestion(page)
+    assert_in_order(headlines, "pod news/client", "status 200 from shop/web", "HTTP 200")
+    assert "Hello from news" in follow_suggestion(page)
 
 
 def test_the_controllers_request_is_refused_until_the_pod_has_requests():
@@ -19,8 +19,8 @@ def test_the_controllers_request_is_refused_until_the_pod_has_requests():
     assert_in_order(headlines, "refuses a request from the ReplicaSet controller", "requests.cpu")
     follow_suggestion(page)
     press_end(page)
-    assert "1/1" in type_command(page, "kubectl get pods -n green")
-    assert "500m" in type_command(page, "kubectl describe quota -n green")
+    assert "1/1" in type_command(page, "kubectl get pods -n news")
+    assert "500m" in type_command(page, "kubectl describe quota -n news")
 
 
 def test_ann_can_get_one_pod_but_cannot_list_them():
@@ -32,7 +32,7 @@ def test_ann_can_get_one_pod_but_cannot_list_them():
 def test_a_pod_acts_as_the_default_account_of_its_namespace():
     page, headlines = take_page("ops-access/token")
     assert "ServiceAccount" in headlines[-1]
-    assert "system:serviceaccount:green:default" in follow_suggestion(page)
+    assert "system:serviceaccount:news:default" in follow_suggestion(page)
 
 
 def test_the_kubelet_fetches_a_secret_that_no_rule_gives_to_ann():
@@ -46,7 +46,7 @@ def test_the_privileged_pod_gets_a_warning_and_is_not_replaced():
     page, headlines = take_page("ops-access/privileged")
     assert_in_order(headlines[-1:], "1 of 2", "violates PodSecurity")
     label = "pod-security.kubernetes.io/enforce=restricted --overwrite --dry-run=server"
-    assert "existing pods" in type_command(page, f"kubectl label namespace green {label}")
+    assert "existing pods" in type_command(page, f"kubectl label namespace news {label}")
     follow_suggestion(page)
     press_end(page)
-    assert "No resources" in type_command(page, "kubectl get pods -n green")
+    assert "No resources" in type_command(page, "kubectl get pods -n news")

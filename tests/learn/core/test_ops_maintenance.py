@@ -27,7 +27,7 @@ def test_the_replacement_waits_for_the_controller_manager():
 def test_only_the_pods_of_daemon_sets_stay_and_a_drain_needs_its_flag():
     page, headlines = take_page("ops-maintenance/daemonset")
     assert "DaemonSet" in headlines[-1]
-    assert re.search(r"kube-proxy.*node-1", follow_suggestion(page))
+    assert re.search(r"agent +2 +2 +2 ", follow_suggestion(page))
     assert "--ignore-daemonsets" in type_command(page, "kubectl drain node-2")
 
 

@@ -38,6 +38,8 @@ def test_the_start_page_links_to_every_lesson_and_numbers_only_the_core():
     assert path == [course.NOTEBOOK_FILES[name] for name in course.CORE_LESSONS]
     apps = re.findall(r"\]\((apps/\S+)", text)
     assert apps == [course.NOTEBOOK_FILES[name] for name in course.APP_LESSONS]
+    ops = re.findall(r"\]\((ops/\S+)", text)
+    assert ops == [course.NOTEBOOK_FILES[name] for name in course.OPS_LESSONS]
     assert re.findall(r"\((more/.+?)\)", text) == ["more/README.md"]
     assert all(f"({name}.ipynb)" in text for name in ("project", "sandbox", "exam-practice"))
 
@@ -56,6 +58,14 @@ def test_part_two_is_counted_separately_once_it_is_started():
     first, _, second, marks = learn.report("core").plain().splitlines()
     assert (first, second) == ("Tasks solved: 0 of 9", "Tasks solved in part two: 1 of 6")
     assert marks.endswith("✓ app-jobs")
+
+
+def test_a_teachers_pack_with_an_id_of_part_three_keeps_its_row():
+    get_progress_store().get_entry("ops-access/homework").update(passed=True)
+    assert learn.report().build_rows()[1:] == [["practice ops-access", "", "", "1 of 1"]]
+    assert "part three" not in learn.report().plain()
+    get_progress_store().get_entry("ops-maintenance/empty-node").update(passed=True)
+    assert "part three: 1 of 3" in learn.report().plain()
 
 
 def test_the_report_names_a_further_lesson_by_its_notebook():

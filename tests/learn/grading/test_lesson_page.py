@@ -62,6 +62,8 @@ def open_tab(enter, tmp_path):
         *mark_others(CORE_LESSONS, "sweep", keep=1),
         *mark_others(mark_others(APP_LESSONS, "sweep", keep=1), "slow", keep=0),
         pytest.param("your-app", marks=pytest.mark.slow),
+        pytest.param("ops-access", marks=pytest.mark.sweep),
+        pytest.param("ops-maintenance", marks=pytest.mark.slow),
     ],
 )
 def test_a_hand_in_is_graded_and_restored_as_from_a_notebook(open_tab, enter, tmp_path, lesson):

@@ -2,7 +2,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: peek
-  namespace: green
+  namespace: news
 spec:
   restartPolicy: Never
   containers:

@@ -4,16 +4,16 @@ ask: tool has one privileged pod. You enforce the baseline level, and scale tool
 start:
   nodes: 2
   do: |
-    kubectl create namespace green
+    kubectl create namespace news
     kubectl apply -f tool.yaml
     settle
 then: |
-  kubectl label namespace green pod-security.kubernetes.io/enforce=baseline
-  kubectl scale deployment tool -n green --replicas=2
+  kubectl label namespace news pod-security.kubernetes.io/enforce=baseline
+  kubectl scale deployment tool -n news --replicas=2
   skip 10s
 evidence:
-- kubectl get deployment tool -n green
-- kubectl describe replicaset -n green | tail -1
+- kubectl get deployment tool -n news
+- kubectl describe replicaset -n news | tail -1
 options:
 - say: Zero, because the old pod is evicted.
   when: {shows: 'tool +0/2'}
@@ -25,4 +25,4 @@ options:
   when: {shows: 'tool +2/2'}
   because: The level is enforced on each pod when it is created, however old its Deployment is.
 conclusion: Pod Security refuses new pods, and leaves running pods alone.
-try: Type `kubectl delete pods -n green -l app=tool`, and press End. Does the pod come back?
+try: Type `kubectl delete pods -n news -l app=tool`, and press End. Does the pod come back?

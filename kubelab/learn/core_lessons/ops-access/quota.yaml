@@ -4,15 +4,15 @@ ask: A quota allows 2 CPUs of requests, and none are in use. You deploy an app w
 start:
   nodes: 2
   do: |
-    kubectl create namespace green
-    kubectl create quota share -n green --hard=requests.cpu=2
+    kubectl create namespace news
+    kubectl create quota share -n news --hard=requests.cpu=2
     settle
 then: |
-  kubectl create deployment web -n green --image=nginx:1.27
+  kubectl create deployment web -n news --image=nginx:1.27
   skip 10s
 evidence:
-- kubectl get deployments,pods -n green
-- kubectl describe replicaset -n green | tail -1
+- kubectl get deployments,pods -n news
+- kubectl describe replicaset -n news | tail -1
 options:
 - say: The scheduler, which leaves the pod Pending.
   when: {shows: Pending}
@@ -27,4 +27,4 @@ options:
   when: {shows: Running}
   because: An app could then avoid the quota by leaving out its requests, so admission insists on them.
 conclusion: The API server enforces a quota, and refuses a pod that it cannot count.
-try: Type `kubectl set resources deployment web -n green --requests=cpu=500m`, and press End.
+try: Type `kubectl set resources deployment web -n news --requests=cpu=500m`, and press End.

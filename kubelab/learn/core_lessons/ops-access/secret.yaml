@@ -5,17 +5,17 @@ files: [peek.yaml]
 start:
   nodes: 1
   do: |
-    kubectl create namespace green
-    kubectl create secret generic db -n green --from-literal=PASSWORD=tulip
-    kubectl create role runner -n green --verb=create,get --resource=pods,pods/log
-    kubectl create rolebinding ann-runs -n green --role=runner --user=ann
+    kubectl create namespace news
+    kubectl create secret generic db -n news --from-literal=PASSWORD=tulip
+    kubectl create role runner -n news --verb=create,get --resource=pods,pods/log
+    kubectl create rolebinding ann-runs -n news --role=runner --user=ann
     settle
 then: |
   kubectl create -f peek.yaml --as=ann
   skip 10s
 evidence:
-- kubectl auth can-i get secrets -n green --as=ann
-- kubectl logs peek -n green --as=ann
+- kubectl auth can-i get secrets -n news --as=ann
+- kubectl logs peek -n news --as=ann
 options:
 - say: The API server refuses the pod.
   when: {shows: NotFound}
@@ -27,4 +27,4 @@ options:
   when: {shows: 'no.*tulip'}
   because: The kubelet fetches the Secret with its own credentials, and gives it to any pod in the namespace that names it.
 conclusion: A user who can create pods can read every Secret in that namespace.
-try: Type `kubectl auth can-i --list -n green --as=ann`. Does any rule mention Secrets?
+try: Type `kubectl auth can-i --list -n news --as=ann`. Does any rule mention Secrets?

@@ -4,16 +4,16 @@ ask: You are an administrator, and you run kubectl get pods inside the pod robot
 start:
   nodes: 2
   do: |
-    kubectl create namespace green
-    kubectl run robot -n green --image=bitnami/kubectl:latest --command -- sleep infinity
+    kubectl create namespace news
+    kubectl run robot -n news --image=bitnami/kubectl:latest --command -- sleep infinity
     settle
-then: "! kubectl exec -n green robot -- kubectl get pods"
+then: "! kubectl exec -n news robot -- kubectl get pods"
 evidence:
 - 1
 options:
 - say: It knows the caller, and refuses.
-  when: {result: 1, fails: 'system:serviceaccount:green:default'}
-  because: The pod's token identifies it as the ServiceAccount default in green, and no role lets that account list pods.
+  when: {result: 1, fails: 'system:serviceaccount:news:default'}
+  because: The pod's token identifies it as the ServiceAccount default in news, and no role lets that account list pods.
 - say: It answers, as it would answer you.
   when: {result: 1, matches: Running}
   because: Your credentials only start the command. The request comes from the pod, with the pod's own token.
@@ -21,4 +21,4 @@ options:
   when: {result: 1, fails: 'system:anonymous'}
   because: The kubelet mounts a token into the pod, so authentication succeeds. It is authorization that fails.
 conclusion: A pod calls the API server as its ServiceAccount, which starts with almost no permissions.
-try: Type `kubectl exec -n green robot -- kubectl auth whoami` to see the pod's identity.
+try: Type `kubectl exec -n news robot -- kubectl auth whoami` to see the pod's identity.

@@ -2,7 +2,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: tool
-  namespace: green
+  namespace: news
 spec:
   replicas: 1
   selector:

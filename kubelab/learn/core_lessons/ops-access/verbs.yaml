@@ -1,17 +1,17 @@
 kind: Question
 title: What if a Role allows only get?
-ask: A Role lets ann get pods in green, where the pod web runs. She types kubectl get pods. What does she see?
+ask: A Role lets ann get pods in news, where the pod web runs. She types kubectl get pods. What does she see?
 start:
   nodes: 2
   do: |
-    kubectl create namespace green
+    kubectl create namespace news
     kubectl apply -f reader.yaml
-    kubectl run web -n green --image=nginx:1.27
+    kubectl run web -n news --image=nginx:1.27
     settle
-then: "! kubectl get pods -n green --as=ann"
+then: "! kubectl get pods -n news --as=ann"
 evidence:
 - 1
-- kubectl get pod web -n green --as=ann
+- kubectl get pod web -n news --as=ann
 options:
 - say: A table with the pod web.
   when: {result: 1, matches: Running}
@@ -23,4 +23,4 @@ options:
   when: {result: 1, matches: No resources}
   because: RBAC never filters a result. It allows the whole request or refuses it.
 conclusion: RBAC allows only the exact verbs and resources that a role lists.
-try: Type `kubectl auth can-i --list -n green --as=ann` to see all that she may do.
+try: Type `kubectl auth can-i --list -n news --as=ann` to see all that she may do.

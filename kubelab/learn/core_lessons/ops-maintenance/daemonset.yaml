@@ -23,4 +23,4 @@ options:
   when: {shows: 'agent\S+ +1/1 +Running[^\n]*node-1'}
   because: kubectl skips it. A DaemonSet's pods tolerate a cordon, so an evicted one would come straight back.
 conclusion: A drain leaves the pods of DaemonSets on the node.
-try: Type `kubectl get pods -A -o wide`. What else is still on node-1?
+try: Type `kubectl get daemonset agent`. How many pods does it want now?

@@ -16,10 +16,10 @@ checks:
 - that: tickets has had two Ready pods at every moment
   always_ready: app=tickets
   pods: 2
-  hint: A moment with too few pods cannot be repaired afterward, so start the task again. Only an eviction respects the budget, and deleting a pod does not.
+  hint: A moment with too few pods cannot be repaired afterward, so choose More and then Start over. Only an eviction respects the budget, and deleting a pod does not.
 - that: the budget and the DaemonSet are unchanged
   same: [poddisruptionbudget/tickets, daemonset/agent]
-  hint: Start the task again. The budget allows an eviction as soon as tickets has more Ready pods than it requires, and a drain can skip the DaemonSet.
+  hint: Choose More and then Start over. The budget allows an eviction as soon as tickets has more Ready pods than it requires, and a drain can skip the DaemonSet.
 - that: no pod of tickets is on node-1
   kubectl: get pods -l app=tickets -o jsonpath={.items[*].spec.nodeName}
   lacks: node-1

@@ -64,6 +64,21 @@ def render_table(rows: list[list[str]]) -> list[str]:
     ]
 
 
+def render_row_frames(table: str) -> str:
+    """Render a Markdown table as frames, each of which reveals one more row.
+
+    A row that is still concealed shows only its first cell, so that the class can guess the others.
+    """
+    header, marker, body = render_markdown(table).partition("<tbody>")
+    start, *rows = body.split("<tr>")
+    frames = ""
+    for count in range(len(rows) + 1):
+        revealed = "".join(f"<tr>{row}" for row in rows[:count])
+        concealed = "".join(f'<tr class="concealed">{row}' for row in rows[count:])
+        frames += f"<figure>{header}{marker}{start}{revealed}{concealed}</figure>"
+    return frames
+
+
 def count_lines(html: str) -> int:
     """Return the number of lines that some HTML takes up after its long lines have wrapped."""
     return sum(len(_wrap(line)) for line in unescape(re.sub("<.*?>", "", html)).split("\n"))

@@ -149,6 +149,8 @@ class Outline:
                 self._add_slide(markup.render_image(url, image[1]))
             elif is_exercise(cell) or (is_task and self.slides):
                 self.notes.append(block)
+            elif "reveal-rows" in cell.tags and block.startswith("|"):
+                self._add_slide(markup.render_row_frames(block))
             else:
                 self._add_block(block)
 
@@ -194,6 +196,9 @@ class Outline:
 
     def _add_experiment(self, answer: Answer, commands: str) -> None:
         """Add the question, the story and the answer."""
+        if answer["evidence"]:
+            # The suggestion is about controls that a slide does not have.
+            answer = {**answer, "evidence": f"{self.labels['in_notebook']} {answer['evidence']}"}
         self._add_prose_slide()
         shown = (b if b.startswith("```") else " ".join(_split_sentences(b)) for b in self.setup)
         self.notes += self.setup

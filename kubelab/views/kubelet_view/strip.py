@@ -43,7 +43,7 @@ CHOICE_WIDTH = 250
 # The width of the kubelet and the runtime, the gap next to them, and the margin inside a frame.
 COLUMN, GUTTER, MARGIN = 160, 24, 10
 BAR_HEIGHT, NODE_TOP, POD_HEIGHT = 28, 54, 258
-NOT_CREATED = "Not created yet"
+NOT_CREATED = "Pod not created yet"
 
 
 def is_restored(data: Frame) -> bool:

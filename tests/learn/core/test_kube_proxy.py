@@ -37,7 +37,9 @@ def test_the_news_of_a_failed_probe_reaches_the_rules():
 
 def test_a_wrong_port_fails_with_three_ready_endpoints():
     page, _ = take_page("kube-proxy/wrong-port")
-    assert_in_order([press_end(page)], "port 8080", "listen on 80", "100% of the requests to web fail")
+    assert_in_order(
+        [press_end(page)], "port 8080", "listen on 80", "100% of the requests to web fail"
+    )
     assert "3 endpoints" in page.live.view.picture().svg()
     assert follow_suggestion(page).count("1/1") == 3
 

@@ -8,7 +8,7 @@ start:
   apply: [client.yaml]
   do: |
     kubectl create deployment web --image=nginx:1.27 --replicas=3
-    kubectl expose deployment web --port=80 --cluster-ip=10.110.22.14
+    kubectl expose deployment web --port=80 --cluster-ip=10.96.0.80
     settle
 then: kubectl exec client -- nslookup web
 evidence:
@@ -16,7 +16,7 @@ evidence:
 - kubectl describe service web | grep '^IP:'
 options:
 - say: The address of the Service itself.
-  when: {shows: 'Address: 10\.110\.22\.14'}
+  when: {shows: 'Address: 10\.96\.0\.80'}
   because: The name stands for the ClusterIP. The node's rules choose a pod later, when the client connects.
 - say: The address of one of the pods.
   when: {shows: 'Address: 10\.244\.', lacks: '(10\.244\..*){2}'}

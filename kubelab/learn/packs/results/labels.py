@@ -156,6 +156,7 @@ SLIDE_LABELS = {
     "predict": "Predict",
     "answer": "Answer",
     "keys": "Arrow keys: step · Shift: whole slides · N: notes · F: full screen",
+    "in_notebook": "In the notebook:",
     "workbench": "Open the workbench",
     "workbench_in_jupyter": "Start JupyterLab first (`kubelab lab`), and run all cells there.",
 }

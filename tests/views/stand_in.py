@@ -11,6 +11,7 @@ from contextlib import nullcontext
 from types import SimpleNamespace
 from typing import Any, NamedTuple
 
+from kubelab.api import kinds
 from kubelab.api.helpers.podresources import get_pod_requests
 from kubelab.api.objects import Obj, freeze, get
 from kubelab.control_plane.scheduler.decision import Decision, PluginScores
@@ -71,10 +72,10 @@ class Moment:
         ]
 
     def row_of(self, kind):
-        return kind
+        return kinds.resolve(kind)
 
     def find(self, kind, name, namespace=""):
-        objects = self.list(kind, namespace or None)
+        objects = self.list(kind.kind, namespace or None) if kind else []
         return next((obj for obj in objects if obj["metadata"]["name"] == name), None)
 
     def get(self, kind: str, name: str, namespace: str = "default") -> Any:

@@ -160,6 +160,7 @@ def _run_line(variables: dict[str, Any], cluster: Cluster, line: str, cell: str)
     except KubectlError as error:
         sys.stdout.write(error.stdout)
         sys.stderr.write(error.stderr)
+        sys.stdout.writelines(f"{note}\n" for note in error.__notes__)
         _name_pasted_characters(f"{line}\n{cell}")
         return error.code
     return 0

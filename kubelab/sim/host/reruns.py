@@ -10,7 +10,7 @@ from __future__ import annotations
 import gc
 import sys
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from kubelab.sim.host import memory
 from kubelab.sim.host.cache import clear_memos
@@ -41,6 +41,17 @@ class Run:
     counts: list[int] = field(default_factory=list)
 
 
+class Execution(NamedTuple):
+    """The ID of a cell, if its front end sends one, and a token for one run of it."""
+
+    cell: str
+    token: object
+
+    def repeats(self, earlier: Execution) -> bool:
+        """Check for a later run of the same cell. Without IDs, any cell may be an edited one."""
+        return self.cell == earlier.cell and self.token is not earlier.token
+
+
 _runs: list[Run] = []
 # For each cell that has created a cluster, by ID or else by source, its first and last such run.
 _first_runs: dict[str, str] = {}
@@ -64,6 +75,16 @@ def _get_current_run() -> Run:
     if _runs and _runs[-1].id == run_id:
         return _runs[-1]
     return Run(run_id, cell, request.get("content", {}).get("code", ""))
+
+
+def get_execution() -> Execution | None:
+    """Return the run of the cell that is in progress, or None in a script or a callback."""
+    shell = getattr(sys.modules.get("IPython"), "get_ipython", lambda: None)()
+    result = getattr(getattr(shell, "displayhook", None), "exec_result", None)
+    if result is None:
+        return None
+    cell = _get_current_run().cell or getattr(result.info, "cell_id", None) or ""
+    return Execution(cell, result.info)
 
 
 def track_cluster() -> None:

@@ -19,7 +19,7 @@ from typing import Any
 
 from kubelab.api.errors import ApiError
 from kubelab.sim.host import storage
-from kubelab.tools.kubectl import filesystem, help, options
+from kubelab.tools.kubectl import filesystem, help, leftovers, options
 from kubelab.tools.kubectl.errors import (
     CommandError,
     KubectlError,
@@ -108,9 +108,14 @@ def run(cluster: Any, args: str | Sequence[str], stdin: str = "", namespace: str
     Raises KubectlError if the command fails. Differences found by `diff` are not a failure, even
     though it exits with 1.
     """
+    size = len(cluster.trace)
     code, out, err = execute(cluster, args, stdin, namespace)
+    advice = leftovers.review_creations(cluster, size)
     if code and (err or not out.startswith("diff ")):
-        raise KubectlError(err, code, out)
+        error = KubectlError(err, code, out)
+        if advice:
+            error.__notes__.append(advice)
+        raise error
     if err:
         sys.stderr.write(err)
     return out

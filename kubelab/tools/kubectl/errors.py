@@ -31,17 +31,21 @@ class KubectlError(Exception):
         # `auth can-i` prints only "no", on stdout.
         super().__init__(message or output or f"kubectl exited with code {code}")
         if message and output:
+            # As a note, the output would break callers' patterns in `pytest.raises(match=...)`.
             self.__cause__ = CommandOutput(f"the command printed:\n{output}")
         self.stderr = stderr
         self.code = code
         self.stdout = stdout
+        # Python 3.10 has no `add_note`.
+        self.__notes__: list[str] = []
 
     def __reduce__(self) -> Any:
-        return KubectlError, (self.stderr, self.code, self.stdout)
+        return KubectlError, (self.stderr, self.code, self.stdout), {"__notes__": self.__notes__}
 
     def _render_traceback_(self) -> list[str]:
         """Show kubectl's output in a notebook, without a traceback."""
-        return [*self.stdout.splitlines(), *self.stderr.splitlines()] or [str(self)]
+        lines = [*self.stdout.splitlines(), *self.stderr.splitlines()] or [str(self)]
+        return [*lines, *self.__notes__]
 
 
 class CommandError(Exception):

@@ -7,9 +7,10 @@ provides the picture, rendering.py adds the text around it, and widget.py displa
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Callable, Sequence
 from copy import copy
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.moments import warn_about_revisions
@@ -21,6 +22,7 @@ from kubelab.sim.interface.arguments import validate_number
 from kubelab.sim.interface.public import PublicApi
 from kubelab.sim.interface.results import Text
 from kubelab.sim.kernel import Event
+from kubelab.views.core import guesses
 from kubelab.views.core.arguments import (
     Misuse,
     require_cluster,
@@ -898,7 +900,18 @@ class View(Nesting, PublicApi):
 
         return live.show(self)
 
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, name: str) -> object:
+            advice = guesses.suggest_for_guess(name)
+            if not advice:
+                return object.__getattribute__(self, name)
+            # Without a `name`, Python adds no guess of its own.
+            raise AttributeError(f"a view has no {name!r}; {advice}", name=None)
+
     def __repr__(self) -> str:
+        if guesses.is_rejected_by_container(sys._getframe(1)):
+            return f"of kubelab; {guesses.WIDGET_ADVICE}"
         return still.render_text(self.get_content().state())
 
 

@@ -432,6 +432,17 @@ def find_story_span(cluster: ClusterLike, event: int) -> tuple[int, int]:
     return first, starts[at] - 1 if at < len(starts) else len(trace)
 
 
+def find_previous_display(cluster: ClusterLike, event: int) -> int:
+    """Return the last event that the user had seen in a view before an event's story began.
+
+    Several stories can have followed it, if a cell has waited between its commands.
+    """
+    history, start = cluster.history, find_story_span(cluster, event)[0]
+    seen = history.action_starts[: bisect_left(history.action_starts, start)]
+    # The user has no part in creating the cluster or in setting up an incident.
+    return max(*seen[-1:], history.created_at, history.hidden_until, cluster.trace.begins)
+
+
 def _adds_next_member(last: Event, event: Event) -> bool:
     return (
         (event.verb == "add_member" or event.detail.get("method") == "member_add")

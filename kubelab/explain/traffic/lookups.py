@@ -110,20 +110,30 @@ def describe_response(response: Detail) -> str:
     return join_names(answers + [""] * (response.get("records", 0) - len(answers)))
 
 
+def get_typed_name(start: Event) -> str:
+    """Return the name of a lookup as the user wrote it. A final dot changes the search."""
+    detail = start.detail
+    if "typed" in detail:
+        return str(detail["typed"])
+    # nslookup and dig add the dot themselves, and so does the conversion of an IP address.
+    if "completed_by" in detail or detail["type"] == "PTR":
+        return str(detail["name"]).removesuffix(".") or "."
+    return str(detail["name"])
+
+
 class LookupRecord:
     """The events of a lookup, from the resolver's `lookup` event up to another one."""
 
     def __init__(self, cluster: ClusterLike, start: Event, until: int) -> None:
         self.cluster, self.start = cluster, start
         self.events = list_consequences(cluster, start, until)
-        self.name = str(start.detail["name"]).removesuffix(".") or "."
+        self.name = get_typed_name(start)
         details = [(event.target.partition("/")[0], event.detail) for event in self.events]
         # What CoreDNS sent, and what the resolver received or gave up on.
         self.responses = [one for role, one in details if role == "coredns" and "rcode" in one]
         self.results = [one for role, one in details if role == "resolver" and "rcode" in one]
         if "typed" in start.detail:
             # BusyBox's nslookup has tried the other search domains in lookups of their own.
-            self.name = start.detail["typed"]
             for one in iter_causes(cluster.trace, start):
                 if "source" in one.detail and "rcode" in one.detail:
                     self.responses.append(one.detail)
@@ -256,12 +266,13 @@ class LookupRecord:
         namespaces = set(map(name_of, problems.stored.list_kind("Namespace")))
         zones = (one["zone"].removesuffix(".") for one in self.responses if one.get("zone"))
         zone = next(zones, CLUSTER_DOMAIN)
-        short = self.name.lower().removesuffix(f".{zone}").removesuffix(".svc")
+        name = self.name.lower().removesuffix(".")
+        short = name.removesuffix(f".{zone}").removesuffix(".svc")
         labels = [label for label in short.split(".") if not label.startswith("_")] or [""]
         wanted = labels.pop() if labels[1:] and labels[-1] in namespaces else ""
         stored = problems.stored.list_kind("Service")
         services = {namespace_of(one): one for one in stored if name_of(one) == labels[-1]}
-        is_internal = bool(services or wanted) or short != self.name.lower() or "." not in short
+        is_internal = bool(services or wanted) or short != name or "." not in short
         unsimulated = Caption("that outside host is not simulated", ONLY_SITE)
         is_public = not is_internal and PUBLIC_NAME.fullmatch(f"{short}.")
         if not self.responses:
@@ -285,7 +296,7 @@ class LookupRecord:
         searched = [wanted] if wanted else own
         if here := next((one for one in searched if one in services), ""):
             return self._explain_unasked(f"{here}/{labels[-1]}", zone)
-        if ("." in short or not services) and (ingress := _find_ingress(problems, self.name)):
+        if ("." in short or not services) and (ingress := _find_ingress(problems, name)):
             why = f"Send the request to the address of Ingress {ingress}, with this Host header."
             return Caption("an Ingress creates no DNS record", why)
         if services:

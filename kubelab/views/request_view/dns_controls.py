@@ -53,6 +53,8 @@ from kubelab.views.request_view.records import get_service_label, get_short_name
 from kubelab.views.request_view.shapes import place_control
 
 MAX_NDOTS, MAX_SUGGESTIONS, MAX_NAME_LENGTH = 15, 60, 254
+# The room for a name in its field, beside the caption.
+NAME_WIDTH = 140
 DNS_POLICIES = ("Default", "ClusterFirst", "ClusterFirstWithHostNet", "None")
 CLIENT_IMAGE = "registry.k8s.io/e2e-test-images/jessie-dnsutils:1.3"
 COREDNS = "kube-system/coredns"
@@ -206,9 +208,13 @@ class DnsControls:
         pods = tuple(dict.fromkeys([*self.own[:MAX_SUGGESTIONS], self.query["pod"]]))
         kind = "text" if self.own[MAX_SUGGESTIONS:] else "choice"
         verb = f"looks up {self.query['type']}".removesuffix(" A")
+        name = Control("name", verb, "text", options=self.names)
+        if measure_text(self.query["name"], 13) > NAME_WIDTH and self.query["type"] == "A":
+            # The caption makes room, because the end of a name decides how it is searched for.
+            name = replace(name, label="", title=verb)
         card = {
             "pod": self._build_setting(Control("pod", "", kind, options=pods, title="From pod")),
-            "name": self._build_setting(Control("name", verb, "text", options=self.names)),
+            "name": self._build_setting(name),
         }
         others = [self._build_setting(Control("type", "Record type", "choice", options=TYPES))]
         if self.draft:

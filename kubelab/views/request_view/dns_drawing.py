@@ -6,6 +6,7 @@ from itertools import groupby
 from typing import Any, NamedTuple
 
 from kubelab.sim.interface.plurals import join_names
+from kubelab.views.core.drawing import chips
 from kubelab.views.core.drawing.diagram import (
     Point,
     draw_card,
@@ -33,7 +34,7 @@ from kubelab.views.request_view.hops import (
     get_gate_key,
     get_packet_patterns,
 )
-from kubelab.views.request_view.lookups import Query
+from kubelab.views.request_view.lookups import RESULTS, Query
 from kubelab.views.request_view.origin_drawing import add_origin
 from kubelab.views.request_view.query_path import QueryPath, get_recorded
 from kubelab.views.request_view.records import find_namesakes
@@ -71,11 +72,23 @@ class Places(NamedTuple):
 
 def draw(data: Frame, width: float) -> Picture:
     """Draw a frame for a page of the given width."""
+    picture = _draw_subject(data, width)
+    y = picture.height + 4 if width < STACK_BELOW else HEIGHT - chips.CHIP_HEIGHT - 1
+    chips.add_chips(picture, data["chips"], 2, y, width - 2)
+    return picture
+
+
+def _measure_chips(data: Frame, width: float) -> float:
+    """Return the height that the picture gives up for its chips. A phone has them below it."""
+    return chips.ROW_HEIGHT if data["chips"] and width >= STACK_BELOW else 0
+
+
+def _draw_subject(data: Frame, width: float) -> Picture:
     if data["scene"] is not None and not data["origin"]:
-        return draw_scene(data["scene"], width)
+        return draw_scene(data["scene"], width, has_last_line=not _measure_chips(data, width))
     picture = start_picture(data["pod"], data["tone"], width, is_preview=bool(data["draft"]))
     if data["origin"] and not data["shows_file"]:
-        add_origin(picture, data["origin"], data["servers"])
+        add_origin(picture, data["origin"], data["servers"], HEIGHT - _measure_chips(data, width))
         return picture
     top, path, service = get_top(width) - 6, data["path"], data["service"]
     blocked = [one for one in path["gates"] if not one["passed"]]
@@ -89,7 +102,7 @@ def draw(data: Frame, width: float) -> Picture:
     (_add_file if data["shows_file"] else _add_queries)(picture, data, *places.queries)
     dns_way.add_client(picture, path, data["pod"], data["node"], data["tone"], places.client)
     x, y, w = places.server
-    h: float = HEIGHT - 56 - 68 * is_forwarded
+    h: float = HEIGHT - 56 - 68 * is_forwarded - _measure_chips(data, width)
     if is_narrow:
         w, h = w - (GATE_WIDTH + 16) * is_forwarded, places.queries[1] - y - 6
     _add_coredns(picture, data, x, y, w, h)
@@ -176,12 +189,16 @@ def wrap_name(name: str, room: float, size: float = 12) -> list[str]:
 
 def _add_file(picture: Picture, data: Frame, x: float, y: float, w: float) -> None:
     lines = [line for entry in data["file"] for line in wrap_name(entry, w - 24, 13)]
-    body = draw_heading(2, 14, "/etc/resolv.conf", w) + draw_card(0, 22, w, 146)
-    for index, line in enumerate(lines if len(lines) <= 8 else [*lines[:6], "…", lines[-1]]):
+    height = QUERIES_HEIGHT - 28 - _measure_chips(data, picture.width)
+    capacity = int(height - 28) // 17
+    body = draw_heading(2, 14, "/etc/resolv.conf", w) + draw_card(0, 22, w, height - 22)
+    if len(lines) > capacity:
+        lines = [*lines[: capacity - 2], "…", lines[-1]]
+    for index, line in enumerate(lines):
         body += draw_label(12, 40 + 17 * index, line, w - 24, mono=True)
     label = ". ".join(data["file"])
-    picture.put("resolv.conf", x, y, w, 168, body, label=label, facts=tuple(data["facts"]))
-    picture.put("queries", x, y + QUERIES_HEIGHT - 26, w, 26, "")
+    picture.put("resolv.conf", x, y, w, height, body, label=label, facts=tuple(data["facts"]))
+    picture.put("queries", x, y + height + 2, w, 26, "")
 
 
 def _add_queries(picture: Picture, data: Frame, x: float, y: float, w: float) -> None:
@@ -204,7 +221,7 @@ def _add_queries(picture: Picture, data: Frame, x: float, y: float, w: float) ->
         heading, summary = "Earlier lookups" if rows else "The queries will appear here.", ""
     list_height, bottom = PHONE_LIST_HEIGHT, y + PHONE_QUERIES_HEIGHT
     if picture.width >= STACK_BELOW:
-        list_height, bottom = LIST_HEIGHT, y + QUERIES_HEIGHT
+        list_height, bottom = LIST_HEIGHT, y + QUERIES_HEIGHT - _measure_chips(data, picture.width)
     # On a phone, only the first headline explains the order.
     if picture.width >= STACK_BELOW or not sent:
         body = draw_label(2, 13, heading, w, size=12, fill="muted")
@@ -290,11 +307,10 @@ def _describe_queries(data: Frame, queries: list[Query]) -> dict[str, Any]:
 
 
 def _describe_earlier_lookups(row: dict[str, Any]) -> dict[str, Any]:
-    results = {"NOERROR": "found", "NXDOMAIN": "not found", "TIMEOUT": "timed out"}
     times = f", {row['count']} times" if row["count"] > 1 else ""
     return {
         "text": row["name"],
-        "result": results.get(row["result"], row["result"]) + times,
+        "result": RESULTS.get(row["result"], row["result"]) + times,
         "kind": "lookup",
         "name": str(row["event"]),
         "state": "ready" if row["result"] == "NOERROR" else "failed",

@@ -27,6 +27,7 @@ from kubelab.views.request_view.zones import LOOKUP_ENDS, get_dns_index
 TYPES = ("A", "AAAA", "SRV", "PTR", "CNAME")
 MILESTONES = ("lookup", "answered", "resolved")
 MAX_EARLIER_LOOKUPS = 1_000
+RESULTS = {"NOERROR": "found", "NXDOMAIN": "not found", "TIMEOUT": "timed out"}
 
 
 class Query(TypedDict):

@@ -71,6 +71,8 @@ class Replica(TypedDict):
 class LastAnswer(TypedDict):
     """The latest answer that a pod was given about the Service."""
 
+    # The event that started the lookup.
+    lookup: int
     pod: str
     age: str
     records: list[Row]
@@ -298,7 +300,7 @@ def _find_last_answer(
         event, root = trace[number - 1], find_root(cluster, number, ("lookup",))
         pod = find_client(trace, root) if root else ""
         # The name of one pod or port says nothing about the Service's own name.
-        if not pod or event.detail["source"].keys() & {"hostname", "ports"}:
+        if not (root and pod) or event.detail["source"].keys() & {"hostname", "ports"}:
             continue
         records = event.detail["answers"]
         # The addresses that follow an alias are not the Service's.
@@ -311,6 +313,7 @@ def _find_last_answer(
         nothing = event.detail["rcode"].replace("NOERROR", "no record")
         age_ns = get_time_ns(trace, cursor) - event.ns
         return LastAnswer(
+            lookup=root.id,
             pod=pod,
             age=f"{format_duration(age_ns)} ago" if age_ns >= SECOND else "just now",
             records=rows or [Row(text=nothing, note="", mark="", key="")],

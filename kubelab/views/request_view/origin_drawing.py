@@ -31,7 +31,6 @@ from kubelab.views.core.drawing.marks import (
 )
 from kubelab.views.core.drawing.picture import (
     GROUND,
-    HEIGHT,
     LINES,
     STACK_BELOW,
     Picture,
@@ -56,8 +55,10 @@ class Box(NamedTuple):
     h: float
 
 
-def add_origin(picture: Picture, origin: Origin, servers: Sequence[CoreDnsPod]) -> None:
-    """Fill the space below the client's card."""
+def add_origin(
+    picture: Picture, origin: Origin, servers: Sequence[CoreDnsPod], bottom: float
+) -> None:
+    """Fill the space from the client's card down to `bottom`, or further on a phone."""
     width, top = picture.width, get_top(picture.width) - 4
     # Of more than two states, those that are the most and the least current are drawn.
     replicas = origin["replicas"][:1] + origin["replicas"][1:][-1:]
@@ -70,9 +71,9 @@ def add_origin(picture: Picture, origin: Origin, servers: Sequence[CoreDnsPod]) 
         dns = Box(0, api.y + api.h + 22, width, TITLE + height + 2)
         answer = Box(0, dns.y + dns.h, width, 26)
     else:
-        answer = Box(0, top, round(width * 0.2), HEIGHT - top)
-        api = Box(round(width * 0.68), top, width - round(width * 0.68), HEIGHT - top)
-        dns = Box(answer.w + 12, top, api.x - answer.w - 70, HEIGHT - top)
+        answer = Box(0, top, round(width * 0.2), bottom - top)
+        api = Box(round(width * 0.68), top, width - round(width * 0.68), bottom - top)
+        dns = Box(answer.w + 12, top, api.x - answer.w - 70, bottom - top)
     _add_answer(picture, origin, answer)
     boxes = _add_coredns(picture, origin, replicas, servers, dns)
     _add_objects(picture, origin, api)

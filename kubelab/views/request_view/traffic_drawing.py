@@ -44,7 +44,7 @@ MAX_TABLE_ROWS = 5
 SPREAD = 8
 
 
-def draw_scene(scene: Scene, width: float) -> Picture:
+def draw_scene(scene: Scene, width: float, *, has_last_line: bool = True) -> Picture:
     """Draw a request for a page of the given width."""
     picture = start_picture(scene["pod"], scene["tones"][scene["pod"]], width)
     top, is_outside = get_top(width), scene["pod"] == OUTSIDE
@@ -82,7 +82,8 @@ def draw_scene(scene: Scene, width: float) -> Picture:
         pod = next((one for one in picture.pieces[::-1] if one.name == gate["pod"]), None)
         y = pod.y + 6 if pod and pod.key.startswith("pod/") else top + 90
         add_gate(picture, key, gate, *gates.get(key[5:], (pods[0] - GATE_WIDTH - 2, y)))
-    _add_packet(picture, scene, 0, picture.height + 10 if width < STACK_BELOW else top + 240)
+    if has_last_line:
+        _add_packet(picture, scene, 0, picture.height + 10 if width < STACK_BELOW else top + 240)
     _add_path(picture, scene)
     return picture
 

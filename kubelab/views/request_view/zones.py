@@ -11,10 +11,12 @@ from kubelab.explain.index import Index, index_of
 from kubelab.sim.kernel import Event
 
 # The topics of the index. In addition, the answers about a Service are under its key.
-LOOKUP_ENDS, ZONE_CHANGES = "ended", "zone"
+LOOKUP_ENDS, LOOKUP_RETURNS, ZONE_CHANGES = "ended", "returned", "zone"
 
 
 def _classify(event: Event) -> str:
+    if event.verb == "resolved":
+        return LOOKUP_RETURNS
     if not event.target.startswith(("resolver/", "coredns/")):
         return ""
     detail = event.detail

@@ -5,6 +5,7 @@ The replicas that follow in the same story take one chapter each.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from itertools import takewhile
 from typing import Any
 
@@ -15,11 +16,12 @@ from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP
 from kubelab.explain.chapters.outline import WAVE_GAP_NS
 from kubelab.explain.index import index_of
 from kubelab.explain.past import find_object
-from kubelab.explain.story import find_story_span, get_story
+from kubelab.explain.story import find_previous_display, find_story_span, get_story
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.drawing.chips import CHIP
 from kubelab.views.core.drawing.workload_colors import get_workload_colors
 from kubelab.views.core.inspection import health
 from kubelab.views.core.inspection.topic import Topic
@@ -29,6 +31,7 @@ from kubelab.views.core.stepping.stages import Stages
 from kubelab.views.core.view import View
 from kubelab.views.scheduler_view import replicas
 from kubelab.views.scheduler_view.model import count_steps, find_subject
+from kubelab.views.scheduler_view.other_apps import is_still_pending
 from kubelab.views.scheduler_view.record import ATTEMPTS, find_attempt, get_event_pod
 
 PREEMPT = "Preempt"
@@ -79,6 +82,10 @@ def _join_replicas(cluster: ClusterLike, event: Event, stages: Stages) -> Stages
 
 def open_replica(view: View, kind: str, name: str) -> bool:
     """Show the decision about a pod that was clicked, without leaving the moment or the draft."""
+    if kind == CHIP:
+        # A selected pod would become a tab's only subject, which has no chips to lead back.
+        view.desk.selection = None
+        show_pod(view, name)
     if kind != "replica":
         return False
     view.desk.selection = None
@@ -142,19 +149,48 @@ def _choose_pod(view: View, cursor: Cursor) -> str:
         is_pod = topic.clicked.kind == "Pod"
         return clicked if is_pod else _find_last_replica(cluster, cursor, clicked)
     start = find_story_span(cluster, cursor.event)[0]
-    stops = takewhile(lambda stop: stop >= start, view.stops.iter_backward(cursor.event))
-    own = (stop for stop in stops if not cursors.is_beyond_reach(view, stop))
-    placed = (get_event_pod(cluster.trace[stop - 1]) for stop in own)
-    last = next((one for one in placed if not one.startswith("kube-system/")), "")
-    if not (key or last or topic.apps) or health.describe_scheduler(cluster, cursor, {}):
+    last = _choose_latest(view, cursor, start)
+    is_broken = health.describe_scheduler(cluster, cursor, {})
+    if is_broken or not (key or last or topic.apps):
         waiting = [key_of(pod) for pod in store.list("Pod") if not get(pod, "spec", "nodeName")]
-        if waiting:
+        since = find_previous_display(cluster, cursor.event)
+        if waiting and not is_broken and is_still_pending(cluster, waiting[0], since, cursor.event):
+            # The user has already seen that pod, but not what an earlier command has led to.
+            last = _find_news(view, cursor, since)
+        if waiting and (is_broken or not last):
             return key if key in waiting else waiting[0]
     has_failed = cursor.chapter and cursor.chapter.is_failure
     if not has_failed or _find_last_stop(view, cursor, key) < start:
         # The story's last decision has the pods of all earlier ones on its nodes.
         key = last or find_subject(cluster, cursor)[0] or key
     return _find_last_replica(cluster, cursor, key)
+
+
+def _choose_latest(view: View, cursor: Cursor, start: int) -> str:
+    """Return the story's last pod. One that was already Pending gives way to any with news."""
+    cluster = view.cluster
+    last = next(_iter_pods(view, cursor, start), "")
+    # Many changes make the scheduler try the Pending pods again.
+    if not (last and is_still_pending(cluster, last, start, cursor.event)):
+        return last
+    since = find_previous_display(cluster, cursor.event)
+    return _find_news(view, cursor, start) or _find_news(view, cursor, since) or last
+
+
+def _find_news(view: View, cursor: Cursor, since: int) -> str:
+    """Return the last pod that has been decided on since an event, and not merely tried again."""
+    for pod in _iter_pods(view, cursor, since):
+        if not is_still_pending(view.cluster, pod, since, cursor.event):
+            return pod
+    return ""
+
+
+def _iter_pods(view: View, cursor: Cursor, start: int) -> Iterator[str]:
+    """Iterate over the user's pods in the stops from an event up to a cursor, latest first."""
+    stops = takewhile(lambda stop: stop >= start, view.stops.iter_backward(cursor.event))
+    own = (stop for stop in stops if not cursors.is_beyond_reach(view, stop))
+    pods = (get_event_pod(view.cluster.trace[stop - 1]) for stop in own)
+    return (pod for pod in pods if not pod.startswith("kube-system/"))
 
 
 def find_result(view: View, cursor: Cursor) -> int:

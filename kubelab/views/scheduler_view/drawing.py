@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kubelab.sim.interface.plurals import join_names
+from kubelab.views.core.drawing import chips
 from kubelab.views.core.drawing.diagram import (
     draw_heptagon,
     draw_label,
@@ -56,7 +57,12 @@ def draw(data: Frame, width: float) -> Picture:
             draw_paragraph(0, 0, words, room, max_lines=5 if is_stacked else 2)[0],
         )
     bottom = add_table(picture, data, top)
-    _add_notes(picture, data, list(_iter_notes(data)) if has_pod else [], bottom + 2)
+    bottom = _add_notes(picture, data, list(_iter_notes(data)) if has_pod else [], bottom + 2)
+    y: float = HEIGHT - chips.CHIP_HEIGHT - 1
+    room = width - 14 - BUTTONS_WIDTH * _has_buttons(data)
+    if is_stacked:
+        y, room = max(y, bottom + 4), width - 14
+    chips.add_chips(picture, data["chips"], 14, y, room)
     picture.put(
         "buttons", 0, picture.height - 27 + 30 * (is_stacked and _has_buttons(data)), width, 27, ""
     )
@@ -248,6 +254,7 @@ def _iter_notes(data: Frame) -> Iterator[Note]:
         words = f"Terminating pods count until they are gone: {join_names(leaving, 2)}."
         yield "terminating", words, "muted", [constant(len(leaving) - 2)]
     drawn = {data["pod"], *(one["key"] for one in data["replicas"])}
+    drawn.update(chip["target"] for chip in data["chips"])
     others = [entry for entry in data["waiting"] if entry["name"] not in drawn]
     if others and not data["unchanged"]:
         queued = [f"{entry['name'].rpartition('/')[2]} ({entry['state']})" for entry in others]
@@ -259,14 +266,16 @@ def _iter_notes(data: Frame) -> Iterator[Note]:
         )
 
 
-def _add_notes(picture: Picture, data: Frame, notes: list[Note], y: float) -> None:
+def _add_notes(picture: Picture, data: Frame, notes: list[Note], y: float) -> float:
+    """Draw the notes that fit below `y`, and return their bottom."""
     is_stacked = picture.width < STACK_BELOW
     has_buttons = _has_buttons(data)
+    end = HEIGHT - chips.ROW_HEIGHT * bool(data["chips"])
     for index, (key, words, ink, facts) in enumerate(notes):
-        room, max_lines = picture.width - 28, 8 if is_stacked else int((HEIGHT - y + 0.1) // 16)
+        room, max_lines = picture.width - 28, 8 if is_stacked else int((end - y + 0.1) // 16)
         if (
             has_buttons
-            and not is_stacked
+            and not (is_stacked or data["chips"])
             and y + 16 * len(wrap_text(words, room, 12)) > HEIGHT - 28
         ):
             room -= BUTTONS_WIDTH
@@ -281,3 +290,4 @@ def _add_notes(picture: Picture, data: Frame, notes: list[Note], y: float) -> No
         kind, name = ("answer", "FailedScheduling") if key == "message" else ("", "")
         picture.put(key, 14, y, room, height, body, kind=kind, name=name, facts=tuple(facts))
         y += height
+    return y

@@ -47,6 +47,7 @@ from kubelab.views.scheduler_view.nodes import (
     describe_usage,
     explain_rejection,
 )
+from kubelab.views.scheduler_view.other_apps import list_other_apps
 from kubelab.views.scheduler_view.preemption import (
     describe_preemption,
     describe_story_preemption,
@@ -297,6 +298,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     data["rows"] = [_describe_row(scene, record, *row, data) for row in choose_rows(groups, search)]
     if record is not None:
         data |= _describe_outcome(cluster, scene, record, data, search)
+    # A preview is about one app, and the others might get other nodes in it.
+    data["chips"] = [] if data.get("what_if") else list_other_apps(cluster, cursor, options, pod)
     data["labels"] = {key: colors.get_label(key) for key in (pod, *_list_drawn_pods(data))}
     return data
 

@@ -7,6 +7,7 @@ the verdict and the score move below the node.
 from __future__ import annotations
 
 from kubelab.explain.readers.rejections import format_amount
+from kubelab.views.core.drawing import chips
 from kubelab.views.core.drawing.diagram import (
     draw_card,
     draw_label,
@@ -30,6 +31,7 @@ from kubelab.views.scheduler_view.bars import (
 from kubelab.views.scheduler_view.replicas import Replica
 
 HEADER_HEIGHT, PENDING_HEIGHT, NOTES_HEIGHT, MAX_PITCH, STACKED_PITCH = 24, 30, 34, 60, 62
+MIN_PITCH = 20
 TOTAL_WIDTH, MIN_TICK_PITCH = 52, 36
 # The bars make room for a request that overflows, up to this many times the largest node.
 MAX_STRETCH = 2
@@ -56,6 +58,9 @@ class Layout:
         self.top = top + HEADER_HEIGHT + 16 * is_stacked
         self.has_pending = has_replicas(data) and not data["preemption"]
         room = HEIGHT - self.top - NOTES_HEIGHT - PENDING_HEIGHT * self.has_pending
+        if data["chips"]:
+            # The rows make room for the chips. Where they are too crowded for that, the notes do.
+            room = max(room - chips.ROW_HEIGHT, len(self.rows) * MIN_PITCH)
         self.pitch = min(room / max(len(self.rows), 1), MAX_PITCH)
         self.height = self.pitch * 0.92
         # The height of the part with the name and the bars, and the middle of the verdict's line.

@@ -22,6 +22,7 @@ from kubelab.sim.templates import format_subject
 from kubelab.views.comparing import sweeps
 from kubelab.views.core.arguments import Misuse, require_cluster, resolve_pod_name
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.drawing.chips import describe_chips
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection import health
 from kubelab.views.core.view import Kind, View
@@ -193,7 +194,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
         rules = tuple((need["text"],) for need in data["needs"])
         tables.append(Table("The pod", ("requirement",), rules))
         return Words(
-            alt=alt,
+            alt=alt + describe_chips(data["chips"]),
             sentence=data.get("sentence", ""),
             tables=tuple(table for table in tables if table.rows),
         )
@@ -223,7 +224,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
         text, result = "", summarize_preview(data)
     tables = [*_build_tables(data), *tables]
     return Words(
-        alt=alt,
+        alt=alt + describe_chips(data["chips"]),
         sentence=f"{text.removesuffix('.')}{note}." if text else "",
         why=_explain_decisive_score(data),
         result=result._replace(title=result.title + note) if result else None,

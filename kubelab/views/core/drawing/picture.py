@@ -38,6 +38,7 @@ TRANSIENT_KINDS = (
     "hop",
     "query",
     "lookup",
+    "chip",
     "call",
     "log",
     "answer",

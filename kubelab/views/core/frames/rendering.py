@@ -44,6 +44,8 @@ class Renderer:
         options = view.options
         if view.kind.folds and (view.by == BY_CHAPTER or cursors.folds_stops(view)):
             options = {**options, "folds": True}
+        if view.game is not None:
+            options = {**options, "is_prediction": True}
         if view.kind.summarizes and not has_step:
             cursor = cursor._replace(focus=0, since=cursor.event, told=0)
         elif view.kind.summarizes and cursor.chapter:

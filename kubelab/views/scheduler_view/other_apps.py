@@ -1,0 +1,110 @@
+"""List the apps that the scheduler has decided on since the previous display, with the results."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping
+from itertools import takewhile
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.endings.comparison import is_system
+from kubelab.explain.index import index_of
+from kubelab.explain.past import find_object
+from kubelab.explain.story import find_previous_display, find_story_span, get_story
+from kubelab.sim.kernel import Event
+from kubelab.sim.records.reasons import Subject
+from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.desk import get_desk
+from kubelab.views.core.drawing.chips import Chip
+from kubelab.views.core.drawing.evidence import cite, constant
+from kubelab.views.core.drawing.workload_colors import get_workload_colors
+from kubelab.views.core.frames.words import plural
+from kubelab.views.scheduler_view.record import ATTEMPTS, find_attempt, get_event_pod
+
+
+def is_still_pending(cluster: ClusterLike, pod: str, since: int, until: int) -> bool:
+    """Check whether a pod had found no node by one event, and is no further by a later one."""
+    before = find_attempt(cluster, pod, since)
+    if before is None or before.detail.get("node"):
+        return False
+    # A new pod can have the name of one that was Pending.
+    events = index_of(cluster, "scheduling", get_event_pod).iter_backward(pod, until)
+    later = [cluster.trace[one - 1] for one in takewhile(lambda one: one > since, events)]
+    return not any(
+        one.verb == "watched" or one.detail.get("node") or one.detail.get("victims")
+        for one in later
+    )
+
+
+def list_other_apps(
+    cluster: ClusterLike, cursor: Cursor, options: Mapping[str, object], shown: str
+) -> list[Chip]:
+    """Return a chip for each app but that of the pod `shown`: failures first, then the latest."""
+    has_subject = options.get("pod") or options.get("app")
+    if has_subject or options.get("is_prediction") or get_desk(cluster).experiment:
+        return []
+    since = find_previous_display(cluster, cursor.event)
+    colors = get_workload_colors(cluster, cursor.event)
+    own = colors.get_workload("Pod", shown)
+    apps: dict[Subject, list[Event]] = {}
+    for pod, events in index_of(cluster, "scheduling", get_event_pod).ids.items():
+        if events[-1] <= since or (app := colors.get_workload("Pod", pod)) == own:
+            continue
+        if attempt := _find_new_attempt(cluster, cursor, pod, since):
+            apps.setdefault(app, []).append(attempt)
+    if not shown and len(apps) == 1:
+        [attempts] = apps.values()
+        if attempts[-1].id >= find_story_span(cluster, cursor.event)[0]:
+            # Between the steps of a story with one app, there is no other subject.
+            return []
+    names = Counter(app.key.partition("/")[2] for app in (own, *apps))
+    chips = []
+    for app in sorted(apps, key=lambda app: (is_system(app), -max(one.id for one in apps[app]))):
+        name = app.key.partition("/")[2]
+        attempts = _drop_deleted(cluster, cursor, apps[app])
+        chips.append(_build_chip(app, app.key if names[name] > 1 else name, attempts))
+    return sorted(chips, key=lambda chip: not chip["is_failure"])
+
+
+def _find_new_attempt(cluster: ClusterLike, cursor: Cursor, pod: str, since: int) -> Event | None:
+    """Return the latest attempt to place a pod, unless it is old news or part of the boot."""
+    events = index_of(cluster, "scheduling", get_event_pod).iter_backward(pod, cursor.event)
+    recent = filter(cursor.get_cut().includes, takewhile(lambda one: one > since, events))
+    steps = (cluster.trace[one - 1] for one in recent)
+    attempt = next((one for one in steps if one.verb in ATTEMPTS), None)
+    if attempt is None or get_story(cluster, cursor.event).reader.is_boot_step(cluster, attempt):
+        return None
+    if not attempt.detail.get("node") and is_still_pending(cluster, pod, since, attempt.id):
+        return None
+    return attempt
+
+
+def _drop_deleted(cluster: ClusterLike, cursor: Cursor, attempts: list[Event]) -> list[Event]:
+    """Leave out the pods that a rollout or a scale-down has removed, unless no other is left."""
+    store = cursor.read_store(cluster)
+    return [one for one in attempts if find_object(store, "Pod", get_event_pod(one))] or attempts
+
+
+def _build_chip(app: Subject, name: str, attempts: list[Event]) -> Chip:
+    failed = [one for one in attempts if not (one.detail.get("node") or one.detail.get("victims"))]
+    preempting = [one for one in attempts if one.detail.get("victims")]
+    nodes = {one.detail["node"] for one in attempts if one.detail.get("node")}
+    last = max(failed or preempting or attempts, key=lambda one: one.id)
+    # A workload can have older pods too, so its chip says how many the result is about.
+    pods = "" if app.kind == "Pod" else plural(len(attempts), "pod")
+    if len(failed) == len(attempts):
+        result = f"no node fits {pods}"
+    elif failed:
+        result = f"no node fits {len(failed)} of {pods}"
+    elif preempting:
+        result = f"preempts on {last.detail['nominated']}"
+    else:
+        result = f"{pods} on {min(nodes) if len(nodes) == 1 else plural(len(nodes), 'node')}"
+    counts = [constant(len(one)) for one in (attempts, failed, nodes)]
+    return Chip(
+        name=name,
+        result=result.strip(),
+        is_failure=bool(failed),
+        target=get_event_pod(last),
+        facts=[cite(last, "node"), *counts],
+    )

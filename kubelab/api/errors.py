@@ -42,6 +42,9 @@ MODIFIED = (
 JSON_MEDIA = "application/json, application/yaml, application/vnd.kubernetes.protobuf"
 STREAM_MEDIA = "application/json;stream=watch, application/vnd.kubernetes.protobuf;stream=watch"
 
+# The text of an internal error after which a write may or may not be stored.
+ETCD_TIMEOUT = "etcdserver: request timed out"
+
 
 class ApiError(Exception):
     """Raised when a request fails. `status` is the Status object and `code` is the HTTP code."""

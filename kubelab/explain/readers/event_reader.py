@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterable
 
 from kubelab.api.client.reasons import REASONS
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.errors import ETCD_TIMEOUT
 from kubelab.api.objects import Obj, get
-from kubelab.control_plane.etcd.errors import TIMED_OUT
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import NO_SUBJECT, OWN_CONTROLLERS, SYSTEM, Milestone
 from kubelab.explain.records.actions import (
@@ -258,7 +258,7 @@ def _read_refusal(cluster: ClusterLike, event: Event) -> Milestone | None:
 
 def _is_timeout(response: Event) -> bool:
     # As upstream, the API server passes etcd's error on as an internal error.
-    is_from_etcd = str(response.detail.get("message")).endswith(TIMED_OUT.message)
+    is_from_etcd = str(response.detail.get("message")).endswith(ETCD_TIMEOUT)
     return is_from_etcd or response.detail["code"] == GATEWAY_TIMEOUT
 
 

@@ -147,7 +147,7 @@ class EtcdClientMixin(Component):
             self._record_duration(call)
             pending = self.pending.get(call.token)
             if pending is not None:
-                error = errors.internal_error("etcdserver: request timed out")
+                error = errors.internal_error(errors.ETCD_TIMEOUT)
                 self._finish_request(pending, Response(error.code, EMPTY, error.status))
             elif call.then != "connected":
                 self.unsent.append(call)

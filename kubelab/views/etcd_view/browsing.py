@@ -21,6 +21,7 @@ class Browsing(NamedTuple):
         write: The name of the write that the user has clicked, on the row of `key`.
         writer: If set, the history shows each of this writer's writes to `key`, or `KEY_HISTORY`.
         last_column: The index of the column up to which the user has paged.
+        shows_contents: Whether the user has asked for the keys by kind, or else for the writes.
     """
 
     story: int
@@ -31,7 +32,7 @@ class Browsing(NamedTuple):
     writer: str = ""
     last_column: int | None = None
     shows_value: bool = False
-    shows_contents: bool = False
+    shows_contents: bool | None = None
 
     def toggle(self, fold: str) -> Browsing:
         """Open a fold, or close it if it is open."""
@@ -41,7 +42,7 @@ class Browsing(NamedTuple):
             return self._replace(writer="", write="", last_column=None)
         others = tuple(one for one in self.folds if one != fold)
         folds = others if fold in self.folds else (*others, fold)
-        return Browsing(self.story, self.step, folds)
+        return Browsing(self.story, self.step, folds, shows_contents=self.shows_contents)
 
 
 def get_browsing(cluster: ClusterLike, cursor: Cursor, options: Mapping[str, object]) -> Browsing:

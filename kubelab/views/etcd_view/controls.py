@@ -215,7 +215,7 @@ class Laboratory:
         if not writes or frame["since"] or "contents" in frame:
             return
         revision = frame["read"]["revision"] if "read" in frame else writes[-1]
-        if frame["has_story"] and frame["first_revision"]:
+        if frame["first_revision"]:
             writes = sorted([*writes, frame["first_revision"], frame["revision"]])
             revision = revision if "read" in frame else frame["revision"]
         if frame["current"] and frame["current"]["verb"] == "write" and not frame["outcome"]:
@@ -245,7 +245,7 @@ def _reveal_key(view: View, start: int) -> None:
     for event in view.cluster.trace.iter_from(start):
         if USER_CLIENT in (event.actor, event.detail.get("client")):
             key = event.detail.get("compared") or event.detail.get("key")
-            if key and not is_visible(key, options):
+            if key and not (key.startswith(options["prefix"]) and is_visible(key, options)):
                 view.change(prefix=split_key(key)[0], owner="")
                 break
     show_action(view, start)
@@ -299,9 +299,10 @@ def _show_contents(view: View, _: str) -> None:
 
 def _close_contents(view: View, _: str, *, root: str) -> None:
     """Go back to the writes to all keys, even if the view was narrowed to some of them."""
-    view.options = {**view.options, "browsing": None}
     if view.options["prefix"] != root or view.options.get("owner"):
         view.change(prefix=root, owner="")
+    browsing = get_browsing(view.cluster, view.cursor, {})._replace(shows_contents=False)
+    view.options = {**view.options, "browsing": browsing}
 
 
 def list_selection_controls(

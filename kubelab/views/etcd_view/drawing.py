@@ -108,7 +108,7 @@ def draw(data: dict[str, Any], width: float) -> Picture:
         add_row=add_row,
     )
     if not grid.rows:
-        words = "No key has changed." if data["outcome"] else "There are no keys here yet."
+        words = "No key has changed yet." if data["is_story"] else "There are no keys here yet."
         picture.add("empty", 0, grid.top + 60, draw_text(0, 0, words, fill="muted"))
     add_own_watch(picture, watching, grid.bottom - 22)
     add_panel(picture, data, grid.bottom + 2)

@@ -7,9 +7,9 @@ from itertools import accumulate
 from kubelab.views.core.drawing.fonts import measure_text
 from kubelab.views.core.drawing.picture import STACK_BELOW
 from kubelab.views.core.drawing.scrolling import count_visible_rows
+from kubelab.views.core.inspection.etcd_journal import REGISTRY
 from kubelab.views.etcd_view.folding import MAX_ROWS
 from kubelab.views.etcd_view.history import Cell, Column, History
-from kubelab.views.etcd_view.prefixes import REGISTRY
 
 HEADER_HEIGHT, ROW_HEIGHT, WATCH_HEIGHT, PAGER_WIDTH = 29, 21, 34, 26
 # The space between two pills, through which the arrows run.

@@ -20,11 +20,7 @@ from kubelab.views.core.inspection.etcd_journal import NOISE, Entry, is_visible
 from kubelab.views.etcd_view.browsing import KEY_HISTORY, ROUTINE, Browsing
 from kubelab.views.etcd_view.folding import Group, fold_keys
 from kubelab.views.etcd_view.story_keys import StoryKeys, has_row, rank_key
-from kubelab.views.etcd_view.summaries import (
-    find_actor,
-    name_writer,
-    summarize_write,
-)
+from kubelab.views.etcd_view.summaries import find_actor, name_writer, summarize_write
 from kubelab.views.etcd_view.writes import find_cause
 
 # No picture has room for more revisions than this.
@@ -115,7 +111,7 @@ class HistoryBuilder:
 
     def arrange_by_writer(self, cut: Cut, subjects: set[str]) -> History:
         """Give each writer a column, in the order in which they joined the story."""
-        entries = self._select(cut, self.story.list_notable(cut))
+        entries = self.select(cut, self.story.list_notable(cut))
         columns: dict[str, list[Entry]] = {}
         marks: dict[str, str] = {}
         for entry in entries:
@@ -142,9 +138,9 @@ class HistoryBuilder:
         if writer == KEY_HISTORY:
             entries = self.journal.list_writes(key, cut.end)
         else:
-            entries = self._select(cut, self.story.list_notable(cut))
+            entries = self.select(cut, self.story.list_notable(cut))
             entries = [one for one in entries if key in one.keys and self._name(one) == writer]
-        return self._arrange_revisions(entries, [key])
+        return self.arrange_revisions(entries, [key])
 
     def _has_row(self, entry: Entry, key: str) -> bool:
         return is_visible(key, self.scope) and has_row(entry, key, self.scope)
@@ -159,14 +155,7 @@ class HistoryBuilder:
         told = next((one.event for one in entries if one.event in self.story.told), 0)
         return not told, told or entries[0].event
 
-    def arrange_by_revision(self, cut: Cut, recent: list[Entry], keys: Sequence[str]) -> History:
-        """Give each of the story's writes, and each recent one, a column in the true order."""
-        options = self.story.options
-        writes = self.story.list_entries(cut, options)
-        entries = self._select(cut, [*recent, *(one for one in writes if one.type == "write")])
-        return self._arrange_revisions(entries, keys)
-
-    def _select(self, cut: Cut, notable: list[Entry]) -> list[Entry]:
+    def select(self, cut: Cut, notable: list[Entry]) -> list[Entry]:
         """Count the writes that are not notable, and add them if the user has asked for them."""
         if self.step:
             notable = [*notable, self.step[0]]
@@ -176,7 +165,8 @@ class HistoryBuilder:
         self.routine = len(routine)
         return sorted(chosen.union(routine) if self.shows_routine else chosen)
 
-    def _arrange_revisions(self, entries: list[Entry], keys: Sequence[str]) -> History:
+    def arrange_revisions(self, entries: list[Entry], keys: Sequence[str]) -> History:
+        """Give each entry a column, in the true order."""
         columns = [[entry] for entry in entries]
         last = self._find_last(columns)
         first = max(last + 1 - MAX_REVISIONS, 0)

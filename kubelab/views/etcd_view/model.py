@@ -5,12 +5,10 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Callable, Mapping
 from functools import lru_cache
-from itertools import islice
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import STEP
-from kubelab.explain.cut import Cut
 from kubelab.explain.past import read_key_at
 from kubelab.explain.records.actions import USER_CLIENTS
 from kubelab.explain.records.writers import get_author, get_request
@@ -20,26 +18,20 @@ from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing import scrolling
-from kubelab.views.core.drawing.evidence import (
-    cite,
-    cite_key,
-    cite_revision,
-    compute,
-)
+from kubelab.views.core.drawing.evidence import cite, cite_key, cite_revision, compute
 from kubelab.views.core.drawing.marks import GONE, REFUSED
 from kubelab.views.core.drawing.stand_ins import get_stand_in_name
 from kubelab.views.core.inspection.changes import diff_fields, diff_keys
 from kubelab.views.core.inspection.etcd_journal import (
     NOISE,
+    REGISTRY,
     Entry,
-    Journal,
     get_journal,
     get_notified_kind,
     get_prefix_of_kind,
     is_expired_watch,
     is_visible,
 )
-from kubelab.views.etcd_view.browsing import get_browsing
 from kubelab.views.etcd_view.conflicts import Conflict, find_conflict
 from kubelab.views.etcd_view.endings import describe_race, name_key
 from kubelab.views.etcd_view.fields import Version, describe_fields, rank_changes
@@ -48,19 +40,21 @@ from kubelab.views.etcd_view.leases import describe_lease
 from kubelab.views.etcd_view.ownership import narrow_options
 from kubelab.views.etcd_view.prefixes import count_keys
 from kubelab.views.etcd_view.reading import describe_read
-from kubelab.views.etcd_view.story_keys import Opened, Outcome, StoryKeys, rank_key
+from kubelab.views.etcd_view.story_keys import StoryKeys, rank_key
+from kubelab.views.etcd_view.subjects import (
+    NOTIFICATIONS,
+    REJECTIONS,
+    Chain,
+    Inventory,
+    Revisions,
+    Scene,
+    Subject,
+    choose_subject,
+)
 from kubelab.views.etcd_view.summaries import find_actor
 from kubelab.views.etcd_view.watchers import count_received, describe_expiry, describe_watchers
 from kubelab.views.etcd_view.whole_value import WholeValue, describe_whole_value
-from kubelab.views.etcd_view.writes import (
-    describe_entry,
-    describe_transaction,
-    describe_value,
-)
-
-MAX_COLUMNS = 10
-REJECTIONS = ("failed", "conflict")
-NOTIFICATIONS = ("watch_response", "watched")
+from kubelab.views.etcd_view.writes import describe_entry, describe_transaction, describe_value
 
 
 def select_stops(cluster: ClusterLike, by: str, options: dict[str, Any]) -> Callable[[Event], bool]:
@@ -122,173 +116,106 @@ def split_key(key: str) -> tuple[str, str]:
 
 def choose_prefix(cluster: ClusterLike, prefix: str, key: str) -> str:
     """Keep a prefix if it includes a key, or else what the latest action wrote. If not, move it."""
-    key = key or next(iter(StoryKeys(cluster, len(cluster.trace), {}).keys), prefix)
+    story = None if key else StoryKeys(cluster, len(cluster.trace), {})
+    keys = sorted(story.own) or story.keys[:1] if story else [key]
+    has_objects = any(one.startswith(REGISTRY) for one in keys)
     # A key such as /a leads to the root, which includes every later story too.
-    if key.startswith(prefix) and not (prefix == "/" and key.startswith("/registry/")):
+    if all(one.startswith(prefix) for one in keys) and not (prefix == "/" and has_objects):
         return prefix
-    return "/registry/" if key.startswith("/registry/") else split_key(key)[0]
-
-
-def _choose_entries(
-    journal: Journal, event: int, options: dict[str, Any]
-) -> tuple[list[Entry], bool]:
-    """Choose the latest entries, and report if there are more."""
-    # A rejected write has a column only until the next entry.
-    visible = enumerate(journal.iter_entries_before(event, options))
-    kept = (one for at, one in visible if not at or one.type not in REJECTIONS)
-    entries = list(islice(kept, MAX_COLUMNS + 1))
-    return entries[:MAX_COLUMNS][::-1], len(entries) > MAX_COLUMNS
-
-
-def _find_current(journal: Journal, focus: Event | None, entries: list[Entry]) -> Entry | None:
-    """Find the entry that a step is about, which may be older than those in the grid."""
-    if (
-        focus is not None
-        and focus.verb in NOTIFICATIONS
-        and (entry := journal.find_notified(focus))
-    ):
-        return entry
-    own = [entry for entry in entries if focus is not None and entry.event == focus.id]
-    return (own or entries)[-1] if entries else None
-
-
-def _find_end_of_revision(journal: Journal, cursor: Cursor) -> int:
-    """Return the last event of a cursor before the entry that follows its focus."""
-    entries = journal.quiet_entries
-    at = bisect_right(entries, cursor.focus, key=lambda entry: entry.event)
-    return min(cursor.event, entries[at].event - 1) if at < len(entries) else cursor.event
+    folder, *others = {split_key(one)[0] for one in keys}
+    return REGISTRY if has_objects or others or folder in ("", "/") else folder
 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
     """Describe the store, its recent history and its watchers at the cursor."""
-    trace, journal, prefix = cluster.trace, get_journal(cluster), options["prefix"]
-    focus = trace[cursor.focus - 1] if cursor.focus else None
-    read = options.get("read")
-    shows_read = read and read.is_shown(cluster, cursor)
-    position, browsing = cursor, get_browsing(cluster, cursor, options)
-    options = narrow_options(cluster, cursor.event, options)
-    story = StoryKeys(cluster, cursor.event, options)
-    clicked = _find_write(journal, cursor.event, browsing.write, browsing.key)
-    opened = options.get("opened")
-    opened_key = opened.key if isinstance(opened, Opened) and opened.event == cursor.event else ""
-    if cursor.cut and cursor.focus and not (clicked or opened_key or cursor.is_ending):
-        # A cut has no single revision, so show the store as the write that is being told left it.
-        cursor = cursor._replace(event=_find_end_of_revision(journal, cursor))
-    until = cursor.focus if cursor.chapter and cursor.focus else cursor.event
-    if cursor.is_ending and story.story.start == 1 and not story.keys:
-        # A new cluster has no story to point at, so it opens on its latest write.
-        until, focus = cursor.event, None
-    entries, has_earlier = _choose_entries(journal, until, options)
-    entry = _find_current(journal, focus, entries)
-    if entry and entry not in entries:
-        entries.insert(0, entry)
-    moment = cluster.at(event=cursor.event)
-    if entries and entries[-1].revision > moment.revision:
-        # One of several members has applied a write that the others have not applied yet.
-        moment = cluster.at(revision=entries[-1].revision)
-    stored = {kv.key.decode("utf-8", "replace"): kv for kv in moment.keys("")}
-    owned = options.get("keys", stored)
-    kvs = {key: kv for key, kv in stored.items() if key.startswith(prefix) and key in owned}
-    count = cite_key(prefix, moment.revision, len(kvs), "count")
-    if "keys" in options:
-        versions = (
-            cite_key(key, moment.revision, kv.version, "version") for key, kv in kvs.items()
-        )
-        count = compute("count", *versions)
-    # The API server keeps a key of its own outside of /registry/, which is not worth a mention.
-    root = "/registry/" if prefix.startswith("/registry/") else ""
-    total = sum(key.startswith(root) for key in stored)
-    columns = [describe_entry(cluster, one, options) for one in entries]
-    compactions = bisect_right(journal.compactions, cursor.event)
-    data: dict[str, Any] = {
-        "revision": moment.revision,
-        "prefix": prefix,
-        "count": len(kvs),
-        "count_source": count,
-        "total": cite_key(root, moment.revision, total, "count"),
-        "owner": options.get("owner", ""),
-        "ribbon": columns,
-        "earlier": has_earlier,
-        "focus": cursor.focus,
-        "compacted": cite(trace[journal.compactions[compactions - 1] - 1], "compacted")
-        if compactions
-        else None,
-        "since": _diff_keys(cluster, moment, cursor.event, options),
-        "fields": [],
-        "notification": None,
-        "expiry": None,
-        "in_flight": False,
-        "stand_in": get_stand_in_name(cluster, "store", cursor.event),
-    }
-    ending = _describe_ending(story, position, entry, moment.revision)
-    is_rejected = entry and entry.type in REJECTIONS and entry.event >= story.story.start
-    is_refused = ending and ending["is_refused"]
-    data["has_story"] = bool(story.keys or is_rejected or is_refused) and prefix == "/registry/"
-    is_story = data["has_story"] and not (options.get("everything") or options.get("noise"))
-    data["is_story"] = is_story and not data["owner"]
-    by_writer = is_story and bool(options.get("folds") or ending)
-    step = (entry, _choose_key(entry, focus, options)) if entry else None
-    recent = [] if data["is_story"] else entries
-    if by_writer and ending and not is_refused and position.shows != STEP:
-        # The last picture follows the chain of writes from its start.
-        told = (one for one in story.writes.get(ending["key"], ()) if one.event in story.told)
-        if first := next(told, None):
-            step, ending, focus = (first, ending["key"]), None, None
-            if not story.keys[1:] and first.changes == ("update",):
-                # A single key has room for its writes from before the story.
-                by_writer, recent = False, journal.list_writes(step[1], until)
-    conflict = find_conflict(cluster, step[0]) if step and not ending else None
-    if step and conflict and find_actor(cluster, journal, step[0]).startswith(USER_CLIENTS):
-        # The writes that explain a conflict are usually older than the story.
-        by_writer, recent = False, [*recent, *conflict.list_writes()]
-    subject = ending["key"] if ending else step[1] if step else ""
-    outcome = story.describe_key(opened_key, moment.revision) if opened_key else ending
-    data["outcome"] = None if shows_read or data["since"] or clicked else outcome
-    data["received"] = count_received(journal, cursor.event)
-    data["is_clicked"] = bool(clicked)
-    if browsing.shows_contents:
-        data["contents"] = count_keys(journal, stored, moment.revision)
-    if clicked or shows_read or browsing.shows_contents:
-        data["explains"] = True
-    current = clicked or step
-    _add_current(story, data, current, None if clicked else focus, cursor.event)
-    if data["outcome"] or data["expiry"] or data["since"]:
-        current = None
-    if read and shows_read:
-        data["read"] = describe_read(cluster, read, moment.revision, data["compacted"])
-        current = _find_write(journal, position.event, str(data["read"]["written"]), read.key)
-    if by_writer and ending:
-        step = None
-    elif shows_read and not by_writer:
-        step = current
-    builder = HistoryBuilder(story, browsing, step, current)
-    if browsing.writer:
-        data["history"] = builder.arrange_key(position.get_cut())
-    elif by_writer:
-        data["history"] = builder.arrange_by_writer(position.get_cut(), {subject, opened_key})
+    scene = Scene(cluster, cursor, options)
+    subject = choose_subject(scene)
+    data, stored = _describe_store(scene, subject)
+    current = _add_panel(scene, subject, data)
+    builder = HistoryBuilder(scene.story, scene.browsing, subject.step, current)
+    if isinstance(subject, Inventory):
+        data["contents"] = count_keys(scene.journal, stored, data["revision"])
+        data["history"] = builder.arrange_revisions([], [])
+    elif scene.browsing.writer:
+        data["history"] = builder.arrange_key(cursor.get_cut())
+    elif isinstance(subject, Chain):
+        data["history"] = builder.arrange_by_writer(cursor.get_cut(), {subject.key, scene.opened})
     else:
-        keys, end = _choose_keys(story, data, kvs), position.event if position.is_ending else until
-        data["history"] = builder.arrange_by_revision(Cut(end), recent, keys)
-    data["rows"] = _describe_rows(story, cursor.event, data, kvs)
-    data["whole_value"] = _describe_whole_value(cluster, data) if browsing.shows_value else None
-    data["first_revision"] = min((one[0].revision for one in story.writes.values()), default=0)
+        # The columns follow the slider.
+        builder.step = current if scene.read else subject.step
+        # A question's empty table does not offer the boot's writes as routine ones.
+        is_empty = subject.is_story and not subject.entries
+        entries = [] if is_empty else builder.select(scene.cut, subject.entries)
+        data["history"] = builder.arrange_revisions(entries, _choose_keys(scene, data, stored))
+    data["rows"] = _describe_rows(scene.story, scene.event, data, stored)
+    shows_value = scene.browsing.shows_value
+    data["whole_value"] = _describe_whole_value(cluster, data) if shows_value else None
     return data
 
 
-def _find_write(journal: Journal, event: int, name: str, key: str) -> Write | None:
-    if name in ("", "0"):
-        return None
-    entries = journal.iter_entries_before(event, {"prefix": key, "noise": True})
-    return next(((one, key) for one in entries if one.name == name and key in one.keys), None)
+def _describe_store(scene: Scene, subject: Subject) -> tuple[dict[str, Any], dict[str, Any]]:
+    """Return the part of a frame that all layouts have, and the record of each stored key."""
+    cluster, journal, options, recent = scene.cluster, scene.journal, scene.options, scene.recent
+    moment, prefix = cluster.at(event=scene.event), options["prefix"]
+    if recent and recent[-1].revision > moment.revision:
+        # One of several members has applied a write that the others have not applied yet.
+        moment = cluster.at(revision=recent[-1].revision)
+    stored = {kv.key.decode("utf-8", "replace"): kv for kv in moment.keys("")}
+    keys, revision = _list_scope(options, stored), moment.revision
+    count = cite_key(prefix, revision, len(keys), "count")
+    if "keys" in options:
+        versions = (cite_key(key, revision, stored[key].version, "version") for key in keys)
+        count = compute("count", *versions)
+    # The API server keeps a key of its own outside of /registry/, which is not worth a mention.
+    root = REGISTRY if prefix.startswith(REGISTRY) else ""
+    compactions = journal.compactions[: bisect_right(journal.compactions, scene.event)]
+    is_story = isinstance(subject, Chain) and not options.get("owner")
+    written = [one[0].revision for one in scene.story.writes.values()]
+    if isinstance(subject, Revisions) and subject.is_story:
+        is_story, written = True, [*written, *(one.revision for one in subject.entries)]
+    has_story = prefix == REGISTRY and (is_story or scene.story.keys)
+    return {
+        "revision": revision,
+        "prefix": prefix,
+        "count": len(keys),
+        "count_source": count,
+        "total": cite_key(root, revision, sum(key.startswith(root) for key in stored), "count"),
+        "owner": options.get("owner", ""),
+        "is_story": is_story,
+        "first_revision": min(written, default=0) if has_story else 0,
+        "ribbon": [describe_entry(cluster, one, options) for one in recent],
+        "focus": scene.cursor.focus,
+        "compacted": cite(cluster.trace[compactions[-1] - 1], "compacted") if compactions else None,
+        "since": _diff_keys(cluster, moment, scene.event, options),
+        "received": count_received(journal, scene.event),
+        "in_flight": False,
+        "stand_in": get_stand_in_name(cluster, "store", scene.event),
+    }, stored
 
 
-def _choose_key(entry: Entry, focus: Event | None, options: Mapping[str, object]) -> str:
-    keys = [key for key in entry.keys if is_visible(key, options)] or [*entry.keys, ""]
-    if focus is None or focus.verb not in NOTIFICATIONS:
-        return keys[0]
-    # One revision can change several keys, but a watch event is about one of them.
-    name = focus.detail.get("key") or f"/{focus.detail.get('name')}"
-    return next((key for key in keys if key.endswith(name)), keys[0])
+def _list_scope(options: dict[str, Any], stored: dict[str, Any]) -> list[str]:
+    owned = options.get("keys", stored)
+    return [key for key in stored if key.startswith(options["prefix"]) and key in owned]
+
+
+def _add_panel(scene: Scene, subject: Subject, data: dict[str, Any]) -> Write | None:
+    """Add what the panel shows, and return the write to highlight. The user's choice goes first."""
+    key = scene.opened
+    if isinstance(subject, Revisions) or (isinstance(subject, Chain) and not subject.step):
+        key = key or subject.key
+    is_replaced = scene.read or scene.clicked or data["since"]
+    outcome = scene.story.describe_key(key, data["revision"]) if key and not is_replaced else None
+    # The headline must tell the write that is drawn, even if the cursor is on another one.
+    is_elsewhere = scene.cursor.shows == STEP and subject.step != scene.step
+    data["outcome"], data["is_clicked"] = outcome, bool(scene.clicked or is_elsewhere)
+    data["explains"] = bool(scene.clicked or scene.read or scene.browsing.shows_contents)
+    current = scene.clicked or subject.step
+    focus = scene.focus if current == scene.step and not scene.clicked else None
+    _add_current(scene.story, data, current, focus, scene.event)
+    if read := scene.read:
+        data["read"] = describe_read(scene.cluster, read, data["revision"], data["compacted"])
+        return scene.find_write(str(data["read"]["written"]), read.key)
+    return None if outcome or data["expiry"] or data["since"] else current
 
 
 def _add_current(
@@ -296,7 +223,7 @@ def _add_current(
 ) -> None:
     """Add the write that the panel shows, and its watchers."""
     cluster, journal, current = story.cluster, story.journal, None
-    data["kind"], data["race"] = "", None
+    data |= {"kind": "", "race": None, "fields": [], "notification": None, "expiry": None}
     if write:
         entry, key = write
         current = describe_entry(cluster, entry, {**story.options, "noise": True})
@@ -341,18 +268,6 @@ def _add_missed_changes(
         data["shows_missed"] = True
 
 
-def _describe_ending(
-    story: StoryKeys, cursor: Cursor, entry: Entry | None, revision: int
-) -> Outcome | None:
-    """Return the key that a story's ending is about."""
-    experiment = get_desk(story.cluster).experiment
-    # A rejection or a compaction changes no key, and a question about etcd ends on its last write.
-    is_news = entry and entry.type != "write" and entry.event >= story.story.start
-    if (is_news and not story.keys) or (experiment and experiment.tab == "etcd"):
-        return None
-    return story.describe_ending(cursor, revision)
-
-
 def _describe_whole_value(cluster: ClusterLike, data: dict[str, Any]) -> WholeValue | None:
     if read := data.get("read"):
         revision = read["revision"]
@@ -368,17 +283,17 @@ def _describe_whole_value(cluster: ClusterLike, data: dict[str, Any]) -> WholeVa
     return None
 
 
-def _choose_keys(story: StoryKeys, data: dict[str, Any], kvs: dict[str, Any]) -> list[str]:
+def _choose_keys(scene: Scene, data: dict[str, Any], stored: dict[str, Any]) -> list[str]:
     """List the story's keys and the one that is open. A wider view also lists the others."""
-    keys = story.keys[: scrolling.MAX_ROWS]
+    keys = scene.story.keys[: scrolling.MAX_ROWS]
     if not data["is_story"]:
         keys += sorted(sorted(one["key"] for one in data["ribbon"] if one["key"]), key=rank_key)
+        others = _list_scope(scene.options, stored)
         # Most keys of a cluster are its built-in roles, which would crowd out the user's objects.
-        is_long = len(kvs) > scrolling.MAX_ROWS and data["prefix"] in ("", "/registry/")
-        if story.options.get("everything") or data["owner"] or not (is_long and keys):
-            others = list(kvs)
+        is_long = len(others) > scrolling.MAX_ROWS and data["prefix"] in ("", REGISTRY)
+        if scene.options.get("everything") or data["owner"] or not (is_long and keys):
             if is_long:
-                others.sort(key=lambda key: (key.startswith(NOISE), -kvs[key].create_revision))
+                others.sort(key=lambda key: (key.startswith(NOISE), -stored[key].create_revision))
             keys += sorted(others, key=rank_key)[: scrolling.MAX_ROWS]
     opened = data["outcome"] and data["outcome"]["key"]
     return [opened, *keys] if opened and opened not in keys else keys
@@ -388,10 +303,8 @@ def _describe_rows(
     story: StoryKeys, event: int, data: dict[str, Any], kvs: dict[str, Any]
 ) -> list[dict[str, Any]]:
     """Describe the keys that have a row of their own."""
-    current, outcome = data["current"], data["outcome"]
+    current = None if data["outcome"] else data["current"]
     refused = current["key"] if current and current["verb"] in REJECTIONS else ""
-    if outcome:
-        refused = outcome["key"] if outcome["is_refused"] else ""
     rows = []
     for row in (one for one in data["history"]["rows"] if not one["title"]):
         key = row["name"]

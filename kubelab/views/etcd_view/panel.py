@@ -38,7 +38,6 @@ STACKED_BOTTOM, NOTES_HEIGHT = 390, 89
 MAX_TITLE_LINES = 2
 COMPARISON = re.compile(r'(\w+)\(".*?"\) (\S+) "(.*?)"(?: and |$)', re.S)
 TARGETS = {"mod": "mod_revision", "create": "create_revision"}
-NOT_STORED = "Your request was refused, so nothing was stored"
 SECRETS, NOT_ENCRYPTED = "/registry/secrets/", "  # base64, not encrypted"
 ACTIONS = {"created": "creates", "changed": "updates", "deleted": "deletes"}
 SIGNS = {"created": "+", "changed": "~", "deleted": "−"}
@@ -148,7 +147,7 @@ def _add_notes(
 ) -> None:
     room, facts = picture.width - x - PADDING, (*content.facts, constant(content.title))
     pitch = 17 if picture.width < STACK_BELOW else 19
-    if data["outcome"] and data["outcome"]["key"] and not data["history"]["is_detail"]:
+    if data["outcome"] and not data["history"]["is_detail"]:
         add_link(picture, KEY_HISTORY, x + room - 62, y - 1, "Its history", 66)
     if content.heading:
         body = draw_label(0, 13, content.heading, room, bold=True)
@@ -174,9 +173,7 @@ def _add_notes(
         picture.put("verdict", x, y, room, height, body, facts=facts)
         y += height + pitch - 17
     outcome, current = data["outcome"], data["current"]
-    is_latest = (
-        outcome and current and outcome["key"] == current["key"] and not outcome["is_refused"]
-    )
+    is_latest = outcome and current and outcome["key"] == current["key"]
     if content.is_write or is_latest or data["expiry"]:
         add_woken(picture, cast("Watching", data), x, y, room)
 
@@ -242,7 +239,7 @@ def _describe(data: dict[str, Any]) -> Content:
         caption = "The client must list the keys again, and then watch from there."
         return Content(title, caption, [*expiry["facts"], constant(410)], (), verdict, False)
     if current is None:
-        return Content("No write yet", "Press Step, or put a key.")
+        return Content("No write yet", "" if data["is_story"] else "Press Step, or put a key.")
     if current["verb"] == "compact":
         facts = data["transaction"]["facts"]
         caption = "Every key keeps its current value, but older versions are gone."
@@ -252,8 +249,6 @@ def _describe(data: dict[str, Any]) -> Content:
 
 
 def _describe_outcome(outcome: Outcome) -> Content:
-    if not outcome["key"]:
-        return Content("No write", verdict=NOT_STORED, passed=False)
     writes, first = outcome["writes"], outcome["first_revision"]
     caption = "Not changed in this story" if outcome["exists"] else "This key does not exist."
     if first:
@@ -267,8 +262,7 @@ def _describe_outcome(outcome: Outcome) -> Content:
         outcome["key"],
         caption,
         [writes, first, *numbers] if first else numbers,
-        verdict=NOT_STORED if outcome["is_refused"] else verdict,
-        passed=False if outcome["is_refused"] else None,
+        verdict=verdict,
         fields=outcome["fields"],
         field_count=outcome["field_count"],
         is_diff=bool(first),
@@ -321,6 +315,8 @@ def _describe_guard(data: dict[str, Any]) -> tuple[str, bool | None]:
         return f"{code} Conflict: it has resourceVersion {sent}, but the key is at {stored}", False
     if kind == "conflict":
         return f"{values[0]} {values[1]}: {values[2]}", False
+    if kind == "refused":
+        return f"The API server refused the request with {values[0]} {values[1]}", False
     if kind in ("expired", "revoked"):
         lease = f"Its lease of {values[1]} s" if values[1:] else "Its lease"
         return f"{lease} {'ran out' if kind == 'expired' else 'was revoked'}", None

@@ -13,9 +13,8 @@ from kubelab.views.core.drawing.fonts import clip_text, measure_text
 from kubelab.views.core.drawing.picture import GROUND, HEIGHT, Picture, draw_rect, draw_text
 from kubelab.views.core.drawing.scrolling import add_scrolling_list
 from kubelab.views.core.frames.words import plural
-from kubelab.views.core.inspection.etcd_journal import Journal
+from kubelab.views.core.inspection.etcd_journal import REGISTRY, Journal
 
-REGISTRY = "/registry/"
 PADDING, ROW_HEIGHT, MIN_COLUMN_WIDTH, COUNT_WIDTH = 12, 22, 250, 44
 
 

@@ -9,7 +9,6 @@ from typing import NamedTuple, TypedDict
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import STATE
 from kubelab.explain.cut import Cut
-from kubelab.explain.endings.record import Ending, Fate
 from kubelab.explain.past import read_key_at
 from kubelab.explain.records.actions import USER_CLIENTS
 from kubelab.explain.story import get_story
@@ -18,6 +17,7 @@ from kubelab.views.core.drawing.evidence import Fact, cite, cite_key, count_even
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
 from kubelab.views.core.inspection.changes import diff_fields
 from kubelab.views.core.inspection.etcd_journal import (
+    REGISTRY,
     Entry,
     get_journal,
     get_kind_of_key,
@@ -44,14 +44,10 @@ class Opened(NamedTuple):
 
 
 class Outcome(TypedDict):
-    """A key compared with the start of the story. Without `writes`, the fields are its value.
-
-    The key is empty for a refused request whose object is not known.
-    """
+    """A key compared with the start of the story. Without `writes`, the fields are its value."""
 
     key: str
     exists: bool
-    is_refused: bool
     writes: Fact
     first_revision: Fact | None
     # The key's `create_revision` and `mod_revision`, if it exists.
@@ -71,6 +67,11 @@ def has_row(entry: Entry, key: str, options: Mapping[str, object]) -> bool:
         ALLOCATION_KEYS
     )
     return not is_side_effect or str(options.get("prefix")).startswith(ALLOCATION_KEYS)
+
+
+def is_default_scope(options: Mapping[str, object]) -> bool:
+    """Check whether the options leave it to the story what the view shows."""
+    return options["prefix"] == REGISTRY and not (options.get("noise") or options.get("everything"))
 
 
 def is_outside_story(cluster: ClusterLike, event: int, owner: str) -> bool:
@@ -107,7 +108,7 @@ class StoryKeys:
             for key in entry.keys if entry.type == "write" else ():
                 self.writes.setdefault(key, []).append(entry)
                 if entry.event in told and key not in is_own and has_row(entry, key, options):
-                    is_own[key] = self._is_by_user(entry)
+                    is_own[key] = self.is_by_user(entry)
         for key in list(is_own):
             if (owner := self.journal.creators.get(key, "")) in self.writes:
                 is_own.setdefault(owner, False)
@@ -117,14 +118,19 @@ class StoryKeys:
             key=lambda key: (not is_own[key], "/kube-system/" in key, rank_key(key)),
         )
 
-    def _is_by_user(self, entry: Entry) -> bool:
-        actor = find_actor(self.cluster, self.journal, entry)
-        return actor.startswith(USER_CLIENTS)
+    def is_by_user(self, entry: Entry) -> bool:
+        return find_actor(self.cluster, self.journal, entry).startswith(USER_CLIENTS)
+
+    def _is_by_component(self, entry: Entry) -> bool:
+        # Outside of the API server's keys, only etcd itself writes, when the user's lease ends.
+        return entry.keys[0].startswith(REGISTRY) and not self.is_by_user(entry)
 
     def _is_reached(self, entry: Entry) -> bool:
         return self.story.includes(self.cluster.trace[entry.event - 1])
 
-    def _is_boot_write(self, entry: Entry) -> bool:
+    def is_boot_write(self, entry: Entry) -> bool:
+        if not entry.keys or self.is_by_user(entry):
+            return False
         event = self.cluster.trace[entry.event - 1]
         return all(self.story.reader.is_boot_write(self.cluster, event, key) for key in entry.keys)
 
@@ -141,22 +147,43 @@ class StoryKeys:
             one for one in entries if not (one.event in cut.hidden or visible.isdisjoint(one.keys))
         ]
 
+    def list_writes(self, cut: Cut) -> list[Entry]:
+        """List all of the story's writes that the view shows."""
+        return [one for one in self.list_entries(cut, self.options) if one.type == "write"]
+
+    def is_notable(self, entry: Entry) -> bool:
+        """Check for the user's entries, the milestones, and what creates or deletes a key."""
+        if entry.event in self.told or self.is_by_user(entry):
+            return True
+        if not self._is_reached(entry):
+            return False
+        if entry.event in self.story.reader.events:
+            return True
+        is_update = all(change == "update" for change in entry.changes)
+        if is_update or entry.keys[0].startswith(LEGACY_ENDPOINTS):
+            return False
+        return not (self.told and self.is_boot_write(entry))
+
     def list_notable(self, cut: Cut) -> list[Entry]:
-        """List the user's writes, the story's milestones, and what creates or deletes a key."""
+        entries = self.list_entries(cut, {**self.options, "noise": False})
+        return self._drop_retries(list(filter(self.is_notable, entries)))
 
-        def is_notable(entry: Entry) -> bool:
-            if entry.event in self.told or self._is_by_user(entry):
-                return True
-            if not self._is_reached(entry):
-                return False
-            if entry.event in self.story.reader.events:
-                return True
-            if self.told and self._is_boot_write(entry):
-                return False
-            is_update = all(change == "update" for change in entry.changes)
-            return not (is_update or entry.keys[0].startswith(LEGACY_ENDPOINTS))
+    def list_own(self, cut: Cut) -> list[Entry]:
+        """List the user's writes and refusals."""
+        entries = self.list_entries(cut, self.options)
+        return self._drop_retries([one for one in entries if not self._is_by_component(one)])
 
-        return list(filter(is_notable, self.list_entries(cut, {**self.options, "noise": False})))
+    def _drop_retries(self, entries: list[Entry]) -> list[Entry]:
+        """Drop an update's failed comparison once the API server has tried again."""
+        trace = self.cluster.trace
+        failed = {one: trace[one.event - 1].detail for one in entries[:-1] if one.type == "failed"}
+        retried = {one for one, it in failed.items() if it.get("request_event") and it["expected"]}
+        return [one for one in entries if one not in retried]
+
+    def has_component_writes(self) -> bool:
+        """Check the whole story, so that a replay has the same layout from its first step on."""
+        entries = self.list_entries(Cut(self.story.seen), self.options)
+        return any(self._is_by_component(one) and self.is_notable(one) for one in entries)
 
     def get_mark(self, key: str, create_revision: int) -> str:
         """Return a key's mark. Its `create_revision` is 0 if it does not exist."""
@@ -168,28 +195,16 @@ class StoryKeys:
             return GONE
         return NEW if create_revision >= self.writes[key][0].revision else CHANGED
 
-    def describe_ending(self, cursor: Cursor, revision: int) -> Outcome | None:
-        """At the end of a story about objects, describe the one that it began with."""
-        ending = self._find_ending(cursor)
-        if ending is None:
-            return None
-        key, change = next(iter(self.keys), ""), ending.change
-        is_refused = not key and change.fate is Fate.REFUSED
-        if is_refused and change.subject:
-            key = self.journal.find_key(*change.subject)
-        key = str(self.options.get("owner") or key)
+    def find_ending_key(self, cursor: Cursor) -> str:
+        """At the end of a story, return the key of the object that it began with."""
+        chapter = cursor.chapter
+        if chapter is None and cursor.shows == STATE:
+            chapters = self.story.list_chapters(self.cluster)
+            chapter = chapters[-1] if chapters and chapters[-1].end == cursor.event else None
+        objects = filter(self.journal.find_kind, self.keys)
+        key = str(self.options.get("owner") or next(objects, ""))
         is_shown = self.journal.find_kind(key) and is_visible(key, self.options)
-        if not (is_shown or (is_refused and not key and self.options["prefix"] == "/registry/")):
-            return None
-        outcome = self.describe_key(key, revision)
-        outcome["is_refused"] = is_refused and not self.options.get("owner")
-        return outcome
-
-    def _find_ending(self, cursor: Cursor) -> Ending | None:
-        if cursor.chapter or cursor.shows != STATE:
-            return cursor.chapter.ending if cursor.chapter else None
-        chapters = self.story.list_chapters(self.cluster)
-        return chapters[-1].ending if chapters and chapters[-1].end == cursor.event else None
+        return key if chapter and chapter.ending and is_shown else ""
 
     def describe_key(self, key: str, revision: int) -> Outcome:
         """Compare a key at a revision with what it was before the story first wrote it."""
@@ -211,7 +226,6 @@ class StoryKeys:
             numbers=[cite_key(key, revision, getattr(new.record, one), one) for one in names],
             key=key,
             exists=bool(new.record),
-            is_refused=False,
             writes=count_events(one.event for one in writes),
             first_revision=first_revision,
             fields=describe_fields(key, old, new, shown),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj
@@ -18,6 +19,8 @@ from kubelab.views.core.inspection.changes import Change, diff_fields
 from kubelab.views.core.inspection.etcd_journal import Entry, Journal
 
 MAX_LENGTH = 40
+# A pill has room for about this many characters.
+MAX_WRITTEN_OUT = 18
 # The API server writes these on its own, when it allocates a Service's address and ports.
 ALLOCATION_KEYS = ("/registry/ipaddresses/", "/registry/ranges/")
 # The first of these fields that a new object has says the most about it.
@@ -54,7 +57,7 @@ UPDATE_WORDS = {
     r"status\.readyReplicas=": "0 ready",
     r"status\.replicas=(.+)": r"has \1",
     r"metadata\.labels\.(.+=.+)": r"\1",
-    r"(?:spec|data)\.(?:[^=]*\]\.)?(\w+)=(\S{1,10})$": r"\1: \2",
+    r"spec\.(?:[^=]*\]\.)?(\w+)=(\S{1,10})$": r"\1: \2",
     r"data\.([^=]+)": r"\1",
     r"spec\.(\w+)": r"\1",
     r"(?!metadata)(\w+)": r"\1",
@@ -87,7 +90,7 @@ def summarize_write(cluster: ClusterLike, journal: Journal, entry: Entry, key: s
         detail = cluster.trace[entry.event - 1].detail
         if "sent_version" in detail:
             return _shorten(f"based on {detail['sent_version']}")
-        return _shorten(detail.get("proposed", "rejected"))
+        return _shorten(detail.get("proposed", detail.get("reason", "rejected")))
     change = entry.get_change(key)
     # The view shows what etcd has, which excludes the values of compacted revisions.
     if change == "delete" or entry.revision <= journal.compacted:
@@ -110,7 +113,7 @@ def _summarize_value(
         return "reserved"
     record = read_key_at(cluster, revision, key)
     value = record and record.value
-    if isinstance(value, bytes) and not key.startswith("/registry/"):
+    if isinstance(value, bytes) and not journal.find_kind(key):
         return value[: 5 * MAX_LENGTH].decode("utf-8", "replace") or '""'
     if not isinstance(value, Obj) or not is_well_formed(value):
         return ""
@@ -129,11 +132,21 @@ def _summarize_new(obj: Obj) -> str:
         if (value := read_field(obj, path)) is not None:
             return template.format(value)
     if obj["kind"] in ("ConfigMap", "Secret") and isinstance(obj.get("data"), dict):
-        return format_count(len(obj["data"]), "value")
+        return _write_out(obj["data"]) or format_count(len(obj["data"]), "value")
     return "no node" if obj["kind"] == "Pod" else ""
 
 
+def _write_out(data: Mapping[str, object]) -> str:
+    """Return the values of a ConfigMap or a Secret if they fit, with their names if those do."""
+    named = ", ".join(f"{name}: {value}" for name, value in data.items())
+    texts = named, ", ".join(map(str, data.values()))
+    return next((one for one in texts if len(one) <= MAX_WRITTEN_OUT and "\n" not in one), "")
+
+
 def _summarize_update(changes: list[Change]) -> str:
+    data = {one.path[len("data.") :]: one.new for one in changes if one.path.startswith("data.")}
+    if all(data.values()) and (words := _write_out(data)):
+        return words
     lines = "\n".join(f"{one.path}={' '.join(one.new.split())}" for one in changes)
     for pattern, template in UPDATE_WORDS.items():
         if match := re.search(f"^{pattern}", lines, re.M):

@@ -24,8 +24,8 @@ from kubelab.views.core.view import Kind, View
 from kubelab.views.entries import describe_key
 from kubelab.views.etcd_view import controls, drawing, model
 from kubelab.views.etcd_view.browsing import BACK, KEY_HISTORY, get_browsing
-from kubelab.views.etcd_view.endings import describe_stored, name_key
-from kubelab.views.etcd_view.prefixes import REGISTRY, Contents
+from kubelab.views.etcd_view.endings import describe_inventory, describe_stored, name_key
+from kubelab.views.etcd_view.prefixes import Contents
 from kubelab.views.etcd_view.story_keys import Opened
 from kubelab.views.etcd_view.summaries import ALLOCATION_KEYS, find_actor, name_writer
 from kubelab.views.etcd_view.wakes import MANAGER, Watching, name_woken_controller
@@ -49,8 +49,8 @@ def etcd(
 
     Args:
         cluster: The cluster, or a standalone `EtcdCluster`.
-        prefix: Show only keys with this prefix. The default is all of the API server's keys, or all
-            keys of a standalone etcd.
+        prefix: Show only keys with this prefix. The default, `/registry/`, also includes the
+            keys that you put outside of it. For a standalone etcd, the default is all keys.
         noise: Whether to include heartbeats and Events.
         by: The size of a step: `message`, `decision`, `chapter` or `outcome`. By default, the view
             opens on the story so far. Its buttons step by chapter, and `step` by message.
@@ -68,14 +68,10 @@ def etcd(
     """
     if prefix is None:
         prefix = "/registry/" if "apiserver-1" in require_cluster(cluster).world.components else ""
-    return View(
-        cluster,
-        KIND,
-        {"prefix": require_string(prefix, "a prefix of keys"), "noise": noise},
-        by=by,
-        play=play,
-        projector=projector,
-    )
+    options: dict[str, Any] = {"prefix": require_string(prefix, "a prefix of keys"), "noise": noise}
+    if by is None and not play:
+        options["opens_at"] = len(require_cluster(cluster).trace)
+    return View(cluster, KIND, options, by=by, play=play, projector=projector)
 
 
 def _describe_step(data: dict[str, Any]) -> str:
@@ -178,72 +174,61 @@ def _describe_current(data: dict[str, Any]) -> str:
 
 def _describe_contents(contents: Contents) -> Words:
     counts = tuple((one["name"], str(one["count"]["value"])) for one in contents["prefixes"])
-    sentence = f"etcd holds {plural(contents['total']['value'], 'key')}."
-    has_objects = any(name.startswith(REGISTRY) for name, _ in counts)
-    why = "Each object is one key, whose prefix names its kind." if has_objects else ""
-    return Words(sentence, sentence, why, tables=(Table("Prefixes", ("prefix", "keys"), counts),))
+    caption = describe_inventory(contents["total"]["value"], [name for name, _ in counts])
+    text, tables = f"{caption.title}.", (Table("Prefixes", ("prefix", "keys"), counts),)
+    return Words(
+        text, text, caption.why, tables=tables, result=Caption(caption.title), summary=text
+    )
+
+
+def _list_tables(data: dict[str, Any]) -> tuple[Table, ...]:
+    history, outcome, current = data["history"], data["outcome"], data["current"]
+    titles = {row["name"]: row["title"] or row["name"] for row in history["rows"]}
+    writers = [column["writer"] for column in history["columns"]]
+    changed = outcome["fields"] if outcome and outcome["first_revision"] else data["fields"]
+    if not outcome and current and current["verb"] != "write":
+        changed = []
+    tables: dict[tuple[str, ...], list[tuple[str, ...]]] = {
+        ("Writes", "key", "requested by", "change", "writes"): [
+            (titles[one["row"]], writers[one["column"]], one["text"], str(one["count"]))
+            for one in history["cells"]
+        ],
+        ("Difference between the revisions", "key", "change", "first fields"): [
+            (row["key"], row["what"], row["fields"])
+            for row in (data["since"] or {}).get("rows", ())
+        ],
+        ("Revisions", "revision", "keys", "type", "requested by"): [
+            (str(one["revision"]), join_names(one["changes"], 5, empty=""), one["verb"], one["who"])
+            for one in data["ribbon"]
+        ],
+        ("Fields changed", "field", "old", "new"): [
+            (row["path"], row["old"], row["new"]) for row in changed
+        ],
+        ("Watchers", "watcher", "this revision", "not seen yet"): [
+            (row["label"], row["state"], ", ".join(map(str, row["missed"])) or "–")
+            for row in data["readers"]
+        ],
+        ("Keys", "key", "lease left"): [
+            (row["key"], f"{row['lease']['left']['value']:.0f} s" if row["lease"] else "–")
+            for row in data["rows"]
+        ],
+    }
+    return tuple(Table(head[0], head[1:], tuple(rows)) for head, rows in tables.items() if rows)
 
 
 def describe_frame(data: dict[str, Any]) -> Words:
     """Return the alt text, the sentence and the tables for a frame."""
+    if contents := data.get("contents"):
+        return _describe_contents(contents)
     alt = f"etcd at revision {data['revision']} with {plural(data['count'], 'key')}."
     alt += _describe_current(data)
     readers = (row for row in data["readers"] if row["missed"])
     if behind := [row["label"] + " (stopped)" * row["stopped"] for row in readers]:
         alt += f" Behind: {join_names(behind)}."
-    since = data["since"] or {"rows": []}
-    if since["rows"]:
+    if (since := data["since"]) and since["rows"]:
         count = plural(len(since["rows"]), "key")
         alt += f" From revision {since['from']} to {since['to']}, {count} changed."
-    differences = [(row["key"], row["what"], row["fields"]) for row in since["rows"]]
-    revisions = [
-        (
-            str(column["revision"]),
-            join_names(list(column["changes"]), 5) if column["changes"] else "",
-            column["verb"],
-            column["who"],
-        )
-        for column in data["ribbon"]
-    ]
-    outcome = data["outcome"]
-    changed = outcome["fields"] if outcome and outcome["first_revision"] else data["fields"]
-    if not outcome and data["current"] and data["current"]["verb"] != "write":
-        changed = []
-    fields = [(row["path"], row["old"], row["new"]) for row in changed]
-    watchers = [
-        (row["label"], row["state"], ", ".join(map(str, row["missed"])) or "–")
-        for row in data["readers"]
-    ]
-    keys = [
-        (row["key"], f"{row['lease']['left']['value']:.0f} s" if row["lease"] else "–")
-        for row in data["rows"]
-    ]
-    history = data["history"]
-    titles = {row["name"]: row["title"] or row["name"] for row in history["rows"]}
-    writes = [
-        (
-            titles[one["row"]],
-            history["columns"][one["column"]]["writer"],
-            one["text"],
-            str(one["count"]),
-        )
-        for one in history["cells"]
-    ]
-    tables: tuple[Table, ...] = (
-        Table("Writes", ("key", "requested by", "change", "writes"), tuple(writes)),
-        Table(
-            "Difference between the revisions",
-            ("key", "change", "first fields"),
-            tuple(differences),
-        ),
-        Table("Revisions", ("revision", "keys", "type", "requested by"), tuple(revisions)),
-        Table("Fields changed", ("field", "old", "new"), tuple(fields)),
-        Table("Watchers", ("watcher", "this revision", "not seen yet"), tuple(watchers)),
-        Table("Keys", ("key", "lease left"), tuple(keys)),
-    )
-    tables = tuple(table for table in tables if table.rows)
-    if contents := data.get("contents"):
-        return _describe_contents(contents)
+    tables = _list_tables(data)
     # A notification is handled by its receiver, but the sentence names its sender first.
     sender = data["notification"][0]["value"] if data["notification"] else ""
     sender = "apiserver-1" if sender == "kubelets" else sender

@@ -287,7 +287,6 @@ def _describe_group(cluster: ClusterLike, group: list[Watcher], current: int) ->
         "state": "expired" if first.expired else state,
         "stopped": first.is_stopped,
         "expiry": describe_expiry(cluster, first.expired) if first.expired else None,
-        "hidden": False,
         "facts": facts,
     }
 

@@ -90,11 +90,8 @@ def describe_transaction(cluster: ClusterLike, entry: Entry) -> dict[str, Any]:
         return {"type": "compact", "facts": [cite_field("compacted")]}
     if conflict := find_conflict(cluster, entry):
         return {"type": "stale", "facts": [cite_field("code"), conflict.sent, conflict.stored]}
-    if entry.type == "conflict":
-        return {
-            "type": "conflict",
-            "facts": [cite_field("code"), cite_field("reason"), cite_field("message")],
-        }
+    if entry.type in ("conflict", "refused"):
+        return {"type": entry.type, "facts": list(map(cite_field, ("code", "reason", "message")))}
     if cite_field("revoked")["value"]:
         lease = describe_lease(cluster, entry.event, cite_field("revoked")["value"])
         count = (

@@ -398,7 +398,7 @@ def test_the_history_says_what_each_everyday_command_changed():
         "taint node node-1 gpu:NoSchedule": "tainted",
         "taint node node-1 gpu-": "untainted",
         "label node node-1 disk=ssd": "disk=ssd",
-        "create configmap app --from-literal=mode=a": "1 value",
+        "create configmap app --from-literal=mode=a": "mode: a",
         """patch configmap app -p '{"data": {"mode": "b"}}'""": "mode: b",
         "delete configmap app": "deleted",
         "create deployment web --image=nginx --replicas=0": "replicas: 0",

@@ -407,11 +407,11 @@ def test_the_footer_of_a_long_value_counts_lines():
 
 
 @pytest.mark.slow
-def test_a_new_cluster_opens_on_its_latest_write():
+def test_the_tab_of_a_new_cluster_opens_on_its_contents():
     cluster = Cluster(nodes=1)
     cluster.settle()
-    history = cluster.show().select("tab", "etcd").innermost.frame["history"]
-    assert history["last"] == history["total"] - 1
+    view = cluster.show().select("tab", "etcd").innermost
+    assert Screen(view).list_pieces("folder") and not list_pills(view)
 
 
 @pytest.mark.slow

@@ -19,11 +19,13 @@ from kubelab.api import kinds
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.etcd_events import changes_keys
 from kubelab.explain.index import MAX_SCANNED_EVENTS
-from kubelab.explain.records.writers import get_decision
+from kubelab.explain.records.writers import get_decision, get_request
 from kubelab.sim.kernel import Event
 from kubelab.sim.running.scans import Scan, resume_scan
 from kubelab.views.core.inspection.changes import Change
 
+# The prefix of the API server's keys, which is the view's default.
+REGISTRY = "/registry/"
 # The keys of heartbeats and Events, which are hidden by default.
 NOISE = ("/registry/leases/", "/registry/masterleases/", "/registry/events/", "compact_rev_key")
 USER_CLIENT = "you/etcd"
@@ -32,7 +34,10 @@ _PREFIXES = {kind.kind: kind.prefix for kind in reversed(kinds.ALL)}
 
 
 class Entry(NamedTuple):
-    """A `write`, a `failed` comparison, a `conflict` response or a `compact` request."""
+    """A `write`, a `failed` comparison, a `conflict` response or a `compact` request.
+
+    A write of the user's that the API server turns down for another reason is `refused`.
+    """
 
     event: int
     type: str
@@ -119,7 +124,10 @@ def is_visible(key: str, options: Mapping[str, Any]) -> bool:
     """Return whether a view with these options shows a key."""
     is_hidden = not options.get("noise") and key.startswith(NOISE)
     is_hidden = is_hidden or ("keys" in options and key not in options["keys"])
-    return key.startswith(options.get("prefix") or "") and not is_hidden
+    prefix = options.get("prefix") or ""
+    # The default prefix also stands for the keys that the user puts beside the API server's.
+    is_included = key.startswith(prefix) or (prefix == REGISTRY and not key.startswith(NOISE))
+    return is_included and not is_hidden
 
 
 class Journal(Scan):
@@ -314,6 +322,18 @@ class Journal(Scan):
             cause = trace[event.cause - 1].detail
             if key := cause.get("compared") or cause.get("key"):
                 self._append(Entry(event.id, "conflict", self._revision, (key,)))
+        elif detail.get("author") == "you" and 400 <= detail.get("code", 0) < 500:
+            # A key that already exists has failed a comparison, which has an entry of its own.
+            if "exists" not in detail and (request := get_request(trace, event)):
+                sent = trace[request.cause - 1].detail if request.cause else {}
+                if sent.get("method", "GET") != "GET" and "stores_nothing" not in sent:
+                    self._add_refusal(event, request.detail)
+
+    def _add_refusal(self, event: Event, request: Mapping[str, Any]) -> None:
+        """Add a refused write. The name of a new object is not recorded, so it gets its folder."""
+        name = f"{request.get('namespace', '')}/{request.get('name', '')}"
+        if key := request.get("stores") or self.find_key(request.get("kind", ""), name):
+            self._append(Entry(event.id, "refused", self._revision, (key,)))
 
     def _open_watch(self, event: Event, kind: str, watch: Watch, watch_id: int) -> None:
         key = (watch.client, watch.subject, watch.namespace, watch.selector, *watch.key_range)

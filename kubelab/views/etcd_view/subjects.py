@@ -1,0 +1,216 @@
+"""Decide what the picture is about. `choose_subject` returns one of three layouts."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from itertools import islice
+from typing import Any, NamedTuple
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.chapters.chapter import STATE, STEP
+from kubelab.explain.cut import Cut
+from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.desk import get_desk
+from kubelab.views.core.inspection.etcd_journal import Entry, get_journal, is_visible
+from kubelab.views.etcd_view.browsing import get_browsing
+from kubelab.views.etcd_view.conflicts import find_conflict
+from kubelab.views.etcd_view.history import MAX_REVISIONS, Write
+from kubelab.views.etcd_view.ownership import narrow_options
+from kubelab.views.etcd_view.story_keys import StoryKeys, is_default_scope
+from kubelab.views.etcd_view.summaries import find_actor, name_writer
+
+REJECTIONS = ("failed", "conflict", "refused")
+NOTIFICATIONS = ("watch_response", "watched")
+
+
+class Inventory(NamedTuple):
+    """What etcd contains, by kind."""
+
+    step: None = None
+
+
+class Chain(NamedTuple):
+    """A column for each writer. Without a `step`, the panel sums up `key` instead of one write."""
+
+    step: Write | None
+    key: str
+
+
+class Revisions(NamedTuple):
+    """A column for each entry. Unless `is_story`, the other keys of the prefix have rows too."""
+
+    step: Write | None
+    entries: list[Entry]
+    is_story: bool
+    # The key that the panel sums up, instead of one write.
+    key: str = ""
+
+
+Subject = Inventory | Chain | Revisions
+
+
+class Scene:
+    """The story and the store's latest entries at a cursor, and what the user has opened there.
+
+    Attributes:
+        event: The event after which the store is read.
+        cut: The events whose writes can have a column.
+        recent: The latest entries that the options show, whichever story they belong to.
+        step: The entry that the cursor is on, with one of its keys.
+        is_stepping: Whether the user has moved to that entry, instead of looking at the outcome.
+    """
+
+    def __init__(self, cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> None:
+        self.cluster, self.cursor, self.journal = cluster, cursor, get_journal(cluster)
+        self.options = narrow_options(cluster, cursor.event, options)
+        self.story = StoryKeys(cluster, cursor.event, self.options)
+        self.browsing = get_browsing(cluster, cursor, options)
+        self.experiment = get_desk(cluster).experiment
+        self.is_question = self.experiment is not None and self.experiment.tab == "etcd"
+        # A plain view can open on the step that happens to be the latest, such as the boot's.
+        has_moved = cursor.event != options.get("opens_at") or cursor.chapter
+        self.is_stepping = bool(has_moved) and cursor.shows != STATE and not cursor.is_ending
+        self.clicked = self.find_write(self.browsing.write, self.browsing.key)
+        opened, read = options.get("opened"), options.get("read")
+        self.opened = opened.key if opened and opened.event == cursor.event else ""
+        self.read = read if read and read.is_shown(cluster, cursor) else None
+        self.event, self.focus = cursor.event, None
+        # A new cluster has no story to point at, so it ends on its latest write.
+        if cursor.focus and (self.story.keys or self.story.start > 1 or not cursor.is_ending):
+            self.focus = cluster.trace[cursor.focus - 1]
+        if cursor.cut and cursor.focus and not (self.clicked or self.opened or cursor.is_ending):
+            # A cut has no single revision, so show the store as the write being told left it.
+            entries = self.journal.quiet_entries
+            at = bisect_right(entries, cursor.focus, key=lambda entry: entry.event)
+            self.event = min([cursor.event, *(one.event - 1 for one in entries[at : at + 1])])
+        until = self.focus.id if cursor.chapter and self.focus else self.event
+        self.cut = Cut(cursor.event if cursor.is_ending else until)
+        # A question about etcd ends on its last write.
+        self.ending_key = "" if self.is_question else self.story.find_ending_key(cursor)
+        self.recent = self._list_recent(until)
+        self.step = self._find_step()
+        if self.step and self.step[0] not in self.recent:
+            self.recent.insert(0, self.step[0])
+
+    def _list_recent(self, until: int) -> list[Entry]:
+        entries = self.journal.iter_entries_before(until, self.options)
+        if self.experiment and self.cursor.event >= self.experiment.since:
+            # The cluster's own objects would distract from a question, or give its answer away.
+            entries = (one for one in entries if not self.story.is_boot_write(one))
+        # A rejected write has a column only until the next entry.
+        kept = (one for at, one in enumerate(entries) if not at or one.type not in REJECTIONS)
+        return list(islice(kept, MAX_REVISIONS))[::-1]
+
+    def _find_step(self) -> Write | None:
+        focus, notified, name = self.focus, None, ""
+        if focus and focus.verb in NOTIFICATIONS:
+            # One revision can change several keys, but a watch event is about one of them.
+            notified = self.journal.find_notified(focus)
+            name = focus.detail.get("key") or f"/{focus.detail.get('name')}"
+        own = [one for one in self.recent if focus and one.event == focus.id]
+        entry = notified or next(reversed(own or self.recent), None)
+        return self.choose_key(entry, name) if entry else None
+
+    def choose_key(self, entry: Entry, name: str = "") -> Write:
+        """Pair an entry with its first visible key, preferably one that ends with a name."""
+        keys = [key for key in entry.keys if is_visible(key, self.options)] or [*entry.keys, ""]
+        return entry, next((key for key in keys if key.endswith(name)), keys[0])
+
+    def find_write(self, name: str, key: str) -> Write | None:
+        """Return the entry with a name, if it belongs to a key and is not after the cursor."""
+        if name in ("", "0"):
+            return None
+        scope = {"prefix": key, "noise": True}
+        entries = self.journal.iter_entries_before(self.cursor.event, scope)
+        return next(((one, key) for one in entries if one.name == name and key in one.keys), None)
+
+
+def choose_subject(scene: Scene) -> Subject:
+    """Choose the layout from who has written in the story."""
+    story = scene.story
+    if scene.browsing.shows_contents:
+        return Inventory()
+    if not is_default_scope(scene.options):
+        return _choose_latest_writes(scene)
+    own = story.list_own(scene.cut)
+    if not (own or story.keys):
+        return _choose_without_writes(scene)
+    if own and not story.has_component_writes():
+        return _choose_own_writes(scene, own)
+    return _choose_chain(scene, own)
+
+
+def _list_conflict(scene: Scene, step: Write | None) -> list[Entry]:
+    """List the writes that explain a stale write of the user's, which are usually older."""
+    is_own = step and scene.story.is_by_user(step[0])
+    conflict = find_conflict(scene.cluster, step[0]) if step and is_own else None
+    return conflict.list_writes() if conflict else []
+
+
+def _choose_latest_writes(scene: Scene) -> Revisions:
+    """Show the story's writes after the latest ones of earlier stories."""
+    story, step = scene.story, scene.step
+    # A rejection or a compaction changes no key, so there is nothing else to sum up.
+    is_news = step and step[0].type != "write" and step[0].event >= story.start
+    key = "" if is_news and not story.keys else scene.ending_key
+    entries = [*scene.recent, *story.list_writes(scene.cut), *_list_conflict(scene, step)]
+    return Revisions(step, entries, False, key)
+
+
+def _choose_without_writes(scene: Scene) -> Subject:
+    """Show what etcd contains, unless the user is looking at something in its history."""
+    story, step, experiment = scene.story, scene.step, scene.experiment
+    is_open = scene.opened or scene.read or scene.options.get("owner")
+    is_asked_for = scene.browsing.shows_contents is False
+    if is_open or is_asked_for or get_desk(scene.cluster).since is not None:
+        return _choose_latest_writes(scene)
+    if experiment and scene.is_question and story.start <= experiment.since:
+        # The question's commands will fill the table.
+        return Revisions(step, scene.recent, True)
+    is_compaction = step and step[0].event >= story.start and story.is_by_user(step[0])
+    watch = scene.journal.find_command_watch(scene.event)
+    is_watching = watch and (watch.state == "watching" or watch.event >= story.start)
+    is_stepping = scene.is_stepping and scene.cursor.focus >= story.start
+    if is_stepping or not scene.recent or is_compaction or is_watching:
+        return _choose_latest_writes(scene)
+    return Inventory()
+
+
+def _choose_own_writes(scene: Scene, own: list[Entry]) -> Revisions:
+    """Show the user's writes and refusals, after the earlier revisions of their keys."""
+    story, step = scene.story, scene.step
+    is_compaction = step and step[0].type == "compact" and story.is_by_user(step[0])
+    if not (scene.is_stepping or is_compaction):
+        step = scene.choose_key(own[-1])
+    # A conflict brings the few writes that explain it, which others could push out of sight.
+    keys = {key for one in own if one.type != "conflict" for key in one.keys}
+    older = scene.journal.iter_entries_before(own[-1].event, {**scene.options, "keys": keys})
+    writes = (one for one in older if one.type == "write" and not story.is_boot_write(one))
+    entries = [*islice(writes, MAX_REVISIONS), *own, *_list_conflict(scene, step)]
+    return Revisions(step, entries, not scene.options.get("owner"))
+
+
+def _choose_chain(scene: Scene, own: list[Entry]) -> Subject:
+    """Show who wrote what. Steps that are smaller than a chapter keep the true order."""
+    story, step, key = scene.story, scene.step, scene.ending_key
+    if key and scene.cursor.shows == STEP:
+        step = None
+    elif key:
+        is_refused = own and own[-1].type in REJECTIONS
+        step = scene.choose_key(own[-1]) if is_refused else _find_first_link(scene, key)
+    is_story = not scene.options.get("owner")
+    if conflict := _list_conflict(scene, step):
+        return Revisions(step, [*own, *conflict], is_story)
+    if key or scene.options.get("folds"):
+        return Chain(step, step[1] if step else key)
+    earlier = [] if is_story else scene.recent
+    return Revisions(step, [*earlier, *story.list_writes(scene.cut)], is_story)
+
+
+def _find_first_link(scene: Scene, key: str) -> Write | None:
+    """Return the last write to a key by the writer with which the story's chain begins."""
+    story = scene.story
+    writes = list(filter(story.is_notable, story.writes.get(key, ())))
+    names = {one: name_writer(find_actor(scene.cluster, scene.journal, one)) for one in writes}
+    first = next((names[one] for one in writes if one.event in story.told), None)
+    return next(((one, key) for one in reversed(writes) if names[one] == first), None)

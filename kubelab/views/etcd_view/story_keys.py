@@ -92,7 +92,7 @@ class StoryKeys:
 
     def __init__(self, cluster: ClusterLike, event: int, options: Mapping[str, object]) -> None:
         self.cluster, self.journal, self.options = cluster, get_journal(cluster), options
-        self.story = get_story(cluster, event)
+        self.event, self.story = event, get_story(cluster, event)
         entries, restores = self.journal.quiet_entries, self.journal.restores
         self.start = start = max(self.story.start, restores[bisect_right(restores, event) - 1])
         first, last = (
@@ -181,9 +181,10 @@ class StoryKeys:
         return [one for one in entries if one not in retried]
 
     def has_component_writes(self) -> bool:
-        """Check the whole story, so that a replay has the same layout from its first step on."""
-        entries = self.list_entries(Cut(self.story.seen), self.options)
-        return any(self._is_by_component(one) and self.is_notable(one) for one in entries)
+        """Check only up to the event, so that Back shows the picture that Step has shown."""
+        entries = self.list_entries(Cut(self.event), self.options)
+        writes = (one for one in entries if self._is_by_component(one) and self.is_notable(one))
+        return bool(self.keys) and any(writes)
 
     def get_mark(self, key: str, create_revision: int) -> str:
         """Return a key's mark. Its `create_revision` is 0 if it does not exist."""

@@ -138,7 +138,7 @@ def _find_silence(problems: Problems, node: str) -> Problem | None:
     """Return the fault that keeps one node from sending heartbeats, as opposed to all of them."""
     outages = problems.outages
     if f"kernel/{node}" in outages.stopped:
-        return problems.find_node_outage(node)
+        return next(one for one in problems.faults if one.reason == "powered off")
     if f"kubelet/{node}" in outages.stopped:
         return problems.find(Subject(faults.COMPONENT, f"kubelet/{node}"))
     if outages.is_cut_off(node) and f"kubelet/{node}" in outages.list_isolated():
@@ -276,10 +276,11 @@ def _iter_lost_room(backlog: Backlog) -> Iterator[Stall]:
     story = backlog.story
     roots = (app.problem.root for app in story.changed if app.problem)
     if any(root.reason == "unschedulable" for root in roots):
-        for name in map(name_of, story.now.list_kind("Node")):
-            fault = _find_silence(backlog.problems, name)
-            if fault and _find_silence(story.before.problems, name):
-                yield Stall(fault, Fact("no room", {"node": name}))
+        names = map(name_of, story.now.list_kind("Node"))
+        earlier = (name for name in names if _find_silence(story.before.problems, name))
+        lost = filter(None, (_find_silence(backlog.problems, name) for name in earlier))
+        for fault in {one.text: one for one in lost}.values():
+            yield Stall(fault, Fact("no room"))
 
 
 # What each role is needed for, with the most important work first.

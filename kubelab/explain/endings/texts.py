@@ -264,7 +264,7 @@ TEXTS = {
     "no node": "Nothing chooses a node for {name}",
     "no start": "Nothing starts the containers of {name}",
     "no rules": "Nothing updates the Service rules on {node}",
-    "no room": "No new pod can go to {node}",
+    "no room": "Fewer nodes can take new pods",
     # Clients.
     "closed port": "{subject} sends to port {port}, where its pods do not listen",
     "several apps": "{subject} selects the pods of {names}",

@@ -529,7 +529,8 @@ def _iter_stalls(ending: Ending) -> Iterator[Sentence]:
 def _names_outage(problem: Problem, stall: Stall) -> bool:
     root, outage = problem.root, stall.outage
     if outage.names:
-        return root.reason == outage.reason and set(outage.names) <= set(root.names)
+        links = (one for one in problem.chain if one.reason == outage.reason)
+        return any(set(outage.names) <= set(one.names) for one in links)
     return any(one and one.root.brief == root.brief for one in (outage, stall.symptom))
 
 

@@ -25,6 +25,8 @@ from kubelab.sim.records.reasons import Subject
 
 # The owners that replace a pod which its kubelet cannot confirm to have stopped.
 REPLACING = ("ReplicaSet", "ReplicationController", "Job")
+# The problems of a pod that has no other node to go to.
+NO_ROOM = ("unschedulable", "all nodes down")
 SILENCE = Taint(UNREACHABLE, "", "NoExecute")
 
 
@@ -140,7 +142,9 @@ def _find_silence(problems: Problems, node: str) -> Problem | None:
     if f"kernel/{node}" in outages.stopped:
         return next(one for one in problems.faults if one.reason == "powered off")
     if f"kubelet/{node}" in outages.stopped:
-        return problems.find(Subject(faults.COMPONENT, f"kubelet/{node}"))
+        stopped = next(one for one in problems.faults if f"kubelet/{node}" in one.names)
+        kubelets = [name for name in stopped.names if name.startswith("kubelet/")]
+        return problems.narrow_fault(stopped, kubelets)
     if outages.is_cut_off(node) and f"kubelet/{node}" in outages.list_isolated():
         text = f"a network partition cuts {node} off from the API server"
         return build_problem(Subject("Node", node), "partitioned", text)
@@ -215,6 +219,8 @@ def _find_app_work(backlog: Backlog, app: App) -> Fact | None:
     if earlier and earlier.root.reason in ("refused", "forbidden"):
         # The API server would refuse the missing pods anyway.
         return None
+    if inference.is_rolling_out(obj) and all(map(is_ready, app.active)):
+        return None if get(obj, "spec", "paused") else Fact("no rollout", values)
     # A StatefulSet's next pod waits for the others, and for its name to be free.
     is_waiting = not all(is_active(pod) and is_ready(pod) for pod in app.pods)
     missing = inference.count_wanted_pods(obj) - len(app.active)
@@ -246,11 +252,19 @@ def _iter_scheduler_work(backlog: Backlog, _: str) -> Iterator[Work]:
         pending = [pod for pod in app.active if not get(pod, "spec", "nodeName")]
         specs = [pod["spec"] for pod in pending if not get(pod, "spec", "schedulingGates")]
         if count := sum(one.get("schedulerName") == "default-scheduler" for one in specs):
-            fact = Fact("no placement", {"count": count, "name": app.subject})
+            name = "no node" if app.subject.kind == "Pod" else "no placement"
+            fact = Fact(name, {"count": count, "name": app.subject})
             for subject in (app.subject, *nodes):
-                yield Work(
-                    subject, fact._replace(name="no node") if app.obj["kind"] == "Pod" else fact
-                )
+                yield Work(subject, fact, _find_displacement(backlog.story, app))
+
+
+def _find_displacement(story: Comparison, app: App) -> Problem | None:
+    """Return the fault of a node that an app has had to leave during the story."""
+    old = story.before.apps.get(app.subject)
+    kept = set(map(get_subject, app.active))
+    lost = [pod for pod in (old.active if old else ()) if get_subject(pod) not in kept]
+    nodes = (get(pod, "spec", "nodeName") for pod in lost)
+    return next(filter(None, (_find_silence(story.now.problems, node) for node in nodes)), None)
 
 
 def _iter_kubelet_work(backlog: Backlog, component: str) -> Iterator[Work]:
@@ -274,8 +288,8 @@ def _iter_proxy_work(backlog: Backlog, component: str) -> Iterator[Work]:
 def _iter_lost_room(backlog: Backlog) -> Iterator[Stall]:
     """Yield the nodes that were lost earlier, if a pod fits on none of the remaining ones."""
     story = backlog.story
-    roots = (app.problem.root for app in story.changed if app.problem)
-    if any(root.reason == "unschedulable" for root in roots):
+    links = (link for app in story.changed if app.problem for link in app.problem.chain)
+    if any(link.reason in NO_ROOM for link in links):
         names = map(name_of, story.now.list_kind("Node"))
         earlier = (name for name in names if _find_silence(story.before.problems, name))
         lost = filter(None, (_find_silence(backlog.problems, name) for name in earlier))

@@ -257,6 +257,7 @@ TEXTS = {
     "no collection": "Nothing deletes the remaining {count:pod|pods}",
     "no observation": "Nothing acts on the latest change to {name}",
     "no reaction": "Nothing acts on {name}",
+    "no rollout": "Nothing continues the rollout of {name}",
     "no runs": "Nothing starts the runs of {name}",
     "no pods created": "Nothing creates the missing {count:pod|pods} of {name}",
     "no endpoints": "Nothing updates the endpoints of {name}",

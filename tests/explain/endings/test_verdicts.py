@@ -297,7 +297,7 @@ def test_only_an_ending_that_has_looked_ahead_says_stuck(c):
 def test_a_stopped_loads_failures_are_explained_once(c):
     c.terminal("load http://bad 10; skip 5s")
     text = tell(c, "stop_load")
-    assert "requests to web failed" in text and "81" in text and "succeed" not in text
+    assert "requests to bad failed" in text and "81" in text and "succeed" not in text
     assert "failed" not in tell(c, "kubectl create configmap a")
 
 

@@ -77,6 +77,7 @@ SAMPLE = (
     "single-proxy-scale-first",
     "single-cut-scheduler-scale-first",
     "single-off-power-first",
+    "single-kubelets-power-first",
     "replicated-cut-etcd-power-first",
     "replicated-mixed-power-first",
     "replicated-member-scale-first",

@@ -139,10 +139,12 @@ class Backlog:
 def _find_silence(problems: Problems, node: str) -> Problem | None:
     """Return the fault that keeps one node from sending heartbeats, as opposed to all of them."""
     outages = problems.outages
-    if f"kernel/{node}" in outages.stopped:
+    # A component that has yet to start is not among the faults.
+    down = outages.stopped - outages.unstarted
+    if f"kernel/{node}" in down:
         return next(one for one in problems.faults if one.reason == "powered off")
-    if f"kubelet/{node}" in outages.stopped:
-        stopped = next(one for one in problems.faults if f"kubelet/{node}" in one.names)
+    stopped = next((one for one in problems.faults if f"kubelet/{node}" in one.names), None)
+    if stopped:
         kubelets = [name for name in stopped.names if name.startswith("kubelet/")]
         return problems.narrow_fault(stopped, kubelets)
     if outages.is_cut_off(node) and f"kubelet/{node}" in outages.list_isolated():

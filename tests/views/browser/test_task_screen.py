@@ -182,3 +182,7 @@ def test_an_incident_is_solved_with_only_a_terminal(tab, width):
     for part in ("[data-do=check]", ".kt-line"):
         assert find_out_of_sight(root, part) == []
     assert not root.locator("g[data-key]").count()
+    # Beside a file, a long output rises over it, but not over Check.
+    tab.type("echo a > notes.txt").type("kubectl describe pods")
+    assert log.bounding_box()["height"] > 250
+    assert find_out_of_sight(root, "[data-do=check]") == []

@@ -41,7 +41,7 @@ checks:
 hints:
 - Begin with `kubectl get pods`. Are the app's pods running, and how often have they restarted?
 - A program that exits usually says why. Read its log, and then find out with `kubectl describe pod` where it gets that value.
-- The port comes from the ConfigMap `$app`, and the Service expects 8080. A container reads its variables only when it starts, so replace the pods after you have edited the ConfigMap.
+- The port comes from the ConfigMap `$app`, where it should be `"8080"`, with the quotes. A container reads its variables only when it starts, so replace the pods after you have edited the ConfigMap.
 solution: |
   kubectl logs deployment/$app
   kubectl get configmap $app -o yaml

@@ -10,13 +10,13 @@ evidence:
 - kubectl describe pods
 - kubectl describe replicaset | tail -1
 options:
-- say: kubectl describe pods
+- say: Run kubectl describe pods.
   when: {shows: 'Events:'}
   because: No pod exists, so there is nothing to describe. Go back one link, to the object that should create it.
-- say: kubectl describe replicaset
+- say: Run kubectl describe replicaset.
   when: {shows: 'serviceaccount "orders" not found'}
   because: The ReplicaSet controller records each refused request as an event of the ReplicaSet.
-- say: kubectl logs deployment/orders
+- say: Run kubectl logs deployment/orders.
   when: {shows: 'nginx'}
   because: A log comes from a container, and without a pod there is no container.
 conclusion: When a pod is missing, ask the object that should have created it.

@@ -16,13 +16,13 @@ evidence:
 - kubectl logs deployment/orders | grep GET
 - kubectl get pods -l app=orders
 options:
-- say: kubectl describe service orders
+- say: Run kubectl describe service orders.
   when: {shows: 'Endpoints: +\S+:8080'}
   because: It shows where the Service sends connections. That is the right pod, but a port on which nothing listens.
-- say: kubectl logs deployment/orders
+- say: Run kubectl logs deployment/orders.
   when: {shows: 'GET /'}
   because: The request never reached nginx, so its log has no trace of it.
-- say: kubectl get pods -o wide
+- say: Run kubectl get pods -o wide.
   when: {shows: 'orders-\S+ +0/1'}
   because: The pod is Ready, so the first chain works. The fault is on the way to the pod.
 conclusion: When the pods are ready but a connection is refused, look at the Service's endpoints.

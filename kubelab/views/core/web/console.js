@@ -64,7 +64,7 @@ export function createConsole(send, dock) {
     const scrollBar = output.offsetHeight - output.clientHeight;
     box.style.setProperty("--needed", `${needed + scrollBar}px`);
     // A terminal that already has all the room can only scroll.
-    const canRise = !isRaised && !box.matches("[data-only-terminal] *");
+    const canRise = !isRaised && !box.matches("[data-only-terminal][data-no-files] *");
     isCut = canRise && needed > output.clientHeight + 2;
     paint();
     if (wasAtEnd || !isRaised) scrollToEnd();

@@ -428,3 +428,24 @@ def test_a_shared_browser_asks_and_sends_no_strangers_text_home(visit):
     mixed = hand_in(own_page)
     assert list(mixed.files.values()) == [b"mine\n"]
     assert "stranger" in str(mixed.entries["tour/spread"]["sides"])
+
+
+def test_a_lesson_with_three_tasks_gets_its_check_mark_after_the_last(visit):
+    visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
+    page, index = visitor.page, visitor.context.new_page()
+    page.goto(f"{visitor.served}lessons/ops-troubleshooting/")
+    marks = ("1 of 3 tasks solved", "2 of 3 tasks solved", "✓ All 3 tasks solved")
+    for task, mark in zip(page.locator("aside.task").all(), marks, strict=True):
+        page.bring_to_front()
+        go_live(task, task.locator("> .view > button"))
+        check(task)
+        assert not task.locator(".kl-drawing:visible, .kl-to-bench:visible, g[data-key]").count()
+        for step in load(task.get_attribute("id")).solution.steps:
+            enter(task, step.shown)
+        task.locator("[data-do=check]").click()
+        task.locator(".kl-task-title[data-solved=true]").wait_for()
+        index.goto(f"{visitor.served}lessons/")
+        assert index.locator("a[href='ops-troubleshooting/'] small").inner_text() == mark
+    page.bring_to_front()
+    entries = hand_in(page).entries
+    assert [entry.get("passed") for entry in entries.values()] == [True] * 3

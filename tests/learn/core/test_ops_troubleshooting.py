@@ -94,6 +94,13 @@ def test_the_worked_incident_quotes_real_output():
         assert set(quoted.splitlines()) <= set(runner.kubectl(command)[1].splitlines())
 
 
+def test_describe_has_the_events_only_for_a_single_pod():
+    runner = Stage(load(f"{LESSON}/incident-2")).runner
+    first = runner.kubectl(f"get pods -l app={runner.item.names['app']} -o name")[1].split()[0]
+    assert "probe failed" in runner.kubectl(f"describe {first}")[1]
+    assert "Events:" not in runner.kubectl("describe pods")[1]
+
+
 def test_a_new_pod_is_killed_too_until_the_limit_is_raised():
     page, headlines = take_page(f"{LESSON}/restart")
     assert_in_order(headlines[-1:], "OOMKilled", "64Mi")

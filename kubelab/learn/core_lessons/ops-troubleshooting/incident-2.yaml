@@ -42,10 +42,10 @@ checks:
   hint: A pod that is still starting must get no requests. The Deployment needs its readiness probe, with the right path, and the Service must not publish pods that are not ready. `kubectl rollout undo` brings back a probe that you have removed.
 hints:
 - Begin with `kubectl get pods`, and read every column. A Service sends requests only to pods that are ready.
-- Read the events in `kubectl describe pod`. Which path does the readiness probe request, and what is the response?
+- Read the events in `kubectl describe pod NAME`, with the name of one pod. Which path does the readiness probe request, and what is the response?
 - The app reports its readiness at `/ready`. Correct the path with `kubectl edit deployment $app`.
 solution: |
-  kubectl describe pod -l app=$app
+  kubectl describe pod -l app=$app --show-events
   kubectl patch deployment $app --type=json -p '[{"op": "replace", "path": "/spec/template/spec/containers/0/readinessProbe/httpGet/path", "value": "/ready"}]'
   kubectl rollout status deployment $app
 alternatives:

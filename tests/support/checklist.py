@@ -29,7 +29,10 @@ def assert_one_visible_failure(runner, results):
     output = str(session.run(goal.command))
     assert output.strip(), "no output"
     saw = result.failed.finding.observation
-    if result.check.look.kind != "rebuild":
+    if access := re.fullmatch(r"“(.+)” for the permission to (\S+ \S+) in namespace (\S+)", saw):
+        # `kubectl auth can-i` prints only the answer, so the question must be in the command.
+        assert access[1] == output.strip() and f"{access[2]} -n {access[3]} " in goal.command
+    elif result.check.look.kind != "rebuild":
         missing = [word for word in list_values(saw) if word.lower() not in output.lower()]
         assert not missing, f"{missing} not in {output!r}"
         assert_counts_match(saw, output)

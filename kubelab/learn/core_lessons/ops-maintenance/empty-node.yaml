@@ -23,9 +23,7 @@ checks:
 - that: no pod of tickets is on node-1
   kubectl: get pods -l app=tickets -o jsonpath={.items[*].spec.nodeName}
   lacks: node-1
-  report:
-  - pods -l app=tickets {STATUS} {NODE}
-  - pdb tickets {.status.disruptionsAllowed}
+  report: pods -l app=tickets {STATUS} {NODE}
   hint: A drain of node-1 needs another node that is not cordoned, and more Ready pods than the budget requires. `kubectl get nodes` and `kubectl get pdb` show what is missing. Supply it, and drain with `--ignore-daemonsets`.
 - that: node-1 is cordoned
   kubectl: get node node-1 -o jsonpath={.spec.unschedulable}

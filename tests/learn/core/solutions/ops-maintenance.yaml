@@ -28,7 +28,8 @@ ops-maintenance/empty-node:
     scaled down too soon: [*open, kubectl scale deployment tickets --replicas=0, *drain, *three]
     the node deleted: [*open, *three, *drain, kubectl delete node node-1]
   feedback:
-    no pod to spare: disruptionsAllowed 0
+    untouched: node-2 is cordoned
+    no pod to spare: 2 pods on node-1
     no node to go to: Pending
     no evictions: fall to 1
     no budget: was deleted

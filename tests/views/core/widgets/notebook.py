@@ -42,7 +42,8 @@ class Output:
         screens = [self.press("whole").screen, self.press("replay").screen]
         for _ in range(60):
             screens.append(self.press("step").screen)
-            if screens[-1] == screens[-2]:
+            # A further step would continue an earlier action, which only the present can do.
+            if screens[-1] == screens[-2] or self.live.view.player.can_continue:
                 break
         return [*screens, self.press("replay").press("finish").screen]
 

@@ -16,12 +16,13 @@ pytestmark = pytest.mark.browser
 # The pane's width in JupyterLab at 1280 by 720, with and without the file browser.
 WIDTHS = (830, 1080)
 CALL = re.compile(r'(?m)^challenge\("(.+?)"(?:, tab="(\w+)")?\)')
-# A tab, the first control of a path in bold, or a slider.
+# A tab, the first control of a path in bold, or a slider. Terms and clauses are bold too.
 MENTION = re.compile(
-    r"\b(?P<tab>Map|Scheduler|etcd|DNS|Node)\W* tab|\*\*(?P<name>[^*›]+?)(?: ›.*?)?\*\*|\bslider"
+    r"\b(?P<tab>Map|Scheduler|etcd|DNS|Node) tab"
+    r"|\*\*(?P<name>[A-Z+⋯][^*›,]*?)(?: ›.*?)?\*\*|\bslider"
 )
-# The controls that appear after an action which the text describes, and terms that it defines.
-LATER = ("Watch", "Apply", "Edit files", "challenge", "exercise", "fork", "Deployment")
+# The controls that appear after an action which the text describes, and a term that it defines.
+LATER = ("Apply", "Step through it", "Deployment")
 
 
 def list_tasks():
@@ -42,6 +43,9 @@ def follow_text(tab, text):
     """Open each tab that a text names, and return the controls that were missing at their turn."""
     missing = []
     for mention in MENTION.finditer(unbold_tabs(text)):
+        if mention["name"] == "Watch":
+            # The rest of the text is about the fork that this button opens.
+            break
         if name := mention["tab"]:
             control = tab.page.get_by_role(
                 "button", name=re.compile(f"^(Open the )?{name}( tab)?$")

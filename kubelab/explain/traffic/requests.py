@@ -4,13 +4,15 @@ from __future__ import annotations
 
 from itertools import takewhile
 
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
 from kubelab.explain import sentences
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.past import find_object
+from kubelab.explain.readers.milestones import get_workload
 from kubelab.explain.records.actions import FORBIDDEN
+from kubelab.explain.records.namesakes import find_homes, get_qualifier
 from kubelab.explain.records.permissions import explain_access, name_user, read_access
 from kubelab.explain.records.writers import iter_causes
 from kubelab.explain.traffic import routing
@@ -93,7 +95,7 @@ def _describe_response(
 ) -> tuple[Caption, Caption | None]:
     """Return the verdict on a response, and its cause if a proxy has made it by itself."""
     routed, response = routing.find_routing(events), f"HTTP {status}" if status else "a reply"
-    why = _describe_server(events, routed, status, server)
+    why = _describe_server(cluster, events, routed, status, server)
     # After an error status, the port would read as its cause.
     if status < 400 and not cluster.history.hides_causes:
         why = join_sentences(why, _describe_undeclared_port(cluster, events, server))
@@ -116,9 +118,19 @@ def get_responder(end: Event) -> str:
     return str(end.detail.get("backend") or end.detail.get("answered_by") or "")
 
 
-def _describe_server(events: list[Event], routed: Event | None, status: int, server: str) -> str:
+def _name_pod(moment: SnapshotLike, key: str) -> str:
+    namespace, _, name = key.rpartition("/")
+    pod = find_object(moment, "Pod", key) if namespace not in ("", "default") else None
+    if pod is None:
+        return name
+    return get_qualifier(find_homes(moment), namespace, get_workload(pod) or name) + name
+
+
+def _describe_server(
+    cluster: ClusterLike, events: list[Event], routed: Event | None, status: int, server: str
+) -> str:
     """Say who has answered, and which rule and which policies have let the request get there."""
-    source = f"The response comes from pod {server.rpartition('/')[2]}"
+    source = f"The response comes from pod {_name_pod(cluster.at(event=events[-1].id), server)}"
     passage = explain_passage(list_gates(events))
     if not passage and any(one.detail.get("unselected") == server for one in events):
         passage = "No NetworkPolicy for incoming traffic selects that pod, so it accepts all."

@@ -53,6 +53,13 @@ def test_an_app_has_its_namespace_only_if_it_has_a_namesake(c, name, shown):
     assert any(one.startswith(f"1 pod of {shown} is in") for one in list_details(ending))
 
 
+def test_a_response_from_a_namesake_has_its_namespace(c):
+    prepare(c, "kubectl create namespace prod", "kubectl -n prod create deploy web --image=nginx")
+    prepare(c, "kubectl -n prod expose deployment web --port=80")
+    assert "comes from pod prod/web-" in finish(c, "exec client -- wget -qO- web.prod")[1]
+    assert "comes from pod web-" in finish(c, "exec client -- wget -qO- web")[1]
+
+
 def test_a_load_on_another_app_is_only_in_the_details(c):
     prepare(c, "load http://web/ 2")
     ending, text = finish(c, "create deployment db --image=nginx:nope")

@@ -80,8 +80,8 @@ def diagnose_pending_pod(cluster: ClusterLike, scheduler: Any, pod: Obj, most: i
         if not reported or SchedulerVerdicts(name, reported, decision.message).agree
         else LIKELY
     )
-    advice = (*_advise_on_stray_volumes(decision), *maybe)
-    return Answer(about, "Unschedulable", headline, reasons, tuple(remedies), advice, sure, notes)
+    maybe = (*_advise_on_stray_volumes(decision), *maybe)
+    return Answer(about, "Unschedulable", headline, reasons, tuple(remedies), maybe, sure, notes)
 
 
 def _advise_on_stray_volumes(decision: Decision) -> list[str]:

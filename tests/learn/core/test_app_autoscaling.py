@@ -38,3 +38,10 @@ def test_shrinking_takes_five_minutes_and_growing_only_one():
     assert "took 5 min" in page.head["sentence"]["details"]
     follow_suggestion(page)
     assert "3/3" in type_command(page, "kubectl get deployment web")
+
+
+def test_one_pod_keeps_serving_until_the_controller_manager_is_back():
+    page, headlines = take_page("app-autoscaling/no-controllers")
+    assert_in_order(headlines[-1:], "the controller manager is stopped", "requests to web succeed")
+    follow_suggestion(page)
+    assert "3 pods instead of 1" in press_end(page)

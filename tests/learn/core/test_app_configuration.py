@@ -50,3 +50,13 @@ def test_a_secret_is_shown_in_base64_and_protected_by_authorization():
     assert "dHVsaXA=" in page.live.view.picture().svg()
     assert_in_order([follow_suggestion(page)], "token:", "5 bytes")
     assert "Forbidden" in type_command(page, "kubectl get secret payment --as=guest")
+
+
+def test_the_file_beside_a_stopped_kubelet_is_stale_until_the_kubelet_is_back():
+    page, headlines = take_page("app-configuration/no-kubelet")
+    assert_in_order(headlines, "The kubelet on node-2 updates the files")
+    labels = ("file: blue", "file: red", "still running")
+    assert [count_labels(page, label) for label in labels] == [1, 1, 1]
+    follow_suggestion(page)
+    press_end(page)
+    assert count_labels(page, "file: red") == 2

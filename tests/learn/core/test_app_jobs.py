@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.learn.core.playing import assert_in_order, follow_suggestion, type_command
+from tests.learn.core.playing import assert_in_order, follow_suggestion, press_end, type_command
 from tests.learn.whatif.plays import group_by_lesson, play, take_page
 
 pytestmark = [pytest.mark.slow, group_by_lesson("app-jobs")]
@@ -42,3 +42,12 @@ def test_runs_overlap_and_three_finished_jobs_are_kept():
 def test_an_unchanged_manifest_does_not_take_credit_for_the_first_run():
     (headline,) = play("app-jobs/again").headlines
     assert headline.startswith("Nothing changed.")
+
+
+def test_only_the_latest_run_that_an_outage_prevented_starts_afterward():
+    page, headlines = take_page("app-jobs/no-api-server")
+    assert_in_order(headlines[-1:], "Nothing starts the runs", "the API server is stopped")
+    follow_suggestion(page)
+    press_end(page)
+    assert type_command(page, "kubectl get jobs").count("backup-") == 1
+    assert "T00:02:00Z" in type_command(page, "kubectl get cronjob backup -o yaml | grep lastSch")

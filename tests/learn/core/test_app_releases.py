@@ -57,3 +57,11 @@ def test_a_drain_cordons_and_evicts_before_there_is_a_replacement():
     follow_suggestion(page)
     press_end(page)
     assert_in_order([type_command(page, "kubectl get pods -o wide")], "1/1", "node-2")
+
+
+def test_the_rules_lead_to_the_old_pod_until_kube_proxy_is_back():
+    page, headlines = take_page("app-releases/no-kube-proxy")
+    assert_in_order(headlines[-1:], "kube-proxy on node-1 is stopped", "requests to web fail")
+    assert "stale rules on node-1" in page.live.view.picture().svg()
+    follow_suggestion(page)
+    assert_in_order([press_end(page)], "succeed again", "whose pod was gone")

@@ -53,3 +53,13 @@ def test_a_disk_stays_until_its_claim_is_deleted():
     press_end(page)
     volumes = type_command(page, "kubectl get pv")
     assert "data-db-1" in volumes and "data-db-0" not in volumes
+
+
+def test_the_claim_waits_for_the_scheduler_to_choose_a_node():
+    page, headlines = take_page("app-storage/no-scheduler")
+    assert "the scheduler is stopped" in headlines[-1]
+    assert "WaitForFirstConsumer" in type_command(page, "kubectl get storageclass standard")
+    assert "No resources" in type_command(page, "kubectl get pv")
+    follow_suggestion(page)
+    assert "1 Ready pod" in press_end(page)
+    assert "Bound" in type_command(page, "kubectl get pvc")

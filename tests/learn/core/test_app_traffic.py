@@ -48,3 +48,13 @@ def test_an_ending_names_the_port_only_if_it_is_not_the_declared_one():
     ending = play("app-traffic/container-port").headlines[-1]
     assert "listens on port 80, although it declares only containerPort 9000" in ending
     assert "declares" not in play("app-traffic/deny").headlines[-1]
+
+
+def test_without_coredns_the_proxy_reaches_an_endpoint_but_a_call_by_name_fails():
+    page, headlines = take_page("app-traffic/no-dns")
+    assert "Could not resolve host: api" in page.head["experiment"]["evidence"][1]["output"]
+    picture = page.live.view.picture().svg()
+    (row,) = (one for one in follow_suggestion(page).splitlines() if one.startswith("api-"))
+    address = row.split()[3]
+    assert address in picture
+    assert_in_order(headlines, f"proxies the request for /api/items to {address}:8080")

@@ -47,7 +47,7 @@ def test_a_lesson_is_short_and_needs_no_python(lesson):
         first, *middle, report = list_code(lesson)
     count = 3 if lesson == "ops-troubleshooting" else 1
     experiments, tasks = middle[:-count], middle[-count:]
-    assert len(experiments) in (range(5, 9) if lesson in CORE_LESSONS else range(4, 7))
+    assert len(experiments) in (range(5, 9) if lesson in CORE_LESSONS else range(4, 8))
     assert "%load_ext kubelab" in first and report == f'report("{lesson}")'
     assert all(source.startswith("%%experiment ") for source in experiments)
     start = "from kubelab.learn import challenge\n\n"

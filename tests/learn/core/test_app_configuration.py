@@ -57,6 +57,8 @@ def test_the_file_beside_a_stopped_kubelet_is_stale_until_the_kubelet_is_back():
     assert_in_order(headlines, "The kubelet on node-2 updates the files")
     labels = ("file: blue", "file: red", "still running")
     assert [count_labels(page, label) for label in labels] == [1, 1, 1]
-    follow_suggestion(page)
+    read_file = page.head["experiment"]["evidence"][0]["command"]
+    assert "\nred" in follow_suggestion(page)
+    type_command(page, "start kubelet/node-1")
     press_end(page)
-    assert count_labels(page, "file: red") == 2
+    assert type_command(page, read_file).strip() == "red"

@@ -31,4 +31,4 @@ options:
   when: {shows: '^blue\s+blue'}
   because: The kubelets work independently, so the one on node-2 still refreshes its pod's file.
 conclusion: Only the kubelet on a pod's own node can deliver a changed setting to it.
-try: Type `start kubelet/node-1`, and press End. Does the other file catch up?
+try: Type `kubectl describe configmap settings`. Which color does the control plane have?

@@ -77,7 +77,8 @@ def find_shared_work(
         for index, own in enumerate(changes):
             for change in own.get(item.id, ()):
                 holders[change].append(index)
-        for group in {tuple(indexes) for indexes in holders.values() if len(indexes) > 1}:
+        shared = (tuple(indexes) for indexes in holders.values() if len(indexes) > 1)
+        for group in dict.fromkeys(shared):
             groups[group].append(item.id)
     return [
         SharedWork(tuple(students[index].name for index in group), tuple(groups[group]))

@@ -287,7 +287,7 @@ def _find_deleted_nodes(
     names = {"", *map(name_of, stored)}
     strays = {pod["spec"].get("nodeName", ""): pod for pod in pods}
     deleted = {}
-    for name in strays.keys() - names:
+    for name in sorted(strays.keys() - names):
         # The original's zone keeps its tile in place.
         original = story.find_original(Subject("Node", name))
         # Any other name is a typing mistake, or a node that an import has not read.

@@ -119,20 +119,23 @@ def _summarize_value(
         return ""
     if value["kind"] == "EndpointSlice" and isinstance(value.get("endpoints") or [], list):
         return f"{OPERATIONS['ready endpoints']([value.get('endpoints')])} ready"
+    # A task can ask for one of the values, so there the learner has to open the write.
+    shows_data = not cluster.history.hides_causes
     if is_new:
-        return _summarize_new(value)
+        return _summarize_new(value, shows_data=shows_data)
     if (key, revision) not in journal.updates:
         previous = read_key_at(cluster, revision - 1, key)
         journal.updates[key, revision] = previous, diff_fields(previous, record)
-    return _summarize_update(journal.updates[key, revision][1])
+    return _summarize_update(journal.updates[key, revision][1], shows_data=shows_data)
 
 
-def _summarize_new(obj: Obj) -> str:
+def _summarize_new(obj: Obj, *, shows_data: bool) -> str:
     for path, template in NEW_WORDS.items():
         if (value := read_field(obj, path)) is not None:
             return template.format(value)
     if obj["kind"] in ("ConfigMap", "Secret") and isinstance(obj.get("data"), dict):
-        return _write_out(obj["data"]) or format_count(len(obj["data"]), "value")
+        words = _write_out(obj["data"]) if shows_data else ""
+        return words or format_count(len(obj["data"]), "value")
     return "no node" if obj["kind"] == "Pod" else ""
 
 
@@ -143,9 +146,9 @@ def _write_out(data: Mapping[str, object]) -> str:
     return next((one for one in texts if len(one) <= MAX_WRITTEN_OUT and "\n" not in one), "")
 
 
-def _summarize_update(changes: list[Change]) -> str:
+def _summarize_update(changes: list[Change], *, shows_data: bool) -> str:
     data = {one.path[len("data.") :]: one.new for one in changes if one.path.startswith("data.")}
-    if all(data.values()) and (words := _write_out(data)):
+    if shows_data and all(data.values()) and (words := _write_out(data)):
         return words
     lines = "\n".join(f"{one.path}={' '.join(one.new.split())}" for one in changes)
     for pattern, template in UPDATE_WORDS.items():

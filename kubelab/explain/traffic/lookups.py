@@ -115,8 +115,9 @@ def get_typed_name(start: Event) -> str:
     detail = start.detail
     if "typed" in detail:
         return str(detail["typed"])
-    # nslookup and dig add the dot themselves, and so does the conversion of an IP address.
-    if "completed_by" in detail or detail["type"] == "PTR":
+    # nslookup and dig add a missing dot themselves, and so does the conversion of an IP address.
+    is_completed = "completed_by" in detail and "has_final_dot" not in detail
+    if is_completed or detail["type"] == "PTR":
         return str(detail["name"]).removesuffix(".") or "."
     return str(detail["name"])
 

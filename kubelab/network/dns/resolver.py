@@ -104,7 +104,7 @@ class Resolver(MuslResolverMixin, Component):
             dots=name.count("."),
             ndots=resolvconf.get_option(resolv_conf, "ndots", 1),
         )
-        for key in ("chosen_by", "completed_by", "typed", "tries_others"):
+        for key in ("chosen_by", "completed_by", "typed", "has_final_dot", "tries_others"):
             if key in resolv_conf:
                 self.note(**{key: resolv_conf[key]})
         types: tuple[str, ...] = ("A", "AAAA") if type_ == BOTH else (type_,)

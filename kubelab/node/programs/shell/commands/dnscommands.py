@@ -175,6 +175,8 @@ def _send_next_query(
     words = ("busybox", server, state, answer, *queries)
     conf = _with_server(script, server) | {"has_answer": bool(answer), "completed_by": "busybox"}
     conf |= {"typed": typed} if typed else {}
+    if name.endswith("."):
+        conf["has_final_dot"] = True
     if any(query.partition(" ")[2] != name for query in queries):
         conf["tries_others"] = True
     return _start_lookup(script, words, full, type_, conf)

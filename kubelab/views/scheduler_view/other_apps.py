@@ -58,11 +58,15 @@ def list_other_apps(
             # Between the steps of a story with one app, there is no other subject.
             return []
     names = Counter(app.key.partition("/")[2] for app in (own, *apps))
+    decision = find_attempt(cluster, shown, cursor.event) if shown else None
     chips = []
     for app in sorted(apps, key=lambda app: (is_system(app), -max(one.id for one in apps[app]))):
         name = app.key.partition("/")[2]
         attempts = _drop_deleted(cluster, cursor, apps[app])
-        chips.append(_build_chip(app, app.key if names[name] > 1 else name, attempts))
+        # The bars show the nodes as the drawn decision found them, without any later pod.
+        is_later = decision is not None and all(one.id > decision.id for one in attempts)
+        label = app.key if names[name] > 1 else name
+        chips.append(_build_chip(app, label, attempts, is_later=is_later))
     return sorted(chips, key=lambda chip: not chip["is_failure"])
 
 
@@ -85,7 +89,7 @@ def _drop_deleted(cluster: ClusterLike, cursor: Cursor, attempts: list[Event]) -
     return [one for one in attempts if find_object(store, "Pod", get_event_pod(one))] or attempts
 
 
-def _build_chip(app: Subject, name: str, attempts: list[Event]) -> Chip:
+def _build_chip(app: Subject, name: str, attempts: list[Event], *, is_later: bool) -> Chip:
     failed = [one for one in attempts if not (one.detail.get("node") or one.detail.get("victims"))]
     preempting = [one for one in attempts if one.detail.get("victims")]
     nodes = {one.detail["node"] for one in attempts if one.detail.get("node")}
@@ -99,7 +103,8 @@ def _build_chip(app: Subject, name: str, attempts: list[Event]) -> Chip:
     elif preempting:
         result = f"preempts on {last.detail['nominated']}"
     else:
-        result = f"{pods} on {min(nodes) if len(nodes) == 1 else plural(len(nodes), 'node')}"
+        place = min(nodes) if len(nodes) == 1 else plural(len(nodes), "node")
+        result = f"{pods} placed later on {place}" if is_later else f"{pods} on {place}"
     counts = [constant(len(one)) for one in (attempts, failed, nodes)]
     return Chip(
         name=name,

@@ -50,9 +50,9 @@ def test_a_pod_that_fits_is_listed_beside_one_that_does_not(c, tmp_path):
     node = run_two_pods(c)
     view = views.scheduler(c)
     assert get_headline(view).startswith("No node fits big")
-    assert list_chips(view) == [f"small: on {node}"]
-    assert f">on {node}<" in views.save_frame(view, tmp_path / "saved.svg").read_text()
-    assert f"Also: small (on {node})." in repr(view)
+    assert list_chips(view) == [f"small: placed later on {node}"]
+    assert f">placed later on {node}<" in views.save_frame(view, tmp_path / "saved.svg").read_text()
+    assert f"Also: small (placed later on {node})." in repr(view)
     assert list_chips(view.select("chip", "default/small")) == ["big: no node fits"]
     assert "Also waiting" not in view.picture().svg()
 
@@ -126,6 +126,14 @@ def test_a_final_dot_stays_in_the_headline(c):
     assert list_chips(view) == [f"{FULL_NAME}: {address}, 4 queries"]
     c.dns.resolve("api.", pod="client")
     assert get_headline(views.dns(c)).startswith("api. is not found")
+
+
+@pytest.mark.slow
+def test_a_final_dot_that_is_typed_into_nslookup_stays(c):
+    for name in ("www.example.com", "www.example.com."):
+        c.kubectl(f"exec client -- nslookup {name}")
+        assert get_headline(views.dns(c)) == f"{name} resolves to 192.0.2.80."
+    assert list_chips(views.dns(c)) == ["www.example.com: 192.0.2.80"]
 
 
 @pytest.mark.slow

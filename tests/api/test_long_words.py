@@ -11,6 +11,7 @@ import pytest
 
 from kubelab.api.formats import manifests
 from kubelab.node.programs import nginx_config
+from kubelab.node.programs.shell.commands import awk_parser
 
 pytestmark = pytest.mark.native
 
@@ -47,6 +48,7 @@ def test_a_long_value_in_a_manifest(form, unit):
         ("node.programs.nginx_config", "_TOKEN", "%s"),
         ("node.programs.nginx_config", "_TOKEN", "'%s'"),
         (f"{SHELL}.awk_parser", "_TOKEN", '"%s"'),
+        (f"{SHELL}.awk_parser", "_REGEX", "/%s/"),
         (f"{SHELL}.jq.input_errors", "STRING", '"%s"'),
         ("sim.host.storage", "_BACKSLASH", '"%s"'),
         ("tools.etcdctl.requests", "COMPARISON", 'value("key") = "%s"'),
@@ -66,3 +68,8 @@ def test_a_long_word_in_other_languages(module, name, form):
 def test_an_unclosed_quote_before_many_backslashes_is_reported():
     _, error = nginx_config.parse_config("events {}\nroot '" + "\\" * 200, "nginx.conf")
     assert "unexpected end of file" in error
+
+
+def test_an_unclosed_awk_pattern_with_many_brackets_is_scanned():
+    assert awk_parser.tokenize("/" + "[0-9]" * 60 + " {print}")[:2] == ["/", "["]
+    assert awk_parser.tokenize("/[/]a[/ {print}")[0] == "/[/]a[/"

@@ -14,7 +14,8 @@ _TOKEN = re.compile(
     r"|\+\+|--|[-+*/%^<>=!]=|!~|&&|\|\||>>|\S|\n"
 )
 _BLANKS = re.compile(r"(?:[ \t\r]+|\\\n|#[^\n]*)*")
-_REGEX = re.compile(r"/((?:\\.|\[[^\]\n]*\]|[^/\\\n])*)/")
+# A bracket that is closed must match in only one way, or a missing slash takes exponential time.
+_REGEX = re.compile(r"/([^/\\\n[]*(?:(?:\\.|\[[^\]\n]*\]|\[(?![^\]\n]*\]))[^/\\\n[]*)*)/")
 COMPARISONS = ("==", "!=", "<", ">", "<=", ">=")
 ASSIGNMENTS = ("=", "+=", "-=", "*=", "/=", "%=", "^=")
 KEYWORDS = ("if", "else", "while", "for", "do", "in", "print", "printf", "return", "exit", "delete")

@@ -65,7 +65,7 @@ class _Parser:
 
     def skip_separators(self) -> bool:
         """Skip separators and comments, and return whether a command follows."""
-        self.take(r"(?:[\s;]|#[^\n]*)*")
+        self.take(r"(?:[\s;]+|#[^\n]*)*")
         return bool(self.rest)
 
     def take_delimited(self, delimiter: str, letter: str, *, is_regex: bool = False) -> str:
@@ -126,7 +126,7 @@ class _Parser:
             if self.take(r"[ \t]*(\\\Z|)"):
                 # `$a\` adds nothing but a missing final newline.
                 return command._replace(letter="r")
-            text = self.take(r"(?:\\\n?)?((?:\\.|[^\n])*)")
+            text = self.take(r"(?:\\\n?)?((?:[^\\\n]+|\\.?)*)")
             return command._replace(text="" if text == "\\" else _unescape(text))
         if letter in (":", "b", "t", "T", "q", "Q"):
             return command._replace(text=self.take(r"[ \t]*([^;}\s]*)"))

@@ -40,6 +40,7 @@ def flag_unrestored(best: Sequence[Mark], doubted: Sequence[tuple[str, Mark]]) -
         if other.share > own.share or (other.needs_review and not other.is_fallback):
             outcome = other.reason if other.needs_review else f"It earns {other.share:.0%}."
             # The student's feedback has this reason, and a folder may be named after a classmate.
+            outcome = outcome.replace(name, PurePosixPath(name).name)
             source = IN_OTHER_FOLDER if is_progress_name(name) else UNRESTORED
             result[own.item] = Mark(own.item, 0, f"{source} {outcome}", NEEDS_REVIEW, True)
     return tuple(result.values())

@@ -80,11 +80,12 @@ class Submission:
         ]
 
     def list_accompanying_files(self) -> list[Path]:
-        """Return the files that have come along with a progress file, and may not be the student's.
+        """Return the files that have come along in a whole folder, and may not be the student's.
 
-        These are all files in its folder, except the progress files of the course's own subfolders.
+        These are all of its files, except its progress files and those of its own subfolders.
         """
-        folders = tuple(self._list_progress_folders())
+        # The course folder of a student who has done nothing has no progress file.
+        folders = (*self._list_progress_folders(), *self.roots)
         inner = tuple(one for one in self.roots if any(_is_below(one, top) for top in folders))
         return [
             path

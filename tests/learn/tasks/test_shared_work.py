@@ -114,6 +114,13 @@ def test_an_inner_folder_goes_to_review_and_keeps_its_files(adas, go):
     assert read(learn.challenge(ID)) == f"# Ben\n{WRONG}" and mark() == REVIEW
 
 
+def test_the_feedback_does_not_name_an_inner_folder_whose_progress_is_damaged(adas):
+    Path("ada", progress.FILE).write_text('{"entries": {"attempts"')
+    graded = grade_class({"Ben.zip": hand_in()})
+    assert graded.marks == {"Ben": REVIEW} and "is damaged" in graded.files["Ben.txt"]
+    assert "ada/" not in graded.files["Ben.txt"]
+
+
 def test_an_inner_folder_that_is_the_students_own_can_be_restored(adas):
     buttons = open_buttons()
     ((source, _),) = buttons.press("unrestored")["unrestored"]
@@ -229,6 +236,14 @@ def test_a_whole_folder_whose_mark_is_only_in_a_notebook(solved, start):
     assert "comes only from z-demo.ipynb" in graded.files["overview.html"]
     apply(task, RIGHT)
     assert not grade_class({"Ada": Path.cwd()}).warnings
+
+
+def test_a_whole_folder_with_a_demo_and_no_progress_at_all(solved, start):
+    start("ada", "demo.ipynb", solved)
+    make_course_folder(Path())
+    assert not Path(progress.FILE).exists()
+    graded = grade_class({"Ada": Path.cwd()})
+    assert graded.marks == {"Ada": 1} and "only from demo.ipynb" in graded.warnings[0]
 
 
 # What the teacher is not told.

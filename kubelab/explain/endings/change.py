@@ -137,7 +137,7 @@ def _find_refusal(story: Comparison) -> Change | None:
             facts = [Fact("refused", {"reason": one})]
             if "access" in one.values:
                 facts.append(Fact("cause", {"reason": explain_access(one.values["access"])}))
-            holds = problems.holds.get(one.values.get("budget"), ())
+            holds = problems.holds.get(one.values["budget"], ()) if "budget" in one.values else ()
             if budgets := [hold for hold in holds if hold.reason == "budget"]:
                 facts.append(Fact("cause", {"reason": describe_hold(budgets[0])}))
             return Change(Fate.REFUSED, None, Rank.REJECTED, tuple(facts))

@@ -241,6 +241,7 @@ def _read_refusal(cluster: ClusterLike, event: Event) -> Milestone | None:
     milestone = _build(
         event,
         MilestoneKind.REFUSED,
+        subject=NO_SUBJECT,
         note=f"{detail['code']} {created}".strip(),
         code=detail["code"],
         message=str(detail.get("message") or source.detail.get("message") or detail["code"]),

@@ -313,9 +313,9 @@ class HostedProber(Prober):
             worker, (uid, record.name, "")
         ):
             return is_ready
-        if worker.verdict is None:
+        if worker.last_verdict is None:
             return self._get_reported_state(uid, record)[0]
-        return record.name in worker.verdict.ready
+        return record.name in worker.last_verdict.ready
 
     def _count_result(self, key: Key, probe: Probe, worker: PodWorker, result: ProbeResult) -> None:
         if not isinstance(worker, HostedWorker) or not _is_delegated(worker, key):

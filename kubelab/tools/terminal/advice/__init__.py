@@ -5,6 +5,6 @@ valid. Each advice can be read without its error.
 
 `fields` pairs a document with its schema. `lines` repairs indentation and punctuation, `header`
 the apiVersion and kind, `placement` unknown fields, and `shapes` values of the wrong type.
-`refusals` covers what fits the schema but fails validation. `arguments` covers the flags and
-names of a command, and `patches` the text of `kubectl patch`.
+`refusals` covers what fits the schema but fails validation. `arguments` covers the words and
+flags of a command, `targets` the objects that it names, and `patches` the text of `kubectl patch`.
 """

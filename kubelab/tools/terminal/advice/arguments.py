@@ -1,4 +1,4 @@
-"""Advice for a kubectl command whose flags or arguments are wrong.
+"""Advice for a kubectl command whose words or flags are wrong.
 
 Each function recognizes one error, and returns an empty string for any other.
 """
@@ -10,14 +10,14 @@ from collections.abc import Sequence
 
 from kubelab.api import kinds
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.tools.kubectl import options
 from kubelab.tools.kubectl.errors import CommandError
 from kubelab.tools.kubectl.flags import GLOBAL, Flags, parse_flag_definitions
-from kubelab.tools.terminal.advice import patches
+from kubelab.tools.terminal.advice import patches, refusals, targets
 from kubelab.tools.terminal.advice.fields import find_similar, join_words
 
 UNKNOWN_FLAG = re.compile(r"unknown flag: --(\S+)|unknown shorthand flag: '(.)'")
+MISSING_UNIT = re.compile(r'"(--[\w-]+)" flag: time: missing unit in duration "([\d.]+)"')
 WRONG_ARGUMENTS = re.compile(
     r"exactly one NAME is required|at least one image update is required|required flag\(s\)"
 )
@@ -41,16 +41,34 @@ FOREIGN_FLAGS = {
         "replicas": "This command makes one pod. For several, use `kubectl create deployment`.",
     },
 }
-WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob")
-# The kinds whose objects a beginner names without their kind.
-NAMED_KINDS = (*WORKLOADS, "Pod", "Service", "Node")
+# What other tools, or everyday English, call a command.
+SYNONYMS = {
+    "rollback": "rollout undo",
+    "rollout rollback": "rollout undo",
+    "rollout revert": "rollout undo",
+    "undo": "rollout undo",
+    "restart": "rollout restart",
+    "remove": "delete",
+    "rm": "delete",
+    "list": "get",
+    "ls": "get",
+    "show": "get",
+    "inspect": "describe",
+    "set replicas": "scale",
+    "create service account": "create serviceaccount",
+    "create pod": "run",
+}
 
 
 def advise(words: Sequence[str], error: str, cluster: ClusterLike) -> str:
     """Return the advice for the error that the words after `kubectl` have caused, if any."""
     command, rest = options.find_command(words)
+    if advice := _advise_on_subcommand(command, rest, error):
+        return advice
     if not command:
         return ""
+    if match := MISSING_UNIT.search(error):
+        return f"Give the time a unit, as in {match[1]}={match[2]}s for seconds, or m for minutes."
     if match := UNKNOWN_FLAG.search(error):
         return _advise_on_flag(command, rest, match[1] or match[2])
     if re.search(r'invalid argument "\d+:\d+" for "--port"', error) and command != "expose":
@@ -63,16 +81,33 @@ def advise(words: Sequence[str], error: str, cluster: ClusterLike) -> str:
         kind = kinds.resolve(flags.args[0].partition("/")[0]) if flags.args else None
         if advice := patches.advise(patch, kind, error):
             return advice
-    return (
-        _advise_on_usage(flags, error)
-        or _advise_on_name(flags, error, cluster)
-        or _advise_on_container(flags, error, cluster)
-    )
+    return _advise_on_usage(flags, error) or targets.advise(flags, error, cluster)
+
+
+def _advise_on_subcommand(command: str, rest: list[str], error: str) -> str:
+    """Recognize a word that is no command. kubectl may refuse one of its flags first."""
+    subcommands = options.get_subcommands(command)
+    at = options.find_first_positional(rest, command) if subcommands else None
+    # kubectl has suggestions of its own for some words.
+    if at is None or "Did you mean" in error:
+        return ""
+    flag = UNKNOWN_FLAG.search(error)
+    has_flag = flag is not None and _has_flag(rest, flag[1] or flag[2])
+    if not has_flag and f'unknown command "{rest[at]}' not in error:
+        return ""
+    typed = f"{command} {rest[at]}".strip()
+    names = {one.split()[-1]: one for one in subcommands}
+    meant = SYNONYMS.get(typed) or names.get(find_similar(rest[at], names, 0.8))
+    return f"Use `kubectl {meant}` instead of `kubectl {typed}`." if meant else ""
+
+
+def _has_flag(words: Sequence[str], flag: str) -> bool:
+    # A line can have several commands, of which only one has this flag.
+    return any(word.startswith((f"--{flag}", f"-{flag}")) for word in words)
 
 
 def _advise_on_flag(command: str, rest: Sequence[str], flag: str) -> str:
-    # A line can have several commands, of which only one has this flag.
-    if not any(word.startswith((f"--{flag}", f"-{flag}")) for word in rest):
+    if not _has_flag(rest, flag):
         return ""
     if command in ("create service", "create secret"):
         subcommands = options.get_subcommands(command)
@@ -80,7 +115,7 @@ def _advise_on_flag(command: str, rest: Sequence[str], flag: str) -> str:
         types = join_words([one.split()[-1] for one in fitting], "or")
         return f"After `{command}`, write its type before its name: {types}."
     for known, remedies in FOREIGN_FLAGS.items():
-        if command.startswith(known) and flag in remedies:
+        if f"{command} ".startswith(f"{known} ") and flag in remedies:
             return remedies[flag]
     names = {name.replace("-", ""): name for name in _list_flags(command) if len(name) > 1}
     similar = find_similar(flag, names, 0.85) if len(flag) > 1 else ""
@@ -98,6 +133,8 @@ def _advise_on_usage(flags: Flags, error: str) -> str:
         return "Write --dry-run=client, with an equals sign."
     if "already exists" in error and flags.command.startswith(("create", "expose")):
         return _advise_on_existing(flags, error)
+    if flags.command == "create quota" and (advice := refusals.apply_rules(error)):
+        return advice
     if WRONG_ARGUMENTS.search(error) and flags.command.startswith(("create ", "set ", "scale")):
         usage = options.load_commands()[flags.command].arguments
         return f"The form of this command is `kubectl {flags.command} {usage}`."
@@ -115,51 +152,7 @@ def _advise_on_existing(flags: Flags, error: str) -> str:
         return ""
     namespace = flags.get_string("namespace")
     target = f"{kind.kind.lower()} {match[2]}" + (f" -n {namespace}" if namespace else "")
+    if kind.kind in ("RoleBinding", "ClusterRoleBinding", "Job"):
+        # An edit cannot change the role of a binding, or the pods of a Job.
+        return f"{problem} Type `kubectl delete {target}` first."
     return f"{problem} Use `kubectl edit {target}`, or delete it first."
-
-
-def _advise_on_name(flags: Flags, error: str, cluster: ClusterLike) -> str:
-    """Recognize the name of an object that stands for a kind, or for one of its own pods."""
-    match = re.search(r'''doesn't have a resource type "([^"]+)"''', error)
-    if match and match[1] in flags.args:
-        objects = _find_objects(cluster, NAMED_KINDS, match[1], flags)
-        targets = join_words([f"`{_format_target(obj)}`" for obj in objects[:3]], "or")
-        return targets and f"Write the kind before the name: {targets}."
-    match = re.search(r'pods "([^"]+)" not found', error)
-    if match and any(word.rpartition("/")[2] == match[1] for word in flags.args):
-        for obj in _find_objects(cluster, WORKLOADS, match[1], flags):
-            problem = f"{match[1]} is a {obj['kind']}, whose pods have longer names."
-            if flags.command in ("logs", "exec", "port-forward") and obj["kind"] != "CronJob":
-                return f"{problem} To use one of them, write `{_format_target(obj)}`."
-            return f"{problem} `kubectl get pods{_format_namespace(obj)}` lists them."
-    return ""
-
-
-def _advise_on_container(flags: Flags, error: str, cluster: ClusterLike) -> str:
-    if "unable to find container named" not in error:
-        return ""
-    word, _, name = "/".join(flags.args[:2]).partition("/")
-    kind = kinds.resolve(word)
-    for obj in _find_objects(cluster, [kind.kind], name.partition("/")[0], flags) if kind else ():
-        spec = get(obj, "spec", "template", "spec") or obj.get("spec")
-        if names := [container["name"] for container in get(spec, "containers") or ()]:
-            return f"Before the =, write the name of a container: {join_words(names, 'or')}."
-    return ""
-
-
-def _find_objects(
-    cluster: ClusterLike, kind_names: Sequence[str], name: str, flags: Flags
-) -> list[Obj]:
-    """Without -n, search everywhere, because the command may have missed the namespace too."""
-    moment, namespace = cluster.moment(), flags.get_string("namespace") or None
-    objects = [obj for kind in kind_names for obj in moment.list(kind, namespace)]
-    matches = [obj for obj in objects if name_of(obj) == name]
-    return sorted(matches, key=lambda obj: bool(_format_namespace(obj)))
-
-
-def _format_target(obj: Obj) -> str:
-    return f"{obj['kind'].lower()}/{name_of(obj)}{_format_namespace(obj)}"
-
-
-def _format_namespace(obj: Obj) -> str:
-    return "" if namespace_of(obj) in (None, "", "default") else f" -n {namespace_of(obj)}"

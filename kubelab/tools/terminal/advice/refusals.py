@@ -39,6 +39,9 @@ RULES = {
     ),
     r"nodePort: Forbidden.*'ClusterIP'": "Set `type: NodePort` under spec, or delete nodePort.",
     r"valid ports is (\d+)-(\d+)": r"Choose a nodePort from \1 to \2, or delete it to get any.",
+    r'"([^"]+)": must be a standard resource for quota': (
+        r"A quota cannot count \1. It has names such as pods, services and requests.cpu."
+    ),
     r'"([^"]+)": must be a standard resource (type|for containers)': (
         r"There is no resource named \1. The usual ones are cpu and memory."
     ),

@@ -77,6 +77,11 @@ class SessionEntry:
         hints = (Hint(text, number) for number, text in enumerate(self.item.hints, 1))
         return [hint for hint in hints if hint not in self.given_hints]
 
+    def list_shown_hints(self) -> list[Hint]:
+        """Return the hints so far, without those of goals that Hint has since moved on from."""
+        current = self.hinted_check.hint if self.hinted_check else ""
+        return [hint for hint in self.given_hints if hint.number or hint.text == current]
+
     @property
     def has_more_hints(self) -> bool:
         """Whether Hint may still answer. A check's hint is given whenever its goal fails."""

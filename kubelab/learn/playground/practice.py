@@ -129,7 +129,7 @@ def describe(task: TaskCommands) -> dict[str, Any]:
         "options": {letter: option.says for letter, option in item.lettered.items()},
         "answer": session.stage.runner.answer,
         "checks": [] if session.exam else [check.that for check in item.checks],
-        "hints": [hint.text for hint in entry.given_hints],
+        "hints": [hint.text for hint in entry.list_shown_hints()],
         "has_more_hints": entry.has_more_hints,
         "solution": item.solution.text if entry.shown else "",
         "warning": task.solution_warning,

@@ -238,7 +238,7 @@ class Challenge(Renderable):
 
     def _list_hints(self) -> list[str]:
         lines = []
-        for hint in self.sitting.entry.given_hints:
+        for hint in self.sitting.entry.list_shown_hints():
             position = f" {hint.number}/{len(self.item.hints)}" if hint.number else ""
             lines.append(f"{self.labels.capitalize('hint')}{position}: {hint.text}")
         if lines and (goal := self.session.hinted_goal):

@@ -133,7 +133,8 @@ def test_a_hint_begins_with_the_goal_that_fails_now():
     assert task.get_state()["hints"][0].startswith("Hint: The variable is named")
     task.journal.type("feed", "hint")
     assert task.journal.last_output.startswith(f"{second}\nHint: A container gets")
-    assert task.get_state()["hints"][1].startswith(second)
+    (hint,) = task.get_state()["hints"]
+    assert hint.startswith(second)
     assert f"{second} Hint 1/3" in learn.hint(task.id).plain()
     assert task.sitting.entry.tries == 0
     assert "predates Service api" in task.check().plain()

@@ -50,7 +50,6 @@ def test_a_goals_hint_comes_first_and_returns_with_its_goal(tmp_path):
     assert task.hint().plain().splitlines() == [
         "Hint 1/2: Read the task.",
         "Hint 2/2: Read it again.",
-        "Hint: Create a.",
         "Not true yet: c exists. Hint: Create c.",
     ]
     assert describe(task.session)["hints"][-1] == "Create c."

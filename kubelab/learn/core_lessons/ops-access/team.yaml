@@ -19,7 +19,7 @@ checks:
   - create,patch,delete rolebindings,resourcequotas,namespaces sales
   - list,create pods,deployments,secrets default
   - list,create pods,deployments,secrets kube-system
-  hint: Give ben a RoleBinding with `-n sales` and `--clusterrole=edit`. Delete any binding that gives more, because `admin` can change bindings, and a ClusterRoleBinding applies in every namespace.
+  hint: Give ben a RoleBinding with `-n sales` and `--clusterrole=edit`. If he already has another binding, delete it first. `admin` could change bindings, and a ClusterRoleBinding applies in every namespace.
 - that: dashboard runs as the ServiceAccount dashboard
   after: skip 1m
   kubectl: get pods -n sales -l app=dashboard -o jsonpath={.items[*].spec.serviceAccountName}
@@ -42,7 +42,7 @@ checks:
   kubectl: run probe -n sales --image=nginx:1.27 --privileged --dry-run=server
   fails: violates PodSecurity
   report: namespace sales {.metadata.labels}
-  hint: Pod Security is set by a label on the namespace. Only the label that ends in `enforce` refuses pods, and the level `baseline` is enough.
+  hint: Pod Security is set by a label on the namespace. Only `pod-security.kubernetes.io/enforce` refuses pods, and the level `baseline` is enough. To change a label, add `--overwrite`.
 - that: ordinary pods can run, up to 5 in all
   after: |
     kubectl create deployment filler -n sales --image=nginx:1.27 --replicas=8
@@ -52,7 +52,7 @@ checks:
   report:
   - resourcequotas -n sales {.spec.hard}
   - namespace sales {.metadata.labels}
-  hint: A ResourceQuota in sales can count `pods`. The level `restricted`, or a quota on requests, would refuse ordinary pods too.
+  hint: Create a quota with `-n sales`, whose `--hard` limits `pods` to 5. The level `restricted`, or a quota on requests, would refuse ordinary pods too.
 hints:
 - Every object that you create belongs in sales. Test a permission with `kubectl auth can-i`, as in the lesson.
 - You need two RoleBindings, a Role, a ServiceAccount, a ResourceQuota and a label. `kubectl create rolebinding --help` has examples.

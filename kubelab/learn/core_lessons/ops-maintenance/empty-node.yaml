@@ -24,7 +24,7 @@ checks:
   kubectl: get pods -l app=tickets -o jsonpath={.items[*].spec.nodeName}
   lacks: node-1
   report: pods -l app=tickets {STATUS} {NODE}
-  hint: A drain of node-1 needs another node that is not cordoned, and more Ready pods than the budget requires. `kubectl get nodes` and `kubectl get pdb` show what is missing. Supply it, and drain with `--ignore-daemonsets`.
+  hint: A cordon moves no pods, so drain node-1, with `--ignore-daemonsets`. That needs another node that is not cordoned, and more Ready pods than the budget requires. Look at `kubectl get nodes` and `kubectl get pdb`, and first use `kubectl uncordon` and `kubectl scale` for what is missing.
 - that: node-1 is cordoned
   kubectl: get node node-1 -o jsonpath={.spec.unschedulable}
   says: "true"

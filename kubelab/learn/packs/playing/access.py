@@ -12,12 +12,15 @@ from collections.abc import Iterable, Iterator
 from itertools import product
 from typing import NamedTuple
 
+from kubelab.api.clusterlike import SnapshotLike
 from kubelab.api.objects import name_of
+from kubelab.learn.packs.playing import neighbors
 from kubelab.learn.packs.playing.runner import Runner
 from kubelab.learn.packs.results.verdicts import Finding, build_failure, require
 
 # A row of `kubectl auth can-i --list`: resource, non-resource URLs, resource names and verbs.
 _RULE = re.compile(r"(\S*)\s+\[(.*?)\]\s+\[.*?\]\s+\[(.*?)\]\s*")
+_USER = re.compile(r"--as[ =](\S+)")
 
 
 class Permission(NamedTuple):
@@ -39,7 +42,9 @@ def expand_permissions(entries: Iterable[str]) -> Iterator[Permission]:
             yield Permission(verb, resource, namespace)
 
 
-def require_access(runner: Runner, subject: str, entries: Iterable[str], *, allowed: bool) -> None:
+def require_access(
+    runner: Runner, start: SnapshotLike, subject: str, entries: Iterable[str], *, allowed: bool
+) -> None:
     """Raise `CheckFailedError` unless the API server allows (or denies) every one of the
     permissions.
     """
@@ -54,6 +59,10 @@ def require_access(runner: Runner, subject: str, entries: Iterable[str], *, allo
         if out.split()[:1] != [expected]:
             saw, command = (out or err).strip(), f"kubectl {command}"
             finding = Finding(f"“{saw}” for the permission to {permission}", command)
+            if out.startswith("no") and (user := _USER.search(subject)):
+                now = runner.cluster.moment()
+                cause = neighbors.explain_denial(now, user[1], permission.namespace, start)
+                finding = finding._replace(cause=cause)
             raise build_failure(command, saw, expected, finding)
 
 

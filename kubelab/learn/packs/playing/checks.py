@@ -420,8 +420,9 @@ def _check_shows(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
 
 
 def _check_access(runner: Runner, spec: CheckSpec, before: InitialState) -> None:
-    access.require_access(runner, spec.what, spec.wants.get("can", ()), allowed=True)
-    access.require_access(runner, spec.what, spec.wants.get("cannot", ()), allowed=False)
+    moment = before.moment
+    access.require_access(runner, moment, spec.what, spec.wants.get("can", ()), allowed=True)
+    access.require_access(runner, moment, spec.what, spec.wants.get("cannot", ()), allowed=False)
     if "limit" in spec.wants:
         start = Runner(before.cluster.fork(), runner.item)
         access.require_limit(runner, start, spec.what, spec.wants["limit"])

@@ -44,6 +44,7 @@ _PREAMBLE = re.compile(
 )
 _NOT_FOUND = re.compile(r'Error from server \(NotFound\): (\w+)\S* "([^"]+)" not found')
 _NAMED_TARGET = re.compile(r"(\w+)[ /](\w\S*)(?: -n (\S+))?")
+_LISTED_TARGET = re.compile(r"(\w+) -n (\S+)")
 _ADDRESS = re.compile(r"\d+(?:\.\d+){3}")
 # The start of a reason, which tells of the pods that only passed a request on.
 _CALLERS = re.compile(r"^.*://\S+(?: failed)?: ")
@@ -129,6 +130,8 @@ def _describe_absence(target: str, cluster: Cluster, start: SnapshotLike) -> Fin
     if match and (kind := kinds.resolve(match[1])):
         namespace = match[3] or "default"
         cause = neighbors.explain_absence(cluster.moment(), kind.kind, match[2], namespace, start)
+    elif (match := _LISTED_TARGET.fullmatch(target)) and (kind := kinds.resolve(match[1])):
+        cause = neighbors.explain_empty_list(cluster.moment(), kind.kind, match[2], start)
     return Finding(f"no {what}", f"kubectl get {target.split()[0]}{flags}", cause=cause)
 
 

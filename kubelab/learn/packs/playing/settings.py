@@ -135,6 +135,16 @@ def _read_claims(pod: Obj, cluster: Cluster) -> Meaning | None:
     return None
 
 
+def _read_security_level(namespace: Obj, _: Cluster) -> Meaning | None:
+    level = get(namespace, "metadata", "labels", "pod-security.kubernetes.io/enforce")
+    why = {
+        "privileged": "That level allows every pod, and baseline refuses privileged ones.",
+        "restricted": "Unlike baseline, that level also refuses most ordinary pods.",
+    }.get(level)
+    fact = f"namespace {name_of(namespace)} enforces the Pod Security level {level}"
+    return Meaning(fact, why) if why else None
+
+
 def _read_capacity(claim: Obj, _: Cluster) -> Meaning | None:
     if size := get(claim, "status", "capacity", "storage"):
         why = "A claim keeps its disk until you delete the claim."
@@ -352,6 +362,7 @@ READERS: dict[str, dict[str, Reader]] = {
     | {".updatedReplicas": _read_pause, "UP-TO-DATE": _read_rollout},
     "StatefulSet": _TEMPLATE_READERS | {".serviceName": _read_service_name},
     "Pod": {".claimName": _read_claims, ".enableServiceLinks": _read_service_links},
+    "Namespace": {".metadata.labels": _read_security_level},
     "Service": {"PORT(S)": _read_ports},
     "PersistentVolumeClaim": {"CAPACITY": _read_capacity},
     "CronJob": {

@@ -85,7 +85,9 @@ export class TaskPanel {
     this.showControls(task);
     this.showHelp(task);
     const isNew = (field) => task[field] && !previous?.[field];
-    if (task.hints.length > previous?.hints.length || isNew("solution") || isNew("warning"))
+    // A goal's hint replaces that of an earlier goal, so the list need not grow.
+    const hasNewHint = previous && task.hints.length && task.hints.at(-1) !== previous.hints.at(-1);
+    if (hasNewHint || isNew("solution") || isNew("warning"))
       byId("help").lastChild?.scrollIntoView({ block: "nearest" });
     if (task.solved) this.actions.solved();
     if (task.exam?.results) this.showResults(task.exam);

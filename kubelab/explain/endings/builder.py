@@ -85,6 +85,7 @@ class EndingBuilder:
                 # Since requests succeed now, what is still broken would be taken for the cause.
                 change = change._replace(subject=None, rank=Rank.INTERRUPTION)
         ending = Ending(change, tuple(effects), clients, (*earlier, *old_faults))
+        ending = ending._replace(hides_causes=story.now.problems.hides_causes)
         ending = ending._replace(preemption=find_preemption(milestones) if action else None)
         has_failed = change.is_failed_request or bool(traffic and traffic.failing_share)
         ending = ending._replace(stalls=list_stalls(story, clients, has_failed=has_failed))

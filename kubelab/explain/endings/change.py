@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from kubelab.api.objects import Obj, get, key_of, uid_of
+from kubelab.explain.apps.dependencies import API_SERVICE
 from kubelab.explain.endings import access, apps, network_rules
 from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.components import count_objects
@@ -196,6 +197,9 @@ def _is_request(action: Event | None) -> bool:
 
 def _find_reversal(story: Comparison) -> Change | None:
     for subject, write in story.writes.items():
+        if subject == API_SERVICE and len(story.writes) > 1:
+            # `delete all --all` includes it, but is about the user's own objects.
+            continue
         if fact := _find_undoing(story, write):
             steps = () if write.kind is MilestoneKind.USER_DELETED else _iter_undoer(story, write)
             return Change(Fate.UNDONE, subject, Rank.REJECTED, (fact, *steps))

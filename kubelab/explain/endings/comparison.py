@@ -10,7 +10,13 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, controller_of, get, uid_of
 from kubelab.explain.apps.reach import ActionReach
-from kubelab.explain.health.inference import count_restarts, get_subject, is_active, is_deleted
+from kubelab.explain.health.inference import (
+    count_restarts,
+    get_subject,
+    is_active,
+    is_deleted,
+    is_ready,
+)
 from kubelab.explain.health.problems import WORKLOADS, Problem, Problems
 from kubelab.explain.health.summary import list_troubles
 from kubelab.explain.readers.field_changes import list_changed_fields
@@ -175,6 +181,9 @@ class Comparison:
         if subject in self.touched or self.action is None:
             return False
         if earlier := self.find_earlier_problem(subject):
+            if earlier.reason == "rollout" and self._has_lost_ready_pod(subject):
+                # The old pods of a stuck rollout still serve, so it is part of the fault's result.
+                return False
             if setting := earlier.root.setting:
                 return setting in self.now.problems.settings.changed
             return earlier.root.subject not in self.touched
@@ -182,6 +191,14 @@ class Comparison:
             # Its runs show the result of a write, whereas a fault matters more than they do.
             return self.is_fault
         return self.reach.is_endless(subject)
+
+    def _has_lost_ready_pod(self, subject: Subject) -> bool:
+        """Check whether a fault has cost an app a pod that was Ready, except in a task."""
+        old, new = self.before.apps.get(subject), self.now.apps.get(subject)
+        if not (old and new and self.is_fault) or self.now.problems.hides_causes:
+            return False
+        kept = set(map(uid_of, new.active))
+        return any(is_ready(pod) and uid_of(pod) not in kept for pod in old.active)
 
     @cached_property
     def restless(self) -> set[Subject]:

@@ -16,6 +16,7 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, labels_of, name_of, namespace_of
 from kubelab.api.selectors import compile_selector
+from kubelab.explain.apps.dependencies import API_SERVICE
 from kubelab.explain.endings import forks
 from kubelab.explain.endings.callers import Callers
 from kubelab.explain.endings.comparison import Comparison, State, is_system
@@ -44,7 +45,8 @@ MAX_CLIENTS, MAX_ROUTES = 4, 12
 MAX_REPEATS, MAX_REPEATS_PER_ENDPOINT = 48, 4
 # Each client tries the cluster's DNS this often, because only one of its pods may be at fault.
 LOOKUPS = 3
-API_SERVICE = Subject("Service", "default/kubernetes")
+# So few can all reach that pod by chance, so they are repeated this often if none has succeeded.
+LOOKUP_RETRIES = 3
 NETWORK_KINDS = ("Service", "Endpoints", "EndpointSlice", "NetworkPolicy", "Namespace", "Pod")
 # Deleting a Service, or all of its pods, is meant to cut its clients off.
 INTENDED = ("missing", "no matching pods", "pods deleted")
@@ -183,6 +185,10 @@ class Prober:
         for result in send_probes(twin, [probe for probe, _ in probes]):
             if result.was_sent:
                 results[owners[result.probe]].append(result)
+        for route, tried in results.items():
+            if route.service == DNS_SERVICE and all(one.has_failed for one in tried):
+                retries = send_probes(twin, [one.probe for one in tried] * LOOKUP_RETRIES)
+                tried.extend(one for one in retries if one.was_sent)
         return results
 
     def _iter_probes(
@@ -248,7 +254,7 @@ class Prober:
         if problem.reason == "closed port":
             connection = connection._replace(facts=_list_port_facts(story, route.service, problem))
         elif problem.reason == "no server" and route.service not in story.writes:
-            connection = connection._replace(facts=_list_unprobed_facts(problem))
+            connection = connection._replace(facts=_list_unprobed_facts(story, problem))
         return connection._replace(problem=problem, is_news=is_news, rank=rank, node=node)
 
 
@@ -265,12 +271,15 @@ def _list_port_facts(story: Comparison, service: Subject, problem: Problem) -> t
     return deaf, Fact("still selected" if is_probed else "no probe")
 
 
-def _list_unprobed_facts(problem: Problem) -> tuple[Fact, ...]:
+def _list_unprobed_facts(story: Comparison, problem: Problem) -> tuple[Fact, ...]:
     """Tell of a pod that serves nothing, and is Ready only because no probe checks that."""
     pod = problem.values["pod"]
     if problem.cause or not isinstance(pod, Obj) or not is_ready(pod):
         return ()
     if any("readinessProbe" in one for one in pod["spec"]["containers"]):
+        return ()
+    if story.now.problems.find_outage(f"kubelet/{get(pod, 'spec', 'nodeName')}"):
+        # A probe would not help, because its result would not be reported.
         return ()
     return Fact("no port", {"pod": name_of(pod)}), Fact("no probe")
 

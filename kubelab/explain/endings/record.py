@@ -238,6 +238,7 @@ class Ending(NamedTuple):
         other_clues: The same for the other apps that the action has broken.
         stalls: The faults that decide the outcome, whenever they began. A task's endings have none.
         homes: The namespaces that have an app of each name, to tell namesakes apart.
+        hides_causes: Whether it belongs to a task, an incident or an exam.
     """
 
     change: Change
@@ -252,6 +253,7 @@ class Ending(NamedTuple):
     other_clues: tuple[tuple[Subject, Fact], ...] = ()
     stalls: tuple[Stall, ...] = ()
     homes: Homes = {}
+    hides_causes: bool = False
 
     @property
     def headline(self) -> Finding:

@@ -10,8 +10,10 @@ from collections.abc import Callable, Iterator
 from functools import cached_property
 from typing import NamedTuple
 
+from kubelab.api.helpers.nodeaffinity import pod_matches_node
+from kubelab.api.helpers.podresources import get_pod_requests, parse_amounts
 from kubelab.api.helpers.tolerations import Taint, parse_taints, parse_tolerations, tolerates_taint
-from kubelab.api.objects import Obj, controller_of, get, key_of, name_of
+from kubelab.api.objects import Obj, controller_of, get, key_of, labels_of, name_of
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import UNREACHABLE
 from kubelab.explain.endings.comparison import App, Comparison, is_system
 from kubelab.explain.endings.record import Clients, Fact, Stall
@@ -41,7 +43,8 @@ class Work(NamedTuple):
 def find_blocker(problems: Problems, role: str) -> Problem | None:
     """Return the injected fault that keeps a role, or a component such as a kubelet, from working.
 
-    A component that cannot write soon exits, so what it depends on is checked before it is.
+    A component of the control plane that cannot write soon exits, so what it depends on is checked
+    before it is. One on a node keeps running, and does some of its work without the API server.
     """
     outages = problems.outages
     names = problems.cluster.world.components
@@ -50,6 +53,8 @@ def find_blocker(problems: Problems, role: str) -> Problem | None:
     # A Lease only delays the next leader, and a component that never ran has not failed.
     if outage is None or outage.reason == "lease" or outages.unstarted:
         return None
+    if "/" in role and role in outages.stopped:
+        return problems.find_outage(role)
     if outages.groups and (cut := faults.describe_cut(outages, replicas)):
         return build_problem(cut.subject, cut.reason, cut.text)._replace(values=cut.values)
     return outage
@@ -277,6 +282,14 @@ def _iter_kubelet_work(backlog: Backlog, component: str) -> Iterator[Work]:
         if state != "unreported" and (phase == "Pending" or state == "failed"):
             fact = Fact("no start", {"name": get_subject(pod)})
             yield Work(backlog.story.get_owner(get_subject(pod)), fact)
+    story = backlog.story
+    if not (story.is_fault and component in story.before.problems.outages.stopped):
+        return
+    # A pod whose container was killed may have been evicted since, because of the same fault.
+    for subject in sorted(one for one in story.touched if one.kind == "Pod"):
+        spec = get(story.before.find(subject), "spec")
+        if get(spec, "nodeName") == node and get(spec, "restartPolicy") != "Never":
+            yield Work(subject, Fact("no restart", {"name": subject}))
 
 
 def _iter_proxy_work(backlog: Backlog, component: str) -> Iterator[Work]:
@@ -288,15 +301,28 @@ def _iter_proxy_work(backlog: Backlog, component: str) -> Iterator[Work]:
 
 
 def _iter_lost_room(backlog: Backlog) -> Iterator[Stall]:
-    """Yield the nodes that were lost earlier, if a pod fits on none of the remaining ones."""
+    """Yield the nodes that were lost earlier, if one could take a pod that fits nowhere else."""
     story = backlog.story
-    links = (link for app in story.changed if app.problem for link in app.problem.chain)
-    if any(link.reason in NO_ROOM for link in links):
-        names = map(name_of, story.now.list_kind("Node"))
-        earlier = (name for name in names if _find_silence(story.before.problems, name))
-        lost = filter(None, (_find_silence(backlog.problems, name) for name in earlier))
-        for fault in {one.text: one for one in lost}.values():
-            yield Stall(fault, Fact("no room"))
+    crowded = [
+        app
+        for app in story.changed
+        if app.problem and any(link.reason in NO_ROOM for link in app.problem.chain)
+    ]
+    pending = [pod for app in crowded for pod in app.active if not get(pod, "spec", "nodeName")]
+    nodes = story.now.list_kind("Node") if pending else []
+    earlier = (one for one in nodes if _find_silence(story.before.problems, name_of(one)))
+    names = (name_of(node) for node in earlier if any(_could_take(node, pod) for pod in pending))
+    lost = filter(None, (_find_silence(backlog.problems, name) for name in names))
+    for fault in {one.text: one for one in lost}.values():
+        yield Stall(fault, Fact("no room"))
+
+
+def _could_take(node: Obj, pod: Obj) -> bool:
+    """Check whether a node has the labels that a pod asks for, and is large enough for it."""
+    if not pod_matches_node(pod["spec"], labels_of(node), name_of(node)):
+        return False
+    supply = parse_amounts(get(node, "status", "allocatable"))
+    return all(amount <= supply.get(name, 0) for name, amount in get_pod_requests(pod).items())
 
 
 # What each role is needed for, with the most important work first.

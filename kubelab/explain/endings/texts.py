@@ -264,6 +264,7 @@ TEXTS = {
     "no placement": "Nothing chooses a node for {count:Pending pod} of {name}",
     "no node": "Nothing chooses a node for {name}",
     "no start": "Nothing starts the containers of {name}",
+    "no restart": "Nothing restarted the container in {name}",
     "no rules": "Nothing updates the Service rules on {node}",
     "no room": "Fewer nodes can take new pods",
     # Clients.

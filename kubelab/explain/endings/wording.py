@@ -271,7 +271,8 @@ def _write_headline(ending: Ending) -> tuple[str, list[Sentence]]:
     if finding.rank is Rank.INTERRUPTION:
         (_, title), cause, *_ = _iter_clients(ending)
         broken = [one.problem for one in ending.effects if one.problem and one.rank is Rank.BROKEN]
-        return title.rstrip("."), [cause, *((Need.OUTAGE, one.text) for one in broken)]
+        texts = [_describe_remainder(ending, one) for one in broken]
+        return title.rstrip("."), [cause, *((Need.OUTAGE, text) for text in texts)]
     if finding.rank is Rank.APP and (total := _count_results(ending)):
         return describe_fact(total), []
     title = describe_fact(finding.facts[0], finding.subject, ending.homes)
@@ -294,6 +295,12 @@ def _write_headline(ending: Ending) -> tuple[str, list[Sentence]]:
             finding.problem, is_told="fault" not in finding.facts[0].values
         )
     return title, details
+
+
+def _describe_remainder(ending: Ending, problem: Problem) -> str:
+    """Say what is still broken although requests succeed again, and why unless a stall does."""
+    is_told = any(_names_outage(problem, one) for one in ending.stalls)
+    return problem.text if is_told or ending.hides_causes else explain(problem)
 
 
 def _iter_root_cause(problem: Problem, *, is_told: bool = True) -> Iterator[Sentence]:
@@ -374,11 +381,14 @@ def _write_connection_headline(ending: Ending, first: Connection) -> tuple[str, 
         return _describe_connections(first, clients.restored), []
     if problem.subject == DNS_SERVICE == first.subject and problem.reason != "no record":
         return TEXTS["no DNS"], [(Need.CAUSE, explain(problem)), *_iter_root_cause(problem)]
-    title = f"{_describe_connections(first, clients.lost)}, because {problem.root.brief}"
-    link = problem.text if problem.cause and problem.reason not in OBVIOUS else ""
+    title = _describe_connections(first, clients.lost)
     detail = "" if problem.setting else problem.detail.replace("default/", "")
-    need = Need.WORK if problem.reason in SELF_EXPLAINING else Need.DETAIL
-    return title, [*_iter_root_cause(problem), (need, link), (Need.DETAIL, detail)]
+    if problem.reason in SELF_EXPLAINING and problem.cause and not problem.root.setting:
+        # The fault and what it holds up share a sentence, which leaves one for the traffic.
+        return title, [(Need.CAUSE, explain(problem)), (Need.DETAIL, detail)]
+    link = problem.text if problem.cause and problem.reason not in OBVIOUS else ""
+    sentences = [*_iter_root_cause(problem), (Need.DETAIL, link), (Need.DETAIL, detail)]
+    return f"{title}, because {problem.root.brief}", sentences
 
 
 def _iter_policy_results(ending: Ending) -> Iterator[Sentence]:

@@ -57,7 +57,9 @@ def describe_stopped(names: list[str], outages: Outages) -> Fault:
     if outages.members[1:] and set(names) & set(outages.members) and lacks_majority(outages):
         text += f", {'so' if set(names) <= set(outages.members) else 'and'} etcd has no quorum"
         return Fault(subject, "no quorum", text, f"Start {labels}.", {"names": names})
-    if roles <= REPLICATED_ROLES & running:
+    # etcd's state has a sentence of its own, which says nothing about the other roles.
+    others = roles - {"etcd"} if outages.members[1:] else roles
+    if others and others <= REPLICATED_ROLES & running:
         text += f", but {'other replicas are' if names[1:] else 'another replica is'} running"
     return Fault(subject, "stopped", text, f"Start {labels}.", {"names": names})
 

@@ -769,7 +769,8 @@ class Problems:
         """Extend a root cause on one node or in one process to the others that have cost pods."""
         root = problem.root
         roots = [one.root for one in (problem, *others) if one.root.names]
-        if not root.names or len({one.subject for one in roots}) < 2:
+        # In a task, finding the other faults is the learner's job.
+        if self.hides_causes or not root.names or len({one.subject for one in roots}) < 2:
             return problem
         if problem.cause:
             return problem._replace(cause=self._join_faults(problem.cause, others))

@@ -243,6 +243,15 @@ class Failure:
         cause = self.problems.find_outage(f"kube-proxy/{self.node}")
         return build_problem(Subject("Node", self.node), "stale rules", title, symptom, cause)
 
+    def _find_stopped_kubelet(self, pod: Obj) -> Problem | None:
+        """Return the fault that keeps a pod's dead container from being restarted or reported."""
+        problems, node = self.problems, get(pod, "spec", "nodeName")
+        if problems.hides_causes or f"kubelet/{node}" not in problems.outages.stopped:
+            return None
+        phase = get(pod, "status", "phase")
+        state, _ = problems.outages.correct_pod(key_of(pod), node, "working", phase)
+        return problems.find_outage(f"kubelet/{node}") if state == "failed" else None
+
     def _explain_closed_port(self, open_ports: Sequence[int]) -> Problem:
         address, port = self.target or (self.address, self.port)
         pods = (one for one in self.moment.list("Pod") if get(one, "status", "podIP") == address)
@@ -253,7 +262,9 @@ class Failure:
             if pod and (server := f"coredns/{name_of(pod)}") in self.problems.outages.stopped:
                 title = f"CoreDNS is stopped in {name}"
                 return build_problem(Subject(COMPONENT, server), "stopped", title)
-            cause = self.problems.find_for(pod) if pod else None
+            cause = (
+                (self.problems.find_for(pod) or self._find_stopped_kubelet(pod)) if pod else None
+            )
             problem = build_problem(subject, "no server", f"{name} listens on no port", cause=cause)
             return problem._replace(values={"pod": pod})
         ports = join_names(map(str, open_ports))

@@ -93,5 +93,4 @@ def test_a_task_names_only_one_of_the_faults_that_cost_an_app_its_pods(is_task):
     c.terminal("stop_load; stop kubelet/node-2; stop kubelet/node-3; skip 60s")
     c.run(1)
     text = read_ending(enter(Page(c.show()), "kubectl scale deploy/web --replicas=4"))
-    print(text)
-    assert ("kubelet on node-3" in text) is not is_task
+    assert text.count("the kubelet on") == (1 if is_task else 2)

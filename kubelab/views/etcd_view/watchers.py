@@ -259,8 +259,6 @@ def _describe_group(cluster: ClusterLike, group: list[Watcher], current: int) ->
     first, trace = group[0], cluster.trace
     missed = sorted({revision for watcher in group for revision in watcher.missed})
     seen = sorted({revision for watcher in group for revision in watcher.seen} - set(missed))
-    # Each kubelet watches only its own node and pods, so a write rarely reaches a whole group.
-    partial = [revision for revision in seen if any(revision not in one.seen for one in group)]
     label = name_component(first.name)
     if replica := REPLICA.fullmatch(first.name):
         role, number = replica.groups()
@@ -271,6 +269,7 @@ def _describe_group(cluster: ClusterLike, group: list[Watcher], current: int) ->
         label = f"{name_component(first.name.partition('/')[0])} ×{len(group)}"
         facts = [compute("count", *facts)]
     state = "waiting" if current in missed else "seen" if current in seen else "not selected"
+    # Each kubelet watches only its own node and pods, so a write rarely reaches a whole group.
     woken = [one.name for one in group if current in one.seen or current in one.missed]
     only = join_names(map(name_component, woken), 2) if 0 < len(woken) < len(group) else ""
     state += f" (only {only})" if only else ""
@@ -282,7 +281,6 @@ def _describe_group(cluster: ClusterLike, group: list[Watcher], current: int) ->
         "label": label,
         "actor": get_actor(first.name),
         "seen": seen,
-        "partial": partial,
         "missed": missed,
         "state": "expired" if first.expired else state,
         "stopped": first.is_stopped,

@@ -132,7 +132,7 @@ def test_a_group_of_kubelets_says_which_of_them_saw_a_write():
     view = views.etcd(cluster, "/registry/minions/")
     (row,) = (row for row in view.frame["readers"] if row["label"] == "kubelet ×3")
     assert row["state"] == "seen (only kubelet on node-2)"
-    assert row["partial"] == row["seen"] and row["woken"] == ["kubelet/node-2"]
+    assert row["woken"] == ["kubelet/node-2"]
     assert "kubelet on node-2" in view.picture().piece("watchers").label
 
 

@@ -146,7 +146,11 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         # A question's empty table does not offer the boot's writes as routine ones.
         is_empty = subject.is_story and not subject.entries
         entries = [] if is_empty else builder.select(scene.cut, subject.entries)
-        data["history"] = builder.arrange_revisions(entries, _choose_keys(scene, data, stored))
+        keys = _choose_keys(scene, data, stored)
+        if subject.is_story:
+            # The keys that were written before the story come first, as their columns do.
+            keys[:0] = [one.keys[0] for one in entries if one.event < scene.story.start]
+        data["history"] = builder.arrange_revisions(entries, keys)
     data["rows"] = _describe_rows(scene.story, scene.event, data, stored)
     shows_value = scene.browsing.shows_value
     data["whole_value"] = _describe_whole_value(cluster, data) if shows_value else None

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from itertools import islice
+from itertools import islice, takewhile
 from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import STATE, STEP
 from kubelab.explain.cut import Cut
+from kubelab.explain.story import find_previous_display
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.inspection.etcd_journal import Entry, get_journal, is_visible
@@ -186,8 +187,20 @@ def _choose_own_writes(scene: Scene, own: list[Entry]) -> Revisions:
     keys = {key for one in own if one.type != "conflict" for key in one.keys}
     older = scene.journal.iter_entries_before(own[-1].event, {**scene.options, "keys": keys})
     writes = (one for one in older if one.type == "write" and not story.is_boot_write(one))
-    entries = [*islice(writes, MAX_REVISIONS), *own, *_list_conflict(scene, step)]
+    entries = [*islice(writes, MAX_REVISIONS), *own]
+    entries += _list_conflict(scene, step) or _list_unseen_writes(scene)
     return Revisions(step, entries, not scene.options.get("owner"))
+
+
+def _list_unseen_writes(scene: Scene) -> list[Entry]:
+    """List the user's writes just before the story, back to a display or a component's write.
+
+    A cell has several stories if time passes between its commands, as it does in a terminal.
+    """
+    story, since = scene.story, find_previous_display(scene.cluster, scene.cursor.event)
+    older = scene.journal.iter_entries_before(story.start - 1, scene.options)
+    unseen = takewhile(lambda one: one.event > since and story.is_by_user(one), older)
+    return [one for one in islice(unseen, MAX_REVISIONS) if one.type == "write"]
 
 
 def _choose_chain(scene: Scene, own: list[Entry]) -> Subject:

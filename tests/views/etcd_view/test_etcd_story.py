@@ -424,6 +424,7 @@ def test_everything_gives_rows_to_keys_outside_the_story():
     cluster = Cluster(nodes=1)
     for name in ("older", "newer"):
         cluster.run(5)
+        views.etcd(cluster).note_display()
         cluster.kubectl(f"create configmap {name}")
     view = views.etcd(cluster)
     assert len(view.frame["rows"]) == 1

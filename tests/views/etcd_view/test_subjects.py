@@ -63,6 +63,21 @@ def test_the_headline_names_the_last_of_several_writes_to_a_key():
 
 
 @pytest.mark.slow
+def test_a_cell_keeps_its_writes_to_other_keys_when_time_passes_between_them():
+    cluster = run(CREATE)
+    views.etcd(cluster).note_display()
+    cluster.terminal("etcdctl put first 1\netcdctl put second 2")
+    cluster.run(3)
+    cluster.kubectl("create configmap b --from-literal=size=3")
+    view = views.etcd(cluster)
+    assert list_pills(view) == ["1", "2", "size: 3"]
+    assert [row["name"] for row in view.frame["rows"]] == ["first", "second", "b"]
+    view.note_display()
+    cluster.terminal("etcdctl put third 4")
+    assert list_pills(views.etcd(cluster)) == ["4"]
+
+
+@pytest.mark.slow
 def test_a_folded_cell_shows_its_last_value():
     cluster = run("create deployment web --image=nginx")
     for replicas in (2, 3):

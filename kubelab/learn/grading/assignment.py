@@ -239,11 +239,11 @@ def _resolve_lesson(path: Path) -> list[GradedItem] | None:
 
 
 def _resolve_core_lesson(name: str, folder: Path) -> list[GradedItem] | None:
-    """Return the task of a core lesson, unless a teacher's pack in `folder` has the same name."""
+    """Return the task of a core lesson, unless a teacher's pack or lesson has the same name."""
     lesson = name.partition("/")[0]
     if lesson not in (*course.PARTS, *course.NAMED_LESSONS, course.LECTURE):
         return None
-    if lesson in packs.list_pack_names() or any(map(packs.is_item, (folder / lesson).glob("*"))):
+    if _is_teachers(lesson, folder):
         return None
     if name == course.LECTURE:
         raise GradingError(
@@ -256,6 +256,23 @@ def _resolve_core_lesson(name: str, folder: Path) -> list[GradedItem] | None:
         order = packs.read_pack(course.CORE_FOLDER / name).order
         items.sort(key=lambda item: order.index(Path(item.location).stem))
     return items
+
+
+def _is_teachers(name: str, folder: Path) -> bool:
+    """Check whether a teacher's pack or lesson has the name of one of the course's."""
+    if name in packs.list_pack_names() or any(map(packs.is_item, (folder / name).glob("*"))):
+        return True
+    if name not in ("ops", *course.OPS_LESSONS):
+        return False
+    # Before the course took these names, an assignment also found them in the working folder.
+    return any(map(packs.is_item, Path(name).glob("*"))) or _has_own_lesson(name)
+
+
+def _has_own_lesson(name: str) -> bool:
+    try:
+        return packs.find_lesson(name) is not None
+    except PackError as error:
+        raise GradingError(f"{name}: {error}") from None
 
 
 def _notify(notice: str) -> None:

@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 from kubelab.learn.grading.assignment import load_assignment
+from kubelab.learn.grading.tasks import locate_task
 from kubelab.learn.lessons.scaffold import create_lesson
 from kubelab.learn.packs import course, packs
 from kubelab.learn.packs.lesson_choice import choose_lesson
@@ -47,6 +48,29 @@ def test_a_teachers_lesson_of_the_same_name_wins(name):
     assert choose_lesson(name).is_own
     assert packs.load_pack(name).folder == Path(name).resolve()
     assert not any(item.is_core for item in load_assignment(name).items)
+
+
+def write_task(path):
+    path.parent.mkdir(exist_ok=True)
+    path.write_text("kind: Task\ntitle: Mine\ntext: Go.\nchecks: [{that: up, kubectl: get ns}]\n")
+
+
+@pytest.mark.parametrize("name", ["ops", "ops-access", "ops-access/team"])
+def test_an_assignment_in_another_folder_still_means_the_teachers_pack(name):
+    task = Path(name.partition("/")[0], "team.yaml")
+    write_task(task)
+    Path("weeks").mkdir()
+    Path("weeks/9.yaml").write_text(f"items: [{name}]\n")
+    (item,) = load_assignment("weeks/9.yaml").items
+    assert locate_task(item)[0].folder == task.parent.resolve()
+
+
+@pytest.mark.parametrize("name", ["ops", "ops-access", "ops-access/team"])
+def test_a_teachers_lesson_wins_from_within_its_folder(name):
+    Path("lesson.yaml").write_text(f"kind: Lesson\nid: {name.partition('/')[0]}\ntitle: Mine\n")
+    write_task(Path("team.yaml"))
+    (item,) = load_assignment(name).items
+    assert locate_task(item)[0].folder == Path.cwd().resolve()
 
 
 @pytest.mark.parametrize(

@@ -83,7 +83,9 @@ def _list_arrival_facts(story: Comparison, old: App | None, app: App) -> tuple[F
         result = result._replace(name="earlier template")
     turnover = apps.find_turnover(story, old, app) if old else None
     earlier = story.find_earlier_problem(app.subject)
-    if earlier and app.pods and earlier.root.reason != "paused":
+    # An app that was paused, or whose program was only starting, was not stuck.
+    was_waiting = earlier and (earlier.root.reason == "paused" or "is_early" in earlier.root.values)
+    if earlier and app.pods and not was_waiting:
         return result, *filter(None, [Fact("unstuck", {"reason": earlier.root.brief}), turnover])
     return result, *filter(None, [turnover])
 

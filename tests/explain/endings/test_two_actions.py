@@ -1,5 +1,7 @@
 """After two actions, the ending accounts for both, and blames neither for the other's effect."""
 
+import json
+
 import pytest
 
 from kubelab.explain.story import get_story
@@ -107,3 +109,15 @@ def test_a_rollout_that_one_of_the_actions_unblocks_is_mentioned(c):
     finish(c, f"patch deployment web -p '{patch}'")
     _, text = finish(c, "label node node-3 disk=ssd", "scale deployment web --replicas=3")
     assert "no longer stuck" in text
+
+
+def test_an_app_whose_program_was_only_starting_was_not_stuck(c):
+    probe = {"httpGet": {"path": "/ready", "port": 8080}, "periodSeconds": 2}
+    container = {"name": "http", "env": [{"name": "START_DELAY", "value": "20"}]}
+    spec = {"template": {"spec": {"containers": [container | {"readinessProbe": probe}]}}}
+    c.kubectl("create deployment slow --image=kubelab/http:1")
+    finish(c, f"patch deployment slow -p '{json.dumps({'spec': spec})}'")
+    c.kubectl("scale deployment slow --replicas=2")
+    c.run(8)
+    _, text = finish(c, "scale deployment slow --replicas=3")
+    assert "slow now has 3" in text and "stuck" not in text

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from kubelab import views
-from tests.views.core.frames.test_frames import GOLDEN, SHOWN
+from tests.views.core.frames.test_frames import GOLDEN, SHOWN, tale
 from tests.views.stand_in import StandIn, story
 
 # The single-column, compact and wide layouts.
@@ -29,7 +29,17 @@ def refused() -> StandIn:
     return cluster
 
 
-DRAWN = [*SHOWN, ("scheduler", placed, ("web",)), ("scheduler", refused, ("web",))]
+def written() -> StandIn:
+    """Return the tale again, for its writes. By default, the etcd view shows only its contents."""
+    return tale()
+
+
+DRAWN = [
+    *SHOWN,
+    ("scheduler", placed, ("web",)),
+    ("scheduler", refused, ("web",)),
+    ("etcd", written, ("",)),
+]
 
 
 @pytest.mark.parametrize(("kind", "make", "options"), DRAWN)

@@ -308,10 +308,11 @@ def _iter_lost_room(backlog: Backlog) -> Iterator[Stall]:
         for app in story.changed
         if app.problem and any(link.reason in NO_ROOM for link in app.problem.chain)
     ]
-    pending = [pod for app in crowded for pod in app.active if not get(pod, "spec", "nodeName")]
-    nodes = story.now.list_kind("Node") if pending else []
+    # With every node down, the pods that need another node still have their old one.
+    waiting = [pod for app in crowded for pod in app.active if not is_ready(pod)]
+    nodes = story.now.list_kind("Node") if waiting else []
     earlier = (one for one in nodes if _find_silence(story.before.problems, name_of(one)))
-    names = (name_of(node) for node in earlier if any(_could_take(node, pod) for pod in pending))
+    names = (name_of(node) for node in earlier if any(_could_take(node, pod) for pod in waiting))
     lost = filter(None, (_find_silence(backlog.problems, name) for name in names))
     for fault in {one.text: one for one in lost}.values():
         yield Stall(fault, Fact("no room"))

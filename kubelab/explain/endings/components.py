@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import name_of
 from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
 from kubelab.explain.endings.stalls import find_blocker
@@ -14,6 +15,7 @@ from kubelab.explain.health.problems import Problem
 from kubelab.explain.health.summary import describe_counts
 from kubelab.explain.records.outages import PERMANENT, Outages
 from kubelab.explain.records.settings import is_manifest_removed
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import EFFECT_KEY, Event
 from kubelab.sim.records.reasons import Subject
 
@@ -89,6 +91,11 @@ def _build_fault(story: Comparison, fault: Problem) -> Effect:
     if blocker and _is_part_of(fault, blocker):
         # An earlier fault of another replica decides as much as the new one does.
         fault = fault._replace(text=blocker.text, brief=blocker.text, values=blocker.values)
+    elif fault.reason == "partitioned" and not (lost or problems.hides_causes):
+        nodes = map(name_of, story.now.list_kind("Node"))
+        if cut := join_names(filter(problems.outages.is_cut_off, nodes)):
+            text = f"a network partition cuts {cut} off from the API server"
+            fault = fault._replace(text=text, brief=text)
     facts = [Fact(f"no {lost[0]}" if lost else "fault", {"fault": fault.text})]
     if not story.writes:
         facts += _list_spared(story)

@@ -549,9 +549,13 @@ def _iter_failed_nodes(ending: Ending) -> Iterator[Sentence]:
     problem = ending.headline.problem
     if problem is None or any(one.subject.kind == "Node" for one in problem.chain):
         return
-    for one in ending.effects:
-        if one.problem and (one.rank, one.subject.kind) == (Rank.FAULT, "Node"):
-            yield Need.OUTAGE, one.problem.text
+    failed = (one for one in ending.effects if (one.rank, one.subject.kind) == (Rank.FAULT, "Node"))
+    faults = [one.problem for one in failed if one.problem]
+    texts = [one.text for one in faults]
+    # Only one sentence may be left beside the cause. In a task, the second fault stays hidden.
+    if faults[1:] and faults[0].subject != faults[1].subject and not ending.hides_causes:
+        texts[:2] = [", and ".join(texts[:2])]
+    yield from ((Need.OUTAGE, text) for text in texts)
 
 
 def _list_other_problems(ending: Ending, *earlier: Problem) -> list[Problem]:

@@ -33,7 +33,7 @@ from kubelab.explain.sentences import join_sentences, shorten_note, split_title
 from kubelab.explain.wording.titles import (
     MAX_REASON_LENGTH,
     describe_repeats,
-    write_label,
+    write_chapter_label,
     write_reason,
     write_title,
 )
@@ -152,7 +152,7 @@ class Outline:
             start, earliest_ns = self.chapters[-1].end + 1, self.chapters[-1].ns
         chapter = Chapter(
             title="",
-            label=write_label(first),
+            label=write_chapter_label(milestones),
             kind=ACTION if first.is_user else CHANGE,
             start=start,
             end=max(last.end, start),

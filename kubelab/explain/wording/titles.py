@@ -48,6 +48,14 @@ def write_label(milestone: Milestone) -> str:
     return _fill(milestone.row.label, [milestone])
 
 
+def write_chapter_label(milestones: Sequence[Milestone]) -> str:
+    """Return the first milestone's label, unless it would stand for other kinds of fault too."""
+    first = milestones[0]
+    if first.values.get("is_fault") and len(set(map(write_label, milestones))) > 1:
+        return "Actions" if first.values["may_repair"] else "Faults"
+    return write_label(first)
+
+
 def write_title(group: Group, more: str = "") -> str:
     """Write one clause for a group. `more` goes between a number of subjects and their noun."""
     title = _fill(group[0].row.text, group, more)

@@ -290,7 +290,9 @@ def test_several_actions_are_not_labeled_as_one_of_them():
     assert views.architecture(c).chapters[0].label == "Load stopped"
     c.faults.stop("scheduler")
     c.faults.stop_node("node-1")
-    assert [one.label for one in views.architecture(c).chapters][-2:] == ["Stop", "Power cut"]
+    faults = views.architecture(c).chapters[-1]
+    assert faults.label == "Faults"
+    assert "scheduler" in faults.title and "node-1" in faults.title
 
 
 @pytest.mark.slow

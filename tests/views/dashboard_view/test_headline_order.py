@@ -84,7 +84,10 @@ def test_a_countdown_leads_only_while_the_user_steps(page):
 def test_an_outage_leads_its_own_story_but_not_that_of_another_app(page):
     stops = "; ".join(f"stop kube-proxy/node-{number}" for number in (1, 2, 3))
     enter(page, "load http://web/ 5", "kubectl scale deployment web --replicas=0")
-    assert press(page, "finish") == "100% of the requests to web fail." and page.head["sentence"]["tone"]
+    assert (
+        press(page, "finish") == "100% of the requests to web fail."
+        and page.head["sentence"]["tone"]
+    )
     assert "web now has 0 pods" in page.head["sentence"]["why"]
     enter(page, "kubectl scale deployment cart --replicas=3")
     assert press(page, "finish").startswith("cart now has 3 pods")

@@ -392,6 +392,9 @@ class Problems:
                 elif any(map(outages.can_write, set(outages.servers) - outages.stopped)):
                     who = faults.name_component(running[0], self.cluster.world)
                     text = f"a network partition keeps {who} from storing changes"
+                elif not self.hides_causes and (cut := faults.describe_cut(outages, own)):
+                    # Nothing can be stored at all, so say where the network is cut.
+                    return _from_fault(cut)
                 return _from_fault(faults.describe_partition(outages, text))
         for fault in self.faults:
             if fault.reason == "expired" and fault.values["certificate"] == "apiserver":

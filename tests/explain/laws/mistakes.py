@@ -23,6 +23,9 @@ def list_workloads():
         text = path.read_text(encoding="utf-8")
         if "\nkind: Deployment" not in text or "$" in text:
             continue
+        # That lesson's workloads already have a mistake, which would hide the planted one.
+        if path.parent.name == "ops-troubleshooting":
+            continue
         for obj in manifests.load(text):
             if obj["kind"] == "Deployment" and "namespace" not in obj["metadata"]:
                 spec = json.dumps(obj["spec"]["template"]["spec"])

@@ -304,10 +304,17 @@ def test_no_kubelet_hears_about_a_pod_whose_node_is_off():
     assert event.id not in views.cluster(c, by="message").stops.ids
 
 
-@pytest.mark.parametrize(("kind", "name"), [("ha", "API server 1"), ("default", "the API server")])
-def test_a_stopped_replica_is_not_the_whole_component(kind, name):
+@pytest.mark.parametrize(
+    ("kind", "fault"),
+    [
+        ("ha", "API server 1 and etcd-1 are stopped, but other replicas are running"),
+        ("default", "the API server and etcd-1 are stopped"),
+    ],
+    ids=["ha", "default"],
+)
+def test_a_stopped_replica_is_not_the_whole_component(kind, fault):
     c = break_cluster("stop apiserver-1; stop etcd-1", 1, kind)
-    assert list_faults(c) == [f"{name} and etcd-1 are stopped"]
+    assert list_faults(c) == [fault]
 
 
 @pytest.mark.slow

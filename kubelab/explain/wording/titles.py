@@ -51,9 +51,14 @@ def write_label(milestone: Milestone) -> str:
 def write_chapter_label(milestones: Sequence[Milestone]) -> str:
     """Return the first milestone's label, unless it would stand for other kinds of fault too."""
     first = milestones[0]
-    if first.values.get("is_fault") and len(set(map(write_label, milestones))) > 1:
+    if first.values.get("is_fault") and len(set(map(_identify_fault, milestones))) > 1:
         return "Actions" if first.values["may_repair"] else "Faults"
     return write_label(first)
+
+
+def _identify_fault(milestone: Milestone) -> tuple[object, ...]:
+    """Return what faults of one kind have in common, whatever their targets are."""
+    return tuple(milestone.values.get(name) for name in ("verb", "cuts_power", "restores_power"))
 
 
 def write_title(group: Group, more: str = "") -> str:
@@ -311,9 +316,7 @@ def _quote_narration(group: Group) -> str:
         return shorten_note(_quote_one(group[0]))
     verbs: dict[object, list[str]] = {}
     for one in group:
-        verbs.setdefault(
-            (one.values["verb"], one.values["cuts_power"], one.values["restores_power"]), []
-        ).append(_quote_one(one))
+        verbs.setdefault(_identify_fault(one), []).append(_quote_one(one))
     return shorten_note(merge_actions(list(verbs.values())))
 
 

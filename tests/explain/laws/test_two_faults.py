@@ -139,7 +139,7 @@ def test_an_ending_names_a_fault_exactly_if_it_decides(name):
     (command, words), line = FAULTS[size][fault], fill_in(size, ACTIONS[action])
     c = (inject(size, command) if order == "first" else boot(size)).fork()
     if line.startswith("kubectl") and c.fork().terminal(line).status:
-        return  # The command's own error is the answer.
+        pytest.skip("the fault makes the command fail, so there is no outcome to compare")
     text = read_ending(enter(Page(c.show()), *([line] if order == "first" else [line, command])))
     both, action_only = observe(c), observe_alone(size, ACTIONS[action])
     fault_only, neither = observe_alone(size, command), observe_alone(size, "true")

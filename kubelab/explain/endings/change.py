@@ -322,6 +322,8 @@ def _iter_write_facts(story: Comparison, write: Milestone) -> Iterator[Fact]:
         yield Fact(
             "gone" if omits_pods else "deleted", {"kind": kind, "name": write.qualified_name}
         )
+    elif kind == "Key" and _has_expired(story, write):
+        yield Fact("key expired")
     elif kind == "Deployment" and subject in story.before.apps and not story.list_fields(subject):
         yield Fact("unchanged")
     elif kind == "Ingress" and obj:
@@ -334,6 +336,11 @@ def _iter_write_facts(story: Comparison, write: Milestone) -> Iterator[Fact]:
         yield Fact("endpoints", {"count": _count_endpoints(story, obj)})
     elif not _has_removed_pod(story) and (rule := _find_sparing_rule(story, write)):
         yield Fact("no pod changed because", {"rule": rule})
+
+
+def _has_expired(story: Comparison, write: Milestone) -> bool:
+    expiries = (one for one in story.milestones if one.kind is MilestoneKind.KEY_EXPIRED)
+    return any(one.subject == write.subject and one.event > write.event for one in expiries)
 
 
 def _has_new_endpoints(story: Comparison, service: Subject) -> bool:

@@ -78,6 +78,11 @@ def count_wanted_pods(obj: Obj) -> int:
     return count if isinstance(count, int) else 0
 
 
+def has_job_outcome(obj: Obj) -> bool:
+    """Check whether a Job's result is decided. It finishes only when all its pods have stopped."""
+    return any(is_true(obj.get("status"), one) for one in ("SuccessCriteriaMet", "FailureTarget"))
+
+
 def is_rolling_out(obj: Obj) -> bool:
     """Check whether a workload has pods of an old template that its controller should replace."""
     status, strategy = obj.get("status") or {}, get(obj, "spec", "updateStrategy") or {}

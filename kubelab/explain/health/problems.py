@@ -52,6 +52,7 @@ STATES = {
     "not created": "{subject} has {count} of its {wanted:pod}, and no reason was recorded",
     "retry due": "{subject} is only waiting to retry creating pods",
     "job failed": "{subject} has failed: {message:…}",
+    "job ending": "{subject} cannot finish while {on} is terminating",
     "own pod": "{on} is in the way, and is kept until the new pod is Ready",
     "failed": "{subject} has failed ({state}): {message:…}",
     "undecided": "the scheduler has not placed {subject} yet",
@@ -804,6 +805,9 @@ class Problems:
                     problem = problem._replace(cause=cause)
                 # A hold whose cause has gone ends with its controller's next sync.
                 yield problem._replace(ends_by_itself=problem.ends_by_itself or bool(hold.on))
+        if inference.has_job_outcome(obj):
+            for old in map(get_subject, filter(inference.is_deleted, pods)):
+                yield _from_state(get_subject(obj), Inference("job ending", on=old), self.find(old))
         for owner in sets or [obj]:
             owned = self.stored.list_owned(owner)
             if sum(map(is_ready, owned)) >= inference.count_wanted_pods(owner):

@@ -121,3 +121,38 @@ def test_an_app_whose_program_was_only_starting_was_not_stuck(c):
     c.run(8)
     _, text = finish(c, "scale deployment slow --replicas=3")
     assert "slow now has 3" in text and "stuck" not in text
+
+
+@pytest.mark.parametrize("is_leased_last", [True, False])
+def test_a_key_that_has_expired_is_not_called_stored(c, is_leased_last):
+    lease = c.terminal("etcdctl lease grant 20").split()[1]
+    puts = ["etcdctl put /lock one", f"etcdctl put --lease={lease} /lock two"]
+    page = enter(Page(c.show()), *(puts if is_leased_last else puts[::-1]))
+    text = read_ending(page)
+    assert bool(c.terminal("etcdctl get /lock").strip()) != is_leased_last
+    assert ("its lease expired" in text) == is_leased_last
+    assert ("is stored" in text) != is_leased_last
+
+
+def start_job(c, seconds):
+    """Start a Job, and return the node of its pod."""
+    c.kubectl(f"create job report --image=busybox -- sleep {seconds}")
+    c.run(8)
+    return c.list("Pod", selector="job-name=report")[0]["spec"]["nodeName"]
+
+
+def test_a_job_that_has_succeeded_elsewhere_waits_for_its_pod_on_a_dead_node(c):
+    node = start_job(c, 30)
+    read_ending(enter(Page(c.show()), f"stop_node {node}"))
+    assert "SuccessCriteriaMet" in c.kubectl("get job report")
+    assert c.diagnose("job/report").root_cause.reason == "powered off"
+    read_ending(enter(Page(c.show()), f"start_node {node}"))
+    assert "Complete" in c.kubectl("get job report")
+
+
+def test_a_job_past_its_deadline_waits_for_its_pods_grace_period(c):
+    start_job(c, 3000)
+    c.kubectl("""patch job report -p '{"spec":{"activeDeadlineSeconds":10}}'""")
+    c.run(8)
+    assert "FailureTarget" in c.kubectl("get job report")
+    assert c.diagnose("job/report").root_cause.reason == "grace period"

@@ -40,6 +40,13 @@ def waiting(c, monkeypatch):
     return page
 
 
+def test_the_history_lists_a_long_wait_as_it_was_typed(waiting):
+    while waiting.head["is_waiting"]:
+        waiting.ask("wait")
+    waiting.ask("type", kind="feed", text="history | grep '  skip' | head -1")
+    assert waiting.head["console"]["output"].split(maxsplit=1) == ["2", "skip 6m"]
+
+
 def test_a_wait_in_slices_is_the_same_as_its_command(c, waiting):
     while waiting.head["is_waiting"]:
         waiting.ask("wait")

@@ -392,6 +392,10 @@ class Journal:
         screen = self.screen
         self.run([command], restore_view=restore_view)
         self.screen, self.was_look = screen, False
+        session = self.get_session()
+        if session and session.history[-1:] == [command]:
+            # The terminal recalls what was typed.
+            session.history[-1] = label
         self.show_command(label, "")
         self.undone.clear()
         if self.done:

@@ -299,12 +299,23 @@ def _build_success(story: Comparison) -> Change:
     first = next(iter(story.writes), None)
     if first is None:
         return Change(Fate.IN_EFFECT, None, Rank.CHANGE, _list_action_facts(story))
-    omits_pods = _has_removed_pod(story) or any(
-        one.kind in ("Pod", *PODLESS) for one in story.writes
-    )
-    names = [f"{one.kind} {one.key.removeprefix('default/')}" for one in story.writes]
-    fact = Fact("stored" if omits_pods else "only stored", {"names": names})
-    return Change(Fate.IN_EFFECT, first, Rank.CHANGE, (fact,))
+    return Change(Fate.IN_EFFECT, first, Rank.CHANGE, tuple(_iter_storage_facts(story)))
+
+
+def _iter_storage_facts(story: Comparison) -> Iterator[Fact]:
+    """Name the written keys that have expired, and then the writes that are still stored."""
+    expired: list[str] = []
+    stored: list[str] = []
+    for subject, write in story.writes.items():
+        names = expired if _has_expired(story, write) else stored
+        names.append(f"{subject.kind} {subject.key.removeprefix('default/')}")
+    if expired:
+        yield Fact("key expired", {"names": expired})
+    if stored:
+        omits_pods = _has_removed_pod(story) or any(
+            one.kind in ("Pod", *PODLESS) for one in story.writes
+        )
+        yield Fact("stored" if omits_pods else "only stored", {"names": stored})
 
 
 def _has_removed_pod(story: Comparison) -> bool:
@@ -322,8 +333,6 @@ def _iter_write_facts(story: Comparison, write: Milestone) -> Iterator[Fact]:
         yield Fact(
             "gone" if omits_pods else "deleted", {"kind": kind, "name": write.qualified_name}
         )
-    elif kind == "Key" and _has_expired(story, write):
-        yield Fact("key expired")
     elif kind == "Deployment" and subject in story.before.apps and not story.list_fields(subject):
         yield Fact("unchanged")
     elif kind == "Ingress" and obj:

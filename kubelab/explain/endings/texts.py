@@ -78,7 +78,8 @@ TEXTS = {
     "stored": "Your change to {names} is stored",
     "only stored": "Your change to {names} is stored, and no pod changed",
     "deleted": "{kind} {name} is deleted, and no pod changed",
-    "key expired": "{subject} was stored, and etcd deleted it when its lease expired",
+    "key expired": "{names} {names:was|were} stored, and deleted when {names:its|their} lease "
+    "expired",
     "no controller": "{subject} has no address, because no ingress controller serves it yet",
     "endpoints": "{subject} has {count:ready endpoint}",
     "selects": "{subject} now selects {count:pod} of {names}",

@@ -28,6 +28,7 @@ from kubelab.api.objects import (
 )
 from kubelab.api.selectors import selector_from_set
 from kubelab.control_plane.controllers.util.pods import is_active as is_active
+from kubelab.control_plane.controllers.util.pods import is_terminal
 from kubelab.explain.readers import transitions
 from kubelab.explain.readers.milestones import is_well_formed
 from kubelab.explain.records.holds import find_subject
@@ -78,9 +79,17 @@ def count_wanted_pods(obj: Obj) -> int:
     return count if isinstance(count, int) else 0
 
 
-def has_job_outcome(obj: Obj) -> bool:
-    """Check whether a Job's result is decided. It finishes only when all its pods have stopped."""
-    return any(is_true(obj.get("status"), one) for one in ("SuccessCriteriaMet", "FailureTarget"))
+def find_job_outcome(obj: Obj) -> str:
+    """Return the condition that has decided a Job's result, or an empty string."""
+    outcomes = ("SuccessCriteriaMet", "FailureTarget")
+    return next((one for one in outcomes if is_true(obj.get("status"), one)), "")
+
+
+def list_awaited_pods(obj: Obj, pods: list[Obj]) -> list[Obj]:
+    """Return the pods that have to stop before a Job whose result is decided can finish."""
+    if not find_job_outcome(obj):
+        return []
+    return [pod for pod in pods if is_deleted(pod) and not is_terminal(pod)]
 
 
 def is_rolling_out(obj: Obj) -> bool:

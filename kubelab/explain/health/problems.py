@@ -805,9 +805,8 @@ class Problems:
                     problem = problem._replace(cause=cause)
                 # A hold whose cause has gone ends with its controller's next sync.
                 yield problem._replace(ends_by_itself=problem.ends_by_itself or bool(hold.on))
-        if inference.has_job_outcome(obj):
-            for old in map(get_subject, filter(inference.is_deleted, pods)):
-                yield _from_state(get_subject(obj), Inference("job ending", on=old), self.find(old))
+        for old in map(get_subject, inference.list_awaited_pods(obj, pods)):
+            yield _from_state(get_subject(obj), Inference("job ending", on=old), self.find(old))
         for owner in sets or [obj]:
             owned = self.stored.list_owned(owner)
             if sum(map(is_ready, owned)) >= inference.count_wanted_pods(owner):

@@ -57,6 +57,9 @@ def diagnose_workload(case: Case, owner: Obj) -> Answer:
         return Answer(about, "ScaledToZero", f"{name} is scaled to zero.")
     ready = sum(map(inference.is_ready, pods))
     headline = f"{name} has {ready} of {format_count(count, 'pod')} ready."
+    if awaited := inference.list_awaited_pods(owner, owned):
+        outcome, left = inference.find_job_outcome(owner), format_count(len(awaited), "pod")
+        headline = f"{name} has the condition {outcome}, and waits for {left} to terminate."
     is_rolling = owner["kind"] != "Job" and inference.is_rolling_out(owner)
     headline += " Its rollout is incomplete." * is_rolling
     parts = _diagnose_pods(case, pods + failed * (owner["kind"] == "Job"))

@@ -134,6 +134,14 @@ def test_a_key_that_has_expired_is_not_called_stored(c, is_leased_last):
     assert ("is stored" in text) != is_leased_last
 
 
+def test_an_expired_key_does_not_hide_the_other_writes(c):
+    lease = c.terminal("etcdctl lease grant 20").split()[1]
+    puts = [f"etcdctl put --lease={lease} {key} one" for key in ("/a", "/b")]
+    text = read_ending(enter(Page(c.show()), "\n".join([*puts, "etcdctl put /c two"])))
+    assert "Key /a and Key /b were stored, and deleted when their lease expired" in text
+    assert "Key /c is stored" in text
+
+
 def start_job(c, seconds):
     """Start a Job, and return the node of its pod."""
     c.kubectl(f"create job report --image=busybox -- sleep {seconds}")
@@ -143,9 +151,12 @@ def start_job(c, seconds):
 
 def test_a_job_that_has_succeeded_elsewhere_waits_for_its_pod_on_a_dead_node(c):
     node = start_job(c, 30)
-    read_ending(enter(Page(c.show()), f"stop_node {node}"))
+    text = read_ending(enter(Page(c.show()), f"stop_node {node}"))
+    assert "Job report cannot finish while pod report-" in text
     assert "SuccessCriteriaMet" in c.kubectl("get job report")
-    assert c.diagnose("job/report").root_cause.reason == "powered off"
+    diagnosis = c.diagnose("job/report")
+    assert diagnosis.root_cause.reason == "powered off"
+    assert "SuccessCriteriaMet, and waits for 1 pod to terminate" in str(diagnosis)
     read_ending(enter(Page(c.show()), f"start_node {node}"))
     assert "Complete" in c.kubectl("get job report")
 
@@ -156,3 +167,20 @@ def test_a_job_past_its_deadline_waits_for_its_pods_grace_period(c):
     c.run(8)
     assert "FailureTarget" in c.kubectl("get job report")
     assert c.diagnose("job/report").root_cause.reason == "grace period"
+
+
+def test_a_job_does_not_wait_for_the_finalizer_of_a_pod_that_has_stopped(c):
+    script = "[ $JOB_COMPLETION_INDEX = 0 ] && sleep 3 && exit 1; sleep 3000"
+    container = {"name": "report", "image": "busybox", "command": ["sh", "-c", script]}
+    template = {
+        "metadata": {"finalizers": ["example.com/keep"]},
+        "spec": {"restartPolicy": "Never", "containers": [container]},
+    }
+    spec = {"completionMode": "Indexed", "completions": 2, "parallelism": 2, "backoffLimit": 0}
+    job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "report"}}
+    c.apply({**job, "spec": {**spec, "template": template}})
+    c.run(15)
+    c.kubectl("delete pod -l batch.kubernetes.io/job-completion-index=0 --wait=false")
+    diagnosis = c.diagnose("job/report")
+    assert "FailureTarget, and waits for 1 pod" in str(diagnosis)
+    assert diagnosis.root_cause.subject.key.startswith("default/report-1-")

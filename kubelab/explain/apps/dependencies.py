@@ -27,6 +27,8 @@ ROUTING, PERMISSIONS, ROOM, SCHEDULER, ADD_ONS, ADMISSION, REPAIR = (
 )
 # The objects that a client of the API may be reading or watching.
 ANY_OBJECT = Subject(SHARED, "objects")
+# The part of the room that pods reserve with their requests.
+RESERVED = Subject(SHARED, "reserved")
 API_SERVICE = Subject("Service", "default/kubernetes")
 # What can end a hold, besides the object that it names.
 HOLD_NEEDS = {

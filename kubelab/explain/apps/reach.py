@@ -19,6 +19,7 @@ from urllib.parse import urlsplit
 
 from kubelab.api import kinds
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.podresources import get_pod_requests
 from kubelab.api.objects import Obj, get
 from kubelab.explain.apps.autoscalers import AUTOSCALER
 from kubelab.explain.apps.dependencies import (
@@ -28,6 +29,7 @@ from kubelab.explain.apps.dependencies import (
     PERMISSIONS,
     QUOTA,
     REPAIR,
+    RESERVED,
     ROOM,
     ROUTING,
     SCHEDULER,
@@ -184,7 +186,7 @@ class AppReach(ActionReach):
         if not is_told:
             self._omitted.add(milestone.event)
         elif app in self._touched or self.is_caused(app):
-            self._spread(app, milestone)
+            self._spread(cluster, app, milestone)
         return is_told
 
     # The two directions.
@@ -315,7 +317,7 @@ class AppReach(ActionReach):
         apps = [
             app for app in self._apps.needs if app.kind == "Service" or not self.is_endless(app)
         ]
-        self._touched.update([*apps, ROOM, ROUTING])
+        self._touched.update([*apps, ROOM, RESERVED, ROUTING])
         self._touched.difference_update(one for one in apps if one.kind == "Namespace")
         self.follow_earlier_work()
 
@@ -363,6 +365,9 @@ class AppReach(ActionReach):
         if kind in ENDS_POD and milestone.is_pod and milestone.role != "kubelet":
             # A controller ends the pods of a failed node at its next periodic check.
             return [] if self._is_run(app) else list(self._apps.nodes.get(app, ()))
+        if values.get("lacks_only_resources"):
+            # Pods without requests take nothing away from this one.
+            return [RESERVED, any_of("Node")]
         is_crowded = kind in (MilestoneKind.NO_NODE, MilestoneKind.PREEMPTED)
         is_crowded |= kind in (MilestoneKind.PRESSURE, MilestoneKind.PRESSURE_ENDED)
         is_crowded |= bool(values.get("is_oom") and not values.get("memory_limit"))
@@ -370,16 +375,27 @@ class AppReach(ActionReach):
             return [ROOM]
         return list(self._apps.needs.get(app, ())) if milestone.is_failure else []
 
-    def _spread(self, app: Subject, milestone: Milestone) -> None:
+    def _spread(self, cluster: ClusterLike, app: Subject, milestone: Milestone) -> None:
         self._causes[milestone.event] = milestone
         if app.kind:
             self._touch(app)
         if milestone.is_pod or app.kind == "Node":
             self._touch(ROOM)
+        if RESERVED not in self._touched and _may_reserve_room(cluster, milestone):
+            self._touch(RESERVED)
         if milestone.is_pod and milestone.kind in ENDS_POD:
             self._touch(Subject(QUOTA, split_name(milestone.subject.key)[0]))
         if milestone.kind is MilestoneKind.SCHEDULED:
             self._follow([Subject("Node", milestone.note)])
+
+
+def _may_reserve_room(cluster: ClusterLike, milestone: Milestone) -> bool:
+    """Check whether a milestone creates, places or edits a pod that has requests."""
+    is_arrival = milestone.kind in (MilestoneKind.CREATED, MilestoneKind.SCHEDULED)
+    if not (milestone.is_pod and (is_arrival or milestone.is_user)):
+        return False
+    pod = _find_written(cluster, milestone.subject, milestone.event)
+    return pod is not None and any(get_pod_requests(pod).values())
 
 
 def _find_concerned(cluster: ClusterLike, milestone: Milestone) -> Subject:

@@ -35,6 +35,8 @@ FAULTS = {
     "InterPodAffinity": "would break an affinity rule between pods",
     "DynamicResources": "cannot provide the pod's devices",
 }
+# These filters look only at the node, and not at the pods on it.
+NODE_FILTERS = ("NodeName", "NodeUnschedulable", "TaintToleration", "NodeAffinity")
 AGREEMENTS = {"is": "are", "has": "have", "does": "do", "lacks": "lack", "fails": "fail"}
 OPERATORS = {"In": "=", "NotIn": "≠", "Gt": ">", "Lt": "<"}
 # The taints with this prefix stand for the state of a node.
@@ -156,6 +158,15 @@ def describe_no_fit(cluster: ClusterLike, pod: Obj, record: Record) -> str:
     if record.get("tally") and not cluster.history.hides_causes:
         return summarize_tally(record["tally"], pod["spec"])
     return explain_unschedulable(pod)
+
+
+def lacks_only_resources(record: Record) -> bool:
+    """Check whether all nodes were rejected for what a pod requests, or for their own state."""
+    tally = record.get("tally") or ()
+    crowded = [group for group in tally if group["plugin"] not in NODE_FILTERS]
+    shortages = [group.get("short") or () for group in crowded]
+    # Every pod counts toward the limit on pods, even one without requests.
+    return bool(shortages) and all(short and "pods" not in short for short in shortages)
 
 
 def describe_no_fit_at(cluster: ClusterLike, pod: Obj, event: int) -> str:

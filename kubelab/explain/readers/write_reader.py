@@ -24,7 +24,7 @@ from kubelab.explain.readers.milestones import (
     read_object,
 )
 from kubelab.explain.readers.pod_transitions import explain_exit, iter_pod_transitions
-from kubelab.explain.readers.rejections import describe_no_fit
+from kubelab.explain.readers.rejections import describe_no_fit, lacks_only_resources
 from kubelab.explain.readers.user_transitions import find_server_effects, find_user_transition
 from kubelab.explain.records.outages import list_unstarted_components
 from kubelab.explain.records.permissions import read_access
@@ -128,7 +128,11 @@ class WriteReader:
             container = transition.values["container"]
             return explain_exit(pod, container, self._exits.get((key_of(pod), container), EMPTY))
         if transition.kind is MilestoneKind.NO_NODE:
-            return Obj(faults=describe_no_fit(cluster, pod, decision.values if decision else EMPTY))
+            record = decision.values if decision else EMPTY
+            return Obj(
+                faults=describe_no_fit(cluster, pod, record),
+                lacks_only_resources=lacks_only_resources(record),
+            )
         if transition.kind is MilestoneKind.SCHEDULED and decision:
             is_told = decision.event in self._early_choices
             return Obj(_read_attempt(cluster, decision), is_decision_told=is_told)

@@ -30,6 +30,13 @@ def test_nothing_unrelated(id):
         assert reach.tell(cluster, action) == reach.tell_alone(action), action
 
 
+@pytest.mark.parametrize(("cpu", "is_told"), [("0", False), ("100m", True)])
+def test_another_apps_lack_of_cpu_is_told_only_if_the_action_reserves_some(cpu, is_told):
+    cluster = reach.start_beside("app-autoscaling/no-room")
+    apps, *_ = reach.tell(cluster, f"kubectl set resources deployment mine --requests=cpu={cpu}")
+    assert (("Deployment", "default/web") in apps) == is_told
+
+
 @pytest.mark.parametrize("id", choose(reach.list_items(), CHANGES))
 def test_nothing_missed(id):
     stories = [one for one in reach.iter_stories(id) if one[1]]

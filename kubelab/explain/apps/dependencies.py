@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.podresources import get_pod_requests
 from kubelab.api.objects import Obj, get, namespace_of
 from kubelab.explain.apps.autoscalers import AUTOSCALER
 from kubelab.explain.apps.relations import CLAIM, VOLUME, Relations, any_of, get_owner
@@ -199,11 +200,20 @@ class Dependencies:
         for files in list_shared_files(pod):
             self.add(app, [files])
             self.users.setdefault(app, set()).add(files)
+        if affects_reserved_room(pod):
+            # Whatever reaches this app may also keep its pod from making room.
+            self.users.setdefault(app, set()).add(RESERVED)
         if not node:
             self.add(app, [SCHEDULER])
         is_crashing = any(_is_crashing(one, now_ns) for one in list_container_statuses(pod))
         if is_crashing and get_subject(pod) not in self._superseded:
             self.endless.add(app)
+
+
+def affects_reserved_room(pod: Obj) -> bool:
+    """Check whether a pod has requests, or can push a pod that has some onto another node."""
+    repels_pods = bool(get(pod, "spec", "affinity", "podAntiAffinity"))
+    return repels_pods or any(get_pod_requests(pod).values())
 
 
 def list_shared_files(pod: Obj) -> list[Subject]:

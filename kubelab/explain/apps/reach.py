@@ -19,7 +19,6 @@ from urllib.parse import urlsplit
 
 from kubelab.api import kinds
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.helpers.podresources import get_pod_requests
 from kubelab.api.objects import Obj, get
 from kubelab.explain.apps.autoscalers import AUTOSCALER
 from kubelab.explain.apps.dependencies import (
@@ -34,6 +33,7 @@ from kubelab.explain.apps.dependencies import (
     ROUTING,
     SCHEDULER,
     Dependencies,
+    affects_reserved_room,
     find_host_pod,
     list_shared_files,
 )
@@ -366,7 +366,7 @@ class AppReach(ActionReach):
             # A controller ends the pods of a failed node at its next periodic check.
             return [] if self._is_run(app) else list(self._apps.nodes.get(app, ()))
         if values.get("lacks_only_resources"):
-            # Pods without requests take nothing away from this one.
+            # Not every pod competes with this one, as it would for the limit on pods.
             return [RESERVED, any_of("Node")]
         is_crowded = kind in (MilestoneKind.NO_NODE, MilestoneKind.PREEMPTED)
         is_crowded |= kind in (MilestoneKind.PRESSURE, MilestoneKind.PRESSURE_ENDED)
@@ -390,12 +390,12 @@ class AppReach(ActionReach):
 
 
 def _may_reserve_room(cluster: ClusterLike, milestone: Milestone) -> bool:
-    """Check whether a milestone creates, places or edits a pod that has requests."""
+    """Check whether a milestone creates, places or edits a pod that affects reserved room."""
     is_arrival = milestone.kind in (MilestoneKind.CREATED, MilestoneKind.SCHEDULED)
     if not (milestone.is_pod and (is_arrival or milestone.is_user)):
         return False
     pod = _find_written(cluster, milestone.subject, milestone.event)
-    return pod is not None and any(get_pod_requests(pod).values())
+    return pod is not None and affects_reserved_room(pod)
 
 
 def _find_concerned(cluster: ClusterLike, milestone: Milestone) -> Subject:

@@ -37,6 +37,19 @@ def test_another_apps_lack_of_cpu_is_told_only_if_the_action_reserves_some(cpu, 
     assert (("Deployment", "default/web") in apps) == is_told
 
 
+def test_a_lack_of_cpu_is_told_if_the_action_keeps_a_job_from_making_room():
+    cluster = reach.start_beside("app-autoscaling/no-room")
+    script = "sleep 8; until wget -q -T 2 -O- mine; do sleep 2; done"
+    container = {"name": "wait", "image": "busybox", "command": ["sh", "-c", script]}
+    container["resources"] = {"requests": {"cpu": "500m"}}
+    spec = {"template": {"spec": {"restartPolicy": "Never", "containers": [container]}}}
+    job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "wait"}, "spec": spec}
+    cluster.apply(job)
+    cluster.run(3)
+    apps, *_ = reach.tell(cluster, "kubectl scale deployment mine --replicas=0")
+    assert ("Deployment", "default/web") in apps
+
+
 @pytest.mark.parametrize("id", choose(reach.list_items(), CHANGES))
 def test_nothing_missed(id):
     stories = [one for one in reach.iter_stories(id) if one[1]]

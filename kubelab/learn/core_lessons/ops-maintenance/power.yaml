@@ -5,8 +5,8 @@ start:
   nodes: 2
   with: {dns: false}
   do: |
-    kubectl create deployment web --image=nginx:1.27 --replicas=2
     kubectl apply -f budget.yaml
+    kubectl create deployment web --image=nginx:1.27 --replicas=2
     settle
 then: |
   stop_node node-1

@@ -19,7 +19,7 @@ from kubelab.learn.workspace import student
 from kubelab.node.programs.pyapp import compiler
 from tests.learn.grading.hand_ins import read_grades
 from tests.project.site.test_lab import Browser
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 RECORDED = Path(__file__).parent / "47a4464"
 GRADING = RECORDED / "grading"

@@ -21,8 +21,8 @@ from tests.learn.core.playing import press_end
 from tests.learn.grading.hand_ins import read_grades
 from tests.project.site.lesson_reader import Reader
 from tests.project.site.test_lab import Browser
+from tests.support.page import Page
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page
 
 RECORDED = Path(__file__).parent / "d0e8e25"
 GRADING = RECORDED / "grading"

@@ -10,7 +10,7 @@ from kubelab.learn.whatif.cell import open_cell
 from tests.learn.core.lesson import NOTEBOOKS, find_experiments
 from tests.learn.core.playing import press_end
 from tests.learn.whatif.test_questions import QUESTIONS, load
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 RELEASED = json.loads((Path(__file__).parent / "bc6837a" / "experiments.json").read_text())
 CELLS, FILES = RELEASED["cells"], RELEASED["files"]

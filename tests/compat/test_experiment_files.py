@@ -10,7 +10,7 @@ from kubelab.learn.whatif.cell import open_cell
 from kubelab.learn.whatif.files import read_script_files
 from kubelab.views.core.controls.cell import format_cell
 from kubelab.views.core.controls.journal import get_journal
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 QUESTION = "scheduler/too-big"
 MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {a: tulip}\n"

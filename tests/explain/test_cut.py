@@ -6,7 +6,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.api.objects import key_of
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 APP = (
     "kubectl create deployment web --image=nginx --replicas=3; "

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.explain.laws.reach import build_own_cluster, finish
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 pytestmark = pytest.mark.slow
 

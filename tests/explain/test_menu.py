@@ -20,8 +20,8 @@ from tests.explain.nonsense import (
     read_again,
 )
 from tests.learn.whatif.plays import list_cases, play
+from tests.support.page import Page
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page
 
 FOLDER = Path(__file__).with_name("menu")
 QUESTIONS = [one for group in menu.GROUPS.values() for one in group.questions]

@@ -8,7 +8,7 @@ from pathlib import Path
 from kubelab import learn
 from kubelab.learn.packs.loading import lesson_file
 from tests.learn.grading.student import open_notebook
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 
 @contextmanager

@@ -12,8 +12,8 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.learn.whatif.cell import open_cell
 from tests.learn.core.lesson import tell
+from tests.support.page import Page
 from tests.support.tidy import ROOT
-from tests.views.core.controls.test_controls import Page
 
 pytest.importorskip("mkdocs", reason="no MkDocs: pip install -e '.[site]'")
 

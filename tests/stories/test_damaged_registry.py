@@ -11,8 +11,8 @@ from kubelab.control_plane.etcd.records import encode
 from tests.explain.laws import cases
 from tests.explain.laws.laws import TABS
 from tests.support import damage
+from tests.support.page import Page
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
 EVERY = bool(os.environ.get("KUBELAB_EVERY"))

@@ -7,7 +7,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.explain.endings.wording import list_details
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 from tests.views.stories import build_cluster
 
 

@@ -6,8 +6,8 @@ import pytest
 
 from kubelab import Cluster
 from tests.explain.endings.test_two_actions import enter, read_ending
+from tests.support.page import Page
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
 

@@ -9,7 +9,7 @@ from kubelab.explain.endings.wording import list_details
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.story import get_story
 from tests.explain.endings.test_ending_record import deny, finish
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 from tests.views.stories import manifest, resource
 
 pytestmark = pytest.mark.slow

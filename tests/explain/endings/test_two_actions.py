@@ -7,7 +7,7 @@ import pytest
 from kubelab.explain.story import get_story
 from tests.explain.endings.test_ending_record import boot, finish
 from tests.explain.laws.laws import press
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 pytestmark = pytest.mark.slow
 

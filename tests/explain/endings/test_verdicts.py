@@ -12,8 +12,8 @@ from tests.explain.laws import verdicts
 from tests.explain.laws.drawing import find_text_problems
 from tests.explain.laws.laws import press
 from tests.explain.laws.length import check_length
+from tests.support.page import Page
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page
 from tests.views.stories import manifest, resource
 
 SHOP = {"app": "shop", "replicas": 5, "port": 8080, "cpu": "100m", "memory": "64Mi"}

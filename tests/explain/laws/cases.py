@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from kubelab import Cluster
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 APP = """\
 kubectl create deployment web --image=nginx:1.27 --replicas=0

@@ -8,7 +8,7 @@ import random
 from typing import NamedTuple
 
 from tests.explain.laws import cases, lasting, length, verdicts
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 LAWS = {"lasting": lasting.check, "verdict": verdicts.check, "length": length.check_length}
 AGES = (0, 40, 130, 700, 4000)

@@ -15,7 +15,7 @@ from kubelab.explain.endings.record import EffectKind, Fate, Reach
 from tests.explain.laws import cases, states
 from tests.explain.laws.drawing import find_text_problems, is_drawn
 from tests.explain.laws.length import check_length
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 MAX_PRESSES = 30
 TABS = ("scheduler", "etcd", "dns", "node")

@@ -12,7 +12,7 @@ from kubelab import Cluster
 from kubelab.learn.packs.packs import load_item, load_pack, read_pack
 from kubelab.learn.packs.playing.stage import Stage
 from tests.explain.laws.laws import press
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 LESSONS = Path(kubelab.learn.__file__).with_name("core_lessons")
 # No lesson or task uses this name or image.

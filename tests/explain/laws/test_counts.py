@@ -9,8 +9,8 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.explain.endings.wording import list_details
 from kubelab.views.core.controls.pauses import TYPING_SECONDS
+from tests.support.page import Page
 from tests.views.browser import cast
-from tests.views.core.controls.test_controls import Page
 from tests.views.laws.claims import SEEDS, Claims, Screen
 
 TYPING = timedelta(seconds=TYPING_SECONDS)

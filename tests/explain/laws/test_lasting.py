@@ -7,8 +7,8 @@ from kubelab.explain.lookahead import MAX_EVENTS, Outlook
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.running.idle import QuietRun
 from tests.explain.laws import cases, histories
+from tests.support.page import Page
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
 

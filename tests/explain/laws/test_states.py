@@ -8,8 +8,8 @@ import pytest
 from tests.explain.laws import cases
 from tests.explain.laws.laws import MAX_PRESSES, press
 from tests.explain.laws.states import History
+from tests.support.page import Page
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page
 
 # The ConfigMaps leave time for a refusal, without a pause that would begin another story.
 NO_ACCOUNT = "kubectl set sa deployment web late" + "".join(

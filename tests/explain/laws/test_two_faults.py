@@ -13,7 +13,7 @@ import pytest
 from kubelab import Cluster
 from kubelab.api.helpers.status_conditions import is_ready
 from tests.explain.endings.test_two_actions import enter, read_ending
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 pytestmark = pytest.mark.slow
 

@@ -5,8 +5,8 @@ import pytest
 from kubelab import Cluster
 from kubelab.explain.records.actions import has_changes
 from kubelab.explain.story import get_story
+from tests.support.page import Page
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
 

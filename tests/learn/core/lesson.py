@@ -6,7 +6,7 @@ from pathlib import Path
 
 from kubelab.learn.packs.course import NOTEBOOK_FILES
 from kubelab.learn.whatif.cell import open_cell
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 NOTEBOOKS = Path(__file__).parents[3] / "notebooks"
 MAX_STEPS = 60

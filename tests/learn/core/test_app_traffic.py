@@ -5,7 +5,7 @@ import pytest
 from kubelab import learn
 from tests.learn.core.playing import assert_in_order, follow_suggestion, press_end, type_command
 from tests.learn.whatif.plays import group_by_lesson, play, take_page
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 pytestmark = [pytest.mark.slow, group_by_lesson("app-traffic")]
 

@@ -6,7 +6,7 @@ from kubelab import learn
 from tests.learn.core.lesson import run_cell
 from tests.learn.core.playing import follow_suggestion, press_end, type_command
 from tests.learn.whatif.plays import group_by_lesson, take_page
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 pytestmark = [pytest.mark.slow, group_by_lesson("controllers")]
 

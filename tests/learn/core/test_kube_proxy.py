@@ -12,7 +12,7 @@ from tests.learn.core.playing import (
     type_command,
 )
 from tests.learn.whatif.plays import group_by_lesson, take_page
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 pytestmark = [pytest.mark.slow, group_by_lesson("kube-proxy")]
 

@@ -18,8 +18,8 @@ from kubelab.learn.whatif.cell import open_cell
 from kubelab.views.core.stepping.search import has_ended
 from tests.learn.core.lesson import NOTEBOOKS, find_experiments, read_cells, run_cell, tell
 from tests.learn.whatif.test_questions import QUESTIONS, load
+from tests.support.page import Page
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page
 from tests.views.core.stepping.test_budgets import press
 
 EXPERIMENTS = find_experiments("lecture")

@@ -15,8 +15,8 @@ from tests.learn.core.lesson import find_experiments, get_folder, read_cells
 from tests.learn.student_shell import open_shell
 from tests.learn.whatif.plays import list_cases, play
 from tests.learn.whatif.test_questions import QUESTIONS, load
+from tests.support.page import Page
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page
 
 MAX_WORDS = 1600
 FOLD = "<details>\n<summary>Conclusion (open it after the experiment)</summary>\n\n"

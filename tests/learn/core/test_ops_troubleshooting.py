@@ -12,8 +12,8 @@ from tests.learn.core.lesson import read_cells
 from tests.learn.core.playing import assert_in_order, follow_suggestion, type_command
 from tests.learn.whatif.plays import group_by_lesson, play, take_page
 from tests.learn.whatif.test_questions import load
+from tests.support.page import Page
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page
 
 LESSON = "ops-troubleshooting"
 pytestmark = [pytest.mark.slow, group_by_lesson(LESSON)]

@@ -18,8 +18,8 @@ from kubelab import learn
 from kubelab.learn.packs.playing.checks import iter_checks
 from kubelab.learn.playground.practice import describe_results
 from tests.support.checklist import assert_one_visible_failure
+from tests.support.page import Page
 from tests.support.tiers import mark_others, mark_promises
-from tests.views.core.controls.test_controls import Page
 
 pytestmark = pytest.mark.slow
 

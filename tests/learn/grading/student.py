@@ -15,7 +15,7 @@ from kubelab.learn.packs.results import progress
 from kubelab.learn.packs.results.rendering import Renderable
 from kubelab.learn.tasks import practice_widget
 from tests.learn.student_shell import open_shell
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 IMPORTS = "from kubelab import Cluster, views\nfrom kubelab.learn import *\n%load_ext kubelab"
 

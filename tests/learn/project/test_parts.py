@@ -18,7 +18,7 @@ from kubelab.learn.tasks import attempts, passed_checks, selftest
 from kubelab.learn.tasks.journal import TaskJournal
 from tests.learn.core.playing import press_end
 from tests.learn.project.student import list_buttons, open_with_working_copy, press, solve, write
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 pytestmark = pytest.mark.slow
 

@@ -10,7 +10,7 @@ from kubelab.learn.packs import course, packs
 from kubelab.learn.packs.results.progress import get_progress_store
 from kubelab.learn.tasks import attempts, selftest
 from kubelab.views.core.controls.control import Refused
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 pytestmark = pytest.mark.slow
 

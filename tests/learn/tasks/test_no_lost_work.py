@@ -37,7 +37,7 @@ from kubelab.learn.tasks.folder import TaskFolder
 from kubelab.learn.workspace import student
 from tests.learn.tasks.classroom import REVIEW, format_notebook, grade, open_buttons
 from tests.project.site.lesson_reader import Reader
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 ID = "pack/setting"
 TASK = """\

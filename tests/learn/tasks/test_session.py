@@ -15,7 +15,7 @@ from kubelab.learn.tasks import attempts, selftest
 from kubelab.learn.tasks.attempts import Attempt
 from kubelab.learn.workspace import student
 from kubelab.views.core.stepping import moves
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 ID = "week/one"
 TASK = """\

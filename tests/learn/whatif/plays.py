@@ -16,7 +16,7 @@ from kubelab.learn.decks import frames
 from kubelab.views.core.cursor import get_time_ns
 from kubelab.views.core.exports import export
 from tests.learn.core.lesson import find_experiments, iter_steps, run_cell
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 # What Kubernetes does, as the letter of the option that says so.
 QUESTIONS = dict(

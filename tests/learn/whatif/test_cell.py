@@ -11,7 +11,7 @@ from kubelab.learn.whatif.cell import open_cell
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.exports import still
 from tests.learn.core.lesson import tell
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 pytestmark = pytest.mark.slow
 

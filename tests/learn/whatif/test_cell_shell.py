@@ -12,7 +12,7 @@ from kubelab.learn.whatif import cell_script, experiment, menu
 from kubelab.learn.whatif.cell import open_cell
 from kubelab.views.core.controls.journal import get_journal
 from tests.learn.core.lesson import NOTEBOOKS, find_experiments
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 pytestmark = pytest.mark.slow
 

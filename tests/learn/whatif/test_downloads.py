@@ -21,7 +21,8 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.dashboard_view.served import ServedPage
 from tests.learn.tasks.test_session import type_in_playground
 from tests.learn.whatif.test_notebook_files import TASK, list_copies, read_values, type_line
-from tests.views.core.controls.test_controls import Page, read_state
+from tests.support.page import Page
+from tests.views.core.controls.test_controls import read_state
 
 pytestmark = [pytest.mark.slow, pytest.mark.native]
 

@@ -14,7 +14,7 @@ from kubelab.learn.packs.course import CORE_LESSONS
 from kubelab.learn.whatif.cell import open_cell
 from tests.learn.core.lesson import NOTEBOOKS, find_experiments
 from tests.learn.whatif.test_looking import press, sample
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 pytestmark = pytest.mark.slow
 

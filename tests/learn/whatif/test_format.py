@@ -10,7 +10,7 @@ from kubelab.learn.packs.playing.runner import CommandFailedError
 from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.whatif import menu
 from tests.learn.core.playing import press_end
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 QUESTION = {
     "kind": "Question",

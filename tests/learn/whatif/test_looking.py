@@ -13,7 +13,7 @@ from kubelab.learn.packs import packs
 from kubelab.learn.packs.course import MAIN_LESSONS
 from kubelab.views.dashboard_view.tabs import TABS
 from tests.learn.whatif.test_questions import QUESTIONS, load
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 pytestmark = pytest.mark.slow
 

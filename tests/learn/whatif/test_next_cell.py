@@ -10,8 +10,8 @@ from kubelab.views.core.controls.cell import INCOMPLETE
 from tests.learn.core.lesson import find_experiments, tell
 from tests.learn.student_shell import open_shell
 from tests.learn.whatif.test_questions import QUESTIONS
+from tests.support.page import Page
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page
 
 pytestmark = [pytest.mark.native, pytest.mark.slow]
 

@@ -11,7 +11,8 @@ from kubelab.learn.playground import old_links
 from kubelab.learn.tasks import actions, attempts
 from kubelab.learn.whatif.cell import open_cell
 from kubelab.views.core.controls.journal import FILES, get_journal
-from tests.views.core.controls.test_controls import Page, read_state
+from tests.support.page import Page
+from tests.views.core.controls.test_controls import read_state
 
 pytestmark = pytest.mark.slow
 

@@ -19,8 +19,8 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import get_time_ns
 from tests.learn.core.playing import press_end
 from tests.learn.whatif.plays import QUESTIONS, list_cases, play
+from tests.support.page import Page
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page
 
 MAX_EVIDENCE_LINES = 9
 

@@ -5,7 +5,7 @@ from functools import cache
 
 from kubelab import Cluster
 from tests.explain.laws.laws import press
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 SIZE = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
 SCRATCH, ON_CLAIM = {"emptyDir": {}}, {"persistentVolumeClaim": {"claimName": "files"}}

@@ -10,7 +10,7 @@ import pytest
 from kubelab import Cluster, learn, views
 from tests.explain.laws.drawing import find_text_problems, list_texts
 from tests.explain.laws.laws import press
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 from tests.views.truth import find_problems
 
 

@@ -4,7 +4,7 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.views.core.controls.dispatch import AHEAD
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 from tests.views.core.controls.test_pauses import CLIENT, EXPOSE, WEB, enter, press
 
 pytestmark = pytest.mark.slow

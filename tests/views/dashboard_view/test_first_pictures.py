@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 from tests.views.core.controls.test_pauses import LOOK, enter
 from tests.views.laws.sessions import build_cluster
 from tests.views.laws.test_subject import read_picture

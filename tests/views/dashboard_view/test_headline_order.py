@@ -3,7 +3,7 @@
 import pytest
 
 from tests.learn.whatif.plays import group_by_lesson, play
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 from tests.views.core.controls.test_pauses import LOOK, enter, press
 from tests.views.laws.sessions import TABS, build_cluster
 

@@ -11,7 +11,7 @@ from kubelab.views.core.inspection.etcd_journal import get_journal
 from kubelab.views.core.stepping.stop_filter import StatefulFilter
 from tests.explain.laws import cases
 from tests.explain.laws.histories import type_and_end
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 from tests.views.core.widgets.test_measures import Counted
 
 

@@ -6,7 +6,8 @@ import pytest
 
 from kubelab import Cluster, learn, views
 from kubelab.views.core.controls import long_wait
-from tests.views.core.controls.test_controls import Page, read_state
+from tests.support.page import Page
+from tests.views.core.controls.test_controls import read_state
 
 pytestmark = pytest.mark.slow
 

@@ -5,7 +5,8 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.widgets.widget import refresh_stale_views
-from tests.views.core.controls.test_controls import Page, read_state
+from tests.support.page import Page
+from tests.views.core.controls.test_controls import read_state
 from tests.views.core.controls.test_pauses import LOOK, WEB, enter, press
 
 pytestmark = pytest.mark.slow

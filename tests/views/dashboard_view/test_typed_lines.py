@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab import Cluster
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 from tests.views.core.controls.test_pauses import CLIENT, CURL, FORWARD, LOOK, enter, press
 from tests.views.laws.test_subject import read_picture
 from tests.views.scheduler_view.test_scheduler import drawn_text

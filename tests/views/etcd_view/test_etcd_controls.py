@@ -6,7 +6,7 @@ from kubelab import Cluster, views
 from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.views.core.exports.images import render_frame_svg
 from kubelab.views.etcd_members import Members
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 
 @pytest.fixture(params=["cluster", "standalone"])

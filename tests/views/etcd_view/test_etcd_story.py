@@ -10,7 +10,7 @@ from kubelab import Cluster, views
 from kubelab.views.core.inspection.changes import diff_fields, flatten_value
 from kubelab.views.etcd_view.fields import MAX_FIELDS, Version, describe_fields
 from kubelab.views.etcd_view.yaml_diff import fit_diff
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 from tests.views.etcd_view.test_etcd import audit_of, standalone
 from tests.views.laws.claims import Screen
 from tests.views.scheduler_view.test_scheduler import drawn_text

@@ -10,8 +10,8 @@ import pytest
 from kubelab import Cluster, learn, views
 from kubelab.node.runtime.resource_usage import get_memory_bytes
 from kubelab.views.core.drawing.picture import HEIGHT
+from tests.support.page import Page
 from tests.views.browser.cast import pod
-from tests.views.core.controls.test_controls import Page
 from tests.views.truth import find_problems
 
 SECRET = """

@@ -4,7 +4,7 @@ from functools import cache
 from random import Random
 
 from kubelab import Cluster
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 TABS = ("map", "scheduler", "etcd", "dns", "node")
 # No name is an ordinary word of a headline, so that a law can search for it.

@@ -8,9 +8,9 @@ from random import Random
 import pytest
 
 from kubelab.api.helpers.nodeaffinity import PREFERRED, REQUIRED
+from tests.support.page import Page
 from tests.support.tiers import mark_others
 from tests.views.browser import cast
-from tests.views.core.controls.test_controls import Page
 from tests.views.laws.sessions import Session
 from tests.views.truth import find_problems
 

@@ -6,8 +6,8 @@ import pytest
 
 from kubelab.network.dns import wire
 from kubelab.views.core.drawing.picture import HEIGHT
+from tests.support.page import Page
 from tests.views.browser.cast import deployment, service
-from tests.views.core.controls.test_controls import Page
 from tests.views.core.stepping.test_position import press, type_line
 from tests.views.request_stories import cut_off_coredns
 from tests.views.request_view.test_dns_controls import build_scene

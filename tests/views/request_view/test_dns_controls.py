@@ -7,7 +7,7 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.request_view.dns_controls import build_controls
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 from tests.views.request_stories import build_namespaces
 from tests.views.request_view.test_request_truth import check_meaning, read
 from tests.views.truth import Audit

@@ -6,7 +6,7 @@ import pytest
 
 from kubelab import diy, views
 from kubelab.network.dns.corefile import DEFAULT_COREFILE
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 from tests.views.core.stepping.test_position import get_label, press, type_line
 from tests.views.request_stories import cut_off_coredns
 from tests.views.request_view.test_dns_controls import build_scene

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from kubelab import Cluster
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 from tests.views.core.stepping.test_position import press
 from tests.views.request_view.test_dns_origin import step_to_record
 

@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab import Cluster, learn, views
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 from tests.views.truth import find_problems
 
 pytestmark = pytest.mark.slow

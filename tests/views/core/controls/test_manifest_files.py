@@ -8,7 +8,7 @@ from kubelab import Cluster, learn
 from kubelab.learn.playground.session import Playground
 from kubelab.views.dashboard_view.questions import DEPLOY_WEB, WEB_APP
 from tests.learn.whatif.test_notebook_files import TASK, type_line
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 pytestmark = pytest.mark.slow
 

@@ -4,8 +4,9 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.api.objects import key_of
+from tests.support.page import Page
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page, deploy_web
+from tests.views.core.controls.test_controls import deploy_web
 
 TABS = ("map", "scheduler", "etcd", "dns", "node")
 KINDS = ("Pod", "Node", "Service", "Deployment", "ReplicaSet", "EndpointSlice", "ConfigMap")

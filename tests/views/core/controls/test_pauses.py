@@ -10,7 +10,8 @@ from kubelab.sim.kernel import SECOND
 from kubelab.views.core.controls import pauses
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import get_time_ns
-from tests.views.core.controls.test_controls import Page, read_state
+from tests.support.page import Page
+from tests.views.core.controls.test_controls import read_state
 
 WEB = "kubectl create deployment web --image=nginx --replicas=3"
 EXPOSE = "kubectl expose deployment web --port=80"

@@ -10,8 +10,9 @@ from kubelab import Cluster, views
 from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.tools.terminal.notebook import NotebookShell
 from kubelab.views.core.controls.journal import MAX_UNDO_STEPS, get_journal
+from tests.support.page import Page
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page, read_state
+from tests.views.core.controls.test_controls import read_state
 from tests.views.worlds import seeds
 
 # Each of these leaves its argument, a unique word, in the cluster or in the terminal.

@@ -12,8 +12,9 @@ from kubelab.sim.kernel import SECOND, World
 from kubelab.sim.running.history import SNAPSHOT_EVENTS
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.stepping import budgets
+from tests.support.page import Page
 from tests.support.tiers import mark_others
-from tests.views.core.controls.test_controls import Page, read_state
+from tests.views.core.controls.test_controls import read_state
 from tests.views.core.controls.test_pauses import LOOK, enter
 
 pytestmark = pytest.mark.slow

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kubelab import Cluster, views
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 
 def press_end(page):

@@ -6,7 +6,7 @@ from kubelab import Cluster, views
 from kubelab.api.errors import ApiError
 from kubelab.views.core.exports.export import record_view
 from kubelab.views.core.exports.images import render_animation_svg
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 WEB = "create deployment web --image=nginx --replicas=3"
 KINDS = (views.scheduler, views.etcd, views.dns)

@@ -9,7 +9,7 @@ import pytest
 
 from kubelab import Cluster, learn, views
 from kubelab.explain.story import Story
-from tests.views.core.controls.test_controls import Page
+from tests.support.page import Page
 
 TABS = ("scheduler", "etcd", "dns", "node", "map")
 

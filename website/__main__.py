@@ -172,11 +172,12 @@ def decks(site: Path, work: Path) -> None:
     folder = site / "manual/teaching/slides"
     folder.mkdir(parents=True, exist_ok=True)
     workbench_url = "../../../lessons/lecture/#workbench"
+    drill_url = f"../../../{lessons.DRILL_PAGE}"
     names = list(reference.list_deck_names().items())
     for key, name in names[:1] if is_draft() else names:
         lesson = choose_lesson(key)
         settings = read_lesson_file(lesson.folder) if lesson.folder else None
-        pages = slides.build_pages(lesson.find_notebook(), settings, workbench_url)
+        pages = slides.build_pages(lesson.find_notebook(), settings, workbench_url, drill_url)
         (folder / f"{name}.html").write_text(pages["slides"], "utf-8")
         (folder / f"{name}-plan.html").write_text(pages["plan"], "utf-8")
 

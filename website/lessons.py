@@ -21,6 +21,8 @@ from markdown_it import MarkdownIt
 from kubelab.learn.decks.records import LAST_PICTURE
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.course import (
+    DRILL,
+    DRILL_NOTEBOOK,
     LECTURE,
     MAIN_LESSONS,
     NOTEBOOK_FILES,
@@ -40,9 +42,11 @@ SETUP = re.compile(r"^%load_ext ", re.MULTILINE)
 HEADING = re.compile(r"<h([23])>(.*?)</h\1>")
 LOCAL_LINK = re.compile(r'(<a href|<img src)="(?![a-z]+:)([^"#]+)(#[^"]*)?"')
 LESSONS = (*MAIN_LESSONS, LECTURE)
+DRILL_PAGE = f"play/#practice={DRILL}"
 # The page that stands for a file of the course, from the front page.
 PAGES = {
     START_PAGE: "lessons/",
+    DRILL_NOTEBOOK: DRILL_PAGE,
     "glossary.md": "manual/glossary.html",
     **{NOTEBOOK_FILES[name]: f"lessons/{name}/" for name in LESSONS},
 }

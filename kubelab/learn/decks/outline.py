@@ -27,7 +27,7 @@ from kubelab.learn.decks.records import (
     Question,
     Slide,
 )
-from kubelab.learn.packs.course import WORKBENCH_TAG
+from kubelab.learn.packs.course import DRILL_NOTEBOOK, DRILL_TAG, WORKBENCH_TAG
 
 IMAGE = re.compile(r"!\[([^\]]*)\]\((?!\w+:)([^)]+\.(?:svg|png|jpe?g|gif|webp))\)", re.I)
 HEADING = re.compile(r"(#{1,4}) (.+)")
@@ -88,13 +88,19 @@ class Outline:
     """Walks through a lesson's cells and collects its slides.
 
     A workbench becomes a link to `workbench_url`, or else to the notebook `file` in JupyterLab.
+    Likewise, the drill is at `drill_url`, or else in its notebook.
     """
 
     def __init__(
-        self, folder: Path, labels: Mapping[str, str], file: str = "", workbench_url: str = ""
+        self,
+        folder: Path,
+        labels: Mapping[str, str],
+        file: str = "",
+        workbench_url: str = "",
+        drill_url: str = "",
     ) -> None:
         self.folder, self.labels = folder, labels
-        self.file, self.workbench_url = file, workbench_url
+        self.file, self.workbench_url, self.drill_url = file, workbench_url, drill_url
         self.slides: list[Slide] = []
         self.heading = ""
         self.is_heading_shown = True
@@ -153,6 +159,8 @@ class Outline:
                 self._add_slide(markup.render_row_frames(block))
             else:
                 self._add_block(block)
+        if DRILL_TAG in cell.tags:
+            self._add_link(self.labels["drill"], self.drill_url, DRILL_NOTEBOOK)
 
     def end_section(self) -> None:
         """Finish a section's slides, and attach the rest of its prose to the last one."""
@@ -231,16 +239,20 @@ class Outline:
 
     def _link_workbench(self) -> None:
         """End the section's latest slide with the link, and give it time in the plan."""
-        url, note = self.workbench_url, ""
-        if not url:
-            url = f"{JUPYTER_URL}{quote(self.file)}#{quote(self.heading.replace(' ', '-'))}"
-            note = self.labels["workbench_in_jupyter"]
+        path = f"{quote(self.file)}#{quote(self.heading.replace(' ', '-'))}"
+        self._add_link(self.labels["workbench"], self.workbench_url, path)
+        last = self.slides[-1]
+        self.slides[-1] = last._replace(tags=last.tags | {"exercises"})
+
+    def _add_link(self, text: str, url: str, path: str) -> None:
+        """End the section's latest slide with a link to `url`, or else to a path in JupyterLab."""
+        note = "" if url else self.labels["workbench_in_jupyter"]
         self._add_prose_slide()
         if not (self.slides and self.is_heading_shown):
             self._add_slide("")
         last = self.slides[-1]
-        body = last.body + markup.render_link(url, self.labels["workbench"], note)
-        self.slides[-1] = last._replace(body=body, tags=last.tags | {"exercises"})
+        body = last.body + markup.render_link(url or JUPYTER_URL + path, text, note)
+        self.slides[-1] = last._replace(body=body)
 
     def _add_results(self, cell: Cell) -> None:
         code = _select_code(cell).strip("\n")

@@ -26,13 +26,16 @@ from kubelab.sim.host import optional, storage
 
 
 def build_slides(
-    notebook: Path, labels: Mapping[str, str] = SLIDE_LABELS, workbench_url: str = ""
+    notebook: Path,
+    labels: Mapping[str, str] = SLIDE_LABELS,
+    workbench_url: str = "",
+    drill_url: str = "",
 ) -> list[Slide]:
     """Run a lesson and return its slides. Raise ValueError if the file is not a lesson."""
     cells = execution.read_cells(notebook)
     for module in ("mistune", "nbclient", "ipykernel"):
         optional.require(module, "making slides", ValueError)
-    outline = Outline(notebook.parent, labels, notebook.name, workbench_url)
+    outline = Outline(notebook.parent, labels, notebook.name, workbench_url, drill_url)
     for number, cell in enumerate(execution.run_cells(cells, notebook.parent), 1):
         outline.add_cell(cell, cells[number].source if cells[number:] else "")
         for output in cell.outputs:
@@ -46,7 +49,7 @@ def build_slides(
 
 
 def build_pages(
-    notebook: Path, lesson: LessonFile | None = None, workbench_url: str = ""
+    notebook: Path, lesson: LessonFile | None = None, workbench_url: str = "", drill_url: str = ""
 ) -> dict[str, str]:
     """Run a lesson, and return its `slides` and its `plan` as HTML pages."""
     labels, language, minutes, tasks = SLIDE_LABELS, "en", DEFAULT_MINUTES, []
@@ -62,7 +65,7 @@ def build_pages(
             # A lesson may write files, which do not belong among the originals.
             handout.write_folder(Path(scratch), handout.read_lesson(notebook))
             notebook = Path(scratch, notebook.name)
-        slides = build_slides(notebook, labels, workbench_url)
+        slides = build_slides(notebook, labels, workbench_url, drill_url)
     return {
         "slides": _render_deck(slides, labels, language),
         "plan": plan.render_plan(slides, minutes, tasks),

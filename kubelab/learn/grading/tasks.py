@@ -27,6 +27,8 @@ def _is_in_course(folder: str, name: str) -> bool:
     if folder in later:
         # A student may also keep a teacher's pack in a folder with this name.
         return name in packs.read_pack(course.CORE_FOLDER / folder).files
+    if folder == course.DRILL:
+        return name in packs.read_pack(packs.BUILT_IN_PACKS / folder).files
     return folder in course.NOTEBOOK_FILES
 
 
@@ -42,12 +44,12 @@ class AssignedTasks:
         """Translate a student's ID, path or URL into the teacher's pack and an item's name."""
         path = fold_name(unquote(location.strip().partition("?")[0])).rstrip("/")
         *folders, last = (EXTENSION.sub("", part) for part in re.split(r"[\\/#]", path))
-        parent, installed = (folders or [""])[-1], packs.list_pack_names()
+        parent = (folders or [""])[-1]
         if parent in self.packs:
             candidates = [self.packs[parent]]
         elif last in self.packs and not path.endswith((".yaml", ".yml")):
             return self.packs[last], ""
-        elif parent in installed or path in installed or _is_in_course(parent, last):
+        elif packs.is_reserved(parent) or packs.is_reserved(path) or _is_in_course(parent, last):
             return None
         else:
             # Downloading or uploading a pack often renames its folder.

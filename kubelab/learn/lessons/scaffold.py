@@ -72,7 +72,7 @@ def _copy_lesson(example: str, name: str) -> dict[str, str]:
     if lesson.id in (*course.MAIN_LESSONS, course.LECTURE):
         own = {lesson_file.NAME: own[lesson_file.NAME]}
         # An older kubelab then asks to be upgraded, instead of rejecting a question's fields.
-        own[packs.HEAD] = f"format: {packs.FORMAT}\n"
+        own[packs.HEAD] = f"format: {packs.COURSE_FORMAT}\n"
         for owner in owners:
             _add_files(own, _read_used_files(owner, json.dumps(book)), owner)
             # A question and its cell share one copy of each manifest.

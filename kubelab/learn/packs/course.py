@@ -48,6 +48,9 @@ PROJECT = "project"
 LECTURE = "lecture"
 # The tag of a cell whose workbench a slide or a page links to.
 WORKBENCH_TAG = "open-workbench"
+# The ungraded pack that follows part one, its notebook, and the tag of a cell that offers it.
+DRILL = "which-is-down"
+DRILL_NOTEBOOK, DRILL_TAG = f"{DRILL}.ipynb", "open-drill"
 # The lessons whose questions and tasks are in CORE_FOLDER.
 NAMED_LESSONS = (*MAIN_LESSONS, PROJECT)
 NUMBERED_LESSONS = {

@@ -13,7 +13,7 @@ from typing import Any
 
 TASK, QUESTION, INCIDENT = KINDS = ("Task", "Question", "Incident")
 LETTERS = "abcdefgh"
-# The only `view` that a task can ask for.
+# The `view` without a picture, which is the only one that a task can ask for.
 TERMINAL = "terminal"
 
 
@@ -200,6 +200,16 @@ class Item:
     def has_only_terminal(self) -> bool:
         """Whether the learner has to find the fault without a picture, or Check's findings."""
         return self.view == TERMINAL
+
+    @property
+    def is_prediction(self) -> bool:
+        """Whether this is a question about what happens next, for which time stands still."""
+        return self.kind == QUESTION and not self.has_only_terminal
+
+    @property
+    def is_diagnosis(self) -> bool:
+        """Whether this is a question that the learner settles by experimenting in a terminal."""
+        return self.kind == QUESTION and self.has_only_terminal
 
     @property
     def exam(self) -> str:

@@ -37,8 +37,10 @@ from kubelab.learn.packs.loading.source import LocatedMapping, PackError, Scalar
 BUILT_IN_PACKS = Path(__file__).parent / "packs"
 HEAD = "pack.yaml"
 GROUP = "kubelab.packs"
-# Versions 2 to 5 only added fields, commands and checks, so earlier ones need no conversion.
-FORMAT = 5
+# Versions 2 to 6 only added fields, commands and checks, so earlier ones need no conversion.
+FORMAT = 6
+# The version that a copy of one of the course's lessons needs.
+COURSE_FORMAT = 5
 MAX_ITEMS = 500
 FIELDS = ("format", "title", "author", "licence", "domains", "order")
 # Recognizes supporting files, such as manifests, values and kustomizations.
@@ -52,10 +54,14 @@ class NotFoundError(LookupError):
 
 def list_pack_names() -> list[str]:
     """Return the names of the built-in and installed packs."""
-    return [
-        *sorted(one.name for one in BUILT_IN_PACKS.iterdir() if (one / HEAD).exists()),
-        *find_installed_packs(),
-    ]
+    built_in = sorted(one.name for one in BUILT_IN_PACKS.iterdir() if (one / HEAD).exists())
+    return list(dict.fromkeys([*built_in, *find_installed_packs()]))
+
+
+def is_reserved(name: str) -> bool:
+    """Check whether a name means a built-in or installed pack, even if a folder has it too."""
+    # A teacher's pack may have had the drill's name first.
+    return name in (find_installed_packs() if name == course.DRILL else list_pack_names())
 
 
 @cache
@@ -161,7 +167,7 @@ def load_pack(what: str | os.PathLike[str]) -> Pack:
     text = os.fspath(what)
     if text in find_installed_packs():
         return _load_from_package(text)
-    if text in list_pack_names():
+    if is_reserved(text):
         return read_pack(BUILT_IN_PACKS / text)
     if sources.is_url_or_archive(text):
         return _fetch_pack(text)[0]
@@ -170,8 +176,10 @@ def load_pack(what: str | os.PathLike[str]) -> Pack:
     if text and Path(text).is_dir():
         pack = read_pack(Path(text))
         # A folder of notes or manifests may happen to be named like a core lesson.
-        if pack.files or text not in course.NAMED_LESSONS:
+        if pack.files or text not in (*course.NAMED_LESSONS, course.DRILL):
             return pack
+    if text == course.DRILL:
+        return read_pack(BUILT_IN_PACKS / text)
     if text in course.NAMED_LESSONS:
         return read_pack(course.CORE_FOLDER / text)
     if text in course.list_lesson_folders():
@@ -201,7 +209,7 @@ def _list_folders_with_id(id: str) -> list[str]:
 
 def find_lesson(what: str) -> LessonFile | None:
     """Find a lesson folder by its path or, from within that folder, by its ID. Raises PackError."""
-    if not what or what in course.list_lesson_folders() or what in list_pack_names():
+    if not what or what in course.list_lesson_folders() or is_reserved(what):
         return None
     lesson = read_lesson_file(Path()) if is_valid_id(what) else None
     if lesson is None or lesson.id != what:

@@ -71,6 +71,8 @@ class SessionEntry:
     # The check that was failing then, and the hints so far, of which the latest comes last.
     hinted_check: Check | None = None
     given_hints: list[Hint] = field(default_factory=list)
+    # The lines that explain the latest answer to a diagnosis.
+    verdict: tuple[str, ...] = ()
 
     def list_remaining_hints(self) -> list[Hint]:
         """Return those of the item's `hints` that have not been given."""
@@ -436,7 +438,35 @@ class PracticeSession:
         self._record_score(float(letter == true), [])
         if self.exam:
             return TextOutput(f"Your answer is {letter}. Type `next` to continue.")
+        if self.item.is_diagnosis:
+            return self._explain_diagnosis(letter, true)
         return self._reveal_answer(letter, true)
+
+    def _explain_diagnosis(self, letter: str, true: str) -> TextOutput:
+        """Say whether the answer is right, and how the learner could have found the cause."""
+        options, labels = self.item.lettered, load_labels(self.item.folder)
+        chosen, is_right = options[letter], letter == true
+        lines = [f"{'✓' if is_right else '✗'} {letter}) {chosen.says}", chosen.because]
+        for one in "" if is_right else true:
+            lines.append(labels.fill("correct_answer", option=f"{one}) {options[one].says}"))
+        output = TextOutput(*filter(None, [*lines, self.item.conclusion]), good=is_right)
+        self.entry.verdict = output.lines
+        self.stage.cluster.history.hides_causes = False
+        return output
+
+    @property
+    def verdict(self) -> tuple[str, ...]:
+        """The explanation of the current diagnosis, from its answer until Start over."""
+        return self.entry.verdict if self.stage.runner.answer else ()
+
+    @property
+    def hides_workbench(self) -> bool:
+        """Whether a picture of the cluster would still give the current item away."""
+        if not self.item.has_only_terminal:
+            return False
+        if self.exam:
+            return not self.over
+        return not self.verdict if self.item.is_diagnosis else self.entry.share < 1
 
     def _reveal_answer(self, letter: str, true: str) -> TextOutput:
         """Compare the answer with what really happens, and play that out in the learner's

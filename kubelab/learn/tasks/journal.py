@@ -179,7 +179,7 @@ class TaskJournal(FolderJournal):
 
     @property
     def _awaits_answer(self) -> bool:
-        return self.stage.item.kind == QUESTION and not self.runner.answer
+        return self.stage.item.is_prediction and not self.runner.answer
 
     def _enter_line(self, kind: str, text: str | None) -> None:
         start, pause = self.mark(), partial(self.pause, mode=PRACTICE)

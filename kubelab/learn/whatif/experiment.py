@@ -63,6 +63,11 @@ def open_question(
 
     `cell` has the commands of a notebook cell. If they are not the question's, they run at once.
     """
+    if item.is_diagnosis:
+        raise Misuse(
+            f"{item.id} has `view: terminal`, so it has no story to show; "
+            f'open it with practice("{item.id}")'
+        )
     try:
         stage = _fork_start(item, seed)
         text = "\n".join(command.text for command in cell or ())

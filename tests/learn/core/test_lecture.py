@@ -100,9 +100,9 @@ def test_a_copy_keeps_two_lessons_manifests_of_one_name_apart(tmp_path, monkeypa
 
 
 @pytest.mark.parametrize("url", ["", "../lecture/#workbench"])
-def test_the_last_slide_links_to_the_site_or_else_to_the_notebook(url, monkeypatch):
+def test_the_workbenchs_slide_links_to_the_site_or_else_to_the_notebook(url, monkeypatch):
     monkeypatch.setattr(slides.execution, "run_cells", lambda cells, _: cells)
-    last = slides.build_slides(NOTEBOOKS / "lecture.ipynb", workbench_url=url)[-1]
+    last = slides.build_slides(NOTEBOOKS / "lecture.ipynb", workbench_url=url)[-2]
     local = "http://localhost:8888/lab/tree/lecture.ipynb#Your-questions"
     assert re.findall(r'href="(.+?)"', last.body) == [url or local]
     assert ("kubelab lab" in last.body) == (not url)

@@ -46,7 +46,8 @@ def test_a_lesson_leads_only_to_its_part_of_the_project_and_the_next_lesson(less
     sources = [cell["source"] for cell in read_cells(lesson)]
     linked = list_linked_steps(sources[-1], posixpath.dirname(NOTEBOOK_FILES[lesson]))
     assert linked == following[: 2 if has_part else 1]
-    assert "".join(sources).count("project.ipynb") == has_part
+    links = re.findall(r"project\.ipynb(#On-a-real-cluster)?", "".join(sources))
+    assert links == ([""] * has_part if following else ["#On-a-real-cluster"])
 
 
 def test_each_part_of_the_project_names_the_lessons_before_and_after_it():

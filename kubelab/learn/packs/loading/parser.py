@@ -51,6 +51,7 @@ VIEWS = {
     "dns": ("pod", "name"),
     "node": ("pod",),
     "request": ("pod", "url"),
+    TERMINAL: (),
 }
 # The `Cluster` arguments that an item may set. The others could escape the sandbox.
 OPTIONS = (

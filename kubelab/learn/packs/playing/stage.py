@@ -92,7 +92,7 @@ class Stage:
         self.since = len(self.cluster.trace)
         if self.broke or item.kind == INCIDENT:
             self.cluster.history.hidden_until = self.since
-        self.cluster.history.hides_causes = item.kind != QUESTION or in_exam
+        self.cluster.history.hides_causes = not item.is_prediction or in_exam
         self.last = self.cluster.trace[self.since - 1]
         self.before = InitialState(self.cluster.fork())
 
@@ -274,6 +274,9 @@ class Stage:
 
     def find_true_options(self) -> str:
         """Return the letters of a question's options that turn out to be true."""
+        if self.item.is_diagnosis:
+            # The learner's experiments and repairs must not change the answer.
+            return find_true_options(Runner(self.before.cluster.fork(), self.item), self.before)
         return find_true_options(self.fork(), self.before)
 
 

@@ -158,6 +158,7 @@ SLIDE_LABELS = {
     "keys": "Arrow keys: step · Shift: whole slides · N: notes · F: full screen",
     "in_notebook": "In the notebook:",
     "workbench": "Open the workbench",
+    "drill": "Open the drill",
     "workbench_in_jupyter": "Start JupyterLab first (`kubelab lab`), and run all cells there.",
 }
 # Lessons that were written for earlier releases still list these, but nothing shows them.

@@ -1,0 +1,2 @@
+format: 6
+title: Which component is down?

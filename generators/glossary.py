@@ -15,8 +15,8 @@ TARGET = ROOT / "kubelab/views/core/web/glossary.js"
 ROW = re.compile(r"^\| (.+?) \| (.+) \| \[[^\]]+\]\(([^)#]+)\.ipynb[^)]*\) \|$", re.MULTILINE)
 # In a view, these words usually have another meaning than the glossary's.
 AMBIGUOUS = re.compile(
-    "available|base|chart|dump|environment|key|limit|log|operator|overlay|port|prefer|registry|"
-    "release|request|require|Role|rule|snapshot|status|values|weight"
+    "available|base|chart|condition|dump|environment|key|limit|log|operator|overlay|port|prefer|"
+    "registry|release|request|require|Role|rule|snapshot|status|values|weight"
 )
 
 

@@ -64,10 +64,11 @@ def render_table(rows: list[list[str]]) -> list[str]:
     ]
 
 
-def render_row_frames(table: str) -> str:
+def render_row_frames(table: str, conclusion: str = "") -> str:
     """Render a Markdown table as frames, each of which reveals one more row.
 
     A row that is still concealed shows only its first cell, so that the class can guess the others.
+    The conclusion appears with the last row.
     """
     header, marker, body = render_markdown(table).partition("<tbody>")
     start, *rows = body.split("<tr>")
@@ -75,7 +76,10 @@ def render_row_frames(table: str) -> str:
     for count in range(len(rows) + 1):
         revealed = "".join(f"<tr>{row}" for row in rows[:count])
         concealed = "".join(f'<tr class="concealed">{row}' for row in rows[count:])
-        frames += f"<figure>{header}{marker}{start}{revealed}{concealed}</figure>"
+        # The earlier frames keep its room free, so that the table does not move.
+        style = "upshot withheld" if concealed else "upshot"
+        ending = conclusion and f'<div class="{style}">{render_markdown(conclusion)}</div>'
+        frames += f"<figure>{header}{marker}{start}{revealed}{concealed}{ending}</figure>"
     return frames
 
 

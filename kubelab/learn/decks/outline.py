@@ -141,7 +141,8 @@ class Outline:
             # Like a section, an explanation opens with its first paragraph.
             self.is_heading_shown = False
         is_task = any(line.startswith("challenge(") for line in next_source.splitlines())
-        for block in blocks:
+        while blocks:
+            block = blocks.pop(0)
             heading = HEADING.fullmatch(block)
             if heading and len(heading[1]) > 2 and is_exercise(cell):
                 self.exercises.append(f"- {heading[2]}")
@@ -156,7 +157,9 @@ class Outline:
             elif is_exercise(cell) or (is_task and self.slides):
                 self.notes.append(block)
             elif "reveal-rows" in cell.tags and block.startswith("|"):
-                self._add_slide(markup.render_row_frames(block))
+                has_conclusion = blocks and BOLD.fullmatch(blocks[0].strip())
+                conclusion = blocks.pop(0) if has_conclusion else ""
+                self._add_slide(markup.render_row_frames(block, conclusion))
             else:
                 self._add_block(block)
         if DRILL_TAG in cell.tags:

@@ -59,7 +59,7 @@ def enable_addon(session: Session, local: LocalCluster, addon: str) -> None:
     ):
         raise CommandError(
             f"X The pods of the {addon} addon did not become ready. Run "
-            f"`kubectl describe pods -n {names[0][1]}` to see why."
+            f"`kubectl describe pods -n {names[0][1]} --show-events` to see why."
         )
     if addon == "ingress":
         services.note_moved_ports(session, local)

@@ -17,7 +17,10 @@ def read_table():
     (cell,) = (one for one in cells if "reveal-rows" in one["metadata"].get("tags", ()))
     lines = re.findall(r"(?m)^\| (.*) \|$", cell["source"])
     header, _, *rows = ([word.strip("*") for word in line.split(" | ")] for line in lines)
-    return {row[0]: dict(zip(header[1:], row[1:], strict=True)) for row in rows}
+    commands = dict(re.findall(r"(?m)^([\w -]+): `(.+)` *$", cell["source"]))
+    return {
+        name: dict(zip(header[1:], row, strict=True), Command=commands[name]) for name, *row in rows
+    }
 
 
 def answers(c, host):
@@ -34,7 +37,10 @@ def try_everything(c):
     moment = c.moment()
     address = moment.get("Service", "web")["spec"]["clusterIP"]
     pod = moment.list("Pod", "default", selector="app=web")[0]
-    works = {"`web` answers": answers(c.fork(), address), "Also by name": answers(c.fork(), "web")}
+    works = {
+        "`web` answers by address": answers(c.fork(), address),
+        "`web` answers by name": answers(c.fork(), "web"),
+    }
 
     works["A change is stored"] = c.fork().terminal("kubectl create configmap note").status == 0
 
@@ -71,7 +77,7 @@ def test_everything_works_while_nothing_is_stopped(quiet_cluster):
 @pytest.mark.parametrize("component", read_table())
 def test_a_row_says_what_works_after_its_command(quiet_cluster, component):
     row, c = read_table()[component], quiet_cluster.fork()
-    assert c.terminal(row.pop("Command").strip("`")).status == 0
+    assert c.terminal(row.pop("Command")).status == 0
     c.run(10)
     early = try_everything(c)
     c.run(110)
@@ -89,3 +95,7 @@ def test_the_slides_ask_first_and_then_reveal_one_row_in_each_frame(monkeypatch)
     assert "?" in question.body and "<table>" not in question.body
     concealed = [frame.count('class="concealed"') for frame in table.body.split("<figure>")[1:]]
     assert concealed == list(range(len(read_table()), -1, -1))
+    *earlier, last = table.body.split("<figure>")[1:]
+    assert "but nothing can change" in last and "withheld" not in last
+    assert all("withheld" in frame for frame in earlier)
+    assert "stop scheduler" in table.notes and "five minutes" in table.notes

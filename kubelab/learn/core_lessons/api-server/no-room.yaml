@@ -18,7 +18,7 @@ checks:
   # The ReplicaSet controller's retries slow down to one in 1,000 seconds.
   within: 1100
   hint: >-
-    The events in `kubectl describe replicaset -l app=web` say what refuses the new pods. It counts the pods of every app, and a deleted pod comes
+    The events in `kubectl describe replicaset -l app=web --show-events` say what refuses the new pods. It counts the pods of every app, and a deleted pod comes
     back. Keep `web` at 4 replicas, and remove the other app in `kubectl get deployments`, or scale it to 0.
 - that: web still asks for 4 replicas
   kubectl: get deployment web -o jsonpath={.spec.replicas}
@@ -38,7 +38,7 @@ checks:
   hint: >-
     The namespace has more pods than its quota allows. Remove the other app in `kubectl get deployments`, and any pod that you started yourself.
 hints:
-- Your request was accepted. Whose request comes next? Type `kubectl describe replicaset -l app=web`, and read its events.
+- Your request was accepted. Whose request comes next? Type `kubectl describe replicaset -l app=web --show-events`, and read its events.
 - Admission counts all pods in the namespace. Type `kubectl get pods` to see what else is using the quota.
 - A pod that you delete comes back for as long as some object asks for it. `kubectl get deployments` shows which ones do.
 solution: kubectl delete deployment demo

@@ -1,6 +1,6 @@
 kind: Question
 title: What if I create a Deployment?
-ask: You create a Deployment with 2 replicas. Which objects does the API server store in etcd?
+ask: You create a Deployment with 2 replicas. Which objects does etcd hold a few seconds later?
 view: etcd
 subject: {prefix: /registry/}
 start: {nodes: 2}

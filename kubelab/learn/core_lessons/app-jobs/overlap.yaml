@@ -12,7 +12,7 @@ evidence:
 options:
 - say: It waits for the first to finish.
   when: {shows: Running, lacks: 'Running.*Running|Deleted'}
-  because: It would with concurrencyPolicy Forbid, but the default is Allow.
+  because: The default policy is Allow. Even Forbid skips the runs that are due meanwhile, and starts only the latest, late.
 - say: It takes the place of the first.
   when: {shows: Deleted, lacks: 'Running.*Running'}
   because: It would with concurrencyPolicy Replace, but the default is Allow.

@@ -21,7 +21,7 @@ checks:
   - deployment tickets {READY} {UP-TO-DATE}
   hint: >-
     A probe with the wrong port or path always fails, so use `/ready` on port 3000. A `livenessProbe` that starts too early restarts the app during
-    its 10 seconds, so delete it or give it `initialDelaySeconds: 15`. For anything else, read the events in `kubectl describe pods`.
+    its 10 seconds, so delete it or give it `initialDelaySeconds: 15`. For anything else, read the events in `kubectl describe pod NAME`.
 - that: a version that never answers does not replace the working pods
   after: |
     skip 3m

@@ -4,7 +4,7 @@ minutes: 10
 manifests: carts
 text: |
   `carts/carts.yaml` describes two Redis databases, which save to `/data`. Before you apply it, give each pod its own 2Gi disk that outlives it,
-  and a DNS name such as `carts-0.redis`. If you need to change the disks or names afterward, first type `kubectl delete statefulset,pvc --all`.
+  and a DNS name such as `carts-0.redis`. If you need to change the disks or names afterward, first type `kubectl delete statefulset carts; kubectl delete pvc -l app=carts`, which erases its data.
 files: [carts/carts.yaml, carts/service.yaml]
 start: {nodes: 2}
 checks:
@@ -15,8 +15,7 @@ checks:
   - statefulset carts {READY}
   hint: >-
     Apply `carts/`, with `replicas: 2`. `volumeClaimTemplates` lines up with `template`. Its item needs the mount's name as `metadata.name`, and a
-    `spec` with `accessModes` and `resources.requests.storage`, but no `storageClassName`. After you change it, type `kubectl delete statefulset,pvc
-    --all`, and apply again.
+    `spec` with `accessModes` and `resources.requests.storage`, but no `storageClassName`. After you change it, type `kubectl delete statefulset carts; kubectl delete pvc -l app=carts`, and apply again.
 - that: a file in /data outlives its pod
   after: |
     kubectl exec carts-0 -- touch /data/kept
@@ -26,14 +25,14 @@ checks:
   report: statefulset carts {.spec.template.spec.containers[*].volumeMounts}
   hint: >-
     An `emptyDir` is lost with its pod. Replace `volumes` with `volumeClaimTemplates`, which lines up with `template`. Its item's `metadata.name` must
-    be the `name` of the mount at `/data`. Then type `kubectl delete statefulset,pvc --all`, and apply again.
+    be the `name` of the mount at `/data`. Then type `kubectl delete statefulset carts; kubectl delete pvc -l app=carts`, and apply again.
 - that: each pod has a claim of its own
   kubectl: get pod carts-1 -o jsonpath='{.spec.volumes[*].persistentVolumeClaim.claimName}'
   matches: -carts-1\b
   report: pods -l app=carts {.spec.volumes[*].persistentVolumeClaim.claimName}
   hint: >-
     A claim under `volumes` is shared by both pods. Replace it with `volumeClaimTemplates`, which lines up with `template` and makes a claim for each
-    pod. Then type `kubectl delete statefulset,pvc --all`, and apply again.
+    pod. Then type `kubectl delete statefulset carts; kubectl delete pvc -l app=carts`, and apply again.
 - that: both disks have a size of 2Gi
   kubectl: >-
     get pvc $(kubectl get pods carts-0 carts-1 -o jsonpath='{.items[*].spec.volumes[*].persistentVolumeClaim.claimName}')
@@ -42,7 +41,7 @@ checks:
   report: pvc {CAPACITY}
   hint: >-
     Write `storage: 2Gi` in the claim template, because `2G` is a different size. A claim outlives its StatefulSet and keeps its size, so type
-    `kubectl delete statefulset,pvc --all`, and apply again.
+    `kubectl delete statefulset carts; kubectl delete pvc -l app=carts`, and apply again.
 - that: carts-1 reaches carts-0 by the name carts-0.redis
   kubectl: exec carts-1 -- redis-cli -h carts-0.redis ping
   says: PONG

@@ -36,7 +36,7 @@ checks:
   gives: Hello from api
   report: ingress
   hint: >-
-    Write `path: /v1` with `pathType: Prefix`, which covers every path below it. `Exact` matches only one path, and `*` is no wildcard.
+    Write `path: /v1` with `pathType: Prefix`, which covers every path below it. `Exact` matches only one path, and `*` is not a wildcard.
 - that: shop answers the other paths
   curl: http://shop.example.com/cart
   from: client

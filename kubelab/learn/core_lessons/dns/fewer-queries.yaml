@@ -3,7 +3,7 @@ title: Send fewer queries
 text: |
   The app `client` looks up two names all day: `www.example.com` and `api.shop`. Together, they take six queries.
   Find the value of ndots with which they take the fewest, and apply it to the app.
-  The Service `api` has no pods, and needs none for this.
+  The Service `api` has no pods, and needs none for this. Do not copy your value to an Alpine image, where it breaks some short names.
 start:
   nodes: 2
   do: |

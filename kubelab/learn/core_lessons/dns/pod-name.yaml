@@ -11,7 +11,7 @@ evidence:
 - kubectl exec client -- nslookup web-1.peers | grep -A1 Name
 - kubectl get pod web-1 -o wide
 options:
-- say: No address, as peers is no namespace.
+- say: No address, as peers is not a namespace.
   when: {shows: web-1, lacks: Address}
   because: A pod gets a name too, if its subdomain is the name of a headless Service that selects it.
 - say: The address of one of the pods.

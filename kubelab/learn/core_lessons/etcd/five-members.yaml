@@ -16,7 +16,7 @@ evidence:
 options:
 - say: Only the side with two.
   when: {shows: '(is healthy.*){2}', lacks: '(is healthy.*){3}'}
-  because: Two of five members are no quorum, so the old leader commits nothing, and steps down.
+  because: Two of five members are not a quorum, so the old leader commits nothing, and steps down.
 - say: Both of the sides.
   when: {shows: '(is healthy.*){5}'}
   because: A write needs three of the five members, and only one side can have that many.

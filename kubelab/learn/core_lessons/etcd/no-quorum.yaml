@@ -20,6 +20,6 @@ options:
   because: A write needs a majority of all members, including the stopped ones. One of three is not enough.
 - say: The leader fails to commit it.
   when: {result: 3, fails: true}
-  because: One of three members is no majority, so it commits nothing, and soon stops being the leader.
+  because: One of three members is not a majority, so it commits nothing, and soon stops being the leader.
 conclusion: Without a quorum, etcd commits nothing.
 try: Start a member again under ⋯ › Members. Is blue committed after all?

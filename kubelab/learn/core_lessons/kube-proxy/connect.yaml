@@ -28,7 +28,7 @@ checks:
   report: pods -l app=shop {.spec.enableServiceLinks}
   hint: >-
     A container gets these variables only when it starts, so a pod that is older than the Service lacks the right address. Replace the pod of `shop`,
-    and leave the Service as it is. A headless Service gives no variables.
+    and leave the Service as it is. A Service without a ClusterIP gives no variables.
 - that: the variable is not set by hand
   after: |
     kubectl delete service api --ignore-not-found

@@ -24,5 +24,5 @@ options:
 - say: Those of neither.
   when: {shows: shop, lacks: '(WEB|SHOP)_SERVICE_HOST'}
   because: By default, the kubelet adds variables for the Services that are already in the pod's namespace.
-conclusion: A container has variables only for the Services that its namespace had when it started.
+conclusion: A container has no variables for a Service that was created after it started.
 try: Click client, and choose More › Environment variables.

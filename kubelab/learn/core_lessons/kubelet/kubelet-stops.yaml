@@ -1,6 +1,6 @@
 kind: Question
 title: What if a kubelet stops?
-ask: The kubelet on node-1 stops, but the machine stays on. What happens to web's pod there?
+ask: The kubelet on node-1 stops, but the machine stays on. What happens to web's pod there within seven minutes?
 start:
   do: |
     kubectl create deployment web --image=nginx:1.27 --replicas=3

@@ -1,6 +1,6 @@
 kind: Question
 title: What if a user may create pods, but not read Secrets?
-ask: ann may create pods and read their logs, but may not get Secrets. Her pod prints the Secret db. What happens?
+ask: ann may create pods and read their logs, but may not get Secrets. Her pod refers to the Secret db. What happens?
 files: [peek.yaml]
 start:
   nodes: 1

@@ -2,7 +2,7 @@ kind: Task
 title: Give a team what it needs, and nothing more
 minutes: 12
 text: |
-  Set up the namespace `sales`. The user `ben` deploys apps there, but must not change its rules or see other namespaces.
+  The namespace `sales` already exists. The user `ben` deploys apps there, but must not change its roles or quota, or see other namespaces.
   The Deployment `dashboard` needs a ServiceAccount of its own, also named `dashboard`, that may only read the pods in `sales`.
   Allow at most 5 pods, and no privileged ones.
 start:
@@ -33,7 +33,7 @@ checks:
   access: --as=system:serviceaccount:sales:dashboard
   can: get,list pods sales
   limit: get,list,watch pods,pods/log,pods/status sales
-  hint: It needs a Role that allows get and list on pods, and a RoleBinding with `--serviceaccount=sales:dashboard`, both in sales. Delete any role or binding that gives more. Even `view` covers much more than pods.
+  hint: It needs a Role with `--verb=get,list,watch` on pods, and a RoleBinding with `--serviceaccount=sales:dashboard`, both in sales. Delete any role or binding that gives more. Even `view` covers much more than pods.
 - that: other pods in sales cannot list pods
   access: --as=system:serviceaccount:sales:default
   cannot: get,list pods sales

@@ -20,6 +20,6 @@ options:
   because: A budget creates nothing. The lost pod is replaced after about six minutes, as it would be without one.
 - say: One, although the budget requires two.
   when: {shows: 'web +1/2'}
-  because: A budget can only make the API server refuse an eviction, and a power cut asks for none.
-conclusion: A budget limits evictions, and does not protect against failures.
+  because: A budget can only make the API server refuse a requested eviction, such as a drain's. It cannot keep a pod alive.
+conclusion: A budget limits requested evictions, and does not protect against failures.
 try: Type `skip 6m`, and press End. Does the budget hold up the replacement?

@@ -40,7 +40,7 @@ checks:
   hint: The Service's pods must still take their port from the ConfigMap `$app`, so correct the value there. If you have changed the Deployment, `kubectl rollout undo` takes that back.
 hints:
 - Begin with `kubectl get pods`. Are the app's pods running, and how often have they restarted?
-- A program that exits usually says why. Read its log, and then find out with `kubectl describe pod` where it gets that value.
+- A program that exits usually says why. Read its log, and then find out with `kubectl describe pod NAME` where it gets that value.
 - The port comes from the ConfigMap `$app`, where it should be `"8080"`, with the quotes. A container reads its variables only when it starts, so replace the pods after you have edited the ConfigMap.
 solution: |
   kubectl logs deployment/$app

@@ -9,7 +9,7 @@ then: |
   skip 30s
 evidence:
 - kubectl logs deployment/orders
-- kubectl describe pods | grep 'Failed to pull'
+- kubectl describe pods --show-events | grep 'Failed to pull'
 options:
 - say: Run kubectl logs deployment/orders.
   when: {shows: 'start worker'}
@@ -17,7 +17,7 @@ options:
 - say: Run kubectl describe replicaset.
   when: {shows: 'Error creating'}
   because: The ReplicaSet has created its pod, so that link now works. The next ones report on the pod.
-- say: Run kubectl describe pods.
+- say: Run kubectl describe pod NAME.
   when: {shows: 'nginx:1.72.*not found'}
   because: The kubelet records why it cannot start a container as an event of the pod.
 conclusion: Until a container has started, the reason is in the pod's events, and there is no log.

@@ -20,7 +20,7 @@ checks:
   - pods -l app=$app {READY} {STATUS}
   hint: >-
     Apply `shop/`, with `app: $app` under both `matchLabels` and the template's `labels`. If a pod is not Ready, compare the template with your pod:
-    the image is `nginx:1.27`, and the volume's ConfigMap is `$app`. `kubectl describe pods` shows the events.
+    the image is `nginx:1.27`, and the volume's ConfigMap is `$app`. `kubectl describe pod NAME` shows the events.
 - that: the Deployment $app has 2 Ready pods of its latest version
   after: settle
   kubectl: get deployment $app -o jsonpath='{.spec.replicas} {.status.replicas} {.status.updatedReplicas} {.status.readyReplicas}'

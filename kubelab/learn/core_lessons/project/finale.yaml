@@ -22,7 +22,7 @@ checks:
   - service $backend -n $namespace
   - service $app
   hint: >-
-    Apply `shop/` with the files of the previous part. If the backend is not Ready, read `kubectl describe pods -n $namespace`. Its probe needs port
+    Apply `shop/` with the files of the previous part. If the backend is not Ready, read `kubectl describe pod NAME -n $namespace`. Its probe needs port
     $backend_port and the path `/`, and its pods must keep the label `app: $backend`.
 - that: no request fails while a node is drained
   story: Watch the drain

@@ -21,7 +21,7 @@ checks:
   - pods -l app=$app
   - pods -l app=$app {READY} {STATUS}
   hint: >-
-    Apply `shop/`. If a pod is Pending, the events in `kubectl describe pods` say why. Check the units in `cpu: $cpu` and `memory: $memory`, because a
+    Apply `shop/`. If a pod is Pending, the events in `kubectl describe pod NAME` say why. Check the units in `cpu: $cpu` and `memory: $memory`, because a
     number without `m` means whole CPUs. The `topologyKey` must be a label of the nodes, `kubernetes.io/hostname`.
 - that: the Deployment $app has $replicas Ready pods of its latest version
   after: settle

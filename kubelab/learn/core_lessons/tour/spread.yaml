@@ -31,16 +31,22 @@ checks:
   says: 3/3
   report: deployment web {READY}
   hint: >-
-    Return to 3 replicas with `kubectl scale`. If `web` has 3 already, the events in `kubectl describe pods` say why one is not Ready.
+    Return to 3 replicas with `kubectl scale`. If `web` has 3 already, the events in `kubectl describe pod NAME` say why one is not Ready.
 hints:
 - Type `kubectl get nodes` and `kubectl get pods -o wide`. Could the empty node run a pod now?
 - A pod never moves. When does the scheduler get to choose a node again?
-- The order matters, because the scheduler considers only Ready nodes. Which experiment gave web new pods without changing its replicas?
+- The order matters, because the scheduler considers only Ready nodes. Then one new pod is enough. Which pod can you delete, while the others keep serving?
 solution: |
   start_node node-2
   skip 30s
-  kubectl delete pods -l app=web
+  kubectl get pods -o wide
+  # Sorted by node, the middle one of the three pods is always on the node that has two.
+  kubectl delete pod $(kubectl get pods -l app=web --sort-by=.spec.nodeName -o jsonpath='{.items[1].metadata.name}')
 alternatives:
+- |
+  start_node node-2
+  skip 30s
+  kubectl delete pods -l app=web
 - |
   start_node node-2
   skip 30s

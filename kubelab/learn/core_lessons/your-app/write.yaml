@@ -26,7 +26,7 @@ checks:
   - deployment greeter
   - deployment greeter {READY} {UP-TO-DATE}
   hint: >-
-    Set `replicas: 2` directly under the Deployment's `spec`, and apply it. If a pod is not Ready, read `kubectl describe pods` and `kubectl logs
+    Set `replicas: 2` directly under the Deployment's `spec`, and apply it. If a pod is not Ready, read `kubectl describe pod NAME` and `kubectl logs
     deployment/greeter`. This image needs no `command` or `args`, so delete any that you have added.
 - that: clients can use port 9000 of the Service greeter
   kubectl: get service greeter -o jsonpath='{.spec.clusterIP}, {.spec.ports[*].port}'

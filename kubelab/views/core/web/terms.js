@@ -4,7 +4,37 @@ import { listen, make } from "./dom.js";
 import { GLOSSARY } from "./glossary.js";
 
 // Underlining the first terms, such as "pod", would underline most of every sentence.
-const FIRST_LESSONS = ["more/primer", "1-tour"];
+const FIRST_TERMS = [
+  "API server",
+  "cluster",
+  "ClusterIP",
+  "container",
+  "control plane",
+  "controller",
+  "controller manager",
+  "current state",
+  "Deployment",
+  "desired state",
+  "etcd",
+  "image",
+  "kube-proxy",
+  "kubectl",
+  "kubelet",
+  "label",
+  "manifest",
+  "node",
+  "object",
+  "Pending",
+  "pod",
+  "Ready",
+  "replica",
+  "runtime",
+  "scheduler",
+  "Service",
+  "spec",
+  "template",
+  "workload",
+];
 const MAX_TIP_TERMS = 3;
 const TIP_DELAY_MS = 400;
 
@@ -38,8 +68,8 @@ export function findTerms(text) {
 export function markTerms(text = "") {
   const parts = [];
   let at = 0;
-  for (const { start, end, lesson } of findTerms(text)) {
-    if (FIRST_LESSONS.includes(lesson)) continue;
+  for (const { start, end, title } of findTerms(text)) {
+    if (FIRST_TERMS.includes(title.split(", ")[0])) continue;
     parts.push(text.slice(at, start), make("dfn", { text: text.slice(start, end) }));
     at = end;
   }

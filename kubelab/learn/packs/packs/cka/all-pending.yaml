@@ -33,7 +33,7 @@ hints:
   `kubectl logs` shows why the container exited. The kubelet starts it from a static pod manifest in
   `/etc/kubernetes/manifests`.
 solution: |
-  kubectl describe pod -l app=$app
+  kubectl describe pod -l app=$app --show-events
   kubectl get pods -n kube-system
   kubectl logs -n kube-system kube-scheduler-control-plane
   ssh control-plane "sed -i 's/schedule.conf/scheduler.conf/' /etc/kubernetes/manifests/kube-scheduler.yaml"

@@ -59,14 +59,14 @@ checks:
   says: CHF
 hints:
 - Take one component at a time. Does its Service have endpoints, and are its pods running?
-- "`kubectl describe pod` shows why a container has not started."
+- "`kubectl describe pod NAME` shows why a container has not started."
 - "`front` has ready pods but no endpoints. Compare the Service's selector with the pod labels."
 solution: |
   kubectl get pods,endpointslices
   kubectl set selector service front app=front
-  kubectl describe pod -l app=stock
+  kubectl describe pod -l app=stock --show-events
   kubectl set image deployment stock main=nginx:1.27
-  kubectl describe pod -l app=billing
+  kubectl describe pod -l app=billing --show-events
   kubectl get configmap billing -o yaml
   kubectl patch configmap billing -p '{"data": {"currency": "EUR"}}'
   kubectl rollout status deployment stock

@@ -45,7 +45,7 @@ hints:
   exist?
 - Run `kubectl get validatingwebhookconfigurations` to list the webhooks.
 solution: |
-  kubectl describe replicaset -l app=$app
+  kubectl describe replicaset -l app=$app --show-events
   kubectl get validatingwebhookconfigurations
   kubectl delete validatingwebhookconfiguration $guard
 alternatives:

@@ -31,7 +31,7 @@ hints:
 - What prevents the two pods from running on the same node?
 - A rolling update starts a new pod before it stops an old one, and both pods need the volume.
 solution: |
-  kubectl describe pod -l app=$app
+  kubectl describe pod -l app=$app --show-events
   kubectl patch deployment $app --type=json -p '[
     {"op": "remove", "path": "/spec/template/spec/affinity"},
     {"op": "replace", "path": "/spec/strategy", "value": {"type": "Recreate"}}]'

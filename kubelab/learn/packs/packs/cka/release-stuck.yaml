@@ -41,10 +41,10 @@ checks:
   most: 4
 hints:
 - By default, this rolling update starts a new pod before it stops an old one. Was a new pod created?
-- Read the events of the new ReplicaSet with `kubectl describe rs -n $team`.
+- Read the events of the new ReplicaSet with `kubectl describe rs NAME -n $team`.
 - How many pods exist at once while three replicas are replaced one at a time?
 solution: |
-  kubectl describe rs -n $team
+  kubectl describe rs -n $team --show-events
   kubectl patch quota budget -n $team -p '{"spec": {"hard": {"pods": "4"}}}'
 alternatives:
 - |

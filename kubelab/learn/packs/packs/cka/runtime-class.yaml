@@ -40,7 +40,7 @@ hints:
 - The events of the ReplicaSet show what is missing.
 - A RuntimeClass needs only a name and a `handler`. See `kubectl explain runtimeclass`.
 solution: |
-  kubectl describe replicaset -l app=$app
+  kubectl describe replicaset -l app=$app --show-events
   kubectl apply -f - <<EOF
   apiVersion: node.k8s.io/v1
   kind: RuntimeClass

@@ -28,7 +28,7 @@ hints:
 - A Deployment creates its pods through a ReplicaSet. What do the ReplicaSet's events show?
 - Run `kubectl describe quota -n $team` to compare the current usage with the limit.
 solution: |
-  kubectl describe replicaset -n $team
+  kubectl describe replicaset -n $team --show-events
   kubectl patch quota limits -n $team -p '{"spec": {"hard": {"pods": "5"}}}'
 alternatives:
 - |

@@ -49,13 +49,13 @@ checks:
 - that: the application's environment variables are unchanged
   same: deployment/$app {.spec.template.spec.containers[0].env}
 hints:
-- Read the events in `kubectl describe pod`. What kills the container, and how long after it starts?
+- Read the events in `kubectl describe pod NAME`. What kills the container, and how long after it starts?
 - A startup probe holds off the liveness probe until the application has started.
 - >-
   `startupProbe` has the same fields as `livenessProbe`. Choose `periodSeconds` and
   `failureThreshold` so that they allow well over 45 seconds.
 solution: |
-  kubectl describe pod -l app=$app
+  kubectl describe pod -l app=$app --show-events
   kubectl patch deployment $app -p '
   spec:
     template:

@@ -39,11 +39,11 @@ hints:
   `kubectl get endpointslices` shows the pods behind a Service, and `kubectl get pods` shows which
   of them are ready.
 - >-
-  Read the events in `kubectl describe pod`. Which path does the readiness probe request, and what
+  Read the events in `kubectl describe pod NAME`. Which path does the readiness probe request, and what
   is the response?
 - The application serves its readiness endpoint at `/ready`.
 solution: |
-  kubectl describe pod -l app=$app
+  kubectl describe pod -l app=$app --show-events
   kubectl patch deployment $app --type=json -p '[{"op": "replace", "path": "/spec/template/spec/containers/0/readinessProbe/httpGet/path", "value": "/ready"}]'
   kubectl rollout status deployment $app
 alternatives:

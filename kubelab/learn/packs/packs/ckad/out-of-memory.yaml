@@ -40,12 +40,12 @@ checks:
 - that: the application's environment variables are unchanged
   same: deployment/$app {.spec.template.spec.containers[0].env}
 hints:
-- "`kubectl describe pod` shows the container's last state, including the reason and the exit code."
+- "`kubectl describe pod NAME` shows the container's last state, including the reason and the exit code."
 - >-
   Compare the memory limit with what the application needs. You can change it with
   `kubectl set resources`.
 solution: |
-  kubectl describe pod -l app=$app
+  kubectl describe pod -l app=$app --show-events
   kubectl set resources deployment $app --limits=memory=128Mi
 alternatives:
 - kubectl set resources deployment $app --requests=memory=100Mi --limits=memory=0.25Gi

@@ -27,7 +27,7 @@ checks:
 - that: shop still uses its image from the private registry
   same: deployment/shop {.spec.template.spec.containers[*].image}
 hints:
-- Read the events in `kubectl describe pod` to see the registry's response.
+- Read the events in `kubectl describe pod NAME` to see the registry's response.
 - Store the credentials with `kubectl create secret docker-registry`.
 - >-
   Pods refer to such Secrets in `imagePullSecrets`. If you set that field on a ServiceAccount, it is

@@ -24,11 +24,11 @@ checks:
   kubectl: rollout status deployment $app --timeout=1m
   matches: successfully
 hints:
-- Run `kubectl describe pod` on the new pod, and read the error from the registry.
+- Run `kubectl describe pod NAME` on the new pod, and read the error from the registry.
 - Check the image tag for typos.
 solution: |
   kubectl get pods
-  kubectl describe pod -l app=$app
+  kubectl describe pod -l app=$app --show-events
   kubectl set image deployment $app nginx=nginx:1.28
 alternatives:
 - |

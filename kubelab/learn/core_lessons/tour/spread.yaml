@@ -39,7 +39,6 @@ hints:
 solution: |
   start_node node-2
   skip 30s
-  kubectl get pods -o wide
   # Sorted by node, the middle one of the three pods is always on the node that has two.
   kubectl delete pod $(kubectl get pods -l app=web --sort-by=.spec.nodeName -o jsonpath='{.items[1].metadata.name}')
 alternatives:

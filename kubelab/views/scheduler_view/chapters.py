@@ -30,9 +30,10 @@ from kubelab.views.core.stepping import by_stage, cursors
 from kubelab.views.core.stepping.stages import Stages
 from kubelab.views.core.view import View
 from kubelab.views.scheduler_view import replicas
-from kubelab.views.scheduler_view.model import count_steps, find_subject
+from kubelab.views.scheduler_view.decided import count_steps
 from kubelab.views.scheduler_view.other_apps import is_still_pending
 from kubelab.views.scheduler_view.record import ATTEMPTS, find_attempt, get_event_pod
+from kubelab.views.scheduler_view.shown import find_subject
 
 PREEMPT = "Preempt"
 

@@ -26,7 +26,7 @@ from kubelab.views.core.drawing.chips import describe_chips
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection import health
 from kubelab.views.core.view import Kind, View
-from kubelab.views.scheduler_view import controls, drawing, model, needs, play, queue
+from kubelab.views.scheduler_view import controls, decided, drawing, model, needs, play, queue
 from kubelab.views.scheduler_view.arithmetic import explain_score
 from kubelab.views.scheduler_view.bars import Frame, get_usage
 from kubelab.views.scheduler_view.chapters import find_result, get_stages, open_at, open_replica
@@ -345,7 +345,7 @@ KIND = Kind(
     drawing.draw,
     describe_frame,
     model.select_stops,
-    model.count_steps,
+    decided.count_steps,
     controls=controls.build_controls,
     selection_controls=controls.build_selection_controls,
     use=apply_input,

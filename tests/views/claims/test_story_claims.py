@@ -108,7 +108,7 @@ def test_step_does_not_wait_for_a_bound_pod_to_be_scheduled():
 
 def test_a_forgotten_decision_is_not_denied(monkeypatch):
     c = break_cluster("")
-    for module in ("sim.running.scans", "views.core.cursor", "views.scheduler_view.model"):
+    for module in ("sim.running.scans", "views.core.cursor", "views.scheduler_view.waiting"):
         monkeypatch.setattr(f"kubelab.{module}.MAX_SCANNED_EVENTS", 20)
     assert "older than the events that views cover" in repr(views.scheduler(c, "web"))
 

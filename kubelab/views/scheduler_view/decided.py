@@ -1,0 +1,356 @@
+"""Describe a decision of the scheduler, as far as a step has revealed it.
+
+A decision is a single event, but the view reveals it in steps: the scheduler takes the pod, each
+filter runs, the remaining nodes are scored, and pods are preempted if necessary. All steps show
+the nodes as they were when the decision was made.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import Any
+
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.objects import key_of
+from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
+from kubelab.explain.readers.rejections import format_resource
+from kubelab.explain.wording.scheduling import describe_failure, describe_filtering, explain_pass
+from kubelab.sim.interface.plurals import get_natural_sort_key
+from kubelab.sim.kernel import Event
+from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.drawing.evidence import Fact, compute
+from kubelab.views.scheduler_view import needs, preview, queue, replicas, rollout
+from kubelab.views.scheduler_view.arithmetic import name_fit_strategy
+from kubelab.views.scheduler_view.bars import Frame
+from kubelab.views.scheduler_view.nodes import (
+    RESOURCES,
+    Scene,
+    describe_group,
+    describe_node,
+    describe_usage,
+    explain_rejection,
+)
+from kubelab.views.scheduler_view.preemption import (
+    describe_preemption,
+    describe_story_preemption,
+    summarize_preemptions,
+)
+from kubelab.views.scheduler_view.record import (
+    DecisionRecord,
+    find_preemptions,
+    get_event_pod,
+    is_decision,
+    load_record,
+)
+from kubelab.views.scheduler_view.rows import MAX_ROWS, NodeGroup
+from kubelab.views.scheduler_view.shown import Shown
+
+# The column heading of each filter, and the question that it asks about a node.
+FILTERS = {
+    "NodeUnschedulable": ("Cordon", "Is the node schedulable?"),
+    "NodeName": ("Name", "Is it the node that the pod names?"),
+    "TaintToleration": ("Taints", "Does the pod tolerate the node's taints?"),
+    "NodeAffinity": ("Labels", "Do the node's labels match?"),
+    "NodePorts": ("Ports", "Are the host ports free?"),
+    "NodeResourcesFit": ("Resources", "Do the pod's requests fit?"),
+    "VolumeRestrictions": ("Access", "Is the volume available to this pod?"),
+    "NodeVolumeLimits": ("Attach", "Can the node attach more volumes?"),
+    "VolumeBinding": ("Volume", "Can the volumes be used on this node?"),
+    "VolumeZone": ("Zone", "Is the node in the volume's zone?"),
+    "PodTopologySpread": ("Spread", "Would the pods stay evenly spread?"),
+    "InterPodAffinity": ("Affinity", "Are the affinity rules between pods met?"),
+    "DynamicResources": ("Devices", "Are the devices available?"),
+}
+MIN_FILTERS_SHOWN = 3
+# If more Score plugins differ between the nodes, the last column adds up the rest.
+MAX_SCORE_COLUMNS = 3
+# The bars show CPU, unless a pod's share of a node's memory is this many times larger.
+MEMORY_BIAS = 2
+
+
+def describe_decided(
+    cluster: ClusterLike, cursor: Cursor, shown: Shown, record: DecisionRecord
+) -> Frame:
+    """Describe a real decision, what has led to it, and what has changed since."""
+    scene, moment, event = shown.scene, shown.moment, record.event
+    data = describe_decision(scene, record, cursor.part if event.id == cursor.focus else None)
+    data["woken_by"] = queue.explain_retry(cluster, event)
+    data["preempted"] = summarize_preemptions(find_preemptions(cluster, shown.key, event.id - 1))
+    data["eviction"] = describe_story_preemption(cluster, event)
+    if not (data["done"] and shown.pod):
+        return data
+    if cursor.event != event.id:
+        data["changed_nodes"] = preview.list_changed_nodes(cluster, event, moment)
+        if gone := _count_deleted_pods(scene, moment):
+            data["deleted"] = gone
+            data["earlier_number"] = _find_earlier_number(cluster, scene)
+    if not (data["node"] or data["victims"]):
+        data["stall"] = rollout.find_stall(cluster, cursor.event, moment, shown.pod)
+    return data
+
+
+def _choose_filters(record: DecisionRecord) -> list[str]:
+    """Choose the filters that get a column: those that reject a node, and a few common ones."""
+    ran = record.get("ran") or ()
+    shown = {*(record.get("refused") or ()), needs.RESOURCES_PLUGIN}
+    for plugin in ("NodeUnschedulable", "TaintToleration"):
+        if len(shown) < MIN_FILTERS_SHOWN:
+            shown.add(plugin)
+    return [plugin for plugin in ran if plugin in shown]
+
+
+def _list_steps(record: DecisionRecord) -> list[tuple[str, str]]:
+    filters = [("filter", plugin) for plugin in _choose_filters(record)]
+    preempt = [("preempt", "")] if record.get("victims") else []
+    return [("take", ""), *filters, ("end", ""), *preempt]
+
+
+def count_steps(cluster: ClusterLike, event: Event, options: dict[str, Any]) -> int:
+    """Return the number of steps in which an event is shown."""
+    if not (get_event_pod(event) and is_decision(event)):
+        return 1
+    return len(_list_steps(load_record(cluster, event.id)))
+
+
+def _count_deleted_pods(scene: Scene, moment: SnapshotLike) -> int:
+    return len(scene.locate_pods().keys() - map(key_of, moment.list("Pod")))
+
+
+def _find_earlier_number(cluster: ClusterLike, scene: Scene) -> int | None:
+    """Return the pod's number at the time of its decision, which is the one on the track."""
+    if scene.pod is None:
+        return None
+    pods = replicas.list_replicas(cluster, scene.moment, scene.pod)
+    return replicas.get_number(scene.pod, pods.index(scene.pod))
+
+
+def summarize_requests(requests: dict[str, Fact]) -> dict[str, Any]:
+    requests = {name: fact for name, fact in requests.items() if fact["value"]}
+    amounts = [format_resource(name, fact["value"]) for name, fact in requests.items()]
+    text = f"requests {', '.join(amounts) or 'no CPU or memory'}"
+    return {"text": text, "field": "containers", "facts": list(requests.values())}
+
+
+def _choose_resource(record: DecisionRecord) -> str:
+    """Choose the resource that most nodes lack, that the draft changes, or that fills them."""
+    rejections = (record.get("rejected") or {}).values()
+    short = Counter(name for rejection in rejections for name in rejection.get("short", ()))
+    cpu, memory = record.get("requests") or (0, 0)
+    _, all_cpu, _, all_memory = next(iter((record.get("usage") or {}).values()), (0, 1, 0, 1))
+    fuller = "memory" if memory * all_cpu > MEMORY_BIAS * cpu * all_memory else "cpu"
+    return max(RESOURCES, key=lambda name: (short[name], name in record.changes, name == fuller))
+
+
+def describe_decision(scene: Scene, record: DecisionRecord, part: int | None) -> dict[str, Any]:
+    """Describe a decision up to one of its steps, or all of it if `part` is None."""
+    steps = _list_steps(record)
+    shown = steps if part is None else steps[: part + 1]
+    done = ("end", "") in shown
+    gates, remaining = [], record.get("looked")
+    for plugin in _choose_filters(record):
+        title, question = FILTERS.get(plugin, (plugin, "Does the plugin accept the node?"))
+        ran = ("filter", plugin) in shown
+        lost = (record.get("refused", plugin) or 0) if ran else 0
+        remaining -= lost
+        gates.append({"plugin": plugin, "title": title, "ask": question, "ran": ran, "lost": lost})
+    requests = {name: record.cite("requests", index) for name, index in RESOURCES.items()}
+    resource = _choose_resource(record)
+    following = steps[len(shown)] if len(shown) < len(steps) else ("", "")
+    stage = None
+    if shown[-1][0] == "filter" and following == ("end", ""):
+        stage = describe_filtering(record.detail)
+    elif shown[-1][0] == "end" and not (record.get("feasible") or record.get("victims")):
+        is_filtered = record.get("refused") and record.get("ran") and not record.changes
+        stage = describe_failure(record.detail) if is_filtered and part is not None else None
+    return {
+        "event": record.event.id,
+        "stage": list(stage) if stage else None,
+        "passed_because": explain_pass(record.detail, shown[-1][1]),
+        "needs": [summarize_requests(requests), *scene.requirements.summary],
+        "done": done,
+        "step": ("", "") if part is None else shown[-1],
+        "next": following,
+        "gates": gates,
+        "all": record.get("looked"),
+        "total": record.get("total"),
+        "remaining": remaining,
+        "resource": resource,
+        "request": requests[resource]["value"] or 0,
+        "requests": {name: fact["value"] or 0 for name, fact in requests.items()},
+        "cpu": requests["cpu"]["value"] or 0,
+        "largest_cpu": max([usage[1] for usage in (record.get("usage") or {}).values()] + [0]),
+        "largest_memory": max([usage[3] for usage in (record.get("usage") or {}).values()] + [0]),
+        "node": record.get("node"),
+        "is_held": bool(record.get("waits_for") or record.get("failed")),
+        "winner": record.get("node") if done else None,
+        "message": (record.get("message") or "") if done else "",
+        "message_source": record.cite("message") if done else None,
+        "victims": list(record.get("victims") or ()),
+        "nominated": record.get("nominated") or "",
+        "changes": record.changes,
+        "what_if": bool(record.changes),
+        "recomputed": bool(record.event.detail.get("recomputed")),
+        "kept": sorted(
+            record.get("totals") or filter(None, [record.get("node")]), key=get_natural_sort_key
+        ),
+        "points": _compare_scores(record) if done and record.get("totals") else None,
+    }
+
+
+def _cite_points(record: DecisionRecord, plugin: str, node: str) -> Fact:
+    """Cite a plugin's normalized score for a node, multiplied by the plugin's weight."""
+    return compute("product", *(record.cite("scores", plugin, node, index) for index in (1, 2)))
+
+
+def _compare_scores(record: DecisionRecord) -> dict[str, Any]:
+    """Find the plugins whose scores differ between any of the nodes, and explain the lead."""
+    scores, totals = record.get("scores"), record.get("totals")
+    ranking = sorted(totals, key=lambda name: (name != record.get("node"), -totals[name]))
+    best, rival = ranking[0], ranking[min(1, len(ranking) - 1)]
+    tied = [name for name in ranking[1:] if totals[name] == totals[best]]
+    ranges = {}
+    for plugin, column in scores.items():
+        points = [normalized * weight for _, normalized, weight in column.values()]
+        ranges[plugin] = max(points) - min(points)
+    gaps = {
+        plugin: compute("difference", *(_cite_points(record, plugin, n) for n in (best, rival)))
+        for plugin in scores
+    }
+    differing = sorted(filter(ranges.__getitem__, scores), key=lambda plugin: -ranges[plugin])
+    # If all nodes are alike, show the plugins that usually decide.
+    differing = differing or [plugin for plugin in scores if plugin.startswith("NodeResources")]
+    columns = [[plugin] for plugin in differing]
+    if len(columns) > MAX_SCORE_COLUMNS:
+        columns[MAX_SCORE_COLUMNS - 1 :] = [differing[MAX_SCORE_COLUMNS - 1 :]]
+    # The order is the same for every replica and for every position of a slider.
+    columns.sort(
+        key=lambda one: (len(one), one[0].startswith("NodeResources"), list(scores).index(one[0]))
+    )
+    equal = [_cite_points(record, plugin, best) for plugin in scores if plugin not in differing]
+    return {
+        "columns": [
+            {"plugins": plugins, "weight": record.cite("scores", plugins[0], best, 2)}
+            for plugins in columns
+        ],
+        "equal": compute("sum", *equal),
+        "fit_rewards": name_fit_strategy(record, [best, rival]),
+        "best": best,
+        "rival": rival,
+        "tied": compute("count", *(record.cite("totals", name) for name in tied)),
+        # An old decision in a large cluster lists only its best nodes.
+        "more_may_tie": len(tied) + 1 == len(totals) < record.get("feasible"),
+        "lead": compute("difference", record.cite("totals", best), record.cite("totals", rival)),
+        "gaps": {plugin: gaps[plugin] for plugin in differing if gaps[plugin]["value"]},
+    }
+
+
+def describe_row(
+    scene: Scene, record: DecisionRecord | None, group: NodeGroup, node: str, data: dict[str, Any]
+) -> dict[str, Any]:
+    result: dict[str, Any] = {
+        "name": "",
+        "group": group.key,
+        "verdict": group.verdict,
+        "plugin": group.plugin,
+        "reason": group.reason,
+        "reason_facts": list(group.facts),
+        # Whether the node is also counted in the row of its group.
+        "open": bool(node) and data["nodes"] > MAX_ROWS and group.count["value"] > 1,
+        "next_page": None,
+        "total": None,
+    }
+    if node:
+        result |= describe_node(scene, record, node, data["resource"])
+        other = "memory" if data["resource"] == "cpu" else "cpu"
+        result["other"] = describe_usage(scene, record, node, other)
+        if node == data["nomination"]:
+            result["labels"].insert(0, "nominated")
+    else:
+        result |= {"count": group.count, "expandable": bool(group.names), "members": group.names}
+        result |= describe_group(
+            scene, group.names if len(group.names) == group.count["value"] else []
+        )
+    if record is None:
+        return result
+    if node and group.verdict == "rejected":
+        rejection = record.get("rejected", node)
+        result["plugin"] = rejection["plugin"]
+        result["reason"] = explain_rejection(rejection)
+        result["reason_facts"] = record.cite_all("rejected", node)
+        for name in rejection.get("short", ()):
+            amounts = (record.cite("rejected", node, "short", name, one) for one in ("of", "free"))
+            result["reason_facts"].append(compute("difference", *amounts))
+        if "volume" in rejection:
+            result["reason_facts"] += [fact for need in data["needs"] for fact in need["facts"]]
+    elif group.verdict == "scored" and group.reason:
+        totals = [record.cite("totals", group.names[index]) for index in (-1, 0)]
+        totals = [compute("difference", total, data["points"]["equal"]) for total in totals]
+        result["reason"] = f"with scores from {totals[0]['value']} to {totals[1]['value']}"
+        result["reason_facts"] = totals
+    elif group.verdict == "scored":
+        node = node or group.names[0]
+        result["total"] = record.cite("totals", node)
+        result["parts"] = [
+            compute("sum", *(_cite_points(record, plugin, node) for plugin in column["plugins"]))
+            for column in data["points"]["columns"]
+        ]
+    return result
+
+
+def describe_outcome(
+    cluster: ClusterLike, scene: Scene, record: DecisionRecord, data: dict[str, Any], search: str
+) -> dict[str, Any]:
+    """Describe the scores of the nodes that are shown, or preemption, or what would help."""
+    totals = (record.get("totals") or {}) if data["done"] else {}
+    names = [row["name"] or row["group"].removeprefix("like ") for row in data["rows"]]
+    names = [name for name in dict.fromkeys(names) if name in totals]
+    result: dict[str, Any] = {
+        "totals": {name: totals[name] for name in names},
+        "misses_near": [],
+        "remedies": {},
+    }
+    if totals:
+        result["scale"] = [
+            {
+                "plugin": plugin,
+                "weight": next(iter(column.values()))[2],
+                "cells": {name: describe_score(*column[name]) for name in names},
+            }
+            for plugin, column in record.get("scores").items()
+        ]
+        # A plugin with a weight of 0 does not run, but you can still raise its weight again.
+        disabled = [name for name, n in record.changes.get("weights", {}).items() if not n]
+        result["scale"] += [{"plugin": name, "weight": 0, "cells": {}} for name in disabled]
+        fits = record.get("scores", "NodeResourcesFit") or {}
+        if len({tuple(fits[name]) for name in names if name in fits}) > 1:
+            pods = (parse_pod(pod) for name in names for pod in scene.pods.get(name, ()))
+            if any(map(_lacks_requests, pods)):
+                result["has_default_requests"] = True
+    elif data["victims"] and data["next"] == ("", ""):
+        result["preemption"] = describe_preemption(scene, record, data["resource"], search)
+    elif data["done"] and not data["winner"] and not record.changes:
+        if record.remedies is None:
+            rejected = list(record.get("rejected") or ())
+            rejections = needs.find_rejections(cluster, record.event.id, data["pod"], rejected)
+            record.remedies = needs.find_nearest_fits(rejections)
+            record.fix = needs.find_smallest_change(cluster, record.event)
+        result["misses_near"], result["fix"] = record.remedies, record.fix
+        if get_journal(cluster).is_task:
+            # The suggestion would solve the task, or break its rules.
+            result["fix"] = None
+        # The scheduler records a remedy only for the filters that ran on the node.
+        facts = {node: record.cite("rejected", node, "miss") for node, _ in record.remedies}
+        result["remedies"] = {
+            node: facts[node] for node, remedy in record.remedies if facts[node]["value"] == remedy
+        }
+    return result
+
+
+def _lacks_requests(pod: PodInfo) -> bool:
+    return (pod.nonzero_cpu, pod.nonzero_memory) != (pod.requests.cpu, pod.requests.memory)
+
+
+def describe_score(raw: int, normalized: int, weight: int) -> dict[str, int]:
+    """Name the numbers that the scheduler records for one plugin and node."""
+    return {"raw": raw, "normalized": normalized, "weight": weight, "weighted": normalized * weight}

@@ -28,7 +28,9 @@ from kubelab.network.addresses import is_address, join_host_port
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import Hop, HttpRequest, HttpResponse, Resolution
 from kubelab.node.programs.generic import GenericProgram
+from kubelab.node.programs.webserver import WebServer
 from kubelab.node.runtime import resource_usage
+from kubelab.node.runtime.cri.checkpoint import get_main_program
 from kubelab.node.runtime.cri.container import Container
 from kubelab.node.runtime.cri.runtime_service import Runtime
 from kubelab.node.runtime.pod_clients import A_AND_AAAA
@@ -168,6 +170,8 @@ class CachedLookup(NamedTuple):
     expires_ns: int
     # Whether only some of the DNS servers could be reached when the latest lookup began.
     is_unreliable: bool = False
+    # The node of the client, while its lookup is under way.
+    node: str = ""
 
 
 def parse_destination(
@@ -313,6 +317,7 @@ class Router:
             lookup = self.lookups[key] = lookup._replace(
                 expires_ns=now + LOST_DNS_SECONDS * SECOND,
                 is_unreliable=self._is_dns_unreliable(client),
+                node=client.node,
             )
             token = ("lookup", client.address, host, domain)
             self.generator.ask_tools(
@@ -354,7 +359,17 @@ class Router:
         self.lookups[address, host] = CachedLookup(resolution, now, now + seconds * SECOND)
         if resolution.addresses:
             self.known_names[domain, host] = resolution
+        if lookup:
+            self._notify_proxies(lookup.node, address, resolution)
         self.forget_routes()
+
+    def _notify_proxies(self, node: str, address: str, resolution: Resolution) -> None:
+        """Tell the nginx at an address of a lookup that the load has made in its place."""
+        runtime = self.generator.world.components.get(f"runtime/{node}")
+        for container in getattr(runtime, "containers", {}).values():
+            program, process = get_main_program(container), container.process
+            if isinstance(program, WebServer) and container.running and process.ip == address:
+                program.on_lookup(process, resolution)
 
     # Routes.
 

@@ -89,13 +89,18 @@ class SessionEntry:
         """Whether Hint may still answer. A check's hint is given whenever its goal fails."""
         return self.item.has_check_hints or bool(self.list_remaining_hints())
 
-    def choose_hint(self, unmet: Check | None) -> Hint | None:
-        """Choose the failing check's own hint first, and after it the item's next one."""
-        remaining = self.list_remaining_hints()
+    def choose_hint(self, unmet: Check | None, *, is_untouched: bool = False) -> Hint | None:
+        """Choose between the failing check's own hint and the item's next one.
+
+        A check's hint states a repair, so it comes first only after the learner has tried one.
+        """
+        nudge = next(iter(self.list_remaining_hints()), None)
+        if unmet is None or not unmet.hint:
+            return nudge
+        repair = Hint(unmet.hint)
         # It is repeated for a learner who returns to this goal, or who has seen all the others.
-        if unmet is not None and unmet.hint and (unmet != self.hinted_check or not remaining):
-            return Hint(unmet.hint)
-        return remaining[0] if remaining else None
+        is_known = unmet == self.hinted_check and repair in self.given_hints
+        return nudge if nudge and (is_untouched or is_known) else repair
 
     @property
     def points(self) -> float:
@@ -293,7 +298,9 @@ class PracticeSession:
             return Note("there are no hints in an exam", "type `next` to continue")
         # Finding the goal runs the checks, which is wasted if no hint could follow.
         unmet = self._find_unmet_check() if entry.has_more_hints else None
-        hint = entry.choose_hint(unmet)
+        hint = entry.choose_hint(
+            unmet, is_untouched=unmet is not None and self.stage.is_untouched()
+        )
         if hint is None:
             return self._report_no_hints()
         is_exhausted = hint in entry.given_hints and unmet == entry.hinted_check

@@ -81,6 +81,12 @@ class TaskJournal(FolderJournal):
         self._requests: dict[str, None] = {}
         self._task_start = self.mark()
         self.runner.read_manifests = self.read_manifests
+        self.runner.has_edited_files = self.has_edited_files
+
+    def has_edited_files(self) -> bool:
+        """Check whether the files differ from those that the task began with."""
+        self.load_files()
+        return self.read_files() != self.starting_files
 
     def read_manifests(self) -> dict[str, str]:
         """Return the learner's files in the task's folder of manifests, and record them."""

@@ -7,6 +7,8 @@ The hostnames in `proxy_pass` must resolve at startup, and the server must be ab
 temporary files and its PID file.
 
 Upstream: the official nginx and httpd images. Not simulated: TLS, conditions and rewrites.
+A real nginx keeps the addresses that it found at startup. This one looks a name up for every
+request, because stored attempts may rely on that, and logs when it makes a difference.
 """
 
 from __future__ import annotations
@@ -91,6 +93,10 @@ class WebServer(Server):
         self.upstreams: dict[str, str] = {}
         # The hostnames that must still be resolved before the server can start.
         self.unknown: list[str] = []
+        # The addresses that a real nginx would keep for each of them. After a reload, they are
+        # empty until the next request has looked the name up.
+        self.kept_addresses: dict[str, tuple[str, ...]] = {}
+        self.notices: tuple[str, ...] = ()
         # The directives at the top level and in the `http` block, such as the paths that it writes.
         self.paths: tuple[Directive, ...] = ()
 
@@ -106,12 +112,7 @@ class WebServer(Server):
             process.log(problem)
             process.exit(1)
             return
-        hosts = (
-            host
-            for block in _list_directives(self.sites)
-            for host in self._get_upstream_hosts(block)
-        )
-        self.unknown = list(dict.fromkeys(hosts))
+        self.unknown = list(self.kept_addresses)
         if self.unknown:
             process.ask("start", "resolve", self.unknown[0], "A")
         else:
@@ -200,6 +201,11 @@ class WebServer(Server):
             for block in inner
             if block.name == "server"
         )
+        self.kept_addresses = {
+            host: ()
+            for block in _list_directives(self.sites)
+            for host in self._get_upstream_hosts(block)
+        }
         return True
 
     def _get_upstream_hosts(self, block: Directive) -> list[str]:
@@ -218,16 +224,36 @@ class WebServer(Server):
                 process.log(f"nginx: [emerg] {text} in /etc/nginx/conf.d/default.conf")
                 process.exit(1)
                 return None
-            del self.unknown[0]
+            self.kept_addresses[self.unknown.pop(0)] = result.addresses
             if self.unknown:
                 process.ask("start", "resolve", self.unknown[0], "A")
             else:
                 self.begin(process)
             return None
+        if isinstance(result, Exchange) and result.resolution is not None:
+            self.on_lookup(process, result.resolution)
         if not isinstance(result, Exchange) or result.error:
             timed_out = isinstance(result, Exchange) and "timed out" in result.error
             return self.finished(process, self.problem(504 if timed_out else 502))
         return self.finished(process, HttpResponse(result.status, result.body))
+
+    def on_lookup(self, process: Process, lookup: Resolution) -> None:
+        """Log once if a request goes elsewhere than a real nginx would send it."""
+        kept = self.kept_addresses.get(lookup.name)
+        # A real nginx also resolves a variable for each request, and fails without the Service.
+        if kept is None or lookup.rcode == "NXDOMAIN":
+            return
+        if not kept:
+            self.kept_addresses[lookup.name] = lookup.addresses
+        elif set(kept).isdisjoint(lookup.addresses):
+            answer = ", ".join(sorted(lookup.addresses)) or "no address"
+            notice = (
+                f'kubelab: this nginx looked up "{lookup.name}" again, and got {answer}. A real '
+                f"nginx would keep using {', '.join(kept)} until it is reloaded or restarted."
+            )
+            if notice not in self.notices:
+                self.notices += (notice,)
+                process.log(notice)
 
     # Responses.
 

@@ -73,6 +73,8 @@ class Session:
         # Alternative wording to use if there are multiple errors, by index in `err`.
         self.among: dict[int, str] = {}
         self.documents = 0
+        # Whether `describe` has left out events that it would show for a single object.
+        self.has_omitted_events = False
         self.namespace = (
             flags.get_string("namespace", namespace)
             or self._get_context().get("namespace")

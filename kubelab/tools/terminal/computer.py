@@ -234,6 +234,8 @@ class Computer:
         self.download_failures: dict[str, DownloadFailure] = {}
         self.missed_downloads = 0
         self.last_attempt: Attempt | None = None
+        # Whether a `kubectl describe` in the current command line has left out events.
+        self.has_omitted_events = False
         # Whether a task's folder holds the home directory, so that Undo leaves its files alone.
         self.keeps_task_files = False
         # What the commands exchange with the front end.

@@ -68,6 +68,8 @@ def _run(run: ProgramRun, call: KubectlCall) -> int:
         if console.session is None:
             script.write(out)
             script.write_error(err)
+        elif console.session.has_omitted_events:
+            computer.has_omitted_events = True
         console.flush()
     finally:
         console.files.close()

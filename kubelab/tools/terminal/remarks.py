@@ -31,6 +31,10 @@ PASTED = re.compile(f"[{''.join(REMEDIES)}]")
 PROSE = re.compile(r"(?:^| )#.*|(?<=\w)\u2019(?=\w)|(?<=\w )[\u2013\u2014](?= \w)")
 CONTEXT_LENGTH = 12
 MISSING_PATH = re.compile(r'error: the path "([^"]+)" does not exist')
+OMITTED_EVENTS = (
+    "describe has left out the events. To see them, give one object's full name, or add "
+    "--show-events."
+)
 
 
 @dataclass

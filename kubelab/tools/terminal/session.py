@@ -404,6 +404,7 @@ class TerminalSession:
                 computer.history[:] = [*computer.history[1 - MAX_HISTORY :], command]
             self._running, shell.has_failed_stage = command, False
             self._is_typed = computer.is_interactive
+            computer.has_omitted_events = False
             shell.errors.clear()
             self._run_command(command)
         elif computer.is_interactive and self._buffer.delimiter is None and line[-1:] != "\\":
@@ -427,6 +428,8 @@ class TerminalSession:
             elif self._is_typed and shell.errors:
                 stderr = "".join(shell.errors)
                 added.notices += remarks.advise_on_warning(command, stderr, self.cluster)
+        if self._is_typed and computer.has_omitted_events:
+            added.notices.append(remarks.OMITTED_EVENTS)
         for sentence in dict.fromkeys([*added.notices, *self.last_hints]):
             self._report(sentence)
 

@@ -99,6 +99,9 @@ def describe_quorum(data: dict[str, Any]) -> str:
     spare = data["together"] - data["quorum"]
     outlook = f"survives {plural(spare, 'failure') if spare else 'no failure'}"
     connected = f"{data['together']} of {plural(data['voters'], 'member')} connected"
+    if data.get("is_asking"):
+        # The quorum would give away the answer to the question beside the picture.
+        return connected
     return f"{connected} · quorum {data['quorum']} · {outlook if data['able'] else 'no writes'}"
 
 

@@ -24,6 +24,7 @@ from kubelab.views.comparing import sweeps
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.controls.dispatch import show_action
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_fields, compute, constant
 from kubelab.views.core.drawing.palette import get_actor
 from kubelab.views.core.drawing.picture import STACK_BELOW, Picture
@@ -158,6 +159,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         data["members"] = [motion.run_timer(member, cursor.ns) for member in data["members"]]
         data["playing_ns"] = cursor.ns
     is_animated = message and cursor.since and (cursor.event, cursor.shows) == (cursor.focus, STEP)
+    experiment = get_desk(cluster).experiment
+    if experiment is not None and cursor.event <= experiment.since:
+        data["is_asking"] = True
     return data | {
         "flights": [
             {**one, "text": _get_label(one["verb"])}

@@ -128,6 +128,7 @@ def test_a_reapplied_ingress_leaves_nothing_behind_but_a_patch_does(monkeypatch)
 def test_a_hint_begins_with_the_goal_that_fails_now():
     task = learn.challenge("kube-proxy/connect")
     first, second = (f"Not true yet: {check.that}." for check in task.item.checks[:2])
+    task.journal.type("feed", "kubectl expose deployment api --name=backend --port=80")
     assert task.hint().plain().startswith(f"{first} Hint: The variable is named")
     task.journal.type("feed", "kubectl expose deployment api --port=80 --target-port=8080")
     assert task.get_state()["hints"][0].startswith("Hint: The variable is named")
@@ -277,7 +278,7 @@ def test_every_goal_has_a_short_hint_of_its_own(lesson):
 def test_a_hint_first_says_why_a_file_has_not_reached_the_cluster():
     task = learn.challenge("your-app/write")
     generate = "kubectl create deployment greeter --image=nginx --dry-run=client"
-    assert "http-echo:1.0. Hint: " in task.hint().plain()
+    assert "http-echo:1.0. Hint 1/" in task.hint().plain()
     task.journal.type("feed", f"{generate} > app/deployment.yaml")
     assert "app/deployment.yaml, line 1: This file holds kubectl's reply" in task.hint().plain()
     task.journal.type("feed", f"{generate} -o yaml > app/deployment.yaml")

@@ -81,8 +81,21 @@ def test_a_refused_command_gets_its_remedy_only_if_one_is_likely():
         assert not find_advice(line), line
 
 
+def test_a_closed_port_names_the_pods_that_the_service_selects():
+    task = learn.challenge("kube-proxy/connect")
+    enter(task, "kubectl expose deployment shop --name=api --port=80 --target-port=8080")
+    assert "selects the pods with app=shop, which listen on 80" in task.check().plain()
+
+
+def test_verbs_without_commas_are_shown_with_them():
+    task = learn.challenge("ops-access/team")
+    enter(task, "kubectl create role reader -n sales --verb=get list watch --resource=pods")
+    assert "--verb=get,list,watch" in task.journal.last_output
+
+
 def test_the_hint_of_a_goal_that_is_met_gives_way_to_the_next():
     task = learn.challenge("ops-access/team")
+    enter(task, "kubectl create serviceaccount dashboard -n sales")
     assert "--clusterrole=edit" in task.hint().plain()
     enter(task, BIND_BEN)
     task.hint()

@@ -36,6 +36,7 @@ def enter(task, line):
 @pytest.mark.slow
 def test_a_goals_hint_comes_first_and_returns_with_its_goal(tmp_path):
     task = open_task(tmp_path)
+    enter(task, "kubectl create configmap wrong")
     for_a = "Not true yet: a exists.\nHint: Create a."
     assert enter(task, "hint") == for_a
     enter(task, "kubectl create configmap a")
@@ -57,6 +58,23 @@ def test_a_goals_hint_comes_first_and_returns_with_its_goal(tmp_path):
     assert task.sitting.entry.tries == 0
     enter(task, "kubectl create configmap c")
     assert "no more hints" in enter(task, "hint")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("change", ["kubectl create configmap wrong", "echo x > a.yaml"])
+def test_a_learner_who_has_only_looked_gets_a_nudge_first(tmp_path, change):
+    task = open_task(tmp_path)
+    enter(task, "kubectl get configmaps; kubectl delete pod none; skip 5s; check")
+    assert enter(task, "hint").endswith("Hint 1 of 2: Read the task.")
+    enter(task, change)
+    assert enter(task, "hint").endswith("Hint: Create a.")
+    assert enter(task, "hint").endswith("Hint 2 of 2: Read it again.")
+
+
+def test_an_untouched_task_tells_the_repair_after_its_nudges(tmp_path):
+    task = open_task(tmp_path)
+    hints = [enter(task, "hint").rpartition(": ")[2] for _ in range(3)]
+    assert hints == ["Read the task.", "Read it again.", "Create a."]
 
 
 def test_a_task_without_the_field_counts_upward_until_its_hints_end(tmp_path):

@@ -27,7 +27,7 @@ ITEMS = {name: packs.load_item(PACK, name, SEED) for name in PACK.order}
 HARMLESS = re.compile(
     r"mistype (name: (nginx|whoami)|maxSkew|seconds|image: traefik|.*not-a-real-key)| path: /$"
     r"|^deployment .*(omit ports|containerPort)|^backend .*replicas|^finale .*mistype replicas"
-    r"|^finale .*(omit (topologySpread|labelSelector|matchLabels)| app:)"
+    r"|^finale .*(omit (topologySpread|labelSelector|matchLabels)| app:)|omit nodeTaintsPolicy"
 )
 
 

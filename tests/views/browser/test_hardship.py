@@ -95,7 +95,7 @@ def test_widgets_that_load_slowly_still_hear_the_kernel(notebook: Notebook) -> N
         page.locator("[data-do=hint]").click(timeout=timeout)
     finally:
         page.evaluate("() => stopDelaying()")
-    expect(page.locator(".kl-task-side")).to_contain_text("Hint: The pod", timeout=timeout)
+    expect(page.locator(".kl-task-side")).to_contain_text("Hint 1/", timeout=timeout)
     page.locator(".kl:not([aria-busy])").wait_for()
     assert "not answered" not in page.locator(".kl").inner_text()
     # Jupyter logs each message that anywidget has dropped.

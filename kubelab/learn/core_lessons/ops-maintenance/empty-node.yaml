@@ -21,10 +21,11 @@ checks:
   same: [poddisruptionbudget/tickets, daemonset/agent]
   hint: Choose More and then Start over. The budget allows an eviction as soon as tickets has more Ready pods than it requires, and a drain can skip the DaemonSet.
 - that: no pod of tickets is on node-1
-  kubectl: get pods -l app=tickets -o jsonpath={.items[*].spec.nodeName}
-  lacks: node-1
-  report: pods -l app=tickets {STATUS} {NODE}
-  hint: A cordon moves no pods, so drain node-1, with `--ignore-daemonsets`. That needs another node that is not cordoned, and more Ready pods than the budget requires. Look at `kubectl get nodes` and `kubectl get pdb`, and first use `kubectl uncordon` and `kubectl scale` for what is missing.
+  # A relabeled pod loses its owner, but keeps the prefix with its template's hash.
+  kubectl: get pods --field-selector=spec.nodeName=node-1 -o jsonpath={.items[*].metadata.generateName}
+  lacks: '(^| )tickets-[bcdf4-9]+-( |$)'
+  report: pods -l app!=agent {STATUS} {NODE}
+  hint: A cordon moves no pods, so drain node-1, with `--ignore-daemonsets`. That needs another node that is not cordoned, and more Ready pods than the budget requires. Look at `kubectl get nodes` and `kubectl get pdb`, and first use `kubectl uncordon` and `kubectl scale` for what is missing. A relabeled pod still counts.
 - that: node-1 is cordoned
   kubectl: get node node-1 -o jsonpath={.spec.unschedulable}
   says: "true"

@@ -9,7 +9,7 @@ vary:
   memory: [64Mi, 96Mi, 128Mi, 160Mi, 192Mi, 256Mi]
 text: |
   Grow `$app` to $replicas replicas, each of which requests `$cpu` of CPU and `$memory` of memory. Make the scheduler spread
-  them evenly over the nodes, even if a new pod has to wait for a node to come back.
+  them evenly over the nodes, even if a new pod has to wait for room on one of them.
 start:
   apply: [client.yaml]
 checks:
@@ -42,15 +42,20 @@ checks:
   report: deployment $app {.spec.template.spec.containers[0].resources}
   hint: >-
     Beside the container's `image`, add `resources`, then `requests`, and below that `cpu: $cpu` and `memory: $memory`, with exactly these units.
-- that: new pods spread evenly, even if they must wait for a node
+- that: new pods spread evenly, even if they must wait for room on a node
+  # Two pods keep the app off their nodes for a while. A cordon would not do, because `nodeTaintsPolicy: Honor`
+  # leaves such nodes out. The pods request nothing, and no quota or policy of the learner's namespace applies to them.
   after: |
     settle
-    kubectl cordon node-2 node-3
     kubectl scale deployment $app --replicas=0
     skip 1m
+    kubectl run block-2 -n kube-system --image=nginx:1.27 --overrides='{"spec": {"priorityClassName": "system-node-critical", "nodeName": "node-2", "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [{"topologyKey": "kubernetes.io/hostname", "namespaces": ["default"], "labelSelector": {"matchLabels": {"app": "$app"}}}]}}}}'
+    kubectl run block-3 -n kube-system --image=nginx:1.27 --overrides='{"spec": {"priorityClassName": "system-node-critical", "nodeName": "node-3", "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [{"topologyKey": "kubernetes.io/hostname", "namespaces": ["default"], "labelSelector": {"matchLabels": {"app": "$app"}}}]}}}}'
+    skip 5s
     kubectl scale deployment $app --replicas=$replicas
     skip 20s
     kubectl uncordon node-2 node-3
+    kubectl delete pod block-2 block-3 -n kube-system --now
     skip 1m
   kubectl: get pods -l app=$app --sort-by=.spec.nodeName -o jsonpath='{range .items[*]}{.spec.nodeName},{end}'
   matches: ^(node-1,){1,2}(node-2,){1,2}(node-3,){1,2}$
@@ -61,6 +66,7 @@ checks:
   hint: >-
     Beside `containers`, add `topologySpreadConstraints`. Its item needs `maxSkew: 1`, `topologyKey: kubernetes.io/hostname`, and `whenUnsatisfiable:
     DoNotSchedule`, which makes a pod wait. It counts no pods without a `labelSelector` whose `matchLabels` has `app: $app`.
+    For a real cluster, add `nodeTaintsPolicy: Honor`.
 - that: the files in shop/ build all this on a new cluster
   rebuild: shop
   hint: >-

@@ -223,7 +223,13 @@ def _describe_closed_port(runner: Runner, problems: Problems, service: Obj) -> F
     if problem.root_cause.reason != "closed port":
         return None
     ports = problem.root.values.get("open_ports")
-    cause = f"The app listens on {join_names(map(str, ports))}." if isinstance(ports, list) else ""
+    cause = ""
+    if isinstance(ports, list):
+        # The port may be right and the selector wrong, so say which pods these are.
+        labels = get(service, "spec", "selector") or {}
+        selector = ",".join(f"{key}={value}" for key, value in labels.items())
+        pods = f"The Service selects the pods with {selector}, which" if selector else "Its pods"
+        cause = f"{pods} listen on {join_names(map(str, ports))}."
     command = f"kubectl get service {_format_name(subject)} -o yaml"
     return Finding(f"that {problem.brief}", command, cause=cause)
 

@@ -100,6 +100,8 @@ class Runner:
         self.evidence: list[Evidence] = []
         # Returns the learner's files, if the task has a folder of `manifests`.
         self.read_manifests: Callable[[], Mapping[str, str]] = dict
+        # Only a simulated terminal knows this.
+        self.has_edited_files: Callable[[], bool] = bool
 
     def fork(self) -> Runner:
         """Return a runner on a copy of the cluster."""

@@ -21,6 +21,7 @@ from typing import Any, cast
 from kubelab.api.errors import ApiError
 from kubelab.api.formats import manifests
 from kubelab.cluster.cluster import Cluster
+from kubelab.explain.records.actions import has_changes
 from kubelab.learn.packs.items import INCIDENT, QUESTION, Check, InitialCluster, Item, ScriptCommand
 from kubelab.learn.packs.loading import paths, source
 from kubelab.learn.packs.loading.evidence import collect_evidence
@@ -235,6 +236,10 @@ class Stage:
             self._unmet_check = next((one.check for one in results if not one.holds), None)
             self._checked_work = work
         return self._unmet_check
+
+    def is_untouched(self) -> bool:
+        """Check whether the learner has changed neither the cluster nor a file."""
+        return not has_changes(self.cluster, self.since) and not self.runner.has_edited_files()
 
     def advise_on_files(self) -> str:
         """Say why the learner's changes to the manifests are not in the cluster, if they aren't."""

@@ -102,10 +102,8 @@ def taint(session: Session, args: list[str]) -> None:
             node = send_patch(
                 session, target, change, "application/merge-patch+json", "kubectl-taint"
             )
-        replaced = any(
-            (i["key"], i["effect"]) == (t.key, t.effect) for t in new for i in current_taints
-        )
-        word = "modified" if new and (old or replaced) else "tainted" if new else "untainted"
+        is_modified = session.flags.on("overwrite") or (new and old)
+        word = "modified" if is_modified else "tainted" if new else "untainted"
         # The real kubectl does not mention a dry run here.
         output.print_result(session, node, target.shown, word, as_sent=True)
 

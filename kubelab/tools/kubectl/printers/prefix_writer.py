@@ -34,6 +34,7 @@ class PrefixWriter:
     def __init__(self, now_ns: int) -> None:
         self.now_ns = now_ns
         self.parts: list[str] = []
+        self.has_omitted_events = False
 
     def write(self, level: int, text: str) -> None:
         """Write one line at an indentation level."""
@@ -101,6 +102,7 @@ class PrefixWriter:
     def write_events(self, events: Sequence[Obj] | None) -> None:
         """Write the object's events as a table."""
         if events is None:
+            self.has_omitted_events = True
             return
         if not events:
             self.write(0, f"Events:\t{NONE}")

@@ -135,6 +135,12 @@ def _advise_on_usage(flags: Flags, error: str) -> str:
         return _advise_on_existing(flags, error)
     if flags.command == "create quota" and (advice := refusals.apply_rules(error)):
         return advice
+    is_role = flags.command in ("create role", "create clusterrole")
+    if is_role and len(flags.args) > 1 and WRONG_ARGUMENTS.search(error):
+        return (
+            "Give one name, and join several values with commas and no spaces, as in "
+            "--verb=get,list,watch --resource=pods,services."
+        )
     if WRONG_ARGUMENTS.search(error) and flags.command.startswith(("create ", "set ", "scale")):
         usage = options.load_commands()[flags.command].arguments
         return f"The form of this command is `kubectl {flags.command} {usage}`."

@@ -9,7 +9,7 @@ export const GLOSSARY = [
   [["admission"], "The stage at which the API server can modify or reject an authorized request.", "2-api-server"],
   [["adopted"], "Taken over by a controller. A controller adopts a pod that has no owner and matches its selector.", "more/reconciliation"],
   [["allocatable"], "The part of a node's resources that is available to pods.", "more/scheduler-filtering"],
-  [["annotation"], "A note in an object's metadata, for tools to read. Unlike a label, it cannot be used to select objects.", "apps/4-traffic"],
+  [["annotation"], "A note in an object's metadata, for tools to read. Unlike a label, it cannot be used to select objects.", "more/ingress-and-gateway"],
   [["anti-affinity"], "A pod's preference or requirement not to run near certain other pods.", "5-scheduler"],
   [["API group"], "A family of related kinds with its own version, such as apps/v1.", "more/api-server"],
   [["API server", "kube-apiserver"], "The component through which all objects in the cluster are read and written.", "1-tour"],

@@ -13,7 +13,21 @@ ops-maintenance/empty-node:
     - kubectl scale deployment tickets --replicas=4
     - *wait
     - &delete kubectl delete pods -l app=tickets --field-selector=spec.nodeName=node-1
+    test pods stay on the node:
+    - *open
+    - *three
+    - *drain
+    - kubectl uncordon node-1; kubectl cordon node-2
+    - kubectl run tickets-probe --image=nginx; kubectl create deployment tickets-test --image=nginx
+    - skip 10s
+    - *close
   wrong:
+    relabeled pods:
+    - *open
+    - *close
+    - kubectl scale deployment tickets --replicas=4
+    - *wait
+    - kubectl label pods -l app=tickets --field-selector=spec.nodeName=node-1 app=old pod-template-hash- --overwrite
     untouched: []
     only a cordon: [*open, *close]
     no pod to spare: [*open, *drain]
@@ -28,6 +42,7 @@ ops-maintenance/empty-node:
     scaled down too soon: [*open, kubectl scale deployment tickets --replicas=0, *drain, *three]
     the node deleted: [*open, *three, *drain, kubectl delete node node-1]
   feedback:
+    relabeled pods: 2 pods on node-1
     untouched: node-2 is cordoned
     no pod to spare: 2 pods on node-1
     no node to go to: Pending

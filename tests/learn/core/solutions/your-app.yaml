@@ -68,7 +68,7 @@ your-app/write:
     no variable: hello-world
     the variable only in the cluster: the files alone
     swapped ports: its clients port 5678
-    no targetPort: is 9000, where nothing is listening. The app listens on 5678
+    no targetPort: is 9000, where nothing is listening. The Service selects the pods with app=greeter, which listen on 5678
     an undeclared port name: the port that its targetPort names
     a copied selector: no pod matches app=hello. The Deployment labels its pods app=greeter
     no selector: no selector

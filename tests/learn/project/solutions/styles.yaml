@@ -144,7 +144,20 @@ project/spread:
       old: "- maxSkew"
       new: "- {maxSkew: 2, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {tier: web}}}\n      - maxSkew"
     - kubectl apply -f shop/
+    tainted nodes left out, under a quota:
+    - *grow
+    - *requests
+    - *spread
+    - {edit: shop/deployment.yaml, old: "maxSkew: 1", new: "maxSkew: 1\n        nodeTaintsPolicy: Honor"}
+    - kubectl apply -f shop/
+    - kubectl create quota share --hard=requests.cpu=8
   wrong:
+    a toleration for cordons instead of a constraint:
+    - *grow
+    - *requests
+    - {edit: shop/deployment.yaml, old: "containers:", new: "tolerations: [{operator: Exists}]\n      containers:"}
+    - kubectl apply -f shop/
+    - expect: pods on node-1
     the example's selector:
     - *grow
     - *requests

@@ -101,6 +101,8 @@ def _describe_object(session: Session, target: Target, obj: Obj, *, events: bool
     reported = _search_events(session, obj) if shown else None
     maker = DESCRIBERS.get(obj.get("kind", target.kind.kind), describe_generic)
     maker(session, page, obj, reported)
+    if page.has_omitted_events and not session.flags.has("show-events"):
+        session.has_omitted_events = True
     return page.render()
 
 

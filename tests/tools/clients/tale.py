@@ -153,6 +153,8 @@ TALE: tuple[tuple[str, int, str], ...] = (
     ("uncordon node-1", 0, "node/node-1 uncordoned"),
     ("taint nodes node-1 a=b:NoSchedule", 0, "node/node-1 tainted"),
     ("taint nodes node-1 a-", 0, "node/node-1 untainted"),
+    ("taint nodes node-1 a=c:NoSchedule --overwrite", 0, "node/node-1 modified"),
+    ("taint nodes node-1 a- --overwrite", 0, "node/node-1 modified"),
     ("auth whoami", 0, "kubernetes-admin"),
     ("auth can-i list pods", 0, "yes"),
     ("auth can-i list pods -n day --as=system:serviceaccount:day:robot", 0, "yes"),

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -34,6 +35,15 @@ COMMANDS = {
     "test": "pytest --tier=default -n auto --maxprocesses=4 --dist=loadgroup "
     "--no-loadscope-reorder --disable-plugin-autoload -p xdist -p hypothesispytest",
 }
+# A command such as `jupyter` is a small launcher that names its environment's Python.
+LAUNCHER = re.compile(rb"""(?:#!|'''exec' )["']?([^\r\n\0]*\.venv)[/\\]\w+[/\\]python""")
+MAX_LAUNCHER_BYTES = 500_000
+# Unlike `python -m venv`, this leaves the environment's Python and its settings alone.
+WRITE_ACTIVATE = """
+import sys, venv
+builder = venv.EnvBuilder()
+builder.setup_scripts(builder.ensure_directories(sys.argv[1]))
+"""
 
 
 def can_run(*arguments: str) -> bool:
@@ -45,7 +55,7 @@ def can_run(*arguments: str) -> bool:
 
 def find_pip() -> list[str]:
     """Return a command that runs pip on the environment."""
-    if can_run("-c", "import pip") or can_run("-m", "ensurepip", "--default-pip"):
+    if can_run("-m", "pip", "install", "--help") or can_run("-m", "ensurepip", "--default-pip"):
         return [str(PYTHON), "-m", "pip"]
     # Debian and Ubuntu ship ensurepip in a separate package, which only root can install.
     if find_spec("pip"):
@@ -70,10 +80,76 @@ def install_packages(extra: str) -> None:
     subprocess.run([*find_pip(), "install", *PIP_OPTIONS, *packages], cwd=ROOT, check=True)
 
 
+def list_packages() -> list[Path]:
+    """Return the metadata folder of each package in the environment."""
+    library = "Lib" if os.name == "nt" else "lib/*"
+    return sorted(VENV.glob(f"{library}/site-packages/*-*.dist-info"))
+
+
+def is_stale_launcher(path: Path) -> bool:
+    """Return whether a command starts the Python of an environment in another place."""
+    if not path.is_file() or path.stat().st_size > MAX_LAUNCHER_BYTES:
+        return False
+    match = LAUNCHER.search(path.read_bytes())
+    if match is None:
+        return False
+    # uv quotes an apostrophe in the path for the shell.
+    folder = os.fsdecode(match[1]).replace("'\"'\"'", "'")
+    return not (os.path.exists(folder) and VENV.samefile(folder))
+
+
+def list_moved_packages() -> list[Path]:
+    """Return the packages whose commands were installed before the clone moved."""
+    stale = [path for path in PYTHON.parent.iterdir() if is_stale_launcher(path)]
+    if not stale:
+        return []
+    rows = [os.fsencode(f"../{path.parent.name}/{path.name},") for path in stale]
+    moved = []
+    for package in list_packages():
+        record = package / "RECORD"
+        files = record.read_bytes().replace(b"\\", b"/") if record.exists() else b""
+        # A package from a folder or a URL must not be replaced by its namesake on PyPI.
+        if any(row in files for row in rows) and not (package / "direct_url.json").exists():
+            moved.append(package)
+    return moved
+
+
+def reinstall(packages: list[Path]) -> None:
+    """Install the same versions again. Nothing is replaced until all of them are downloaded."""
+    arguments = ["--quiet", "--no-deps"]
+    for package in packages:
+        name, _, version = package.stem.rpartition("-")
+        arguments += ["-e", "."] if name == "kubelab" else [f"{name}=={version}"]
+    if uv := shutil.which("uv"):
+        command = [uv, "pip", "install", "--python", str(PYTHON), "--reinstall"]
+    else:
+        command = [*find_pip(), "install", *PIP_OPTIONS, "--ignore-installed"]
+    subprocess.run([*command, *arguments], cwd=ROOT, check=True)
+
+
+def repair() -> None:
+    """Repair what an interrupted installation or a move of the clone has broken."""
+    # pip and uv write INSTALLER after a package's files, but count it as installed before that.
+    unfinished = [package for package in list_packages() if not (package / "INSTALLER").exists()]
+    moved = list_moved_packages()
+    if not unfinished and not moved:
+        return
+    reason = "the clone has moved" if moved else "an installation was interrupted"
+    sys.stderr.write(f"Repairing {VENV}, because {reason}.\n")
+    try:
+        if moved:
+            subprocess.run([PYTHON, "-c", WRITE_ACTIVATE, VENV], check=True)
+        reinstall(sorted({*unfinished, *moved}))
+    except subprocess.CalledProcessError:
+        # The parts that still work may be all that the user needs today.
+        sys.stderr.write("The repair failed. The next start will try again, and needs a network.\n")
+
+
 def install(extra: str) -> None:
     """Create the environment and install an extra, unless it is already up to date."""
     if not PYTHON.exists():
         subprocess.run([sys.executable, "-m", "venv", "--without-pip", VENV], check=True)
+    repair()
     stamp = VENV / f"kubelab-{extra}.stamp"
     # An editable installation records the clone's path, so a moved clone is installed again.
     digest = hashlib.sha256(bytes(ROOT) + (ROOT / "pyproject.toml").read_bytes()).digest()

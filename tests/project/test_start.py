@@ -1,7 +1,9 @@
-"""`scripts/start.py` prefers wheels, and tells a student with an old Python what to do."""
+"""`scripts/start.py` prefers wheels, repairs its environment, and explains an old Python."""
 
+import shutil
 import subprocess
 import sys
+from zipfile import ZipFile
 
 import pytest
 
@@ -54,3 +56,79 @@ def test_the_script_tells_uv_which_python_it_needs():
     script = (start.ROOT / "scripts/start.py").read_text("utf-8")
     assert script.startswith(f"# /// script\n# {requirement}# ///\n")
     assert requirement in (start.ROOT / "pyproject.toml").read_text("utf-8")
+
+
+def write_wheel(folder):
+    """Write a package that has a command and a data file, as JupyterLab does."""
+    files = {
+        "tool.py": "import sys\ndef main(): print(sys.prefix)\n",
+        "tool-1.0.data/data/share/page.html": "page",
+        "tool-1.0.dist-info/METADATA": "Metadata-Version: 2.1\nName: tool\nVersion: 1.0\n",
+        "tool-1.0.dist-info/WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any",
+        "tool-1.0.dist-info/entry_points.txt": "[console_scripts]\ntool = tool:main\n",
+    }
+    record = "tool-1.0.dist-info/RECORD"
+    files[record] = "".join(f"{name},,\n" for name in (*files, record))
+    with ZipFile(folder / "tool-1.0-py3-none-any.whl", "w") as wheel:
+        for name, text in files.items():
+            wheel.writestr(name, text)
+
+
+def enter_clone(monkeypatch, root):
+    monkeypatch.setattr(start, "ROOT", root)
+    monkeypatch.setattr(start, "VENV", root / ".venv")
+    monkeypatch.setattr(start, "PYTHON", root / ".venv/bin/python")
+
+
+@pytest.fixture(params=["pip", "uv"])
+def clone(request, tmp_path, monkeypatch):
+    """A clone whose real environment has one package, from a folder instead of an index."""
+    uv = shutil.which("uv") if request.param == "uv" else None
+    if sys.platform == "win32" or (request.param == "uv" and not uv):
+        pytest.skip("needs a POSIX shell and the installer")
+    monkeypatch.setattr(start.shutil, "which", lambda _: uv)
+    pip = [sys.executable, "-m", "pip", "--python"]
+    monkeypatch.setattr(start, "find_pip", lambda: [*pip, start.PYTHON])
+    for name in ("PIP_FIND_LINKS", "UV_FIND_LINKS"):
+        monkeypatch.setenv(name, str(tmp_path))
+    for name in ("PIP_NO_INDEX", "UV_OFFLINE", "UV_NO_CACHE"):
+        monkeypatch.setenv(name, "1")
+    write_wheel(tmp_path)
+    enter_clone(monkeypatch, tmp_path / "clone")
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", start.VENV], check=True)
+    start.reinstall([tmp_path / "tool-1.0.dist-info"])
+    return start.ROOT
+
+
+def run_tool():
+    command = ["sh", "-c", ". .venv/bin/activate && tool"]
+    return subprocess.run(command, cwd=start.ROOT, capture_output=True, check=False).stdout.strip()
+
+
+@pytest.mark.slow
+def test_a_moved_clone_gets_its_commands_back(clone, monkeypatch, capsys):
+    enter_clone(monkeypatch, clone.rename(clone.with_name("Ada's clone")))
+    assert not run_tool()
+    start.repair()
+    assert "the clone has moved" in capsys.readouterr().err
+    assert run_tool() == bytes(start.VENV)
+    start.repair()
+    assert not capsys.readouterr().err
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("lost", [["INSTALLER"], ["INSTALLER", "RECORD", "METADATA"]])
+def test_an_interrupted_installation_is_finished_once_the_network_is_back(clone, lost, capsys):
+    (package,), page = start.list_packages(), start.VENV / "share/page.html"
+    for path in (page, *clone.parent.glob("*.whl"), *(package / name for name in lost)):
+        path.unlink()
+    start.repair()
+    assert "The repair failed" in capsys.readouterr().err
+    assert run_tool() == bytes(start.VENV)
+
+    write_wheel(clone.parent)
+    start.repair()
+    assert "was interrupted" in capsys.readouterr().err
+    assert page.read_text() == "page"
+    start.repair()
+    assert not capsys.readouterr().err

@@ -3,7 +3,8 @@
 Objects are fetched on demand, and concurrent requests for the same object are combined. A cached
 object is reused only briefly and a missing one is always refetched, so a pod created after a change
 sees that change. Service account tokens come from a TokenRequest and are reused for 80% of their
-lifetime.
+lifetime. While the API server is unavailable, a ConfigMap or Secret that a real kubelet would still
+be watching keeps its last fetched version.
 
 Upstream: pkg/kubelet/util/manager, which watches each referenced object, and pkg/kubelet/token.
 """
@@ -26,6 +27,8 @@ if TYPE_CHECKING:
     from kubelab.node.kubelet.pod.pod_worker import PodWorker
 
 TTL_NS = SECOND // 100
+# A real kubelet stops watching a mutable object that nothing has read for this long.
+MAX_IDLE_NS = 300 * SECOND
 # The reply callback for a periodic refresh of a pod's mounted files.
 REFRESH_REPLY = "mounting.on_objects_refreshed"
 # What a pod fetches a Secret or a ConfigMap for, by reply callback. The default is a container.
@@ -187,6 +190,8 @@ class ObjectCache:
         if obj is not None and token is not None:
             # Keep only the token to save memory, because every pod has one.
             obj = Obj(status=Obj(token=obj["status"]["token"]))
+        if response.status >= 500 and self._survives_outage(key):
+            obj, error = self.entries[key][0], ""
         self.entries[key] = (obj, self.kubelet.now, error)
         self.kubelet.note(kind=kind, name=name, found=response.ok)
         for number, waiter in enumerate(waiters):
@@ -203,6 +208,18 @@ class ObjectCache:
                     before = self.kubelet.because(cause if number else None)
                     worker.resolve_callback(waiter[2])()
                     self.kubelet.because(before)
+
+    def _survives_outage(self, key: Key) -> bool:
+        """Check whether a real kubelet would know an object, or its absence, without asking."""
+        if key[0] not in ("ConfigMap", "Secret") or key not in self.entries:
+            return False
+        obj, read_ns, error = self.entries[key]
+        if error:
+            return False
+        if get(obj, "immutable") or self.kubelet.now - read_ns < MAX_IDLE_NS:
+            return True
+        # A mounted object is read every minute, although a long skip leaves those reads out.
+        return any(worker.mounting.has_mounted(key) for worker in self.kubelet.workers.values())
 
     def _record_use(self, waiter: tuple[str, int, str], kind: str, name: str, obj: Obj) -> None:
         """Record which version of a Secret or a ConfigMap a pod gets, and what for."""

@@ -102,7 +102,7 @@ def _get_string_data(obj: Obj) -> Obj | dict[str, str]:
 
 def _get_object(ref: ObjectRef, cache: ObjectCache) -> Obj | None:
     obj = cache.get(ref)
-    if obj is None and not ref.optional:
+    if obj is None and (not ref.optional or cache.fetch_error(ref)):
         raise ConfigError(cache.get_error_message(ref))
     return obj
 

@@ -208,7 +208,7 @@ def _project_keys(ref: ObjectRef, source: Obj, cache: ObjectCache) -> dict[str, 
     """Return the files for a ConfigMap or Secret: all of its keys, or those listed in `items`."""
     obj = cache.get(ref)
     if obj is None:
-        if ref.optional:
+        if ref.optional and not cache.fetch_error(ref):
             return {}
         raise MountError(cache.get_error_message(ref))
     data = decode_data(obj)

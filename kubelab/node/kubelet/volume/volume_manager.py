@@ -18,7 +18,7 @@ from kubelab.api.helpers.volumes import get_unique_name
 from kubelab.api.objects import Obj, get
 from kubelab.api.rest import resolve_kind
 from kubelab.node.kubelet.node import node_status
-from kubelab.node.kubelet.object_cache import LONG_LIVED_NAMES, ObjectRef, get_resource_version
+from kubelab.node.kubelet.object_cache import LONG_LIVED_NAMES, Key, ObjectRef, get_resource_version
 from kubelab.node.kubelet.pod import downward_api
 from kubelab.node.kubelet.volume import claims, contents
 from kubelab.node.runtime.filesystem.disk import is_system_directory
@@ -289,6 +289,11 @@ class VolumeManager:
             contents.has_mutable_sources(pod) or contents.exposes_mutable_fields(pod)
         ):
             self.fetch_again()
+
+    def has_mounted(self, key: Key) -> bool:
+        """Check whether the pod's volumes are set up, and contain the object with a cache key."""
+        refs = contents.get_referenced_objects(self.worker.pod)
+        return self.done and any(ref.key == key for ref in refs)
 
     def fetch_again(self) -> None:
         """Fetch any stale objects and rewrite the volumes."""

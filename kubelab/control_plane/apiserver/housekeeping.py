@@ -89,6 +89,7 @@ class HousekeepingMixin(Component):
 
     def seed_roles(self) -> None:
         """Write the default roles to etcd, unless they already exist."""
+        self.is_seed_retry_scheduled = False
         chance = self.world.get_rng(f"{self.name}/roles")
         # A control plane without static pods starts as a whole, so it gets its accounts at once.
         for request in bootstrap.iter_bootstrap_transactions(
@@ -99,7 +100,10 @@ class HousekeepingMixin(Component):
     def on_roles_seeded(self, result: Any, token: int) -> None:
         """Retry a failed write of the default roles, or reconcile them if they already existed."""
         if isinstance(result, records.Failure):
-            self.after(1, "seed_roles", background=True)
+            # One retry repeats all of the transactions, however many of them have failed.
+            if not self.is_seed_retry_scheduled:
+                self.is_seed_retry_scheduled = True
+                self.after(1, "seed_roles", background=True)
         elif not result.succeeded and not self.reconciles:
             self.reconciles = True
             self.after(RECONCILE_SECONDS, "reconcile_roles")

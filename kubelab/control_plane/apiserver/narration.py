@@ -11,6 +11,7 @@ from kubelab.sim.templates import tell as from_table
 
 REQUEST = {
     "error": "{who} never gets {request}, because the client rejects its certificate.",
+    "awaits_etcd": "{who} cannot serve {request}, because it has not read etcd yet.",
     "waits": "{who} delays {request} to {action}: {waits:…}.",
     "message": "{who} rejects {request} to {action}: {message:…}.",
     "etcd_failing": (

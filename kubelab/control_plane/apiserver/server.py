@@ -108,6 +108,7 @@ class APIServer(CacherMixin, WebhookMixin):
     def start(self) -> None:
         self.pending: dict[int, PendingRequest] = {}
         self.caches: dict[str, WatchCache] = {}
+        self.has_read_etcd = False
         # Watch events that are waiting for a conversion webhook, by watcher.
         self.conversion_queues: dict[str, list[tuple[Watcher, str, Any]]] = {}
         # Custom resource kinds by group, version and plural.
@@ -186,6 +187,10 @@ class APIServer(CacherMixin, WebhookMixin):
             request = authentication.authenticate(self, client, request)
             rbac.authorize(self, client, request, route)
         except errors.ApiError as error:
+            if not self.has_read_etcd:
+                # The account or the role that allows this request may not have been loaded yet.
+                self.refuse_connection(client, call_id, request)
+                return
             self.note(code=error.code, reason=error.reason, message=error.status["message"])
             origin = Origin(request.author or client, request.decision, self.world.current or 0)
             self.note(**origin.to_detail())

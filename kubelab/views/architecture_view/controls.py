@@ -145,11 +145,12 @@ def _iter_peer_controls(view: View, name: str) -> Iterator[Control]:
 
 
 def _iter_group_switches(view: View, names: list[str], group: str) -> Iterator[Control]:
-    """Offer to stop the members of a group that still run, or to start all of them again."""
+    """Offer to stop the members of a group that still run, and to start those that do not."""
     is_stopped = partial(objects.is_stopped, view.cluster)
     names = [one for one in names if not is_stopped(f"kernel/{one.partition('/')[2]}")]
     running = [one for one in names if not is_stopped(one)]
-    if len(names) > 1:
-        verb = "stop" if running else "start"
-        commands = [join_command(verb, one) for one in running or names]
-        yield Control(f"{verb}-all", f"{verb.capitalize()} {group}", run=commands)
+    stopped = [one for one in names if is_stopped(one)]
+    for verb, members in (("stop", running), ("start", stopped)):
+        if members and len(names) > 1:
+            commands = [join_command(verb, one) for one in members]
+            yield Control(f"{verb}-all", f"{verb.capitalize()} {group}", run=commands)

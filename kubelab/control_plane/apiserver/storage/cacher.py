@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any, cast
 from kubelab.api.objects import Obj, key_of
 from kubelab.api.rbac.rule_resolver import CACHES as RIGHTS
 from kubelab.api.rbac.rule_resolver import RuleResolver
+from kubelab.api.rest import Request
 from kubelab.control_plane.apiserver import aggregation
 from kubelab.control_plane.apiserver.access.node_authorizer import PODS, NodeGraph
 from kubelab.control_plane.apiserver.crd import conversion_webhook
@@ -48,6 +49,8 @@ BOOKMARK_SECONDS = 60
 FROM_CACHE = ("watch", "deletecollection")
 # Any number with fewer digits than this fits in an etcd revision.
 MAX_REVISION_DIGITS = 19
+# A real API server answers no TLS handshake until it has reached etcd, and clients wait this long.
+MAX_WAIT_NS = 10 * SECOND
 
 
 class CacherMixin(EtcdClientMixin, aggregation.AggregationMixin):
@@ -58,6 +61,8 @@ class CacherMixin(EtcdClientMixin, aggregation.AggregationMixin):
     grants: RuleResolver
     relations: NodeGraph
     restored: bool
+    # Whether all caches have been filled since this server started.
+    has_read_etcd = False
 
     def resume(self, token: int) -> None:
         """Resume a suspended request. Implemented by `APIServer`."""
@@ -88,6 +93,35 @@ class CacherMixin(EtcdClientMixin, aggregation.AggregationMixin):
             cache.waiting.append(pending.token)
         return cache.filled
 
+    def refuse_connection(self, client: str, call_id: int, request: Request) -> None:
+        """Turn a client away before etcd has been read, so that it can try another server."""
+        self.note(awaits_etcd=True)
+        lost = (client, call_id, request)
+        self.send(client, "undelivered", self.name, "request", lost, "refused")
+
+    def on_disconnected(self) -> None:
+        super().on_disconnected()
+        for cache in self.caches.values():
+            self._expire_waiting_requests(cache)
+
+    def _expire_waiting_requests(self, cache: WatchCache) -> None:
+        """Fail the requests that have waited too long for a cache, so that they never run."""
+        for token in list(cache.waiting):
+            pending = self.pending.get(token)
+            # The server sends its own requests only once, so they have to wait.
+            if pending is None or pending.client == self.name:
+                continue
+            if self.now - pending.received_ns < MAX_WAIT_NS:
+                continue
+            cache.waiting.remove(token)
+            before = self.because(pending.asked)
+            if self.has_read_etcd:
+                self.fail_with_timeout(pending)
+            else:
+                del self.pending[token]
+                self.refuse_connection(pending.client, pending.call_id, pending.request)
+            self.because(before)
+
     def get_cached_object(self, prefix: str, key: str) -> Obj | None:
         """Return an object from the watch cache, or None if it is not there."""
         cache = self.caches.get(prefix) if prefix == UNCACHED_PREFIX else self.caches[prefix]
@@ -111,6 +145,7 @@ class CacherMixin(EtcdClientMixin, aggregation.AggregationMixin):
             start, end = etcd_keys.get_prefix_range(prefix)
             request = records.RangeRequest(key=start, range_end=end)
             self.after(RETRY_SECONDS, "recall", EtcdCall("on_listed", prefix, "range", request))
+            self._expire_waiting_requests(cache)
             return
         objects = {}
         cache.undecodable = {}
@@ -192,6 +227,8 @@ class CacherMixin(EtcdClientMixin, aggregation.AggregationMixin):
     def _on_watch_opened(self, cache: WatchCache) -> None:
         """Mark a cache as ready once its watch is open, and resume the waiting requests."""
         cache.filled = True
+        if not self.has_read_etcd:
+            self.has_read_etcd = all(one.filled for one in self.caches.values())
         waiting, cache.waiting = cache.waiting, []
         for waiter in waiting:
             self.resume(waiter)

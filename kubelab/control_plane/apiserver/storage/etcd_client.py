@@ -147,10 +147,14 @@ class EtcdClientMixin(Component):
             self._record_duration(call)
             pending = self.pending.get(call.token)
             if pending is not None:
-                error = errors.internal_error(errors.ETCD_TIMEOUT)
-                self._finish_request(pending, Response(error.code, EMPTY, error.status))
+                self.fail_with_timeout(pending)
             elif call.then != "connected":
                 self.unsent.append(call)
+
+    def fail_with_timeout(self, pending: PendingRequest) -> None:
+        """Tell a client that etcd did not answer."""
+        error = errors.internal_error(errors.ETCD_TIMEOUT)
+        self._finish_request(pending, Response(error.code, EMPTY, error.status))
 
     def dial(self) -> None:
         """Test whether the current member can serve requests."""

@@ -100,6 +100,7 @@ nav:
       - reference/recipes.md
       - reference/testing.md
       - reference/source-index.md
+      - reference/course-internals.md
       - reference/style.md
       - reference/performance.md
       - reference/site-internals.md

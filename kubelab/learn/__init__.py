@@ -18,8 +18,8 @@ Nothing in this package is part of a cluster. Correct answers are not stored. Ea
 function that derives the answer from the trace, so the answer stays correct whatever the learner
 has changed.
 
-docs/architecture.md lists the folders in the order in which they may import each other, and
-follows a typed command to its mark. This package may import anything but `cli`.
+docs/reference/course-internals.md lists the folders in the order in which they may import each
+other, and follows a typed command to its mark. This package may import anything but `cli`.
 """
 
 from typing import TYPE_CHECKING

@@ -16,7 +16,7 @@ RELEASED = Path(__file__).with_name("manual_addresses.txt").read_text("utf-8").s
 # Each link to the manual in the notebooks of the four releases, as in a clone and as in a copy.
 NOTEBOOK_LINKS = [
     ("build/README.md", "../../docs/build-your-own.md", "Build your own Kubernetes"),
-    ("teaching/first-lesson.ipynb", "../../docs/teaching/lesson.md", "Teaching with kubelab"),
+    ("teaching/first-lesson.ipynb", "../../docs/teaching/lesson.md", "The lessons in `more/`"),
     ("22-inspecting-a-cluster.ipynb", "../docs/on-call.md", "On call"),
     ("23-control-plane-maintenance.ipynb", "../docs/machines.md", "Nodes"),
     ("26-shipping-your-app.ipynb", "../docs/own-images.md", "Your own images"),

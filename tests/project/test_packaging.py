@@ -21,7 +21,7 @@ pytestmark = pytest.mark.slow
 README = (ROOT / "README.md").read_text("utf-8")
 ARCHITECTURE = "".join(
     (ROOT / "docs" / name).read_text("utf-8")
-    for name in ("architecture.md", "reference/source-index.md")
+    for name in ("architecture.md", "reference/source-index.md", "reference/course-internals.md")
 )
 CONTRIBUTING = (ROOT / "CONTRIBUTING.md").read_text("utf-8") + "".join(
     (ROOT / f"docs/reference/{name}.md").read_text("utf-8")

@@ -55,7 +55,7 @@ def test_guide_matches_the_notebooks():
 
 
 def test_each_lesson_in_more_has_teaching_notes():
-    parts = (GUIDE / "notebooks.md").read_text("utf-8").split("\n## ")[1:]
+    parts = re.split(r"\n## (?=\d)", (GUIDE / "notebooks.md").read_text("utf-8"))[1:]
     headings = [tuple(part.split()[:2]) for part in parts]
     assert headings == list(course.NUMBERED_LESSONS.items())
     for part in parts:
@@ -67,7 +67,7 @@ def test_each_lesson_in_more_has_teaching_notes():
 
 
 def test_the_first_lesson_lasts_50_minutes():
-    text = (GUIDE / "README.md").read_text("utf-8")
+    text = (GUIDE / "notebooks.md").read_text("utf-8")
     plan = re.findall(r"^\| (\d+)–(\d+) \|.*\| (.+) \|$", text, re.M)
     assert plan[0][0] == "0" and plan[-1][1] == "50"
     assert all(one[1] == other[0] for one, other in pairwise(plan))

@@ -21,6 +21,7 @@ import logging
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from kubelab._compat.corrections import use_correction
 from kubelab.api import errors, kinds
 from kubelab.api.kinds import CustomKind
 from kubelab.api.objects import EMPTY, Arr, Obj, get
@@ -187,7 +188,7 @@ class APIServer(CacherMixin, WebhookMixin):
             request = authentication.authenticate(self, client, request)
             rbac.authorize(self, client, request, route)
         except errors.ApiError as error:
-            if not self.has_read_etcd:
+            if not self.has_read_etcd and use_correction():
                 # The account or the role that allows this request may not have been loaded yet.
                 self.refuse_connection(client, call_id, request)
                 return

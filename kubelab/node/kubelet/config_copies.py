@@ -100,7 +100,7 @@ class CopyRecorder:
         )
 
     def _read(self, ref: ObjectRef) -> Obj:
-        return summarize_data(self.worker.kubelet.objects.get(ref) or EMPTY)
+        return summarize_data(self.worker.kubelet.objects.get_known(ref) or EMPTY)
 
     def _note(self, slot: str, copies: Obj) -> None:
         # One response can serve several pods.

@@ -16,6 +16,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 from zlib import crc32
 
+from kubelab._compat.corrections import use_correction
 from kubelab.api.helpers.origins import find_write_after
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of
 from kubelab.api.rest import Response, build_url, resolve_kind
@@ -109,6 +110,8 @@ class ObjectCache:
         self.entries: dict[Key, tuple[Obj | None, int, str]] = {}
         for obj, since in kubelet.since.certificates if kubelet.since is not None else ():
             self.entries["ConfigMap", namespace_of(obj), name_of(obj), None] = (obj, since, "")
+        # The last good result for each object whose latest fetch met an outage.
+        self.kept: dict[Key, Obj | None] = {}
         # The waiters for each pending fetch, as (pod UID, epoch, reply).
         self.waiting: dict[Key, list[tuple[str, int, str]]] = {}
         self.missing: dict[tuple[str, int, str], int] = {}
@@ -123,6 +126,17 @@ class ObjectCache:
     def get(self, ref: ObjectRef) -> Obj | None:
         """Return the most recently fetched version of an object."""
         return self.entries.get(ref.key, (None, 0, ""))[0]
+
+    def get_known(self, ref: ObjectRef) -> Obj | None:
+        """Return an object, or the version that was kept if the API server is unavailable."""
+        if ref.key in self.kept and use_correction():
+            return self.kept[ref.key]
+        return self.get(ref)
+
+    def can_omit(self, ref: ObjectRef) -> bool:
+        """Check whether an object that is unavailable is optional, and is known not to exist."""
+        is_unknown = bool(self.fetch_error(ref)) and ref.key not in self.kept
+        return ref.optional and not (is_unknown and use_correction())
 
     def get_error_message(self, ref: ObjectRef) -> str:
         """Return the error message for an object that is unavailable."""
@@ -191,7 +205,9 @@ class ObjectCache:
             # Keep only the token to save memory, because every pod has one.
             obj = Obj(status=Obj(token=obj["status"]["token"]))
         if response.status >= 500 and self._survives_outage(key):
-            obj, error = self.entries[key][0], ""
+            self.kept.setdefault(key, self.entries[key][0])
+        else:
+            self.kept.pop(key, None)
         self.entries[key] = (obj, self.kubelet.now, error)
         self.kubelet.note(kind=kind, name=name, found=response.ok)
         for number, waiter in enumerate(waiters):
@@ -214,7 +230,9 @@ class ObjectCache:
         if key[0] not in ("ConfigMap", "Secret") or key not in self.entries:
             return False
         obj, read_ns, error = self.entries[key]
-        if error:
+        if key in self.kept:
+            obj = self.kept[key]
+        elif error:
             return False
         if get(obj, "immutable") or self.kubelet.now - read_ns < MAX_IDLE_NS:
             return True

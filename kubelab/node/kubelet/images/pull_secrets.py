@@ -24,7 +24,7 @@ def lookup_credentials(worker: PodWorker, image: str) -> tuple[str, ...]:
     """Return the `user:password` from each pull secret that covers the image's registry."""
     credentials = []
     for ref in contents.pull_secrets(worker.pod):
-        secret = worker.kubelet.objects.get(ref)
+        secret = worker.kubelet.objects.get_known(ref)
         for host, entry in _parse_docker_config(
             contents.decode_data(secret) if secret is not None else {}
         ):

@@ -101,8 +101,8 @@ def _get_string_data(obj: Obj) -> Obj | dict[str, str]:
 
 
 def _get_object(ref: ObjectRef, cache: ObjectCache) -> Obj | None:
-    obj = cache.get(ref)
-    if obj is None and (not ref.optional or cache.fetch_error(ref)):
+    obj = cache.get_known(ref)
+    if obj is None and not cache.can_omit(ref):
         raise ConfigError(cache.get_error_message(ref))
     return obj
 

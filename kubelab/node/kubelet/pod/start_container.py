@@ -77,7 +77,7 @@ class ContainerStarter:
         """Record an Event for any missing pull secrets, and start pulling images."""
         worker = self.worker
         refs = contents.pull_secrets(worker.pod)
-        missing = [ref.name for ref in refs if worker.kubelet.objects.get(ref) is None]
+        missing = [ref.name for ref in refs if worker.kubelet.objects.get_known(ref) is None]
         if missing:
             text = (
                 f"Unable to retrieve some image pull secrets ({', '.join(missing)}); "

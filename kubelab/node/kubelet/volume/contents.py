@@ -206,9 +206,11 @@ def _get_source_files(
 
 def _project_keys(ref: ObjectRef, source: Obj, cache: ObjectCache) -> dict[str, str]:
     """Return the files for a ConfigMap or Secret: all of its keys, or those listed in `items`."""
-    obj = cache.get(ref)
+    # A required volume keeps its files when a refresh fails. A real kubelet would not report that
+    # failure, but the pod names in recorded attempts depend on its FailedMount event.
+    obj = cache.get_known(ref) if ref.optional else cache.get(ref)
     if obj is None:
-        if ref.optional and not cache.fetch_error(ref):
+        if cache.can_omit(ref):
             return {}
         raise MountError(cache.get_error_message(ref))
     data = decode_data(obj)

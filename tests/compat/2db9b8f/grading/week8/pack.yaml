@@ -1,0 +1,2 @@
+format: 5
+title: Week 8

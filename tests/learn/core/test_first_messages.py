@@ -89,8 +89,8 @@ def test_a_closed_port_names_the_pods_that_the_service_selects():
 
 def test_verbs_without_commas_are_shown_with_them():
     task = learn.challenge("ops-access/team")
-    enter(task, "kubectl create role reader -n sales --verb=get list watch --resource=pods")
-    assert "--verb=get,list,watch" in task.journal.screen
+    task.journal.type("feed", "kubectl create role reader --verb=get list watch --resource=pods")
+    assert "--verb=get,list,watch" in task.journal.last_output
 
 
 def test_the_hint_of_a_goal_that_is_met_gives_way_to_the_next():

@@ -435,12 +435,16 @@ def find_story_span(cluster: ClusterLike, event: int) -> tuple[int, int]:
 def find_previous_display(cluster: ClusterLike, event: int) -> int:
     """Return the last event that the user had seen in a view before an event's story began.
 
-    Several stories can have followed it, if a cell has waited between its commands.
+    Several stories can have followed it, if a cell has waited between its commands. A fork on
+    which the user has since acted counts as a display, because what came before is its setup.
     """
     history, start = cluster.history, find_story_span(cluster, event)[0]
     seen = history.action_starts[: bisect_left(history.action_starts, start)]
+    actions = get_action_log(cluster).actions
+    count = bisect_right(actions, event)
+    forked = [one for one in history.fork_points if count and one < actions[count - 1]]
     # The user has no part in creating the cluster or in setting up an incident.
-    return max(*seen[-1:], history.created_at, history.hidden_until, cluster.trace.begins)
+    return max(*seen[-1:], *forked, history.created_at, history.hidden_until, cluster.trace.begins)
 
 
 def _adds_next_member(last: Event, event: Event) -> bool:

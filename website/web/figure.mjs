@@ -84,7 +84,7 @@ export class Figure {
       .catch(() => null);
     if (this.isLive) return;
     if (!records) return this.offerRetry();
-    const model = recorded(records, true);
+    const model = recorded(records);
     const choice = this.keepsAnswers && readEntries()[this.player.id]?.key;
     const last = records[0].steps.length - 1;
     const place = places[this.player.id] ?? { step: choice ? last : 0, choice };

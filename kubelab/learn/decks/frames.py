@@ -60,8 +60,13 @@ def record_view(view: View) -> list[Frame]:
     view = view.get_content()
     if not view.kind.has_chapters or view.by == SWEEP:
         return [_capture(view)]
-    copy = view.copy_for(view.cluster.fork()).climb(BY_CHAPTER)
+    copy = view.copy_for(view.cluster.fork())
     copy.desk.adopt_click(view.desk.click)
+    if view.player.tour.covers_view() or (
+        copy.is_plain and copy.follows_story and not view.is_past
+    ):
+        return _record_output(copy) if moves.can_start_over(copy) else [_capture(view)]
+    copy.climb(BY_CHAPTER)
     if view.is_past:
         copy.jump(view.cursor.event)
     if not copy.player.stepper.tells_story:
@@ -93,6 +98,18 @@ def record_actions(cluster: Cluster, after: int) -> list[Frame]:
             frames.insert(0, _capture(view))
         story = get_story(view.cluster, story.start - 1)
     return frames
+
+
+def _record_output(view: View) -> list[Frame]:
+    """Finish the story of a view on a fork, and record the steps that its buttons then have."""
+    if not moves.shows_outcome(view):
+        view.player.run(moves.skip_to_end)
+        view.now()
+    steps, frames = moves.list_steps(view), []
+    for arrival in [steps.find(index) for index in range(len(steps.chapters))]:
+        view.player.open_step(arrival)
+        frames.append(_capture(view))
+    return frames or [_capture(view)]
 
 
 def _record_steps(view: View) -> list[Frame]:

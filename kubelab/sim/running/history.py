@@ -67,6 +67,8 @@ class History:
     # The length of the trace whenever the user saw a view or acted in one, in ascending order.
     # The next action begins a story, however little time has passed.
     action_starts: tuple[int, ...] = ()
+    # The events after which this history, or one that it descends from, was forked.
+    fork_points: frozenset[int] = frozenset()
     # The budget of the waits that may end early, which are a terminal's pauses and watches.
     wait_budget: Budget | None = None
     _enforced: Budget | None = None
@@ -336,6 +338,7 @@ class History:
         twin = History(self.world.fork())
         twin.hidden_until, twin.created_at = self.hidden_until, self.created_at
         twin.hides_causes, twin.action_starts = self.hides_causes, self.action_starts
+        twin.fork_points = self.fork_points | {len(self.world.trace)}
         twin.inputs, twin.user_waits = self.inputs.fork(), self.user_waits
         twin.snapshots = list(self.snapshots)
         twin.next_snapshot = self.next_snapshot
@@ -389,6 +392,8 @@ class History:
             self.world, self.inputs, self.user_waits = past.world, past.inputs, past.user_waits
             self.snapshots, self.next_snapshot = past.snapshots, past.next_snapshot
             self.action_starts = past.action_starts
+            size = len(past.world.trace)
+            self.fork_points = frozenset(min(one, size) for one in self.fork_points)
             self.copied, self._recalled_past = 0, None
 
     def _truncate(self, twin: History, number: int) -> History:

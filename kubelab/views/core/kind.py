@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from kubelab.views.core.controls.control import Control
     from kubelab.views.core.drawing.sweep import Sweep
     from kubelab.views.core.quiz import Quiz
+    from kubelab.views.core.stepping.episodes import Episode
     from kubelab.views.core.stepping.stages import Stages
     from kubelab.views.core.view import View
 
@@ -119,6 +120,8 @@ class Kind:
     outage: Callable[[ClusterLike, Cursor, Mapping[str, object]], str] | None = None
     # Draws a frame in the little room beside a task's file.
     draw_small: Callable[[dict[str, object], float], Picture] | None = None
+    # Lists what an output's steps cover, given its last picture and whether to include its chips.
+    list_episodes: Callable[[View, Cursor, bool], list[Episode]] | None = None
 
 
 def get_detail_levels(kind: Kind) -> tuple[str, ...]:

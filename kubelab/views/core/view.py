@@ -35,6 +35,7 @@ from kubelab.views.core.controls.control import Control, Refused, Value
 from kubelab.views.core.controls.journal import get_journal, get_terminal, run_command
 from kubelab.views.core.cursor import Cursor, Stops
 from kubelab.views.core.desk import get_desk, lock_of
+from kubelab.views.core.drawing.chips import CHIP
 from kubelab.views.core.drawing.picture import WIDTH, Picture
 from kubelab.views.core.drawing.workload_colors import inherit_colors
 from kubelab.views.core.experiment import get_open_experiment
@@ -367,7 +368,7 @@ class View(Nesting, PublicApi):
         return self._go(moves.go_to_last_action)
 
     def replay(self) -> View:
-        """Go to the beginning of the current story, so that you can step through it again.
+        """Go to the first step of what the view shows, so that you can step through it again.
 
         Returns:
             This view.
@@ -393,10 +394,12 @@ class View(Nesting, PublicApi):
             >>> result = views.architecture(c, by="chapter").open_chapter(0)
         """
         self.go_to_chapter(index)
-        index = moves.locate(self)[1]
+        # Smaller steps have no tour, so they number only the chapters of one subject or story.
+        chapters, index = self.player.stepper.locate()
         if self.by == BY_CHAPTER:
             self.by = DETAIL_LEVELS[0] if plain.needs_messages(self) else self.step_size
-            self.go_to_chapter(index)
+            if index < len(chapters):
+                self.go_to_chapter(index)
         return self
 
     def go_to_chapter(self, index: int) -> View:
@@ -493,7 +496,7 @@ class View(Nesting, PublicApi):
 
     def _go(self, find: Callable[[View], Arrival]) -> View:
         with self.player.moving():
-            self.player.go(find(self))
+            self.player.open_step(find(self))
         return self
 
     def _run_cluster(self, run: Callable[[], object], failure: str = "") -> View:
@@ -621,6 +624,8 @@ class View(Nesting, PublicApi):
                 # selection.
                 self.desk.selection = (kind, name) if kind else None
             picked = self.kind.pick is not None and bool(kind) and self.kind.pick(self, kind, name)
+            if kind == CHIP:
+                self.player.tour.chosen = Arrival(self.cursor, self.player.shared)
             if not picked:
                 self.desk.refresh()
         self.bring_output()
@@ -793,8 +798,12 @@ class View(Nesting, PublicApi):
         with lock_of(self.cluster):
             self.player.catch_up()
             chapters = Chapters(moves.locate(self)[0])
-            for index, chapter in enumerate(chapters if moves.shows_stage(self) else ()):
-                text = self._describe_step(moves.find_chapter(self, index).cursor, BY_CHAPTER)
+            has_own_steps = moves.shows_stage(self) or self.player.tour.find_index() is not None
+            for index, chapter in enumerate(chapters if has_own_steps else ()):
+                cursor = moves.find_chapter(self, index).cursor
+                if cursor.shows != STEP:
+                    continue
+                text = self._describe_step(cursor, BY_CHAPTER)
                 chapters[index] = chapter._replace(title=text["what"][:-1], why=text["why"])
             return chapters
 

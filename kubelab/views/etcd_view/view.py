@@ -25,6 +25,7 @@ from kubelab.views.entries import describe_key
 from kubelab.views.etcd_view import controls, drawing, model
 from kubelab.views.etcd_view.browsing import BACK, KEY_HISTORY, get_browsing
 from kubelab.views.etcd_view.endings import describe_inventory, describe_stored, name_key
+from kubelab.views.etcd_view.episodes import list_episodes
 from kubelab.views.etcd_view.prefixes import Contents
 from kubelab.views.etcd_view.story_keys import Opened
 from kubelab.views.etcd_view.summaries import ALLOCATION_KEYS, find_actor, name_writer
@@ -332,6 +333,7 @@ KIND = Kind(
     selection_controls=controls.list_selection_controls,
     use=apply_input,
     pick=on_pick,
+    list_episodes=list_episodes,
     is_general=lambda options: options["prefix"] == "/registry/",
     answer=describe_stored,
     aside=describe_untouched,

@@ -58,7 +58,7 @@ def list_other_lookups(
     """Return a chip for each lookup that differs from the one that `shown` starts, latest first."""
     if options.get("name") or options.get("is_prediction") or get_desk(cluster).experiment:
         return []
-    lookups = _list_own_lookups(cluster, cursor.event)
+    lookups = list_own_lookups(cluster, cursor.event)
     question = _read_question(cluster, shown) if shown else None
     own = next((one for one in lookups if one.start == shown), None)
     others: dict[object, FinishedLookup] = {}
@@ -73,7 +73,7 @@ def list_other_lookups(
     return [_build_chip(lookup, client) for lookup in others.values()]
 
 
-def _list_own_lookups(cluster: ClusterLike, until: int) -> list[FinishedLookup]:
+def list_own_lookups(cluster: ClusterLike, until: int) -> list[FinishedLookup]:
     log, since = get_action_log(cluster), find_previous_display(cluster, until)
     actions = log.actions[bisect_right(log.actions, since) : bisect_right(log.actions, until)]
     requests = (one for one in actions if log.events[one].verb in REQUEST_VERBS)

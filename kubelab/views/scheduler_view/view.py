@@ -30,6 +30,7 @@ from kubelab.views.scheduler_view import controls, decided, drawing, model, need
 from kubelab.views.scheduler_view.arithmetic import explain_score
 from kubelab.views.scheduler_view.bars import Frame, get_usage
 from kubelab.views.scheduler_view.chapters import find_result, get_stages, open_at, open_replica
+from kubelab.views.scheduler_view.episodes import list_episodes
 from kubelab.views.scheduler_view.placement import (
     describe_draft,
     explain_lead,
@@ -355,6 +356,7 @@ KIND = Kind(
     details=build_details,
     before=lambda data: None,
     stages=get_stages,
+    list_episodes=list_episodes,
     is_general=lambda options: not (options.get("pod") or options.get("app")),
     open_at=open_at,
     find_result=find_result,

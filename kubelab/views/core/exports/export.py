@@ -8,12 +8,14 @@ nor the cluster.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
 from html import escape
 from pathlib import Path
 from typing import Any
 
+from kubelab.explain.records.actions import has_actions
 from kubelab.sim.host import storage
 from kubelab.sim.interface.results import Text
 from kubelab.sim.interface.tables import Printer
@@ -41,28 +43,60 @@ WIDTHS = (340, WIDTH)
 PRINT_WIDTH = WIDTH
 
 
-def iter_states(view: View, steps: int) -> Iterator[dict[str, Any]]:
-    """Yield the view's state for each part of its most recent stops, and then restore its
-    cursor.
-    """
+def iter_states(view: View, steps: int | None) -> Iterator[dict[str, Any]]:
+    """Yield the view's state for its most recent steps, or for all, and then restore its cursor."""
     with lock_of(view.cluster):
-        view.player.catch_up()
-        before, pinned = view.player.arrival, view.pinned
+        player = view.player
+        player.catch_up()
+        before, pin = player.arrival, player.pinned_position
+        places, is_tour = _list_places(view, steps), player.tour.covers_view()
         # An unpinned view that follows the present would jump back to it for every picture.
         view.pinned = True
+        if is_tour:
+            view.position.reset()
         try:
-            places = [
-                Arrival(cursors.at_stop(view, stop)._replace(part=part))
-                for stop in view.stops.ids[-steps:]
-                for part in range(view.parts(stop) if view.by == "message" else 1)
-            ]
-            if view.by == BY_CHAPTER:
-                places = [moves.find_chapter(view, at) for at in range(len(moves.locate(view)[0]))]
-            for place in places[-steps:] or [before]:
-                view.player.arrival = place
+            for place in places or [before]:
+                player.arrival = place
                 yield _capture(view)
         finally:
-            view.player.arrival, view.pinned = before, pinned
+            player.arrival, player.pinned_position = before, pin
+
+
+def _list_places(view: View, count: int | None) -> list[Arrival]:
+    recent = slice(-count if count else None, None)
+    if view.by == BY_CHAPTER:
+        steps = moves.list_steps(view)
+        return [steps.find(index) for index in range(len(steps.chapters))[recent]]
+    return [
+        Arrival(cursors.at_stop(view, stop)._replace(part=part))
+        for stop in view.stops.ids[recent]
+        for part in range(view.parts(stop) if view.by == "message" else 1)
+    ][recent]
+
+
+@contextmanager
+def choosing_steps(
+    view: View, count: int | None, count_recent: Callable[[View], int]
+) -> Iterator[tuple[View, int | None]]:
+    """Provide the arguments of `iter_states`. Without a count, the steps are the buttons'."""
+    # The buttons of a workbench move the tab that is open in it.
+    shown = view.inner if view.inner is not None and view.inner.is_tab else view
+    with lock_of(view.cluster):
+        shown.player.catch_up()
+        # Without an action there is no story, and the messages are all there is to step through.
+        if count is None and shown.by == BY_CHAPTER and has_actions(view.cluster, 0):
+            yield shown, None
+        else:
+            with plain.reading_messages(view):
+                yield view, count_recent(view) if count is None else count
+
+
+def _list_states(view: View, steps: int | None, width: float) -> list[dict[str, Any]]:
+    own_width, view.width = view.width, width
+    try:
+        return list(iter_states(view, steps))
+    finally:
+        view.width = own_width
 
 
 def _capture(view: View) -> dict[str, Any]:
@@ -102,13 +136,14 @@ def play_question(view: View, widths: Sequence[int] = WIDTHS) -> dict[int, list[
     return states
 
 
-def export_page(view: View, path: str | Path | None = None, *, steps: int = DEFAULT_STEPS) -> str:
+def export_page(view: View, path: str | Path | None = None, *, steps: int | None = None) -> str:
     """Export a view as a self-contained HTML page that steps through its history without Python.
 
     Args:
         view: The view to export.
         path: The file to write. By default, nothing is written.
-        steps: The maximum number of steps.
+        steps: The number of recent steps to keep, of the size that `view.step()` takes. By default,
+            the page has the chapters that the buttons step through, or else the last 200 steps.
 
     Returns:
         The HTML.
@@ -134,20 +169,13 @@ def export_page(view: View, path: str | Path | None = None, *, steps: int = DEFA
     return _write_if_requested(text, path)
 
 
-def record_view(view: View, *, steps: int = DEFAULT_STEPS) -> list[dict[str, Any]]:
-    """Record a view's most recent stops at each of the supported page widths."""
-    view = _require_view(view)
-    width = view.width
-    try:
-        records: list[dict[str, Any]] = []
-        with plain.reading_messages(view):
-            for each in WIDTHS:
-                view.width = each
-                states = list(iter_states(view, steps))
-                records.append({"width": each, "steps": record_states(states, view.by)})
-    finally:
-        view.width = width
-    return records
+def record_view(view: View, *, steps: int | None = None) -> list[dict[str, Any]]:
+    """Record a view's steps at each of the supported page widths."""
+    with choosing_steps(_require_view(view), steps, lambda _: DEFAULT_STEPS) as (shown, count):
+        return [
+            {"width": width, "steps": record_states(_list_states(shown, count, width), shown.by)}
+            for width in WIDTHS
+        ]
 
 
 def record_states(states: list[dict[str, Any]], by: str) -> list[list[Any]]:
@@ -197,13 +225,15 @@ def record_states(states: list[dict[str, Any]], by: str) -> list[list[Any]]:
     return record
 
 
-def sheet(view: View, path: str | Path | None = None, *, frames: int = DEFAULT_FRAMES) -> str:
+def sheet(view: View, path: str | Path | None = None, *, frames: int | None = None) -> str:
     """Export a view as a printable HTML page of numbered frames with captions.
 
     Args:
         view: The view to export.
         path: The file to write. By default, nothing is written.
-        frames: The maximum number of frames.
+        frames: The number of recent steps to keep, of the size that `view.step()` takes. By
+            default, there is a frame for each chapter that the buttons step through, or else for
+            each of the last 8 steps.
 
     Returns:
         The HTML.
@@ -215,13 +245,8 @@ def sheet(view: View, path: str | Path | None = None, *, frames: int = DEFAULT_F
         >>> views.sheet(views.cluster(c), frames=2)[:15]
         '<!DOCTYPE html>'
     """
-    view = _require_view(view)
-    width, view.width = view.width, PRINT_WIDTH
-    try:
-        with plain.reading_messages(view):
-            states = list(iter_states(view, frames))
-    finally:
-        view.width = width
+    with choosing_steps(_require_view(view), frames, lambda _: DEFAULT_FRAMES) as (shown, count):
+        states = _list_states(shown, count, PRINT_WIDTH)
     # A list of causes cannot be unfolded on paper.
     items = [
         f"<li><b>{number}.</b>{still.render_html(state | {'head': state['head'] | NO_CAUSES}, '')}"

@@ -18,7 +18,6 @@ from kubelab.explain.records.actions import is_user_action
 from kubelab.explain.story import SAME_STORY_NS
 from kubelab.sim.host import optional, storage
 from kubelab.views.core.arguments import Misuse, require_one_of
-from kubelab.views.core.desk import lock_of
 from kubelab.views.core.drawing import diagram
 from kubelab.views.core.drawing.fonts import wrap_text
 from kubelab.views.core.drawing.palette import DARK, LIGHT, get_color_var
@@ -30,9 +29,8 @@ from kubelab.views.core.drawing.picture import (
     escape_text,
     shift_path,
 )
-from kubelab.views.core.exports.export import iter_states
+from kubelab.views.core.exports.export import choosing_steps, iter_states
 from kubelab.views.core.kind import BY_CHAPTER
-from kubelab.views.core.stepping import plain
 from kubelab.views.core.view import View
 
 THEMES = {"light": LIGHT, "dark": DARK}
@@ -90,7 +88,8 @@ def save_animation(
     Args:
         view: The view.
         path: The file to write. Its extension, `.svg`, `.gif` or `.png`, selects the format.
-        steps: The number of steps, up to 200. The default is all steps since your last action.
+        steps: The number of steps, up to 200. The default is the chapters that the buttons step
+            through, or else all steps since your last action.
         seconds: How long each step is shown.
         caption: Whether to include each step's sentence above the picture.
         theme: `light` or `dark`.
@@ -187,8 +186,8 @@ def _draw_moving_dot(way: str, tone: str, seconds: float) -> str:
 
 
 def _record(view: View, steps: int | None, caption: bool) -> list[Picture]:
-    with lock_of(view.cluster), plain.reading_messages(view):
-        return _compose(list(iter_states(view, steps or _count_story_steps(view))), caption)
+    with choosing_steps(view, steps, _count_story_steps) as (shown, count):
+        return _compose(list(iter_states(shown, count)), caption)
 
 
 def _count_story_steps(view: View) -> int:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sized
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
@@ -104,7 +105,12 @@ def build_header(
             traffic = describe_traffic(cluster, story.start, cursor.event)
             if traffic[:-1] not in sentence["text"]:
                 sentence["why"] = f"{traffic} {sentence['why']}".strip()
-    out |= _describe_end(view)
+    if not is_hypothetical and (note := view.player.tour.describe_step()):
+        sentence = out["sentence"]
+        out["sentence"] = sentence | {
+            key: f"{sentence[key]} {note}".strip() for key in ("why", "text")
+        }
+    out |= _describe_end(view) | _describe_buttons(view, out["chapters"])
     out["outage"] = "" if swept or is_hypothetical else _find_outage(view, frame)
     if not (swept or is_hypothetical) and (standstill := _describe_standstill(view, frame)):
         out["outage"], out["sentence"] = "", headline.Headline(standstill, RUN_CLOCK).to_sentence()
@@ -128,6 +134,18 @@ def _describe_end(view: View) -> dict[str, object]:
         return {"is_over": False}
     is_end_notice = view.player.arrival.is_over and view.alert == view.player.arrival.notice
     return {"is_over": True, "alert": "" if is_end_notice else view.alert}
+
+
+def _describe_buttons(view: View, track: dict[str, Sized] | None) -> dict[str, bool]:
+    """Tell the page whether the output can start over, and whether Step has anything left to do."""
+    can_start_over = view.by != SWEEP and moves.can_start_over(view)
+    has_steps = track is not None and len(track["items"]) > 1
+    is_at_end = can_start_over and has_steps and moves.shows_outcome(view)
+    return {
+        "can_start_over": can_start_over,
+        "is_at_end": is_at_end,
+        "can_continue": is_at_end and moves.has_unfinished_work(view),
+    }
 
 
 def _find_outage(view: View, frame: dict[str, Any]) -> str:

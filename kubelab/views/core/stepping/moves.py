@@ -4,11 +4,14 @@ After the ending, Step leaves the clock alone, except in a standalone view that 
 decision. If an earlier action's work is unfinished, a further Step or End continues it, and
 `view.end()` lets it finish without telling it. Back goes from the opening summary to the latest
 step. Replay returns to an earlier action if the user has passed its chapters by typing.
+
+`list_steps` lists an output's steps. The track, Replay, the slides and the exports all follow it.
 """
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from collections.abc import Callable
+from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.explain.chapters.chapter import ENDING, STATE, STEP, WAIT, Chapter
 from kubelab.explain.records.actions import (
@@ -22,10 +25,32 @@ from kubelab.views.core.arguments import Misuse, require_integer
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.stepping import by_stop, by_story, cursors, projection, search
-from kubelab.views.core.stepping.results import Arrival, Stepping, halt
+from kubelab.views.core.stepping.results import Arrival, Stepping, halt, stay_at_end
+from kubelab.views.core.stepping.tour import is_exercise
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
+
+
+class Steps(NamedTuple):
+    """An output's chapters, and a function that returns the picture of one, given its index."""
+
+    chapters: list[Chapter]
+    find: Callable[[int], Arrival]
+
+
+def list_steps(view: View) -> Steps:
+    """List an output's steps: its tour, or else the chapters of its story or its one subject."""
+    player = view.player
+    if player.tour.covers_view():
+        steps = player.tour.steps
+        return Steps([one.chapter for one in steps], lambda index: steps[index].arrival)
+    story = view.position.story if player.stepper.is_bystander else None
+    if story and story.waves:
+        # The picture may have a decision or a lookup, but that belongs to an earlier story.
+        chapters = projection.retell(view, story)
+        return Steps(chapters, lambda index: by_story.arrive(view, story, index))
+    return Steps(player.stepper.locate()[0], player.stepper.find_chapter)
 
 
 def shows_stage(view: View) -> bool:
@@ -35,8 +60,10 @@ def shows_stage(view: View) -> bool:
 
 def step(view: View) -> Stepping:
     if view.by != BY_CHAPTER:
-        return by_stop.step(view, view.cursor)
-    return view.player.stepper.step()
+        return (yield from by_stop.step(view, view.cursor))
+    if is_at_end_of_tour(view) and not has_unfinished_work(view):
+        return stay_at_end(view.cursor, view.player.shared)
+    return (yield from view.player.stepper.step())
 
 
 def step_from(view: View, start: int) -> Stepping:
@@ -55,7 +82,11 @@ def find_previous(view: View) -> Arrival | None:
     """Return the step before the one that a view describes."""
     if view.by != BY_CHAPTER:
         return by_stop.find_previous(view, view.cursor)
-    return view.player.stepper.find_previous()
+    tour = view.player.tour
+    # The Back button stays within the output, whereas Python can go through all of the history.
+    if tour.find_index() == 0 and view.player.max_events is not None:
+        return None
+    return tour.find_neighbor(-1) or view.player.stepper.find_previous()
 
 
 def go_back(view: View) -> Arrival | None:
@@ -92,7 +123,41 @@ def _find_own_stop(view: View, start: int) -> int | None:
 
 def is_over(view: View) -> bool:
     """Check whether a view shows the last step that the story has for it."""
-    return view.player.stepper.is_over()
+    if view.player.tour.find_neighbor(1):
+        return False
+    return view.player.stepper.is_over() or is_at_end_of_tour(view)
+
+
+def is_at_end_of_tour(view: View) -> bool:
+    """Check whether a view shows the last step of its tour, and the story has ended there."""
+    tour = view.player.tour
+    index = tour.find_index()
+    if index is None or index < len(tour.steps) - 1:
+        return False
+    return view.is_present and not view.position.is_outdated and search.has_ended(view.cluster)
+
+
+def shows_outcome(view: View) -> bool:
+    """Check for the last step, or for the summary with which a view opens on a finished story."""
+    if is_over(view):
+        return True
+    is_summary = view.is_present and view.cursor.shows == STATE and not view.cursor.chapter
+    ends_with_story = view.by == BY_CHAPTER and view.player.stepper.tells_story
+    return is_summary and ends_with_story and search.has_ended(view.cluster)
+
+
+def has_unfinished_work(view: View) -> bool:
+    """Check whether a step beyond the ending would continue the work of an earlier action."""
+    chapter = view.position.chapter
+    return bool(chapter and chapter.ending and chapter.ending.unfinished)
+
+
+def can_start_over(view: View) -> bool:
+    """Check whether an output has steps of the user's own, rather than a boot or a setup."""
+    cluster = view.cluster
+    if not view.kind.has_chapters or is_exercise(view):
+        return False
+    return has_actions(cluster, cluster.history.hidden_until)
 
 
 def locate(view: View) -> tuple[list[Chapter], int]:
@@ -100,12 +165,15 @@ def locate(view: View) -> tuple[list[Chapter], int]:
 
     The index is one past the end if the view is in a chapter that has no name yet.
     """
-    return view.player.stepper.locate()
+    index = view.player.tour.find_index()
+    return view.player.stepper.locate() if index is None else (list_steps(view).chapters, index)
 
 
 def find_chapter(view: View, index: int) -> Arrival:
     """Return the picture of one of the chapters that `locate` lists."""
-    return view.player.stepper.find_chapter(index)
+    if view.player.tour.find_index() is None:
+        return view.player.stepper.find_chapter(index)
+    return list_steps(view).find(index)
 
 
 def go_to_chapter(view: View, index: int) -> Arrival:
@@ -141,9 +209,11 @@ def replay(view: View) -> Arrival:
     passed = view.position.find_passed_story() if view.by == BY_CHAPTER else None
     if passed and not shows_stage(view) and projection.retell(view, passed):
         return by_story.arrive(view, passed, 0)
-    if view.player.stepper.is_bystander and view.position.story.waves:
-        return by_story.arrive(view, view.position.story, 0)
-    return go_to_chapter(view, 0) if locate(view)[0] else go_to_last_action(view)
+    steps = list_steps(view)
+    if not steps.chapters:
+        return go_to_last_action(view)
+    has_small_steps = view.by != BY_CHAPTER and not view.player.stepper.is_bystander
+    return go_to_chapter(view, 0) if has_small_steps else steps.find(0)
 
 
 def go_to_first(view: View) -> Arrival:

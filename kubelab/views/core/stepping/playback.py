@@ -40,6 +40,8 @@ def _run_clock(view: View, seconds: float) -> bool:
         return False
     if not search.can_run_ahead(cluster) or not view.cursor.event or view.player.has_reached_ending:
         return False
+    if view.player.tour.find_neighbor(1):
+        return False
     now_ns = get_time_ns(cluster.trace, view.cursor)
     if kind.pace is not None and view.by != BY_CHAPTER:
         _glide(view, now_ns + round(seconds * kind.pace(view.frame) * SECOND))

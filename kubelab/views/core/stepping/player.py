@@ -20,6 +20,7 @@ from kubelab.views.core.stepping import budgets, cursors, moves, notices, projec
 from kubelab.views.core.stepping.position import Position
 from kubelab.views.core.stepping.results import Arrival, Stepping, halt
 from kubelab.views.core.stepping.steppers import choose_stepper
+from kubelab.views.core.stepping.tour import Tour
 from kubelab.views.core.stepping.trail import Trail
 from kubelab.views.core.stepping.verdicts import Verdict
 
@@ -56,6 +57,7 @@ class Player:
     def __init__(self, view: View) -> None:
         self.view = view
         self.stepper = choose_stepper(view)
+        self.tour = Tour(view)
         self.arrival = Arrival(Cursor(0, 0))
         self.opening: Cursor | None = None
         self.pending: Pending | None = None
@@ -72,6 +74,7 @@ class Player:
         """Return a player that stands at the same step, for a copy of the view."""
         twin = copy(self)
         twin.view, twin.stepper = view, choose_stepper(view)
+        twin.tour = Tour(view, self.tour.chosen)
         twin.pinned_position, twin.is_fresh = None, False
         twin.forget_steps()
         return twin
@@ -133,7 +136,14 @@ class Player:
         self.forget_steps()
         self._show(arrival, is_news=is_news)
 
+    def open_step(self, arrival: Arrival) -> None:
+        """Jump to one of the output's steps. A tour leads to the present, so it hides nothing."""
+        if any(step.arrival is arrival for step in self.tour.steps):
+            self.position.reset()
+        self.go(arrival)
+
     def go_to_present(self) -> None:
+        self.tour.chosen = None
         self.position.reset()
         self.go(Arrival(cursors.at_present(self.view)))
         self.position.is_stepping = False
@@ -183,11 +193,19 @@ class Player:
         if not self.pending and (known := self._trail.find_next(self.arrival.cursor)):
             self._show(known._replace(notice=""))
             self.is_fresh = known.is_animated
+        elif not self.pending and (following := self.tour.find_neighbor(1)):
+            self.open_step(following)
+            self.is_fresh = True
         else:
             self.run(moves.step)
 
     def end(self) -> None:
         """Go to the ending. For Python, the cluster also finishes the work of earlier actions."""
+        self.tour.chosen = None
+        if not self.pending and self.tour.find_neighbor(1):
+            self.open_step(self.tour.steps[-1].arrival)
+            if self.max_events is not None and moves.is_over(self.view):
+                return
         self.run(moves.skip_to_end)
         if self.max_events is None and self.can_continue:
             cluster = self.view.cluster
@@ -220,6 +238,8 @@ class Player:
         # An interrupt ends the move.
         self.pending = None
         if pending is None or pending.move != move:
+            if not moves.is_at_end_of_tour(view):
+                self.tour.chosen = None
             if self.can_continue:
                 view.cluster.history.note_continuation()
                 self.go_to_present()
@@ -305,10 +325,8 @@ class Player:
 
     def follow(self) -> None:
         """Show the position, after another view or a cell has moved it."""
-        view, shared = self.view, self.position.cursor
-        opens_story = view.is_plain and view.follows_story and shared.shows == STATE
-        cursor = projection.project_story(view) if opens_story else projection.project(view, shared)
-        self.arrival = Arrival(cursor, shared)
+        cursor = projection.project_position(self.view, self.position)
+        self.arrival, self.tour.chosen = Arrival(cursor, self.position.cursor), None
         self.is_between_steps = False
         self.forget_steps()
 

@@ -13,7 +13,7 @@ from kubelab.explain.records.actions import get_action_log, has_changes
 from kubelab.explain.story import Story, get_story
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.stepping import cursors, search
-from kubelab.views.core.stepping.position import build_chapter_cursor, get_subject
+from kubelab.views.core.stepping.position import Position, build_chapter_cursor, get_subject
 from kubelab.views.core.stepping.verdicts import is_refusal, is_verdict
 
 if TYPE_CHECKING:
@@ -91,9 +91,11 @@ def _has_finished(view: View, event: int) -> bool:
     return bool(actions) and has_changes(cluster, actions[-1] - 1) and search.has_ended(cluster)
 
 
-def project_story(view: View) -> Cursor:
-    """Return the cursor with which a view shows how far the story has come at the position."""
-    shared, story = view.position.find_chapter_cursor(), view.position.story
+def project_position(view: View, position: Position) -> Cursor:
+    """Like `project`, but between steps, a plain view shows how far the story has come."""
+    if not (view.is_plain and view.follows_story and position.cursor.shows == STATE):
+        return project(view, position.cursor)
+    shared, story = position.find_chapter_cursor(), position.story
     cursor, chapters = project(view, shared), story.outline.chapters
     is_older = cursor.shows == STEP and cursor.focus < story.start
     if view.kind.stages and is_older and chapters and not shared.chapter:

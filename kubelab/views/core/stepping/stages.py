@@ -5,12 +5,13 @@ The view assigns each of its steps to a stage. Consecutive steps in the same sta
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable
+from collections.abc import Callable, Hashable, Iterable
 from itertools import takewhile
 from typing import NamedTuple
 
 from kubelab.explain.chapters.chapter import CHANGE, Chapter
 from kubelab.explain.chapters.outline import MAX_CHAPTERS
+from kubelab.explain.readers.milestone_kinds import REPEATS
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
 from kubelab.views.core.cursor import Stops
@@ -64,15 +65,24 @@ def list_stage_chapters(
     at = stops.count_stops_until(focus)
     if not at:
         return []
+    track, stop = _list_track_stops(trace, stops, at, read), stops.ids[at - 1]
+    chapters = [
+        one if read(one.end).subject == read(track[0]).subject else one._replace(importance=REPEATS)
+        for one in join_stages(trace, track, read)
+    ]
+    later = track[track.index(stop) :] if stop in track else track
+    current = next((index for index, one in enumerate(chapters) if one.end in later), 0)
+    first = max(min(current - MAX_CHAPTERS // 2, len(chapters) - MAX_CHAPTERS), 0)
+    return chapters[first : first + MAX_CHAPTERS]
+
+
+def join_stages(trace: Trace, stops: Iterable[int], read: Callable[[int], Stages]) -> list[Chapter]:
+    """Return a chapter for each run of steps in the same stage."""
     chapters: list[Chapter] = []
-    current = 0
-    for stop in _list_track_stops(trace, stops, at, read):
+    for stop in stops:
         for part, label in enumerate(read(stop).labels):
             start = chapters.pop().start if chapters and chapters[-1].label == label else stop
-            if stop == stops.ids[at - 1] and not part:
-                current = len(chapters)
             chapters.append(
                 Chapter(label, label, CHANGE, start, stop, trace[stop - 1].ns, part=part)
             )
-    first = max(min(current - MAX_CHAPTERS // 2, len(chapters) - MAX_CHAPTERS), 0)
-    return chapters[first : first + MAX_CHAPTERS]
+    return chapters

@@ -166,7 +166,7 @@ class StageStepper(_OwnStepper):
 
     @property
     def _story_cursor(self) -> Cursor:
-        return _show_chapter(self.view.player.arrival).cursor
+        return show_chapter(self.view.player.arrival).cursor
 
     def step(self) -> Stepping:
         if self.is_bystander:
@@ -194,8 +194,8 @@ class StageStepper(_OwnStepper):
         arrival = yield from by_story.step(self.view, self._story_cursor)
         if arrival.notice:
             return arrival
-        if not self._is_in_story(arrival.cursor) or _show_chapter(arrival).cursor.shows == STATE:
-            return _show_chapter(arrival)
+        if not self._is_in_story(arrival.cursor) or show_chapter(arrival).cursor.shows == STATE:
+            return show_chapter(arrival)
         first = by_stage.find_episode_start(self.view, arrival.cursor.focus)
         return (yield from by_stage.finish_stage(self.view, first))
 
@@ -217,7 +217,7 @@ class StageStepper(_OwnStepper):
         if is_own_story and not self.is_bystander:
             return (yield from by_stage.skip_to_end(view, view.cursor))
         arrival = yield from by_story.skip_to_end(view, self._story_cursor)
-        return arrival if self._is_in_story(arrival.cursor) else _show_chapter(arrival)
+        return arrival if self._is_in_story(arrival.cursor) else show_chapter(arrival)
 
     def find_previous(self) -> Arrival | None:
         if self.shows_stage and self.view.cursor.focus:
@@ -270,7 +270,7 @@ class StageStepper(_OwnStepper):
         return cursors.at_stop(self.view, chapter.end)._replace(part=chapter.part)
 
 
-def _show_chapter(arrival: Arrival) -> Arrival:
+def show_chapter(arrival: Arrival) -> Arrival:
     """Show the story's chapter in place of a stage. The view's own version of it comes first."""
     if arrival.cursor.chapter and arrival.cursor.shows != STEP:
         return arrival

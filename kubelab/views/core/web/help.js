@@ -5,7 +5,8 @@ import { make } from "./dom.js";
 const HELP = [
   ["→ or n", "Step"],
   ["← or b", "Back"],
-  ["Home, End", "First, Now"],
+  ["PageDown, PageUp", "Step, Back in full screen"],
+  ["Home, End", "First step, Now"],
   ["Space", "Play or pause"],
   ["c", "Switch between chapters and smaller steps"],
   ["o, then ↑ ↓", "Move between objects in the picture"],

@@ -8,10 +8,12 @@ const KEYS = {
   Home: "first",
   End: "now",
 };
+// A presenter's clicker sends these. Outside of full screen, they scroll the page.
+const CLICKER_KEYS = { PageDown: "step", PageUp: "back" };
 
 // Return the command for a key, or null.
 export function command(key) {
-  return KEYS[key] ?? null;
+  return KEYS[key] ?? (globalThis.document?.fullscreenElement && CLICKER_KEYS[key]) ?? null;
 }
 
 export function watchKeys({ root, parts, open, send, toggle }, signal) {
@@ -57,7 +59,9 @@ export function watchKeys({ root, parts, open, send, toggle }, signal) {
       // Beside a task's files, there is no player for the keys to stand for.
       if (root.dataset.layout === "files" && event.key !== "Escape") return;
       const verb = command(event.key);
-      if (verb) send({ command: verb });
+      if (verb === "step") parts.tools.step();
+      else if (verb === "first") parts.tools.goHome();
+      else if (verb) send({ command: verb });
       else if (
         event.key === " " &&
         event.target.tagName !== "BUTTON" &&

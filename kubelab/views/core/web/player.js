@@ -3,7 +3,7 @@
 import { applied } from "./updates.js";
 import { render } from "./view.js";
 
-export function recorded(records, first = false) {
+export function recorded(records) {
   const played = records.map(({ width, steps }) => {
     let last = null;
     const frames = steps.map(([start, land]) => {
@@ -14,7 +14,7 @@ export function recorded(records, first = false) {
     return { width, frames };
   });
   let record = played[0],
-    at = first ? 0 : record.frames.length - 1,
+    at = 0,
     tell = () => {},
     choice = "",
     number = 0;
@@ -31,6 +31,7 @@ export function recorded(records, first = false) {
     chapter: (m) => record.frames.findIndex((f) => f.land.head.chapters?.at === m.index),
     back: () => at - 1,
     first: () => 0,
+    replay: () => 0,
     now: () => record.frames.length - 1,
     finish: () => record.frames.length - 1,
     scrub: (m) => m.position - 1,
@@ -53,6 +54,7 @@ export function recorded(records, first = false) {
       if (to >= 0 && to < record.frames.length) at = to;
       const { before, land } = record.frames[at];
       const head = { ...land.head, is_last: at === record.frames.length - 1 };
+      Object.assign(head, { is_at_end: head.is_last && at > 0 && !head.verdicts, can_continue: false });
       if (head.verdicts) head.experiment = head.verdicts[choice];
       setTimeout(() =>
         tell({

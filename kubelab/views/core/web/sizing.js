@@ -23,6 +23,10 @@ const ONE_COLUMN_PX = 620;
 // A narrower picture has its panels stacked, and scrolls in a frame of a height within these limits.
 const STACK_BELOW = 720,
   STACKED_PX = [420, 760];
+// A window that is too short for stacked panels, as when the browser is zoomed in, shrinks the wide
+// layout instead, but by no more than this.
+const SHORT_PX = 560,
+  MIN_SHRINK = 0.8;
 
 const findPane = (root) =>
   document.fullscreenElement ? null : root.closest(".jp-WindowedPanel-outer");
@@ -104,7 +108,11 @@ export function createSizing({ root, parts, send }, large) {
       (below - (fills ? 0 : DOCK_PX)) / PICTURE_PX,
       (below - PROMPT_PX) / (PICTURE_PX + TRACK_PX),
     );
-    const zoom = largest < (fills ? 1 : MIN_ZOOM) || showsFiles() ? 1 : largest;
+    const enlarged = largest < (fills ? 1 : MIN_ZOOM) || showsFiles() ? 1 : largest;
+    const shrunk = width / STACK_BELOW;
+    const isShort = innerHeight < SHORT_PX && !parts.task && shrunk >= MIN_SHRINK && shrunk < 1;
+    const zoom = isShort ? shrunk : enlarged;
+    root.toggleAttribute("data-short", isShort);
     root.style.setProperty("--zoom", zoom);
     setFrameHeight(zoom);
     parts.tools.fullScreen.hidden = !large() || !pane;
@@ -112,6 +120,8 @@ export function createSizing({ root, parts, send }, large) {
     return width && Math.min(Math.max(drawn, NARROWEST), WIDEST);
   };
   const fit = () => {
+    // JupyterLab hides the notebook while it changes the theme, which leaves nothing to measure.
+    if (!root.offsetWidth) return;
     const width = scale();
     fitPicture();
     parts.dock.fit();

@@ -12,6 +12,8 @@ const STEP_SIZES = {
   sweep: "Compare outcomes",
 };
 const REWIND = "Rewind the cluster to here";
+// After one of these, it is the user who has brought the view to wherever it is.
+const MOVES = ["step", "tick", "back", "finish", "replay", "first", "chapter", "scrub", "jump", "mine"];
 
 export function controls(send, toggle, playback) {
   // A label has to contain the button's words, which a user who controls the page by voice says.
@@ -36,17 +38,39 @@ export function controls(send, toggle, playback) {
   const now = command("In the past · Go to now", "now", {}, { class: "kl-return" });
   const leave = button("", () => send({ command: "leave" }), { class: "kl-return" });
   const stop = command("Stop waiting", "stop", {}, { class: "kl-return" });
-  function playAgain() {
-    playback.setPlaying(true);
+  function startOver() {
+    playback.setPlaying(false);
     send({ command: "replay" });
   }
-  const again = tool("Replay", "Replay from the start", playAgain, { class: "kl-return" });
+  const again = tool("Replay", "Replay from the start", startOver, { class: "kl-return" });
+  let hasMoved = false,
+    opensAtEnd = false,
+    canStartOver = false;
+  const step = () => (opensAtEnd ? startOver() : send({ command: "step" }));
+  const goHome = () => (canStartOver ? startOver() : send({ command: "first" }));
+  const main = tool("Step", "Step", step, { class: "kl-main" });
+  // This does not wait for the reply, so that a quick second press goes on to the second step.
+  function onCommand({ command }) {
+    if (MOVES.includes(command)) [hasMoved, opensAtEnd] = [true, false];
+  }
+  function showPlayer(head) {
+    canStartOver = head.can_start_over || Boolean(head.experiment && !head.experiment.options);
+    opensAtEnd = Boolean(head.is_at_end) && !hasMoved;
+    const isSpent = Boolean(head.is_at_end) && !head.can_continue;
+    main.textContent = main.ariaLabel = opensAtEnd ? "Step through" : "Step";
+    main.title = isSpent && hasMoved ? "This is the last step" : main.textContent;
+    // A disabled button would lose the focus, and the view its keys.
+    main.toggleAttribute("data-spent", isSpent && hasMoved);
+    finish.toggleAttribute("data-spent", isSpent);
+    again.toggleAttribute("data-next", isSpent && hasMoved);
+    player.toggleAttribute("data-opening", opensAtEnd);
+  }
   const fullScreen = panel("Full screen", "fullScreen");
   const player = make(
     "div",
     { class: "kl-player kl-line" },
     tool("‹", "Back", () => send({ command: "back" })),
-    tool("Step", "Step", () => send({ command: "step" }), { class: "kl-main" }),
+    main,
     playback.control,
     finish,
   );
@@ -72,7 +96,7 @@ export function controls(send, toggle, playback) {
   });
   const versus = command("Show both side by side", "side_by_side");
   const pin = command("", "pin");
-  const replay = button("Replay this story", playAgain);
+  const replay = button("Replay this story", startOver);
   const by = make("select", {
     "aria-label": "Step size",
     onchange: (e) => send({ command: "climb", by: e.target.value }),
@@ -171,6 +195,7 @@ export function controls(send, toggle, playback) {
         ...head.rungs.map((value) => make("option", { value, text: STEP_SIZES[value] })),
       );
     by.value = head.by;
+    showPlayer(head);
     const hasStory = head.chapters?.items.some(([, , kind]) => kind !== "ending");
     replay.hidden = !hasStory || head.is_recording;
     const moment = head.undone ? "story undone" : "earlier moment";
@@ -198,8 +223,10 @@ export function controls(send, toggle, playback) {
     now.textContent = isBrief ? "Go to now" : "In the past · Go to now";
     // Before a question is answered, the latest story is only its setup.
     const isAsking = Boolean(head.experiment?.options);
-    const isCrowded = head.is_earlier ? head.can_leave : isPast;
-    again.hidden = !head.is_over || isAsking || isCrowded || head.is_recording;
+    const isCrowded = (head.is_earlier || isPast) && head.can_leave;
+    const isOver = head.is_at_end || (head.is_over && !head.is_recording);
+    again.hidden = !isOver || isAsking || isCrowded;
+    if (!again.hidden) now.textContent = "Go to now";
     if (!again.hidden || head.is_earlier) leave.textContent = left.split(" ")[0];
     // There is no room beside Replay, and the command line also marks a preview.
     const preview = head.preview && again.hidden && !head.is_earlier ? "This is a preview" : "";
@@ -221,6 +248,9 @@ export function controls(send, toggle, playback) {
     bar,
     own,
     show,
+    step,
+    goHome,
+    onCommand,
     fitTrack: track.fit,
     finish,
     why,

@@ -55,6 +55,7 @@ export function render({ model, el, signal }) {
     parts.questions.onCommand(message);
     parts.task?.onCommand(message);
     parts.dock.onCommand(message);
+    parts.tools.onCommand(message);
     connection.send(message);
   };
   const open = {

@@ -1,0 +1,230 @@
+"""The steps of an output whose picture can have several subjects, such as two lookups.
+
+A *tour* goes through the episodes that the view's kind lists, and ends on the picture with which
+the output opened. All of it has already happened, so no step runs the cluster. Anywhere else, such
+as beyond the last step of an unfinished story, the view's stepper decides.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+from typing import TYPE_CHECKING, NamedTuple
+
+from kubelab.explain.chapters.chapter import ACTION, CHANGE, ENDING, STEP, Chapter
+from kubelab.explain.records.actions import get_action_log, has_actions
+from kubelab.explain.sentences import to_lower
+from kubelab.explain.story import find_previous_display, find_story_span, get_story
+from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.frames.words import plural
+from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.stepping import by_stage, by_story, cursors, episodes, projection
+from kubelab.views.core.stepping.episodes import Episode
+from kubelab.views.core.stepping.position import Position
+from kubelab.views.core.stepping.results import Arrival
+from kubelab.views.core.stepping.stages import join_stages
+from kubelab.views.core.stepping.steppers import show_chapter
+
+if TYPE_CHECKING:
+    from kubelab.views.core.view import View
+
+# The track, the slides and the exports share this limit, so that they have the same steps.
+MAX_STEPS = 20
+MAX_TOLD_CHANGES = 2
+
+
+class Step(NamedTuple):
+    """A chapter and its picture.
+
+    Attributes:
+        summary: Says what the step sums up, if it stands for more than it shows.
+        gap: The events since the previous episode began, if the step begins another.
+    """
+
+    chapter: Chapter
+    arrival: Arrival
+    summary: str = ""
+    gap: range = range(0)
+
+
+class Tour:
+    """The tour of one view, which is worked out again when the cluster or the view changes."""
+
+    def __init__(self, view: View, chosen: Arrival | None = None) -> None:
+        self.view = view
+        # The picture that a chip has opened. The tour then covers only that subject.
+        self.chosen = chosen
+        self._known: tuple[object, list[Step]] = None, []
+
+    @property
+    def steps(self) -> list[Step]:
+        """The steps, or none if the view keeps to its story or to the subject that it was given."""
+        view, cluster = self.view, self.view.cluster
+        if not _can_tour(view):
+            return []
+        moment = cluster.trace, len(cluster.trace), cluster.world.now
+        key = moment, view.options, view.is_plain, view.desk.clicked, self.chosen
+        if self._known[0] != key:
+            self._known = key, _build_steps(view, self.chosen)
+        return self._known[1]
+
+    def find_index(self) -> int | None:
+        """Return the number of the step that the view shows, if it is on the tour."""
+        furthest = self.view.position.furthest
+        if furthest and not furthest.is_ending:
+            # The user is stepping into the future, which the tour would give away.
+            return None
+        places = [_get_place(step.arrival.cursor) for step in self.steps]
+        place = _get_place(self.view.cursor)
+        return places.index(place) if place in places else None
+
+    def covers_view(self) -> bool:
+        """Check whether there is a tour, and the view has not gone back to an earlier output."""
+        if not self.steps:
+            return False
+        since = find_previous_display(self.view.cluster, len(self.view.cluster.trace))
+        return self.view.cursor.event >= min(since + 1, self.steps[0].chapter.start)
+
+    def find_neighbor(self, offset: int) -> Arrival | None:
+        index = self.find_index()
+        if index is None or not 0 <= index + offset < len(self.steps):
+            return None
+        return self.steps[index + offset].arrival
+
+    def describe_step(self) -> str:
+        """Return what the view's own words leave out: the user's changes, and what is summed up."""
+        index = self.find_index()
+        if index is None:
+            return ""
+        step = self.steps[index]
+        # Without stages, each of the user's changes is a step of its own.
+        changes = _describe_changes(self.view, step.gap) if self.view.kind.stages else ""
+        return f"{changes} {step.summary}".strip()
+
+
+def is_exercise(view: View) -> bool:
+    """Check for a question, a task, an incident or a quiz, whose setup must not be replayed."""
+    if view.game or view.desk.experiment:
+        return True
+    return bool(view.cluster.history.hides_causes or get_journal(view.cluster).is_task)
+
+
+def _can_tour(view: View) -> bool:
+    kind, cluster = view.kind, view.cluster
+    if kind.list_episodes is None or view.by != BY_CHAPTER or view.is_tab or view.is_preview:
+        return False
+    if not (kind.is_general and kind.is_general(view.options)) or is_exercise(view):
+        return False
+    # A tour ends at the present, which must neither move by itself nor have left the view behind.
+    if get_journal(cluster).has_running_clock or (view.pinned and view.position.is_outdated):
+        return False
+    return has_actions(cluster, cluster.history.hidden_until)
+
+
+def _get_place(cursor: Cursor) -> tuple[int, ...]:
+    return (*cursor.order, cursor.focus if cursor.shows == STEP else 0)
+
+
+def _build_steps(view: View, chosen: Arrival | None) -> list[Step]:
+    assert view.kind.list_episodes is not None
+    last = chosen or _find_opening(view)
+    listed = view.kind.list_episodes(view, last.cursor, chosen is None)
+    if not listed:
+        return []
+    story = [] if chosen else _list_story_steps(view, last.cursor)
+    read = partial(_read_chapters, view)
+    steps = _list_episode_steps(view, episodes.fold(listed, read, MAX_STEPS - len(story) - 1))
+    if story:
+        earlier = [one for one in steps if one.chapter.start < story[0].chapter.start]
+        later = sorted([*story, *steps[len(earlier) :]], key=lambda one: one.chapter.end)
+        steps = [*earlier, *later]
+    if _is_same_picture(view, steps[-1], last.cursor):
+        return [*steps[:-1], steps[-1]._replace(arrival=last)]
+    event = last.cursor.event
+    result = Chapter("Result", "Result", CHANGE, event, event, view.cluster.trace[event - 1].ns)
+    if last.cursor.shows != STEP:
+        told = by_story.list_chapters(view, last.cursor)
+        result = last.cursor.chapter or next((one for one in told if one.kind == ENDING), result)
+    return [*steps, Step(result, last)]
+
+
+def _find_opening(view: View) -> Arrival:
+    """Return the picture with which the view would open now."""
+    present = Position(view.cluster)
+    return Arrival(projection.project_position(view, present), present.cursor)
+
+
+def _read_chapters(view: View, stops: Sequence[int]) -> list[Chapter]:
+    trace = view.cluster.trace
+    if view.kind.stages:
+        return join_stages(trace, stops, partial(by_stage.read_stages, view))
+    return [Chapter("", "", ACTION, stop, stop, trace[stop - 1].ns) for stop in stops]
+
+
+def _list_episode_steps(view: View, listed: list[Episode]) -> list[Step]:
+    steps: list[Step] = []
+    previous, ns = listed[0].stops[0], 0
+    for episode in listed:
+        gap, summary = range(previous, episode.stops[0]), ""
+        if episode.size > 1:
+            summary = f"This step sums up {plural(episode.size, episode.noun)}."
+        for chapter in episodes.list_chapters(episode, partial(_read_chapters, view)):
+            cursor = cursors.at_stop(view, chapter.end)._replace(part=chapter.part)
+            if chapter.ns < ns:
+                # Episodes that overlap are told one after another, but the clock never goes back.
+                cursor = cursor._replace(ns=ns)
+            steps.append(Step(chapter, Arrival(cursor), summary, gap))
+            gap, ns = range(0), max(ns, chapter.ns)
+        previous = max(previous, episode.stops[-1 if episode.size > 1 else 0])
+    return steps
+
+
+def _list_story_steps(view: View, last: Cursor) -> list[Step]:
+    """Return the latest story's chapters, unless the picture shows one of its lookups or pods."""
+    story = get_story(view.cluster, last.event)
+    if not view.kind.stages or not view.follows_story:
+        return []
+    if last.shows == STEP and last.focus >= story.start:
+        return []
+    return [
+        Step(chapter, show_chapter(by_story.arrive(view, story, index)))
+        for index, chapter in enumerate(projection.retell(view, story))
+        if chapter.kind != ENDING and chapter != last.chapter
+    ]
+
+
+def _is_same_picture(view: View, step: Step, last: Cursor) -> bool:
+    """Check whether the output's last picture can stand for the step before it."""
+    cursor = step.arrival.cursor
+    if _get_place(cursor) == _get_place(last):
+        return True
+    if not (cursor.shows == last.shows == STEP and last.focus in view.stops):
+        return False
+    if not view.kind.stages:
+        return cursor.focus == last.focus
+    before, after = (by_stage.read_stages(view, one.focus) for one in (cursor, last))
+    return before.subject == after.subject
+
+
+def _describe_changes(view: View, gap: range) -> str:
+    cluster = view.cluster
+    changes = [one for one in get_action_log(cluster).changes if one in gap]
+    starts = dict.fromkeys(find_story_span(cluster, one)[0] for one in changes)
+    titles = [
+        to_lower(chapter.title)
+        for start in starts
+        for chapter in get_story(cluster, start).outline.chapters
+        if chapter.kind == ACTION and _tells_change(view, chapter, changes, gap)
+    ]
+    if len(titles) > MAX_TOLD_CHANGES:
+        titles[:-1] = ["you make several changes"]
+    return f"Before this step, {', and '.join(titles)}." if titles else ""
+
+
+def _tells_change(view: View, chapter: Chapter, changes: list[int], gap: range) -> bool:
+    """Check that an action lies in a gap, and is not just a lookup or a request."""
+    first = min(chapter.events, default=chapter.start)
+    return first in gap and (
+        first in changes or view.cluster.trace.get_root_cause_id(first) in changes
+    )

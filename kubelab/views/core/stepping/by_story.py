@@ -93,6 +93,8 @@ def step(view: View, cursor: Cursor) -> Stepping:
     if view.player.has_reached_ending:
         return stay_at_end(view.cursor, view.player.shared)
     cursor = _keep_up_with_wait(view, cursor)
+    if _is_replaying(view, cursor) and (known := find_following(view, cursor)):
+        return arrive(view, *known)
     following = None if view.is_present else find_following(view, cursor)
     if following and _is_unfinished(view, *following):
         yield from search.finish_wave(view.cluster)
@@ -103,6 +105,14 @@ def step(view: View, cursor: Cursor) -> Stepping:
     if following:
         return arrive(view, *following)
     return (yield from _step_into_future(view, cursor))
+
+
+def _is_replaying(view: View, cursor: Cursor) -> bool:
+    """Check for a chapter of a story whose ending the user has seen, so that nothing has to run."""
+    furthest = view.position.furthest
+    if cursor.chapter is None or (furthest and not furthest.is_ending):
+        return False
+    return search.has_ended(view.cluster)
 
 
 def _keep_up_with_wait(view: View, cursor: Cursor) -> Cursor:

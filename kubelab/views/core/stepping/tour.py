@@ -25,6 +25,7 @@ from kubelab.views.core.stepping.position import Position
 from kubelab.views.core.stepping.results import Arrival
 from kubelab.views.core.stepping.stages import join_stages
 from kubelab.views.core.stepping.steppers import show_chapter
+from kubelab.views.core.stepping.verdicts import is_refusal
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -140,7 +141,8 @@ def _build_steps(view: View, chosen: Arrival | None) -> list[Step]:
         later = sorted([*story, *steps[len(earlier) :]], key=lambda one: one.chapter.end)
         steps = [*earlier, *later]
     if _is_same_picture(view, steps[-1], last.cursor):
-        return [*steps[:-1], steps[-1]._replace(arrival=last)]
+        chapter = last.cursor.chapter or steps[-1].chapter
+        return [*steps[:-1], steps[-1]._replace(chapter=chapter, arrival=last)]
     event = last.cursor.event
     result = Chapter("Result", "Result", CHANGE, event, event, view.cluster.trace[event - 1].ns)
     if last.cursor.shows != STEP:
@@ -199,6 +201,9 @@ def _is_same_picture(view: View, step: Step, last: Cursor) -> bool:
     cursor = step.arrival.cursor
     if _get_place(cursor) == _get_place(last):
         return True
+    if not view.kind.stages and last.chapter and is_refusal(last.chapter):
+        # Such an ending has the same words as the refusal itself.
+        return cursor.focus == last.focus
     if not (cursor.shows == last.shows == STEP and last.focus in view.stops):
         return False
     if not view.kind.stages:

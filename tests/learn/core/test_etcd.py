@@ -3,6 +3,7 @@
 import pytest
 
 from kubelab import learn
+from kubelab.views.raft_view.drawing import describe_quorum
 from tests.learn.core.lesson import read_cells, run_cell
 from tests.learn.core.playing import press_end
 from tests.learn.whatif.plays import group_by_lesson, play, take_page
@@ -114,3 +115,11 @@ def test_the_task_needs_five_running_members():
     assert not task.check().good
     assert page.use("add-member") == ""
     assert task.check().good, task.results
+
+
+@pytest.mark.parametrize("name", ["leader-dies", "five-members"])
+def test_the_picture_names_the_quorum_only_after_the_prediction(name):
+    page = run_cell(f"etcd/{name}")
+    assert "quorum" not in describe_quorum(page.live.view.frame)
+    page.ask("guess", value="a")
+    assert "quorum" in describe_quorum(page.live.view.frame)

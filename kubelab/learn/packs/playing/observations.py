@@ -375,7 +375,7 @@ def explain_quorum(cluster: Cluster) -> str:
         return ""
     if learners:
         return f"That left {running} of {size} voters, because {learners[0]} is only a learner."
-    return f"That left {running} of {size} members running, which is no majority."
+    return f"That left {running} of {size} members running, which is not a majority."
 
 
 def describe_refusal(error: CommandFailedError) -> Finding:

@@ -24,7 +24,7 @@ checks:
   kubectl: rollout status deployment $app --timeout=1m
   matches: successfully
 hints:
-- Run `kubectl describe pod NAME` on the new pod, and read the error from the registry.
+- Run `kubectl describe pod NAME` for the new pod, and read the error from the registry.
 - Check the image tag for typos.
 solution: |
   kubectl get pods

@@ -18,7 +18,8 @@ from kubelab.views.core.drawing.palette import get_label
 from kubelab.views.core.inspection.changes import Change, diff_fields
 from kubelab.views.core.inspection.etcd_journal import Entry, Journal
 
-MAX_LENGTH = 40
+# A node's name must stay whole until it is drawn, where it is shortened among the others.
+MAX_LENGTH = 80
 # A pill has room for about this many characters.
 MAX_WRITTEN_OUT = 18
 # The API server writes these on its own, when it allocates a Service's address and ports.

@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from kubelab.views.architecture_view.facts.pod_rows import tell_replicas_apart
 from kubelab.views.architecture_view.picture.column import draw_card_title
 from kubelab.views.architecture_view.picture.pods import identify_pod
 from kubelab.views.core.drawing import diagram
@@ -143,7 +142,6 @@ def draw(data: Row, width: float) -> Picture:
         hint = f"There are no workloads {where} yet. Add an app first."
         return diagram.draw_empty_picture(hint, width)
     picture, (layout, pitch) = Picture(HEIGHT, width=width), _choose_layout(data, width)
-    _name_pods(layout.slots)
     cards: dict[str, Piece] = {}
     # Each pod's card, or the summary that counts it.
     pods: dict[str, Piece] = {}
@@ -164,14 +162,6 @@ def draw(data: Row, width: float) -> Picture:
     _draw_services(picture, data, layout, pods, is_small=pitch == SMALL)
     _draw_top_row(picture, data, layout)
     return picture
-
-
-def _name_pods(slots: list[Slot]) -> None:
-    """Give each pod's slot a copy of its row that says how much of its suffix to show."""
-    pods = [slot for slot in slots if slot.rows[0]["kind"] == "Pod"]
-    for slot in pods:
-        slot.rows[0] = slot.rows[0].copy()
-    tell_replicas_apart([slot.rows[0] for slot in pods])
 
 
 def _draw_line(route: list[diagram.Point], dash: str = "") -> str:

@@ -17,8 +17,6 @@ from kubelab.views.core.inspection.topic import get_app
 
 PodRow = dict[str, Any]
 
-# An abbreviated name keeps at least this many characters of its random suffix.
-TAIL_LENGTH = 2
 CONTROL_PLANE = ("controller-manager", "scheduler", "apiserver", "etcd")
 # Suffixes of the kubectl statuses that indicate a failing container.
 FAILURE_SUFFIXES = ("BackOff", "Error", "Killed", "CannotRun")
@@ -112,25 +110,11 @@ def name_pods(rows: list[PodRow], colors: WorkloadColors) -> None:
     namespaces = {row["name"].partition("/")[0] for row in rows} - {"kube-system"}
     for row in rows:
         row |= describe_names(row["name"], colors)
-    tell_replicas_apart(rows)
     if len(namespaces) > 1:
         elsewhere = {row["workload"] for row in rows if not row["name"].startswith("default/")}
         for row in rows:
             if row["workload"] in elsewhere:
                 row["caption"] = row["name"].removesuffix(row["short"]) + row["workload"]
-
-
-def tell_replicas_apart(rows: list[PodRow]) -> None:
-    """Give replicas whose names end alike the `tail_length` at which they differ."""
-    groups: dict[tuple[str, str], list[PodRow]] = {}
-    for row in rows:
-        groups.setdefault((row["workload"], row["short"][-TAIL_LENGTH:]), []).append(row)
-    for group in groups.values():
-        names, length = {row["short"] for row in group}, TAIL_LENGTH
-        while len({name[-length:] for name in names}) < len(names):
-            length += 1
-            for row in group:
-                row["tail_length"] = length
 
 
 def _describe_pod(pod: Obj, outages: Outages) -> PodRow:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from functools import lru_cache
-
 from kubelab.views.architecture_view.facts.cards import Card
 from kubelab.views.architecture_view.layout import Box
 from kubelab.views.core.drawing.evidence import constant
@@ -38,7 +36,6 @@ def _get_badge(mark: str) -> str:
     return "" if mark == CHANGED else mark
 
 
-@lru_cache(maxsize=256)
 def _fit_text(text: str, room: float, max_lines: int) -> tuple[str, ...]:
     lines = [line for field in text.split("\n") for line in wrap_text(field, room, 12)] or [""]
     if len(lines) > max_lines:
@@ -132,7 +129,6 @@ def _draw_card(card: Card, box: Box) -> str:
     return body + draw_badge(box.w - 4, box.h - 10, _get_badge(mark))
 
 
-@lru_cache(maxsize=256)
 def draw_card_title(kind: str, name: str, room: float, mark: str) -> str:
     name_width = measure_text(name, 12, True) + 4
     if measure_text(kind, 12) + name_width > room:

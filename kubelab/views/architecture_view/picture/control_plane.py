@@ -19,7 +19,7 @@ from kubelab.views.architecture_view.picture.pieces import (
 from kubelab.views.core.drawing import diagram
 from kubelab.views.core.drawing.diagram import draw_card, draw_label, draw_verdict, get_deep_shade
 from kubelab.views.core.drawing.evidence import Fact, compute, constant
-from kubelab.views.core.drawing.fonts import clip_end, measure_text
+from kubelab.views.core.drawing.fonts import measure_text, shorten_name
 from kubelab.views.core.drawing.marks import REFUSED, draw_badge, measure_badge
 from kubelab.views.core.drawing.palette import get_actor
 from kubelab.views.core.drawing.picture import GROUND, Picture, draw_rect, draw_text
@@ -220,11 +220,13 @@ def _add_workload(picture: Picture, row: Box, data: Frame, *, is_acting: bool) -
         before, now = earlier["has"]["value"], workload["has"]["value"]
         text = text.replace(f"has {now}", f"has {before} → {now}") if before != now else text
         facts = [*facts, earlier["has"]]
-    name = clip_end(
-        workload["name"].partition("/")[2], max(row.w - measure_text(text, 13) - 16, 30), 13
+    name = workload["name"].partition("/")[2]
+    short = shorten_name(name, max(row.w - measure_text(text, 13) - 17, 30), 13)
+    words = choose_wording([f"{short}: {text}", text, text.rpartition(", ")[2]], row.w - 8, 13)
+    label, arithmetic = (
+        f"{workload['kind']} {name}: {text}",
+        data["arithmetic"].get(workload["name"]),
     )
-    words = choose_wording([f"{name}: {text}", text, text.rpartition(", ")[2]], row.w - 8, 13)
-    label, arithmetic = f"{workload['kind']} {words}", data["arithmetic"].get(workload["name"])
     if arithmetic and (not is_acting or data["is_autoscaling"]):
         facts = [*facts, *map(constant, arithmetic)]
         words = choose_wording([*arithmetic, words], row.w - 4, 13)

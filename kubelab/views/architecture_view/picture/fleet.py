@@ -12,7 +12,7 @@ from kubelab.views.architecture_view.picture.nodes import label_node
 from kubelab.views.architecture_view.picture.pieces import choose_wording
 from kubelab.views.core.drawing.diagram import draw_panel, draw_verdict, get_deep_shade
 from kubelab.views.core.drawing.evidence import Fact, compute, constant
-from kubelab.views.core.drawing.fonts import measure_text
+from kubelab.views.core.drawing.fonts import measure_text, shorten_names
 from kubelab.views.core.drawing.picture import GROUND, Picture, draw_path, draw_text, format_number
 from kubelab.views.core.frames.words import plural
 
@@ -20,6 +20,7 @@ from kubelab.views.core.frames.words import plural
 MAX_TILE_PIECES = 120
 MAX_ZONES = 4
 TITLE_SIZE, TITLE_INSET, TITLE_HEIGHT, MIN_DOTS_HEIGHT = 12, 3, 15, 10
+MIN_TITLE_WIDTH = 60
 
 Tile = tuple[Frame, Box]
 
@@ -101,13 +102,13 @@ def draw_fleet(picture: Picture, fleet: Box, data: Frame) -> None:
 
 
 def _fit_titles(tiles: list[Tile]) -> dict[str, str]:
-    """Return the nodes' names, without their domains, if every tile has room for its own."""
-    tile = tiles[0][1]
-    titles = {node["name"]: node["name"].partition(".")[0] for node, _ in tiles}
-    widest = max(measure_text(title, TITLE_SIZE) for title in titles.values())
-    fits = tile.h >= TITLE_HEIGHT + MIN_DOTS_HEIGHT and widest <= tile.w - TITLE_INSET - 1
-    # Nodes that are named after their IP addresses would all get the same title.
-    return titles if fits and len(set(titles.values())) == len(titles) else {}
+    """Return the nodes' labels, unless the tiles are too small for them."""
+    tile, names = tiles[0][1], [node["name"] for node, _ in tiles]
+    room = tile.w - TITLE_INSET - 1
+    widest = max(measure_text(name.partition(".")[0], TITLE_SIZE) for name in names)
+    if tile.h < TITLE_HEIGHT + MIN_DOTS_HEIGHT or room < min(widest, MIN_TITLE_WIDTH):
+        return {}
+    return dict(zip(names, shorten_names(names, room, TITLE_SIZE), strict=True))
 
 
 def _outline(tile: Box) -> str:

@@ -19,7 +19,7 @@ from kubelab.views.architecture_view.picture.pieces import (
 )
 from kubelab.views.core.drawing.diagram import draw_card, draw_label, draw_meter, get_deep_shade
 from kubelab.views.core.drawing.evidence import constant
-from kubelab.views.core.drawing.fonts import measure_text, shorten_host_name
+from kubelab.views.core.drawing.fonts import measure_text, shorten_name
 from kubelab.views.core.drawing.palette import get_actor
 from kubelab.views.core.drawing.picture import GROUND, Picture, draw_rect, draw_text
 from kubelab.views.core.frames.words import plural
@@ -100,7 +100,7 @@ def _draw_node(
     has_switch = box.w >= 103 and data["has_switches"]
     end = box.w - 10 - (SWITCH_WIDTH + 4) * has_switch
     size = 14 if measure_text(name, 14, True) <= end - 12 else 12
-    title = shorten_host_name(name, end - 11, size, True)
+    title = shorten_name(name, end - 11, size, True)
     body += draw_text(12, 20, title, size=size, bold=True)
     # The status goes beside the name if a full wording fits there, and otherwise into the footer.
     x, used = 20 + measure_text(title, size, True), 0.0

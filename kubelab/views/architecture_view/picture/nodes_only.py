@@ -10,7 +10,7 @@ from kubelab.views.architecture_view.picture.fleet import draw_fleet
 from kubelab.views.architecture_view.picture.nodes import label_node, list_notes, list_own_pods
 from kubelab.views.architecture_view.picture.pieces import choose_wording, draw_outline
 from kubelab.views.core.drawing.diagram import draw_card, draw_label
-from kubelab.views.core.drawing.fonts import shorten_host_name
+from kubelab.views.core.drawing.fonts import shorten_name
 from kubelab.views.core.drawing.marks import GONE
 from kubelab.views.core.drawing.picture import GROUND, Picture, draw_rect, draw_text
 
@@ -61,7 +61,7 @@ def _draw_node(picture: Picture, box: Box, data: Frame, node: Frame) -> Box:
     if node["failed"]:
         body = draw_card(0, 0, box.w, box.h, failed=True, radius=8)
     room, top = box.w - 12, TITLE_HEIGHT
-    body += draw_text(8, 17, shorten_host_name(node["name"], room, 12, True), size=12, bold=True)
+    body += draw_text(8, 17, shorten_name(node["name"], room, 12, True), size=12, bold=True)
     for wordings, ink in list_notes(data, node)[:1]:
         body += draw_text(8, 17 + NOTE_HEIGHT, choose_wording(wordings, room), size=12, fill=ink)
         top += NOTE_HEIGHT

@@ -7,7 +7,7 @@ from math import ceil
 from typing import NamedTuple
 
 from kubelab.views.architecture_view.facts.gauges import GAUGE_HEIGHT, describe_range, draw_gauge
-from kubelab.views.architecture_view.facts.pod_rows import TAIL_LENGTH, Relevance
+from kubelab.views.architecture_view.facts.pod_rows import Relevance
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box, fit_grid
 from kubelab.views.architecture_view.picture.folding import (
@@ -20,7 +20,7 @@ from kubelab.views.architecture_view.picture.folding import (
 from kubelab.views.architecture_view.picture.pieces import choose_wording, get_acts, is_lit
 from kubelab.views.core.drawing.diagram import Point, draw_heptagon, fits_heptagon
 from kubelab.views.core.drawing.evidence import cite_name, compute, constant
-from kubelab.views.core.drawing.fonts import clip_end, measure_text
+from kubelab.views.core.drawing.fonts import measure_text, shorten_name
 from kubelab.views.core.drawing.marks import (
     CHANGED,
     GONE,
@@ -85,7 +85,8 @@ class Crowd(NamedTuple):
 def measure_crowd(nodes: Sequence[Sequence[Frame]]) -> Crowd:
     names = {pod["caption"].removeprefix("default/") for pods in nodes for pod in pods}
     widest = max((measure_text(name, 12) for name in names), default=0)
-    if len({_shorten(name, MIN_CELL - 1) for name in names}) == len(names):
+    has_namesakes = len({name.rpartition("/")[2] for name in names}) < len(names)
+    if not has_namesakes and all(map(_is_known_by_start, names)):
         # A long name that can be told from the others by its start is no reason for a list.
         widest = 0
     parts = [_split_off_others(pods) for pods in nodes]
@@ -96,6 +97,10 @@ def measure_crowd(nodes: Sequence[Sequence[Frame]]) -> Crowd:
         other_lines=max((len(lines) for _, lines in parts), default=0),
         other_width=max((_measure_line(line) for _, lines in parts for line in lines), default=0),
     )
+
+
+def _is_known_by_start(caption: str) -> bool:
+    return not shorten_name(caption.rpartition("/")[2], MIN_CELL - 1, 12).startswith("…")
 
 
 def _split_off_others(pods: Sequence[Frame]) -> tuple[list[Frame], list[Line]]:
@@ -134,24 +139,23 @@ def _get_status_color(pod: Frame) -> str:
     return "deep-alarm" if pod["state"] in ("failed", "unreported") else "muted"
 
 
-def _shorten(name: str, room: float) -> str:
-    """Fit a workload's name, keeping its start and a StatefulSet pod's ordinal."""
-    stem, _, ordinal = name.rpartition("-")
-    if measure_text(name, 12) > room and stem and ordinal.isdecimal() and len(ordinal) < 4:
-        return clip_end(stem, room, 12, tail=ordinal)
-    return clip_end(name, room, 12)
-
-
 def identify_pod(pod: Frame, room: float) -> str:
-    """Name a pod's workload, with as much of its namespace and its own suffix as fits."""
-    suffix = pod["suffix"]
-    tail = suffix[-pod.get("tail_length", TAIL_LENGTH) :]
+    """Name a pod by its workload and its own suffix, with its namespace if that fits too."""
     for name in (pod["caption"], pod["workload"]):
-        forms = [f"{name} {suffix}", f"{name}…{tail}"] if suffix else []
-        for form in (*forms, name):
-            if measure_text(form, 12) <= room:
-                return form
-    return _shorten(pod["workload"], room)
+        label = f"{name} {pod['suffix']}".rstrip()
+        if measure_text(label, 12) <= room:
+            return label
+    return shorten_name(pod["title"] if pod["suffix"] else pod["workload"], room, 12)
+
+
+def _name_large_pod(pod: Frame, room: float, max_lines: int) -> list[tuple[str, str]]:
+    """Return the lines that name a pod, with their colors. The suffix may need one of its own."""
+    name, suffix, ink = pod["caption"], pod["suffix"], _get_name_color(pod)
+    if max_lines < 2 or not suffix or measure_text(f"{name} {suffix}", 12) <= room:
+        return [(identify_pod(pod, room), ink)]
+    if measure_text(name, 12) > room:
+        name = shorten_name(pod["workload"], room, 12)
+    return [(name, ink), (suffix, "muted")]
 
 
 def _add_pod(
@@ -268,7 +272,7 @@ def _describe_folded_pods(line: Line, room: float) -> str:
         count += f" {usage}"
     name = first["app"].removeprefix("default/")
     if "/" not in first["caption"] or measure_text(name + count, 12) > room:
-        name = clip_end(name.rpartition("/")[2], room - measure_text(count, 12), 12)
+        name = shorten_name(name.rpartition("/")[2], room - measure_text(count, 12), 12)
     words = f"{name}{count}"
     spare = room - measure_text(words, 12) - 4
     has_status = first["state"] not in ("ready", GONE) or list_shared_notes(first)
@@ -290,6 +294,7 @@ def _draw_folded_pods(picture: Picture, data: Frame, line: Line, row: Box, spare
         row.x + columns * pitch + 4,
         row.cy,
         draw_text(0, 4, words, size=12, fill=ink),
+        label=", ".join(dict.fromkeys(pod["workload"] for pod in line)),
         facts=(constant(len(line)), *map(constant, (line[0]["status"], *line[0]["note"]))),
     )
     return extra
@@ -320,19 +325,22 @@ def _draw_large_pod(picture: Picture, data: Frame, pod: Frame, cell: Box) -> flo
     r = min(LARGE_RADIUS, (cell.h - CAPTIONS_HEIGHT) // 2)
     room, mark = cell.w - 1, pod["mark"]
     symbol = get_pod_symbol(pod["state"], pod["word"])
-    is_inside = fits_heptagon(pod["caption"], r) and symbol in ("ready", "made", "unreported", GONE)
-    name = (
-        (pod["suffix"], "muted") if is_inside else (identify_pod(pod, room), _get_name_color(pod))
-    )
+    is_short = fits_heptagon(pod["caption"], r)
+    is_inside = is_short and symbol in ("ready", "made", "unreported", GONE)
+    most = 2 + max(int(cell.h - 2 * r - CAPTIONS_HEIGHT) // 13, 0)
+    # Suffixes differ in width, so a stand-in gives all replicas the same size.
+    is_long = pod["suffix"] and measure_text(f"{pod['caption']} 00000", 12) > room and not is_short
+    if is_long and most == 2 and r == LARGE_RADIUS and "gauge" not in pod:
+        # A smaller symbol leaves a line for the suffix, whether or not the pod has a status.
+        r, most = r - 6, most + 1
     status = _describe_status(pod, room), _get_status_color(pod)
-    if not status[0] and name[0] in (pod["caption"], pod["workload"]):
-        # Without its suffix, a replica would look like a single pod of the same name.
-        status = pod["suffix"], "muted"
-    lines = [line for line in (name, status) if line[0]]
+    # The line for a status is kept free, so that the name stays the same when the pod is Ready.
+    spare = 1 if "gauge" in pod else most - 1 - len(pod.get("more_notes", ()))
+    names = [(pod["suffix"], "muted")] if is_inside else _name_large_pod(pod, room, spare)
+    lines = [line for line in (*names, status) if line[0]]
     note_ink = "muted" if pod["state"] == GONE else MARK_INKS[CHANGED]
     lines += [(choose_wording(one, room), note_ink) for one in pod.get("more_notes", ())]
-    most = 2 + max(int(cell.h - 2 * r - CAPTIONS_HEIGHT) // 13, 0)
-    if len(lines) > most and is_inside and name[0]:
+    if len(lines) > most and is_inside and pod["suffix"]:
         # What a pod has says more than its suffix.
         del lines[0]
     elif len(lines) > most and r == LARGE_RADIUS and "gauge" not in pod:
@@ -381,12 +389,10 @@ def _draw_listed_pod(picture: Picture, data: Frame, pod: Frame, row: Box) -> Non
     if status and "gauge" in pod and room - name_width > LISTED_GAUGE_WIDTH + 4:
         room -= LISTED_GAUGE_WIDTH + 4
         text += draw_gauge(row.w - 10 - LISTED_GAUGE_WIDTH / 2, 0, pod["gauge"], LISTED_GAUGE_WIDTH)
-    has_room = measure_text(identify_pod(pod, room), 12) + measure_badge(mark) + 3 <= room
-    if mark and has_room and "gauge" not in pod:
-        spare = room - measure_text(identify_pod(pod, room), 12) - measure_badge(mark)
-        text = draw_badge(row.w - 9 - max(spare - 6, 0), 0, mark)
-        room -= measure_badge(mark) + 3
     name = identify_pod(pod, room)
+    spare = room - measure_text(name, 12) - measure_badge(mark)
+    if mark and spare >= 3 and "gauge" not in pod:
+        text = draw_badge(row.w - 9 - max(spare - 6, 0), 0, mark)
     text += draw_text(10, 4, name, size=12, fill=_get_line_color(data, pod))
     if status:
         x = 15 + measure_text(name, 12)

@@ -49,7 +49,6 @@ def get_text_color_on(tone: str) -> str:
     return f"on-{tone}" if tone in SHADED else "paper"
 
 
-@lru_cache(maxsize=4096)
 def draw_label(
     x: float,
     y: float,
@@ -64,7 +63,7 @@ def draw_label(
 ) -> str:
     """Draw a line of text that is at most `room` wide.
 
-    Text that is too wide first shrinks, down to `MIN_FONT_SIZE`, and then loses its middle.
+    Text that is too wide first shrinks, down to `MIN_FONT_SIZE`, and is then shortened.
     """
     size = max(size, MIN_FONT_SIZE)
     while size > MIN_FONT_SIZE and measure_text(words, size, bold, mono) > room:
@@ -73,7 +72,6 @@ def draw_label(
     return draw_text(x, y, words, size=size, fill=fill, anchor=anchor, bold=bold, mono=mono)
 
 
-@lru_cache(maxsize=256)
 def draw_paragraph(
     x: float,
     y: float,

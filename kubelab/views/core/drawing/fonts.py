@@ -11,6 +11,8 @@ import re
 from functools import lru_cache
 from itertools import repeat
 
+from kubelab.views.core.drawing.names import OTHER, Names, get_names
+
 FAMILY = (
     '-apple-system, "Segoe UI", Roboto, "Noto Sans", "Helvetica Neue", "DejaVu Sans", sans-serif'
 )
@@ -29,12 +31,12 @@ _BOLD_ASCII_WIDTHS = (
     85, 73, 85, 77, 72, 68, 81, 77, 110, 77, 72, 73, 46, 37, 46, 84, 50, 50, 67, 72, 59, 72, 68, 44,
     72, 71, 34, 34, 67, 34, 104, 71, 69, 72, 72, 49, 60, 48, 71, 65, 92, 65, 65, 58, 71, 37, 71, 84,
 )  # fmt: skip
-# The prefix lengths to try when a name is too long to fit.
-PREFIX_LENGTHS = (7, 6, 5, 4, 3)
 _SYMBOL_WIDTHS = {"…": 100, "→": 84, "·": 38, "–": 50, "×": 84, "−": 84, "“": 66, "”": 66, "’": 38}
 _FALLBACK_WIDTH = 104
-# A last part of this length may be random, so it is shortened before the start of a name is.
-SUFFIX_LENGTH = 5
+# In a phrase, a shorter word is left alone, even if an object happens to have it as its name.
+LONG_NAME = re.compile(r"[a-z0-9][a-z0-9.-]{10,}[a-z0-9]")
+# The least room for a name in a phrase, in ems.
+MIN_NAME_ROOM = 5
 
 WIDTHS = {chr(32 + at): width for at, width in enumerate(_REGULAR_ASCII_WIDTHS)} | _SYMBOL_WIDTHS
 BOLD_WIDTHS = {chr(32 + at): width for at, width in enumerate(_BOLD_ASCII_WIDTHS)} | _SYMBOL_WIDTHS
@@ -49,96 +51,99 @@ def measure_text(words: str, size: float = 14, bold: bool = False, mono: bool = 
     return sum(map(table.get, words, repeat(_FALLBACK_WIDTH))) * size / 100
 
 
-def _get_start(name: str) -> str:
-    """Return what to keep before the ellipsis in a name like `web-5c77bfdc8b-d4pk7`, or else "".
+def shorten_names(
+    names: list[str], room: float, size: float = 14, bold: bool = False, mono: bool = False
+) -> list[str]:
+    """Fit names into `room`, leaving out what they share before what tells them apart.
 
-    This only decides where a name that is too long is cut. It says nothing about a pod's owner.
+    An object's name is compared with all others of its kind in the cluster that is being drawn. Any
+    other name is compared with the rest of `names`. A name that fits is unchanged.
     """
-    parts = name.split("-")
-    has_suffix = len(parts[-1]) == SUFFIX_LENGTH and not parts[-1].isdecimal()
-    return "-".join(parts[:-2]) if has_suffix else ""
+    labels = list(names)
+    for at, name in enumerate(names):
+        if measure_text(name, size, bold, mono) > room:
+            known = get_names()
+            if len(names) > 1 and name not in known:
+                known = _group_names(frozenset(names))
+            labels[at] = _abbreviate(known, name, room, size, bold, mono)
+    return labels
 
 
-@lru_cache(maxsize=1024)
-def clip_end(
-    words: str, room: float, size: float = 14, bold: bool = False, *, tail: str = ""
+def shorten_name(
+    name: str, room: float, size: float = 14, bold: bool = False, mono: bool = False
 ) -> str:
-    """Keep as much of the start of a text as fits, followed by an ellipsis and `tail`."""
-    if not tail and measure_text(words, size, bold) <= room:
+    """Fit one object's name into `room`, as `shorten_names` does."""
+    return shorten_names([name], room, size, bold, mono)[0]
+
+
+shorten_host_name = shorten_name
+
+
+@lru_cache(maxsize=64)
+def _group_names(names: frozenset[str]) -> Names:
+    return Names({OTHER: names})
+
+
+@lru_cache(maxsize=512)
+def _abbreviate(known: Names, name: str, room: float, size: float, bold: bool, mono: bool) -> str:
+    return known.abbreviate(name, lambda label: measure_text(label, size, bold, mono) <= room)
+
+
+def _shorten_names_in(words: str, room: float, size: float, bold: bool, mono: bool) -> str:
+    """Shorten the names of the objects that a text mentions. It may still be too wide."""
+    if measure_text(words, size, bold, mono) <= room:
         return words
-    while words and measure_text(f"{words}…{tail}", size, bold) > room:
-        words = words[:-1]
-    return f"{words}…{tail}"
+    if " " not in words and words in get_names():
+        return shorten_name(words, room, size, bold, mono)
+    spans = []
+    for match in LONG_NAME.finditer(words):
+        # A DNS name starts with that of a Service or a pod.
+        name = match[0] if match[0] in get_names() else match[0].partition(".")[0]
+        if name in get_names():
+            spans.append((match.start(), name))
+    # Work from the end, so that the positions of the other names stay valid.
+    while spans:
+        widths = [measure_text(name, size, bold, mono) for _, name in spans]
+        spare = room - measure_text(words, size, bold, mono) + sum(widths)
+        share = max(spare / len(spans), spare - sum(widths[:-1]), MIN_NAME_ROOM * size)
+        start, name = spans.pop()
+        label = shorten_name(name, share, size, bold, mono)
+        words = words[:start] + label + words[start + len(name) :]
+    return words
 
 
-def shorten_names(names: list[str], room: float, size: float = 14, bold: bool = False) -> list[str]:
-    """Abbreviate pod names in the same way, using the longest form in which all of them fit.
-
-    The template hash is removed first (`coredns-…-d4pk7`), then most of a random suffix
-    (`coredns…k7`), and then the end of the workload's name (`core…k7`). Any other suffix, such as
-    an ordinal, is never shortened, and neither is one that is needed to tell the pods apart.
-    """
-    for form in (names, [_elide_hash(name) for name in names]):
-        if all(measure_text(name, size, bold) <= room for name in form):
-            return form
-    if all(map(_get_start, names)):
-        workloads = {name: _get_start(name) for name in names}
-        is_roomy = all(measure_text(f"{workloads[n]}…{n[-5:]}", size, bold) <= room for n in names)
-        for kept in (5,) if is_roomy else (2, 3):
-            form = [clip_end(workloads[n], room, size, bold, tail=n[-kept:]) for n in names]
-            if len(set(form)) == len(workloads) and not any(one[0] == "…" for one in form):
-                return form
-    heads = [
-        [name[:kept] + _keep_suffix(name) if "-" in name[kept:] else name for name in names]
-        for kept in PREFIX_LENGTHS
-    ]
-    forms = [*heads, [_keep_suffix(name) for name in names]]
-    for form in forms:
-        if all(measure_text(name, size, bold) <= room for name in form):
-            return form
-    return [name.removeprefix("…") for name in forms[-1]]
-
-
-def shorten_name(name: str, room: float, size: float = 14, bold: bool = False) -> str:
-    """Abbreviate a pod name to the longest form that fits."""
-    return shorten_names([name], room, size, bold)[0]
-
-
-def shorten_host_name(name: str, room: float, size: float = 14, bold: bool = False) -> str:
-    """Fit a node's name into `room`, first by dropping the domain, which all nodes share."""
-    host = name if measure_text(name, size, bold) <= room else name.partition(".")[0]
-    return clip_text(host, room, size, bold)
-
-
-def _elide_hash(name: str) -> str:
-    """Remove the template hash from a pod name: `web-5c77bfdc8b-d4pk7` becomes `web-…-d4pk7`."""
-    parts = name.split("-")
-    return f"{'-'.join(parts[:-2])}-…-{parts[-1]}" if len(parts) > 2 else name
-
-
-def _keep_suffix(name: str) -> str:
-    parts = name.split("-")
-    return f"…{parts[-1]}" if len(parts) > 1 else name
+def clip_end(words: str, room: float, size: float = 14, bold: bool = False) -> str:
+    """Fit text into `room` by shortening the names in it, and then by cutting off its end."""
+    return _cut_end(_shorten_names_in(words, room, size, bold, False), room, size, bold)
 
 
 def clip_text(
     words: str, room: float, size: float = 14, bold: bool = False, mono: bool = False
 ) -> str:
-    """Shorten text, such as a label, to fit `room` by replacing its middle with an ellipsis."""
+    """Fit text into `room` by shortening the names in it, and then by cutting out its middle."""
     if measure_text(words, size, bold, mono) <= room:
         return words
-    workload = _get_start(words)
-    if workload and " " not in words:
-        # The name of a pod's workload says more than its template hash.
-        for length in range(len(workload), min(len(workload), 6) - 1, -1):
-            cut = f"{workload[:length]}…{words[-5:]}"
-            if measure_text(cut, size, bold, mono) <= room:
-                return cut
+    return _cut_middle(_shorten_names_in(words, room, size, bold, mono), room, size, bold, mono)
+
+
+@lru_cache(maxsize=1024)
+def _cut_end(words: str, room: float, size: float, bold: bool) -> str:
+    if measure_text(words, size, bold) <= room:
+        return words
+    while words and measure_text(f"{words}…", size, bold) > room:
+        words = words[:-1]
+    return f"{words.removesuffix('…')}…"
+
+
+@lru_cache(maxsize=1024)
+def _cut_middle(words: str, room: float, size: float, bold: bool, mono: bool) -> str:
+    if measure_text(words, size, bold, mono) <= room:
+        return words
     # No character is narrower than a quarter of the font size.
     kept = min(len(words) - 1, int(room / size * 4))
     while kept > 1:
         tail = kept // 2
-        cut = f"{words[: kept - tail]}…{words[len(words) - tail :]}"
+        cut = f"{words[: kept - tail].rstrip('…')}…{words[len(words) - tail :].lstrip('…')}"
         if measure_text(cut, size, bold, mono) <= room:
             return cut
         kept -= 1

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from kubelab.views.core.drawing.diagram import draw_card, draw_label, draw_paragraph
-from kubelab.views.core.drawing.fonts import measure_text, shorten_host_name
+from kubelab.views.core.drawing.fonts import measure_text, shorten_name
 from kubelab.views.core.drawing.picture import HEIGHT, STACK_BELOW, Picture, draw_rect
 from kubelab.views.core.frames.words import Table, Words
 
@@ -88,7 +88,7 @@ def _draw_panel(outcome: dict[str, Any], w: float, h: float) -> str:
         y, won = TEXT_HEIGHT - 4 + BAR_PITCH * index, bool(bar.get("won"))
         fill = "deep-alarm" if bar.get("bad") else "deep-scheduler" if won else "line"
         ink = "deep-alarm" if bar.get("bad") else "ink" if won else "muted"
-        name = shorten_host_name(bar["name"], name_width, 12, won)
+        name = shorten_name(bar["name"], name_width, 12, won)
         body += draw_label(12, y + 12, name, name_width, size=12, bold=won, fill=ink)
         body += draw_rect(x, y + 3, room * min(bar["share"], 1), 10, fill=fill, radius=3)
         if bar.get("expected") is not None:

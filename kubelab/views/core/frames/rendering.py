@@ -9,6 +9,7 @@ from kubelab.sim.interface.plurals import join_names
 from kubelab.views.core.controls import dispatch
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.desk import lock_of
+from kubelab.views.core.drawing.names import use_names_of
 from kubelab.views.core.drawing.picture import Picture, find_changed_keys, find_removed_labels
 from kubelab.views.core.drawing.sweep import describe_sweep, draw_sweep
 from kubelab.views.core.experiment import add_experiment
@@ -72,11 +73,17 @@ class Renderer:
             self._swept = place, view.kind.sweep.frame(view)
         return self._swept[1]
 
+    def _draw(self, frame: dict[str, Any]) -> Picture:
+        view = self.view
+        with lock_of(view.cluster), use_names_of(view.cluster):
+            return view.kind.draw(frame, view.width)
+
     def render(self, frame: dict[str, Any]) -> tuple[Picture, Any]:
         view = self.view
         if view.by == SWEEP and view.kind.sweep is not None:
-            return draw_sweep(frame, view.width), describe_sweep(frame)
-        picture = view.kind.draw(frame, view.width)
+            with lock_of(view.cluster), use_names_of(view.cluster):
+                return draw_sweep(frame, view.width), describe_sweep(frame)
+        picture = self._draw(frame)
         if not self._shows_messages():
             picture.pieces = [
                 one for one in picture.pieces if not one.way and one.kind != "message"
@@ -95,7 +102,7 @@ class Renderer:
             return None
         with lock_of(view.cluster):
             before = view.kind.before(frame or view.frame) if self._shows_messages() else None
-            return None if before is None else view.kind.draw(before, view.width)
+            return None if before is None else self._draw(before)
 
     def build_state(
         self, frame: dict[str, Any] | None = None, *, has_causes: bool = True
@@ -128,7 +135,7 @@ class Renderer:
         place = (since, view.cursor.shows, view.desk.click, repr(sorted(view.options.items())))
         if self._since is None or self._since[0] != place:
             then = self._build_frame(cursors.at_event(view, since), has_step=self._shows_messages())
-            self._since = place, view.kind.draw(then, view.width)
+            self._since = place, self._draw(then)
         differ, lost = (
             find_changed_keys(self._since[1], picture),
             find_removed_labels(self._since[1], picture),

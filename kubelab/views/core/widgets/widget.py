@@ -26,6 +26,7 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.controls.long_wait import LongWait
 from kubelab.views.core.controls.plain import PLAIN_CONTROL
 from kubelab.views.core.desk import list_desks, lock_of
+from kubelab.views.core.drawing.names import use_names_of
 from kubelab.views.core.drawing.picture import Picture, diff_order, diff_pieces
 from kubelab.views.core.errors import describe_internal_error, is_internal
 from kubelab.views.core.exports import still
@@ -261,7 +262,8 @@ class LiveView:
     def _choose_picture(self, frame: dict[str, object] | None) -> Picture:
         draw_small = self.view.kind.draw_small
         if frame and draw_small and self._small_width:
-            return draw_small(frame, self._small_width)
+            with lock_of(self.view.cluster), use_names_of(self.view.cluster):
+                return draw_small(frame, self._small_width)
         picture: Picture = self.state["picture"]
         return picture
 

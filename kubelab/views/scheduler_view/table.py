@@ -15,7 +15,8 @@ from kubelab.views.core.drawing.diagram import (
     draw_verdict,
 )
 from kubelab.views.core.drawing.evidence import compute, constant
-from kubelab.views.core.drawing.fonts import clip_end, measure_text, shorten_host_name, wrap_text
+from kubelab.views.core.drawing.fonts import measure_text, shorten_name, wrap_text
+from kubelab.views.core.drawing.label_lists import shorten_labels
 from kubelab.views.core.drawing.picture import GROUND, HEIGHT, STACK_BELOW, Picture, draw_rect
 from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view.bars import (
@@ -203,15 +204,14 @@ def _add_node(picture: Picture, layout: Layout, data: Frame, row: Frame, y: floa
     name, middle, room = row["name"], layout.upper / 2, layout.bar_x - 20
     title = name or plural(row["count"]["value"], "node")
     is_out = row.get("verdict") in ("rejected", "unchecked") or row.get("victims") == {}
-    caption = ", ".join(row["labels"]) if layout.upper >= 27 else ""
-    words, ink = shorten_host_name(title, room, 12, True), "muted" if is_out else "ink"
+    others = [label for one in layout.rows for label in one["labels"]]
+    caption = shorten_labels(row["labels"], others, room) if layout.upper >= 27 else ""
+    words, ink = shorten_name(title, room, 12, True), "muted" if is_out else "ink"
     body = draw_label(
         14, middle + (-2 if caption else 5), words, room, size=14, bold=True, fill=ink
     )
     if caption:
-        body += draw_label(
-            14, middle + 12, clip_end(caption, room, 12), room, size=12, fill="muted"
-        )
+        body += draw_label(14, middle + 12, caption, room, size=12, fill="muted")
     facts, state = list(row["facts"]), "failed" if is_out else "working"
     if not name:
         facts.append(row["count"])

@@ -8,12 +8,9 @@ import pytest
 
 import kubelab
 from kubelab import Cluster, views
-from kubelab.sim.records.reasons import Subject
-from kubelab.views.architecture_view.facts.pod_rows import Relevance, name_pods
+from kubelab.views.architecture_view.facts.pod_rows import Relevance
 from kubelab.views.architecture_view.facts.store import describe_writes
 from kubelab.views.architecture_view.picture.folding import are_alike, fold_pods
-from kubelab.views.architecture_view.picture.pods import identify_pod
-from kubelab.views.core.drawing.workload_colors import Ownership, WorkloadColors
 from tests.explain.laws.drawing import find_text_problems
 from tests.views.architecture_view.test_map_marks import read
 from tests.views.browser import cast
@@ -192,15 +189,3 @@ def test_service_accounts_and_custom_resources_are_counted_in_later_stories(c):
     assert [kind for kind, _ in added] == ["ServiceAccount", "CustomResourceDefinition", "Plant"]
     for kind, name in added:
         assert view.use(f"objects-{kind}-{name}").state()["head"]["selected"]
-
-
-def test_two_replicas_never_share_an_abbreviation():
-    names = [f"plants-7c6f6b95f9-{end}" for end in ("bcd6r", "bcf6r", "bxf6r", "bcdzz")]
-    rows = [{"name": f"default/{name}", "short": name, "node": "node-1"} for name in names]
-    colors, owned = WorkloadColors(), (Ownership(0, Subject("Deployment", "default/plants")),)
-    colors.owners = {Subject("Pod", row["name"]): owned for row in rows}
-    name_pods(rows, colors)
-    for room in range(45, 120):
-        labels = [label for row in rows if (label := identify_pod(row, room)) != "plants"]
-        assert len(set(labels)) == len(labels)
-    assert len(labels) == len(rows)

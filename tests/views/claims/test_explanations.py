@@ -80,7 +80,7 @@ def test_the_author_of_a_field_is_found_and_all_keys_are_listed():
 @pytest.mark.slow
 def test_pods_keep_the_name_of_their_workload_and_taints_are_drawn():
     names = ["billing-5d9c7b4f6-pqsdp", "billing-5d9c7b4f6-bcc5h"]
-    assert shorten_names(names, 80) == ["billing…dp", "billing…5h"]
+    assert shorten_names(names, 80) == ["bill…pqsdp", "bill…bcc5h"]
     c = settled(4)
     c.kubectl("taint node node-1 gpu=yes:NoSchedule")
     c.kubectl("create deployment cart --image=nginx --replicas=3")

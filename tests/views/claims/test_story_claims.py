@@ -10,7 +10,7 @@ from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import Milestone
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.architecture_view.frame import build_frame
-from kubelab.views.core.drawing.fonts import clip_text
+from kubelab.views.core.drawing.fonts import shorten_name
 from tests.views.claims.test_fault_claims import break_cluster, find_last, list_faults
 from tests.views.core.stepping.test_chapters import assert_tells, begin, get_sentence, step_until
 
@@ -195,7 +195,8 @@ def test_a_count_of_pods_is_finished():
 
 def test_a_clipped_pod_keeps_the_name_of_its_workload():
     assert (
-        clip_text("checkoutservice-5d8b67c66-bdrdj", 160, 12, mono=True) == "checkoutservice…bdrdj"
+        shorten_name("checkoutservice-5d8b67c66-bdrdj", 160, 12, mono=True)
+        == "checkoutservice…bdrdj"
     )
 
 

@@ -15,6 +15,7 @@ from kubelab.views.architecture_view.facts.store import summarize_object
 
 # No card has room for more characters than this.
 MAX_LENGTH = 120
+RECOMMENDED_PREFIX = "app.kubernetes.io/"
 # The keys of these maps are the user's own names, which may contain dots.
 NAMED_KEY = re.compile(r"(?:^|\.)(data|binaryData|labels|annotations|hard)\.(.+)")
 # These fields mean little without the name of the block that they are in.
@@ -113,10 +114,19 @@ def _summarize_pod(obj: Obj) -> str:
     return f"priority {priority}" if priority else name_images(obj)
 
 
+def _describe_selector(selector: object) -> str:
+    """Write a selector without the prefix of the recommended labels, which would fill a card."""
+    if not isinstance(selector, dict):
+        return format_value(selector)
+    # All Services of a Helm release have the same instance, so it comes last.
+    keys = sorted(selector, key=lambda key: key == f"{RECOMMENDED_PREFIX}instance")
+    return format_value({key.replace(RECOMMENDED_PREFIX, "…/"): selector[key] for key in keys})
+
+
 def _summarize_service(obj: Obj) -> str:
     if alias := _read(obj, "spec", "externalName"):
         return f"alias for {alias}"
-    selector = _read(obj, "spec", "selector")
+    selector = _describe_selector(get(obj, "spec", "selector"))
     text = f"selects {selector}" if selector else "no selector"
     form = "headless" if get(obj, "spec", "clusterIP") == "None" else _read(obj, "spec", "type")
     return text if form == "ClusterIP" else f"{form}, {text}"

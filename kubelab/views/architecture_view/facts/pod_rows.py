@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from enum import IntEnum, auto
 from typing import Any
 
@@ -110,6 +111,9 @@ def name_pods(rows: list[PodRow], colors: WorkloadColors) -> None:
     namespaces = {row["name"].partition("/")[0] for row in rows} - {"kube-system"}
     for row in rows:
         row |= describe_names(row["name"], colors)
+    counts = Counter(row["workload"] for row in rows)
+    for row in rows:
+        row["is_only_replica"] = counts[row["workload"]] == 1
     if len(namespaces) > 1:
         elsewhere = {row["workload"] for row in rows if not row["name"].startswith("default/")}
         for row in rows:

@@ -141,11 +141,21 @@ def _get_status_color(pod: Frame) -> str:
 
 def identify_pod(pod: Frame, room: float) -> str:
     """Name a pod by its workload and its own suffix, with its namespace if that fits too."""
-    for name in (pod["caption"], pod["workload"]):
-        label = f"{name} {pod['suffix']}".rstrip()
-        if measure_text(label, 12) <= room:
+    workload, suffix = pod["workload"], pod["suffix"]
+    # Beside the story's large pods, another app has only the room for its name.
+    is_aside = pod.get("relevance") == Relevance.OTHER and room < NAMED_CELL
+    for name in (pod["caption"], workload):
+        if measure_text(label := f"{name} {suffix}".rstrip(), 12) <= room:
             return label
-    return shorten_name(pod["title"] if pod["suffix"] else pod["workload"], room, 12)
+        if measure_text(name, 12) > room:
+            continue
+        namespace = name.removesuffix(workload)
+        label = namespace + shorten_name(pod["title"], room - measure_text(namespace, 12), 12)
+        if label.startswith(name):
+            return label
+        if is_aside or pod.get("is_only_replica"):
+            return str(name)
+    return shorten_name(pod["title"] if suffix else workload, room, 12)
 
 
 def _name_large_pod(pod: Frame, room: float, max_lines: int) -> list[tuple[str, str]]:

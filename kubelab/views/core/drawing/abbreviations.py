@@ -89,17 +89,24 @@ def abbreviate_generated(
     # A part of an ordinal would be another ordinal.
     is_ordinal = suffix.isdecimal() and len(suffix) < TAIL_LENGTHS[0]
     tails = [suffix] if is_ordinal else [suffix, *(suffix[-kept:] for kept in TAIL_LENGTHS)]
-    vague = []
+    vague: dict[str, tuple[bool, bool]] = {}
     for tail in dict.fromkeys(tails):
         start, label = _fit_stem(name, stem, tail, owners, fits)
         if not fits(label) or peers.list_confusable(label, name):
             continue
-        is_long = max(map(len, start.split("…"))) >= RECOGNIZABLE_LENGTH
-        if start == stem or (is_long and not owners.list_confusable(start, stem)):
+        if start == stem or _is_recognizable(start, stem, owners):
             return label
-        vague.append(label)
-    # The owner cannot be recognized anyway, so the longest suffix is of the most use.
-    return vague[0] if vague else abbreviate(name, peers, fits)
+        vague[label] = len(start.strip("…")) < 3, bool(owners.list_confusable(start, stem))
+    # The owner is hard to recognize, so take the longest suffix that leaves a few telling letters.
+    return min(vague, key=vague.__getitem__) if vague else abbreviate(name, peers, fits)
+
+
+def _is_recognizable(label: str, name: str, peers: Peers) -> bool:
+    """Check for enough of the start of a word, in a label that can stand for no other name."""
+    starts = [0, *(gap.end() for gap in SEPARATOR.finditer(name))]
+    parts = tuple(part for part in label.split("…") if len(part) >= RECOGNIZABLE_LENGTH)
+    has_word = any(name.startswith(parts, at) for at in starts)
+    return has_word and not peers.list_confusable(label, name)
 
 
 def _fit_stem(name: str, stem: str, tail: str, owners: Peers, fits: Fits) -> tuple[str, str]:

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from kubelab.sim.trace import Event, Trace
 
 # The kinds are named as in etcd's keys. `OTHER` is for names that are not those of objects.
-NODES, OTHER = "minions", ""
+NODES, CLAIMS, OTHER = "minions", "persistentvolumeclaims", ""
 WORKLOADS = ("deployments", "statefulsets", "daemonsets", "cronjobs")
 GENERATED = ("pods", "replicasets", "jobs", "endpointslices", "controllerrevisions", OTHER)
 EVENTS_PREFIX = "/registry/events/"
@@ -66,6 +66,8 @@ class Names:
         peers, kinds = self._get_peers(name), self._list_kinds(name)
         if NODES in kinds:
             return _abbreviate_host(name, peers, fits)
+        if CLAIMS in kinds and (label := self._abbreviate_claim(name, peers, fits)):
+            return label
         if not set(kinds) <= set(GENERATED):
             return abbreviate(name, peers, fits)
         stem, _, suffix = name.rpartition("-")
@@ -78,6 +80,18 @@ class Names:
         if fits(label := f"{stem}-…-{suffix}") and not peers.list_confusable(label, name):
             return label
         return abbreviate_generated(name, stem, suffix, peers, self._get_peers(stem), fits)
+
+    def _abbreviate_claim(self, name: str, peers: Peers, fits: Fits) -> str:
+        """Shorten the pod's name in a StatefulSet's claim, such as `data-mysql-0`, or return ""."""
+        volume, _, pod = name.partition("-")
+        if pod not in self._kinds.get("pods", ()):
+            return ""
+
+        def join(label: str) -> str:
+            return f"{volume}-{label}".replace("-…", "…")
+
+        label = join(self.abbreviate(pod, lambda one: fits(join(one))))
+        return label if fits(label) and not peers.list_confusable(label, name) else ""
 
 
 def _abbreviate_host(name: str, peers: Peers, fits: Fits) -> str:

@@ -18,6 +18,11 @@ function nameButton(group, { label, kind, name, state }) {
   return description.includes(written) ? description : `${description} (${written})`;
 }
 
+// The label has the whole names, which the picture may have shortened.
+function writeTooltip({ label, source }) {
+  return [label, source && `From ${source}`].filter(Boolean).join("\n");
+}
+
 // Always set attributes in the same order, so that the same picture produces the same markup.
 function dress(group, piece) {
   const tab = group.getAttribute("tabindex") ?? "-1";
@@ -125,9 +130,9 @@ export function drawing(send) {
       if (!group) group = groups[key] = document.createElementNS(SVG, "g");
       if (fresh.has(key)) {
         group.innerHTML = piece.body;
-        if (piece.source)
-          group.appendChild(document.createElementNS(SVG, "title")).textContent =
-            `From ${piece.source}`;
+        const tooltip = writeTooltip(piece);
+        if (tooltip)
+          group.appendChild(document.createElementNS(SVG, "title")).textContent = tooltip;
       }
       if (isAnimated && !piece.way) motion.enter(group, before.pieces[key], piece, slow);
       dress(group, piece);

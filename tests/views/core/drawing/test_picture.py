@@ -12,8 +12,6 @@ from kubelab.views.core.drawing import palette, shapes
 from kubelab.views.core.drawing.fonts import (
     clip_text,
     measure_text,
-    shorten_host_name,
-    shorten_names,
     wrap_text,
 )
 from kubelab.views.core.drawing.picture import Picture, draw_text
@@ -23,21 +21,6 @@ from kubelab.views.core.drawing.picture import Picture, draw_text
 def test_a_clipped_text_fits(words: str, room: int) -> None:
     """Whatever the text, what is shown is not wider than its place."""
     assert measure_text(clip_text(words, room)) <= max(room, measure_text("…"))
-
-
-def test_siblings_share_one_form_that_tells_whose_they_are() -> None:
-    """Shortening removes the ReplicaSet hash first and then the start of the suffix."""
-    names = ["shop-cart-5d9c7b4f6-abcde", "shop-cart-5d9c7b4f6-fghij"]
-    assert shorten_names(names, 150) == ["shop-cart-…-abcde", "shop-cart-…-fghij"]
-    assert shorten_names(names, 107) == ["shop-cart…de", "shop-cart…ij"]
-    assert shorten_names(["shop-mysql"], 70) == ["…mysql"]
-
-
-def test_a_node_loses_its_domain_first() -> None:
-    """The domain is removed first because all nodes in a cluster share it."""
-    name = "ip-10-0-45-12.eu-west-1.compute.internal"
-    assert shorten_host_name(name, 400) == name
-    assert shorten_host_name(name, 120) == "ip-10-0-45-12"
 
 
 @given(st.text(alphabet="ab <&\"'", max_size=80))

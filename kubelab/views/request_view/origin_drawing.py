@@ -360,7 +360,7 @@ def _add_slices(picture: Picture, origin: Origin, box: Box) -> None:
         kind="EndpointSlice" if keys else "",
         name=keys[0] if keys else "",
         state=mark,
-        label=f"{title} {origin['key']}",
+        label=", ".join([f"{title} {origin['key']}", *keys[:1]]),
     )
     area = Box(box.x + 4, box.y + 23, box.w - 8, box.h - 26)
     _add_rows(picture, "endpoints", rows, area, "Pod", fill="paper" if keys else "soft")

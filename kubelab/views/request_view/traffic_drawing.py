@@ -13,7 +13,7 @@ from kubelab.views.core.drawing.diagram import (
     draw_verdict,
 )
 from kubelab.views.core.drawing.evidence import compute, constant
-from kubelab.views.core.drawing.fonts import measure_text, shorten_host_name, shorten_name
+from kubelab.views.core.drawing.fonts import measure_text, shorten_name
 from kubelab.views.core.drawing.picture import GROUND, STACK_BELOW, Picture, draw_rect
 from kubelab.views.core.drawing.rule_table import add_rule_table, measure_height, wrap_table
 from kubelab.views.core.drawing.scrolling import add_scrolling_list
@@ -59,7 +59,7 @@ def draw_scene(scene: Scene, width: float, *, has_last_line: bool = True) -> Pic
         rules, client = (196, top + 28, edge - 208), (8, top + 40)
         pods = edge + 140, top, width - edge - 140
         gates = {"client": (6, top + 166)}
-    name = shorten_host_name(scene["node"], 170, 14, True)
+    name = shorten_name(scene["node"], 170, 14, True)
     picture.put(
         "home",
         *node,
@@ -272,7 +272,7 @@ def _add_backend(
     odds = f"1 in {scene['odds']}" if is_candidate and scene["odds"] > 1 else ""
     body += draw_label(w - 6, top, odds, 60, size=12, fill="muted", anchor="end") if odds else ""
     title = shorten_name(name, room - measure_text(odds, 13), 13, True) or address
-    details = f"{address} · {shorten_host_name(place, room / 2, 12)}" if name else place
+    details = f"{address} · {shorten_name(place, room / 2, 12)}" if name else place
     body += draw_label(44, top, title, room, bold=True)
     body += draw_label(44, top + 15, details, room, size=12, fill="muted")
     ink = "deep-alarm" if has_failed else "ink"

@@ -12,6 +12,7 @@ from typing import NamedTuple
 from kubelab import ApiError
 from kubelab.explain.chapters.subjects import list_pods
 from kubelab.explain.endings.record import EffectKind, Fate, Reach
+from kubelab.views.core.drawing.names import use_names_of
 from tests.explain.laws import cases, states
 from tests.explain.laws.drawing import find_text_problems, is_drawn
 from tests.explain.laws.length import check_length
@@ -183,7 +184,8 @@ class Run:
         view, ending = self.page.live.view.owner, self.position.chapter.ending
         frame = view.frame
         for width in WIDTHS:
-            picture = view.kind.draw(frame, width)
+            with use_names_of(view.cluster):
+                picture = view.kind.draw(frame, width)
             for problem in find_text_problems(picture):
                 self.require("drawing", False, f"step {number} at {width} px: {problem}")
             if ending and ending.subject:

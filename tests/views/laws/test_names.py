@@ -8,6 +8,7 @@ from random import Random
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.views.core.drawing.abbreviations import RECOGNIZABLE_LENGTH
 from tests.explain.laws.drawing import find_text_problems, list_texts
 from tests.support import campus
 from tests.views.browser import cast
@@ -140,4 +141,4 @@ def test_each_replica_shows_the_suffix_that_kubectl_prints():
     picture = views.architecture(cluster).picture()
     for name in (pod["metadata"]["name"] for pod in cluster.list("Pod", "default")):
         label = read_label(picture.piece(f"pod/default/{name}"))
-        assert label.startswith("nginx") and label.endswith(name[-5:])
+        assert label.startswith(name[:RECOGNIZABLE_LENGTH]) and label.endswith(name[-5:])

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.views.core.drawing.names import use_names_of
 from kubelab.views.core.drawing.picture import LABELS
 from kubelab.views.owners_view import tree
 
@@ -219,5 +220,6 @@ def test_replicas_whose_names_end_alike_are_abbreviated_differently() -> None:
         metadata = {"name": f"storefront-{suffix}", "ownerReferences": owners}
         cluster.apply({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec})
     frame = views.owners(cluster).frame
-    drawn = "".join(one.body for w in range(180, 260, 4) for one in tree.draw(frame, w).pieces)
+    with use_names_of(cluster):
+        drawn = "".join(one.body for w in range(140, 260, 4) for one in tree.draw(frame, w).pieces)
     assert "…dk7<" in drawn and "…fk7<" in drawn and "…k7<" not in drawn

@@ -158,14 +158,21 @@ def identify_pod(pod: Frame, room: float) -> str:
     return shorten_name(pod["title"] if suffix else workload, room, 12)
 
 
-def _name_large_pod(pod: Frame, room: float, max_lines: int) -> list[tuple[str, str]]:
-    """Return the lines that name a pod, with their colors. The suffix may need one of its own."""
-    name, suffix, ink = pod["caption"], pod["suffix"], _get_name_color(pod)
-    if max_lines < 2 or not suffix or measure_text(f"{name} {suffix}", 12) <= room:
-        return [(identify_pod(pod, room), ink)]
+def _name_large_pod(pod: Frame, room: float, lines: int, *, has_status: bool) -> tuple[str, str]:
+    """Return a pod's label and, if that lacks it and one of the `lines` is free, its suffix."""
+    label, workload, suffix = identify_pod(pod, room), pod["workload"], pod["suffix"]
+    if label.endswith(suffix) and workload in label:
+        return label, ""
+    has_free_line = lines - has_status > 1
+    name = pod["caption"]
     if measure_text(name, 12) > room:
-        name = shorten_name(pod["workload"], room, 12)
-    return [(name, ink), (suffix, "muted")]
+        name = shorten_name(workload, room, 12)
+    if lines > 2 or pod.get("is_only_replica"):
+        return name, suffix if has_free_line else ""
+    # A status can take the suffix's line, so the first line has to tell replicas apart by itself.
+    if workload in label or label.endswith(suffix) or not has_free_line:
+        return label, ""
+    return name if workload in name else label, suffix
 
 
 def _add_pod(
@@ -335,19 +342,14 @@ def _draw_large_pod(picture: Picture, data: Frame, pod: Frame, cell: Box) -> flo
     r = min(LARGE_RADIUS, (cell.h - CAPTIONS_HEIGHT) // 2)
     room, mark = cell.w - 1, pod["mark"]
     symbol = get_pod_symbol(pod["state"], pod["word"])
-    is_short = fits_heptagon(pod["caption"], r)
-    is_inside = is_short and symbol in ("ready", "made", "unreported", GONE)
+    is_inside = fits_heptagon(pod["caption"], r) and symbol in ("ready", "made", "unreported", GONE)
     most = 2 + max(int(cell.h - 2 * r - CAPTIONS_HEIGHT) // 13, 0)
-    # Suffixes differ in width, so a stand-in gives all replicas the same size.
-    is_long = pod["suffix"] and measure_text(f"{pod['caption']} 00000", 12) > room and not is_short
-    if is_long and most == 2 and r == LARGE_RADIUS and "gauge" not in pod:
-        # A smaller symbol leaves a line for the suffix, whether or not the pod has a status.
-        r, most = r - 6, most + 1
     status = _describe_status(pod, room), _get_status_color(pod)
-    # The line for a status is kept free, so that the name stays the same when the pod is Ready.
-    spare = 1 if "gauge" in pod else most - 1 - len(pod.get("more_notes", ()))
-    names = [(pod["suffix"], "muted")] if is_inside else _name_large_pod(pod, room, spare)
-    lines = [line for line in (*names, status) if line[0]]
+    spare = 2 if "gauge" in pod else most - len(pod.get("more_notes", ()))
+    name, suffix = "", pod["suffix"]
+    if not is_inside:
+        name, suffix = _name_large_pod(pod, room, spare, has_status=bool(status[0]))
+    lines = [one for one in ((name, _get_name_color(pod)), (suffix, "muted"), status) if one[0]]
     note_ink = "muted" if pod["state"] == GONE else MARK_INKS[CHANGED]
     lines += [(choose_wording(one, room), note_ink) for one in pod.get("more_notes", ())]
     if len(lines) > most and is_inside and pod["suffix"]:

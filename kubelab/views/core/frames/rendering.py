@@ -114,7 +114,8 @@ class Renderer:
             picture, words = self.render(frame)
             picture.alt = words.alt
             top = header.build_header(view, frame, words, has_causes=has_causes)
-            top |= dispatch.describe_controls(view, frame, picture)
+            with use_names_of(view.cluster):
+                top |= dispatch.describe_controls(view, frame, picture)
             add_experiment(top, view.owner, words)
             if view.origin is not None:
                 top |= {

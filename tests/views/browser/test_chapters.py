@@ -52,8 +52,9 @@ def test_the_track_names_the_waits_and_the_failed_requests_once_they_have_happen
 
 
 @pytest.mark.sweep
-def test_replay_plays_through_a_wait_at_the_chosen_speed(stage):
+def test_play_goes_through_a_wait_at_the_chosen_speed(stage):
     stage.show(begin("scheduler returns").run(30)).press("Replay this story")
+    stage.press("Play")
     stage.root.locator(".kl-what", has_text="waits another").wait_for()
     stage.root.locator("summary[aria-label=More]").click()
     stage.root.get_by_text("Step size and time").click()

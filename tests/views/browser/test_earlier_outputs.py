@@ -15,6 +15,11 @@ def test_the_readme_reads_from_top_to_bottom(notebook):
     own = [notebook.play(cell).locator(".kl-what").inner_text() for cell in cells]
     outputs = notebook.page.locator(".kubelab-live .kl")
     assert outputs.locator(".kl-what").all_inner_texts() == own
+    for output, last in zip(outputs.all(), own, strict=True):
+        notebook.press(output, "Step through")
+        assert output.locator(".kl-what").inner_text() != last
+        notebook.press(output, "Step", output.locator(".kl-track button").count() - 1)
+        assert output.locator(".kl-what").inner_text() == last
     etcd = outputs.nth(1)
     assert "earlier moment" in etcd.locator(".kl-place").inner_text()
     assert etcd.get_by_role("button", name="Replay from the start").is_visible()

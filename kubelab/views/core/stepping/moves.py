@@ -61,7 +61,7 @@ def shows_stage(view: View) -> bool:
 def step(view: View) -> Stepping:
     if view.by != BY_CHAPTER:
         return (yield from by_stop.step(view, view.cursor))
-    if is_at_end_of_tour(view) and not has_unfinished_work(view):
+    if is_at_end_of_tour(view) and not view.position.has_unfinished_work:
         return stay_at_end(view.cursor, view.player.shared)
     return (yield from view.player.stepper.step())
 
@@ -144,12 +144,6 @@ def shows_outcome(view: View) -> bool:
     is_summary = view.is_present and view.cursor.shows == STATE and not view.cursor.chapter
     ends_with_story = view.by == BY_CHAPTER and view.player.stepper.tells_story
     return is_summary and ends_with_story and search.has_ended(view.cluster)
-
-
-def has_unfinished_work(view: View) -> bool:
-    """Check whether a step beyond the ending would continue the work of an earlier action."""
-    chapter = view.position.chapter
-    return bool(chapter and chapter.ending and chapter.ending.unfinished)
 
 
 def can_start_over(view: View) -> bool:

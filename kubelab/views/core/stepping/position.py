@@ -124,6 +124,12 @@ class Position:
         waves = get_story(self.cluster, len(self.cluster.trace)).waves
         return bool(waves) and waves[-1].milestones[-1].event > self.size
 
+    @property
+    def has_unfinished_work(self) -> bool:
+        """Whether this is an ending that leaves the work of an earlier action unfinished."""
+        chapter = self.chapter
+        return bool(chapter and chapter.ending and chapter.ending.unfinished)
+
     def is_present(self, event: int) -> bool:
         return event >= len(self.cluster.trace) or (event == self.present and not self.is_outdated)
 

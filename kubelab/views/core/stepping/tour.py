@@ -154,7 +154,9 @@ def _build_steps(view: View, chosen: Arrival | None) -> list[Step]:
 def _find_opening(view: View) -> Arrival:
     """Return the picture with which the view would open now."""
     present = Position(view.cluster)
-    return Arrival(projection.project_position(view, present), present.cursor)
+    # Step continues the work of an earlier action only from the ending itself.
+    shared = present.find_chapter_cursor() if present.has_unfinished_work else present.cursor
+    return Arrival(projection.project_position(view, present), shared)
 
 
 def _read_chapters(view: View, stops: Sequence[int]) -> list[Chapter]:

@@ -54,7 +54,10 @@ export function recorded(records) {
       if (to >= 0 && to < record.frames.length) at = to;
       const { before, land } = record.frames[at];
       const head = { ...land.head, is_last: at === record.frames.length - 1 };
-      Object.assign(head, { is_at_end: head.is_last && at > 0 && !head.verdicts, can_continue: false });
+      Object.assign(head, {
+        is_at_end: head.is_last && at > 0 && !head.verdicts,
+        can_continue: false,
+      });
       if (head.verdicts) head.experiment = head.verdicts[choice];
       setTimeout(() =>
         tell({

@@ -47,7 +47,12 @@ export function createSizing({ root, parts, send }, large) {
     width && `${width} of ${parts.holder.offsetWidth} ${showsFiles()}`;
   // Use full screen if the browser allows it, and otherwise a wide view inside the page.
   const screen = (wanted) => {
-    if (wanted) root.requestFullscreen?.().catch(() => {});
+    // The button that was pressed disappears, and a clicker's keys need the focus.
+    if (wanted)
+      root.requestFullscreen?.().then(
+        () => root.focus({ preventScroll: true }),
+        () => {},
+      );
     else if (document.fullscreenElement === root) document.exitFullscreen?.();
   };
   // A recording's later steps do not mention its question.

@@ -13,7 +13,18 @@ const STEP_SIZES = {
 };
 const REWIND = "Rewind the cluster to here";
 // After one of these, it is the user who has brought the view to wherever it is.
-const MOVES = ["step", "tick", "back", "finish", "replay", "first", "chapter", "scrub", "jump", "mine"];
+const MOVES = [
+  "step",
+  "tick",
+  "back",
+  "finish",
+  "replay",
+  "first",
+  "chapter",
+  "scrub",
+  "jump",
+  "mine",
+];
 
 export function controls(send, toggle, playback) {
   // A label has to contain the button's words, which a user who controls the page by voice says.

@@ -121,7 +121,7 @@ def test_every_view_steps_in_a_browser_without_a_kernel(chromium: str, tmp_path:
             view = page.locator(".kl")
             drawn = [shown()]
             count = 3 if len(each.stops.ids) > 3 else 0
-            for button in ("Back",) * count + ("Step",) * count:
+            for button in ("Step",) * count + ("Back",) * count:
                 at = view.get_attribute("data-event"), view.get_attribute("data-part")
                 view.get_by_role("button", name=button, exact=True).click()
                 page.wait_for_function(

@@ -109,8 +109,7 @@ def step(view: View, cursor: Cursor) -> Stepping:
 
 def _is_replaying(view: View, cursor: Cursor) -> bool:
     """Check for a chapter of a story whose ending the user has seen, so that nothing has to run."""
-    furthest = view.position.furthest
-    if cursor.chapter is None or (furthest and not furthest.is_ending):
+    if cursor.chapter is None or view.position.hides_chapters:
         return False
     return search.has_ended(view.cluster)
 

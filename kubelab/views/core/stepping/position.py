@@ -130,6 +130,14 @@ class Position:
         chapter = self.chapter
         return bool(chapter and chapter.ending and chapter.ending.unfinished)
 
+    @property
+    def hides_chapters(self) -> bool:
+        """Whether the user is stepping into the future, and has yet to see how far it has come."""
+        seen = self.furthest
+        if seen is None or seen.is_ending:
+            return False
+        return bool(seen.chapter) or seen.shows != STATE or seen.event < self.size
+
     def is_present(self, event: int) -> bool:
         return event >= len(self.cluster.trace) or (event == self.present and not self.is_outdated)
 

@@ -72,9 +72,7 @@ class Tour:
 
     def find_index(self) -> int | None:
         """Return the number of the step that the view shows, if it is on the tour."""
-        furthest = self.view.position.furthest
-        if furthest and not furthest.is_ending:
-            # The user is stepping into the future, which the tour would give away.
+        if self.view.position.hides_chapters:
             return None
         places = [_get_place(step.arrival.cursor) for step in self.steps]
         place = _get_place(self.view.cursor)

@@ -6,7 +6,7 @@ from functools import cache
 from kubelab import Cluster
 from kubelab.explain.story import get_story
 from tests.explain.laws.drawing import find_text_problems, list_texts
-from tests.explain.laws.laws import press
+from tests.support.endings import press
 from tests.support.page import Page
 from tests.views.truth import find_problems
 

@@ -3,8 +3,8 @@
 import pytest
 
 from kubelab import Cluster, views
-from tests.explain.laws.laws import press
 from tests.explain.laws.reach import build_own_cluster, finish
+from tests.support.endings import press
 from tests.support.page import Page
 
 pytestmark = pytest.mark.slow

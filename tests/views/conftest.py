@@ -7,7 +7,8 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster
-from tests.views.picture_text import describe_picture, read_golden
+from tests.support.golden import read_section
+from tests.views.picture_text import FOLDER, describe_picture
 
 
 @pytest.fixture(scope="module")
@@ -31,6 +32,6 @@ def check_picture(request, update_golden):
 
     def check(view):
         text = describe_picture(view.picture())
-        assert text == read_golden(request.node, text if update_golden else None)
+        assert text == read_section(FOLDER, request.node, text if update_golden else None)
 
     return check

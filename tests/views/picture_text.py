@@ -21,16 +21,3 @@ def describe_picture(picture):
             role = piece.key.partition("/")[0]
             lines.append(f"{role}{state}: {' | '.join(filter(None, texts))}".rstrip())
     return "\n".join(lines)
-
-
-def read_golden(item, replacement=None):
-    """Return the section of a case, after rewriting it if a replacement is given."""
-    path = FOLDER / f"{item.path.stem.removeprefix('test_')}.txt"
-    parts = re.split(r"(?m)^## (.*)\n", path.read_text("utf-8") if path.exists() else "")
-    sections = dict(zip(parts[1::2], map(str.rstrip, parts[2::2]), strict=True))
-    if replacement is not None:
-        sections[item.name] = replacement
-        names = sorted(name for name in sections if hasattr(item.module, name.partition("[")[0]))
-        content = "\n".join(f"## {name}\n{sections[name]}\n" for name in names)
-        path.write_text(content, "utf-8", newline="\n")
-    return sections.get(item.name)

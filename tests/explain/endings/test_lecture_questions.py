@@ -5,7 +5,7 @@ from functools import cache
 import pytest
 
 from kubelab import Cluster
-from tests.explain.endings.test_two_actions import enter, read_ending
+from tests.support.endings import enter, read_ending
 from tests.support.page import Page
 from tests.support.tiers import mark_others
 

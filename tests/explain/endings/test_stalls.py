@@ -7,7 +7,7 @@ import pytest
 from kubelab.explain.endings.wording import list_details
 from kubelab.explain.sentences import merge_actions
 from tests.explain.endings.test_ending_record import boot, finish
-from tests.explain.endings.test_two_actions import enter
+from tests.support.endings import enter
 from tests.support.page import Page
 from tests.support.tiers import mark_others
 

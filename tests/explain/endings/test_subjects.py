@@ -5,8 +5,7 @@ import pytest
 from kubelab.explain.endings.wording import list_details
 from kubelab.explain.story import get_story
 from tests.explain.endings.test_ending_record import boot, finish
-from tests.explain.endings.test_two_actions import enter
-from tests.explain.laws.laws import press
+from tests.support.endings import enter, press
 from tests.support.page import Page
 from tests.views.stories import resource
 

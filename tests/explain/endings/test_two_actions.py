@@ -6,7 +6,7 @@ import pytest
 
 from kubelab.explain.story import get_story
 from tests.explain.endings.test_ending_record import boot, finish
-from tests.explain.laws.laws import press
+from tests.support.endings import enter, read_ending
 from tests.support.page import Page
 
 pytestmark = pytest.mark.slow
@@ -15,17 +15,6 @@ pytestmark = pytest.mark.slow
 @pytest.fixture
 def c():
     return boot().fork()
-
-
-def enter(page, *lines):
-    for line in lines:
-        page.ask("type", kind="feed", text=line)
-    return page
-
-
-def read_ending(page):
-    press(page, "finish")
-    return page.head["sentence"]["text"]
 
 
 @pytest.mark.parametrize("action", ["delete deployment web", "scale deployment web --replicas=0"])

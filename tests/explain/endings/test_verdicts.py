@@ -10,8 +10,8 @@ import pytest
 from kubelab import Cluster
 from tests.explain.laws import verdicts
 from tests.explain.laws.drawing import find_text_problems
-from tests.explain.laws.laws import press
 from tests.explain.laws.length import check_length
+from tests.support.endings import play_lines, press
 from tests.support.page import Page
 from tests.support.tiers import mark_others
 from tests.views.stories import manifest, resource
@@ -54,10 +54,7 @@ def c():
 
 
 def finish(c, *lines):
-    page = Page(c.show())
-    for line in lines:
-        page.ask("type", kind="feed", text=line)
-        press(page, "finish")
+    page = play_lines(c, *lines)
     assert not list(check_length(c, page.live.view.position.chapter, page.head["sentence"]["why"]))
     return page
 

@@ -16,6 +16,7 @@ from kubelab.views.core.drawing.names import use_names_of
 from tests.explain.laws import cases, states
 from tests.explain.laws.drawing import find_text_problems, is_drawn
 from tests.explain.laws.length import check_length
+from tests.support.endings import press
 from tests.support.page import Page
 
 MAX_PRESSES = 30
@@ -53,12 +54,6 @@ def take_shot(page):
     marks = {row.get("key", row["name"]): row["mark"] for row in rows if row.get("mark")}
     marks |= {card["key"]: card["mark"] for card in frame["cards"] if card["mark"]}
     return Shot(f"{sentence['what']} {why}", pods, marks)
-
-
-def press(page, command):
-    page.ask(command)
-    while page.head["searching"]:
-        page.ask(command)
 
 
 def count_replies(cluster):

@@ -11,7 +11,7 @@ import kubelab.learn
 from kubelab import Cluster
 from kubelab.learn.packs.packs import load_item, load_pack, read_pack
 from kubelab.learn.packs.playing.stage import Stage
-from tests.explain.laws.laws import press
+from tests.support.endings import press
 from tests.support.page import Page
 
 LESSONS = Path(kubelab.learn.__file__).with_name("core_lessons")

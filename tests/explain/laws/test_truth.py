@@ -8,8 +8,8 @@ import pytest
 
 from kubelab.explain.story import get_story
 from tests.explain.laws import cases
-from tests.explain.laws.laws import press
 from tests.explain.laws.mistakes import MISTAKES, list_workloads
+from tests.support.endings import press
 from tests.support.page import Page
 from tests.support.tiers import mark_others
 from tests.tools.oncall.broken import play

@@ -12,7 +12,7 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.api.helpers.status_conditions import is_ready
-from tests.explain.endings.test_two_actions import enter, read_ending
+from tests.support.endings import enter, read_ending
 from tests.support.page import Page
 
 pytestmark = pytest.mark.slow

@@ -405,6 +405,9 @@ class Faults(LinkFaults):
     def partition(self, *groups: Iterable[str]) -> None:
         """Split the network into groups that cannot reach each other, until `heal` is called.
 
+        A second call replaces the first partition, and so reconnects what that one cut off. To cut
+        off several groups, pass all of them, and the rest, in one call.
+
         Args:
             *groups: Lists of component or node names. A single group is isolated from everything
                 else. `kernel/internet` represents the outside world, including image registries.

@@ -76,7 +76,8 @@ def look_ahead(cluster: ClusterLike, story: Story) -> Outlook:
         states.append(_summarize(twin, story, reach, end_ns))
         if run.is_spent:
             break
-    if states[0] != states[-1] == states[-2]:
+    # A fork that has run out of events cannot confirm what its last check shows.
+    if states[0] != states[-1] and (run.is_spent or states[-1] == states[-2]):
         return Outlook(now + CHECK_SECONDS[states.index(states[-1]) - 1] * SECOND)
     return Outlook(0, not run.is_spent and states[0] == states[-1], unfinished)
 

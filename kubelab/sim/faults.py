@@ -9,6 +9,7 @@ Upstream: etcd's robustness tests inject similar faults through a proxy.
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from itertools import combinations
 from typing import Any
 
 from kubelab.sim.interface import arguments
@@ -23,7 +24,14 @@ class LinkFaultInjector(Component):
         """Split the components into groups that cannot reach each other."""
         self.note(groups=[list(group) for group in groups])
         self.world.free_until = 0
-        self.world.links.partition(*groups)
+        links = self.world.links
+        earlier = links.groups
+        links.partition(*groups)
+        # One name stands for all those that were on one side, and are on one side now.
+        names = {(side, links.groups.get(name)): name for name, side in earlier.items()}
+        pairs = combinations(names.values(), 2)
+        if any(earlier[a] != earlier[b] and not links.is_partitioned(a, b) for a, b in pairs):
+            self.note(reconnects=True)
 
     def heal(self) -> None:
         """Remove all partitions and packet loss."""

@@ -10,6 +10,8 @@ from kubelab.sim.templates import tell as from_table
 
 FAULTS: Table = {
     "partition": {
+        "replaces": "You replace the partition so that {here} can no longer reach {there}.",
+        "reconnects": "You replace the partition with one of {parts:part}.",
         "pair": "You partition the network so that {here} can no longer reach {there}.",
         "": "You partition the network into {parts:part}.",
     },
@@ -51,6 +53,7 @@ def tell(event: Event, table: Table = FAULTS) -> str:
     sides = [_describe_side(group) for group in detail.get("groups") or ((),)]
     values = {
         "pair": len(sides) == 2,
+        "replaces": len(sides) == 2 and "reconnects" in detail,
         "here": sides[0],
         "there": sides[-1],
         "parts": len(sides),

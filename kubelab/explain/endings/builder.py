@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.apps.reach import ActionReach
-from kubelab.explain.endings import components, remedies
+from kubelab.explain.endings import components, remedies, repairs
 from kubelab.explain.endings.causes import find_clues, find_other_clues
 from kubelab.explain.endings.change import find_change
 from kubelab.explain.endings.comparison import Comparison, State, find_action
@@ -70,8 +70,13 @@ class EndingBuilder:
         effects += _list_deciders(story, effects)
         traffic, other_traffic = split_traffic(story)
         cause = self.endpoints.find_interruption(story, traffic)
-        clients = self._probe(story, new_faults)._replace(traffic=traffic, interruption=cause)
-        clients = clients._replace(other_traffic=other_traffic)
+        is_repair = repairs.is_repair(story, effects)
+        clients = self._probe(story, new_faults, is_repair=is_repair)._replace(
+            traffic=traffic,
+            interruption=cause,
+            other_traffic=other_traffic,
+            downtime=self.endpoints.find_downtime(story),
+        )
         if (
             action
             and traffic
@@ -93,9 +98,14 @@ class EndingBuilder:
             ending = ending._replace(homes=find_homes(story.now.problems.stored.moment))
         ending = ending._replace(clues=find_clues(story, ending.headline))
         ending = ending._replace(other_clues=find_other_clues(story, ending))
+        ending = ending._replace(
+            api_failure=repairs.find_api_failure(story, is_repair=is_repair),
+            first_repair=repairs.find_first_repair(story, ending),
+            replaces_partition=components.has_replaced_partition(story),
+        )
         return ending._replace(has_remedy=self._try_remedy(cluster, ending))
 
-    def _probe(self, story: Comparison, new_faults: list[Problem]) -> Clients:
+    def _probe(self, story: Comparison, new_faults: list[Problem], *, is_repair: bool) -> Clients:
         own = [
             one
             for one in story.milestones
@@ -103,13 +113,16 @@ class EndingBuilder:
         ]
         inputs = len(own), story.cluster.world.differences.list_all()
         if inputs != self._probed:
-            self._probed, self._clients = inputs, Prober(story, new_faults).test()
+            prober = Prober(story, new_faults, is_repair=is_repair)
+            self._probed, self._clients = inputs, prober.test()
         return self._clients
 
     def _try_remedy(self, cluster: ClusterLike, ending: Ending) -> bool:
         problem = ending.headline.problem
         if problem is None or ending.headline.rank > Rank.BROKEN:
             return False
+        if ending.first_repair:
+            return bool(ending.first_repair.remedy and problem.remedy)
         cause = problem.root_cause
         if cause not in self._helpful:
             self._helpful[cause] = remedies.is_helpful(cluster, problem)

@@ -6,7 +6,7 @@ from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterator
 
-from kubelab.api.objects import Obj, get, key_of, uid_of
+from kubelab.api.objects import Obj, controller_of, get, key_of, name_of, uid_of
 from kubelab.explain.apps.dependencies import API_SERVICE
 from kubelab.explain.endings import access, apps, network_rules
 from kubelab.explain.endings.comparison import Comparison, is_system
@@ -15,7 +15,7 @@ from kubelab.explain.endings.configuration import list_corefile_facts, list_sour
 from kubelab.explain.endings.record import Change, Fact, Fate, Rank
 from kubelab.explain.health.cycles import OUSTING_KINDS
 from kubelab.explain.health.faults import lacks_majority
-from kubelab.explain.health.inference import is_active, is_deleted
+from kubelab.explain.health.inference import get_subject, is_active, is_deleted
 from kubelab.explain.health.problems import Problem
 from kubelab.explain.readers.field_changes import list_changed_fields
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
@@ -212,7 +212,7 @@ def _find_undoing(story: Comparison, write: Milestone) -> Fact | None:
     if write.kind is MilestoneKind.USER_DELETED:
         # A pod that is replaced is told as its app's recovery.
         is_back = new and not is_deleted(new) and subject.kind != "Pod"
-        return Fact("created again") if is_back else None
+        return Fact("created again") if is_back else _find_successor(story, old)
     if write.kind is MilestoneKind.USER_CREATED:
         # A Job is meant to go when it has finished, and a key is no object.
         return None if new or subject.kind in ("Job", "Key") else Fact("deleted again")
@@ -229,6 +229,17 @@ def _find_undoing(story: Comparison, write: Milestone) -> Fact | None:
         if write.values.get("is_applied"):
             return Fact("manifest reverted", {"count": write.note})
         return Fact("reverted", {"fields": [one.path for one in edits]})
+    return None
+
+
+def _find_successor(story: Comparison, old: Obj | None) -> Fact | None:
+    """Recognize a deleted object that its controller has replaced under another generated name."""
+    prefix = get(old, "metadata", "generateName")
+    if not (old and prefix and controller_of(old)) or old["kind"] == "Pod":
+        return None
+    for new in story.now.list_kind(old["kind"]):
+        if controller_of(new) == controller_of(old) and not story.before.find(get_subject(new)):
+            return Fact("created anew", {"name": name_of(new)})
     return None
 
 
@@ -309,6 +320,9 @@ def _iter_storage_facts(story: Comparison) -> Iterator[Fact]:
     for subject, write in story.writes.items():
         names = expired if _has_expired(story, write) else stored
         names.append(f"{subject.kind} {subject.key.removeprefix('default/')}")
+    removed = {one.subject for one in story.milestones if one.kind is MilestoneKind.POD_REMOVED}
+    if count := sum(map(is_deleted, filter(None, map(story.before.find, removed)))):
+        yield Fact("pods removed", {"count": count})
     if expired:
         yield Fact("key expired", {"names": expired})
     if stored:

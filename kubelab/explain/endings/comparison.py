@@ -17,7 +17,7 @@ from kubelab.explain.health.inference import (
     is_deleted,
     is_ready,
 )
-from kubelab.explain.health.problems import WORKLOADS, Problem, Problems
+from kubelab.explain.health.problems import IN_PROGRAM, WORKLOADS, Problem, Problems
 from kubelab.explain.health.summary import list_troubles
 from kubelab.explain.readers.field_changes import list_changed_fields
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
@@ -128,6 +128,7 @@ class Comparison:
         self.before = before or self.now
         self.is_fault = action is not None and action.target == "faults"
         self.is_power_cut = bool(action and action.verb == "halt" and action.detail.get("node"))
+        self.undoes_fault = bool(action and self.is_fault and action.verb in ("begin", "heal"))
         # The user's last write to each object.
         self.writes = {one.subject: one for one in milestones if one.is_user and one.subject.kind}
 
@@ -184,6 +185,8 @@ class Comparison:
             if earlier.reason == "rollout" and self._has_lost_ready_pod(subject):
                 # The old pods of a stuck rollout still serve, so it is part of the fault's result.
                 return False
+            if self._is_worse(subject, earlier) or self._has_next_fault(subject, earlier):
+                return False
             if setting := earlier.root.setting:
                 return setting in self.now.problems.settings.changed
             return earlier.root.subject not in self.touched
@@ -191,6 +194,23 @@ class Comparison:
             # Its runs show the result of a write, whereas a fault matters more than they do.
             return self.is_fault
         return self.reach.is_endless(subject)
+
+    def _is_worse(self, subject: Subject, earlier: Problem) -> bool:
+        """Check whether the action has left a troubled app with even fewer Ready pods."""
+        old, new = self.before.apps.get(subject), self.now.apps.get(subject)
+        if not (old and new and self.reach.includes(subject)) or self.now.problems.hides_causes:
+            return False
+        if earlier.root.reason in IN_PROGRAM and earlier.reason != "rollout":
+            # The pods of a failing program are Ready now and then.
+            return False
+        return sum(map(is_ready, new.active)) < sum(map(is_ready, old.active))
+
+    def _has_next_fault(self, subject: Subject, earlier: Problem) -> bool:
+        """Check whether a repair has only left an app to another fault."""
+        problem = self.now.failures.get(subject)
+        if not (problem and self.undoes_fault) or self.now.problems.hides_causes:
+            return False
+        return problem.root.is_fault and problem.root_cause != earlier.root_cause
 
     def _has_lost_ready_pod(self, subject: Subject) -> bool:
         """Check whether a fault has cost an app a pod that was Ready, except in a task."""

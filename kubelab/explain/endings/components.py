@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import name_of
 from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
 from kubelab.explain.endings.stalls import find_blocker
@@ -13,9 +12,8 @@ from kubelab.explain.health.faults import COMPONENT, name_component
 from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.problems import Problem
 from kubelab.explain.health.summary import describe_counts
-from kubelab.explain.records.outages import PERMANENT, Outages
+from kubelab.explain.records.outages import PERMANENT, Outages, find_last_link_change
 from kubelab.explain.records.settings import is_manifest_removed
-from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import EFFECT_KEY, Event
 from kubelab.sim.records.reasons import Subject
 
@@ -34,7 +32,8 @@ def iter_effects(story: Comparison, new_faults: list[Problem]) -> Iterator[Effec
         yield Effect(EffectKind.CHANGED, Subject(COMPONENT, "etcd"), Rank.COMPONENT, facts)
     yield from _iter_repairs(story)
     yield from _iter_node_changes(story)
-    for fault in new_faults:
+    # A cordon harms no running pod, so it is the first to be left out.
+    for fault in sorted(new_faults, key=lambda one: one.reason == "cordoned"):
         yield _build_fault(story, fault)
 
 
@@ -91,11 +90,6 @@ def _build_fault(story: Comparison, fault: Problem) -> Effect:
     if blocker and _is_part_of(fault, blocker):
         # An earlier fault of another replica decides as much as the new one does.
         fault = fault._replace(text=blocker.text, brief=blocker.text, values=blocker.values)
-    elif fault.reason == "partitioned" and not (lost or problems.hides_causes):
-        nodes = map(name_of, story.now.list_kind("Node"))
-        if cut := join_names(filter(problems.outages.is_cut_off, nodes)):
-            text = f"a network partition cuts {cut} off from the API server"
-            fault = fault._replace(text=text, brief=text)
     facts = [Fact(f"no {lost[0]}" if lost else "fault", {"fault": fault.text})]
     if not story.writes:
         facts += _list_spared(story)
@@ -155,12 +149,32 @@ def _find_assembly(story: Comparison) -> Effect | None:
     return Effect(EffectKind.NEW, subject, Rank.COMPONENT, tuple(facts))
 
 
+def _lacks_etcd(story: Comparison) -> bool:
+    problems, outages = story.now.problems, story.now.problems.outages
+    if problems.hides_causes or not outages.members:
+        return False
+    return not any(map(outages.has_quorum, outages.servers))
+
+
+def has_replaced_partition(story: Comparison) -> bool:
+    """Check whether a new partition has reconnected what an earlier one had cut off."""
+    problems = story.now.problems
+    if story.action is None or problems.hides_causes or not problems.outages.groups:
+        return False
+    event = find_last_link_change(story.cluster, problems.event)
+    return event >= story.action.id and "reconnects" in story.cluster.trace[event - 1].detail
+
+
 def _iter_repairs(story: Comparison) -> Iterator[Effect]:
+    outages = story.now.problems.outages
     if story.action and (started := _list_started(story)):
         subject, fact = Subject(COMPONENT, started[0]), _name_components(story, "started", started)
         # A command's node is only where it was typed.
         if node := story.is_fault and story.action.detail.get("node"):
             subject, fact = Subject("Node", node), Fact("started", {"names": [node], "count": 1})
+        elif set(started) & set(outages.servers) and _lacks_etcd(story):
+            servers = [name for name in started if name in outages.servers]
+            fact = _name_components(story, "waits for etcd", servers)
         yield Effect(EffectKind.REPAIRED, subject, Rank.COMPONENT, (fact, count_objects(story)))
     remaining = {fault.root_cause for fault in story.now.problems.faults}
     for fault in story.before.problems.faults:

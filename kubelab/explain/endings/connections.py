@@ -21,6 +21,7 @@ from kubelab.explain.endings import forks
 from kubelab.explain.endings.callers import Callers
 from kubelab.explain.endings.comparison import Comparison, State, is_system
 from kubelab.explain.endings.record import Clients, Connection, Fact, Rank, Reach
+from kubelab.explain.endings.remedies import REPAIRS
 from kubelab.explain.health.inference import get_subject, is_ready
 from kubelab.explain.health.problems import Problem
 from kubelab.explain.readers.transitions import list_images
@@ -55,19 +56,20 @@ LOCAL = ("stale rules", "partitioned", "no local endpoint")
 
 
 class Route(NamedTuple):
-    """A client, and one port of a Service."""
+    """A client, and one port of a Service. With a `node`, the client's pod there is used."""
 
     client: Subject
     service: Subject
     port: int
     protocol: str
+    node: str = ""
 
 
 class Prober:
     """Tests the connections of one ending."""
 
-    def __init__(self, story: Comparison, new_faults: list[Problem]) -> None:
-        self.story = story
+    def __init__(self, story: Comparison, new_faults: list[Problem], *, is_repair: bool) -> None:
+        self.story, self.is_repair = story, is_repair
         self.affected = _find_affected(story, new_faults)
 
     @cached_property
@@ -77,7 +79,8 @@ class Prober:
     def test(self) -> Clients:
         """Return the connections that were tested, and what was left out."""
         story = self.story
-        if not _may_affect_clients(story):
+        has_faults_left = self.is_repair and story.now.problems.faults
+        if not (_may_affect_clients(story) or has_faults_left):
             return Clients()
         clients, ports = self._list_clients(), self._list_ports()
         if obstacle := forks.find_obstacle(story.cluster):
@@ -85,9 +88,15 @@ class Prober:
         routes = self._choose_routes(clients[:MAX_CLIENTS], ports)
         if not routes:
             return Clients()
-        after = self._send(forks.fork_frozen(story.cluster), story.now, routes[:MAX_ROUTES])
-        before = self._test_past(after)
+        chosen = routes[:MAX_ROUTES] + self._list_local_routes(routes)[:MAX_ROUTES]
+        after = self._send(forks.fork_frozen(story.cluster), story.now, chosen)
+        before = self._test_past({one: after[one] for one in after if not one.node})
         connections = [self._compare(one, before.get(one, []), after[one]) for one in after]
+        connections = [
+            one
+            for one, route in zip(connections, after, strict=True)
+            if one.outlasts_repair or not route.node
+        ]
         reached = {(one.subject, one.port) for one in connections if one.after is Reach.ALL}
         mixed = reached & {(one.subject, one.port) for one in connections if one.problem}
         connections = [
@@ -95,8 +104,10 @@ class Prober:
         ]
         connections = _put_admissions_first(connections)
         connections.sort(key=lambda one: not one.has_called)
+        # A client that still cannot resolve names cannot reach a Service either, which says more.
+        connections.sort(key=lambda one: one.outlasts_repair and one.subject == DNS_SERVICE)
         untested = "untested HTTP" if ports else ""
-        if len(clients) > MAX_CLIENTS or len(after) < len(routes):
+        if len(clients) > MAX_CLIENTS or any(one not in after for one in routes):
             untested = "untested rest"
         elif forks.has_own_code(story.cluster):
             untested = "untested past"
@@ -159,15 +170,32 @@ class Prober:
         nodes = [get_subject(one) for one in story.now.list_kind("Node")]
         return [Route(one, DNS_SERVICE, PORT, "UDP") for one in clients or nodes[-1:]] + routes
 
-    def _find_sender(self, state: State, client: Subject) -> Client | None:
+    def _list_local_routes(self, routes: list[Route]) -> list[Route]:
+        """After a repair, repeat the routes from the nodes that still have a fault of their own."""
+        if not self.is_repair:
+            return []
+        state, outages = self.story.now, self.story.now.problems.outages
+        faulty = {name.partition("/")[2] for name in (*outages.stopped, *outages.list_isolated())}
+        apps, local = sorted(state.apps, key=is_system), list[Route]()
+        for node in sorted(faulty - {""})[:MAX_CLIENTS]:
+            if client := next((one for one in apps if self._find_sender(state, one, node)), None):
+                # A system pod may not use the cluster's DNS, so its node stands in for it.
+                client = Subject("Node", node) if is_system(client) else client
+                local += (one._replace(client=client, node=node) for one in routes)
+        return list(dict.fromkeys(local))
+
+    def _find_sender(self, state: State, client: Subject, node: str = "") -> Client | None:
         """Return one running pod of an app, preferably one that the action affects."""
         if client.kind == "Node":
             return Client(client.key)
+        if (app := state.apps.get(client)) is None:
+            return None
+        # On a node that is out of contact, even a Terminating pod runs on.
+        local = [pod for pod in app.pods if get(pod, "spec", "nodeName") == node]
         pods = [
             pod
-            for pod in (state.apps[client].active if client in state.apps else ())
-            if get(pod, "status", "podIP")
-            and f"kernel/{get(pod, 'spec', 'nodeName')}" not in state.problems.outages.stopped
+            for pod in (local if node else app.active)
+            if get(pod, "status", "podIP") and not state.problems.outages.is_down(pod)
         ]
         pods.sort(key=lambda pod: get_subject(pod) not in self.affected)
         return get_client(pods[0]) if pods else None
@@ -178,7 +206,7 @@ class Prober:
         probes = [
             (probe, route)
             for route in routes
-            if (sender := self._find_sender(state, route.client))
+            if (sender := self._find_sender(state, route.client, route.node))
             for probe in self._iter_probes(state, route, sender, MAX_REPEATS // len(routes))
         ]
         owners, results = dict(probes), defaultdict(list)
@@ -186,8 +214,10 @@ class Prober:
             if result.was_sent:
                 results[owners[result.probe]].append(result)
         for route, tried in results.items():
-            if route.service == DNS_SERVICE and all(one.has_failed for one in tried):
-                retries = send_probes(twin, [one.probe for one in tried] * LOOKUP_RETRIES)
+            lookups = [one for one in tried if one.probe.program == "resolve"]
+            is_doubtful = route.service == DNS_SERVICE or state.problems.faults
+            if lookups and is_doubtful and all(one.has_failed for one in lookups):
+                retries = send_probes(twin, [lookups[0].probe] * LOOKUPS * LOOKUP_RETRIES)
                 tried.extend(one for one in retries if one.was_sent)
         return results
 
@@ -195,7 +225,9 @@ class Prober:
         self, state: State, route: Route, sender: Client, repeats: int
     ) -> Iterator[Probe]:
         if route.service == DNS_SERVICE:
-            yield from [Probe(sender, "resolve", ("kubernetes.default",))] * LOOKUPS
+            # A repair must not seem complete because a few lookups were lucky.
+            rounds = LOOKUP_RETRIES if self.is_repair and self.story.now.problems.faults else 1
+            yield from [Probe(sender, "resolve", ("kubernetes.default",))] * LOOKUPS * rounds
             return
         service = state.find(route.service) or self.story.before.find(route.service)
         if service is None:
@@ -249,13 +281,24 @@ class Prober:
             is_news = earlier is None or root.subject in story.writes
         is_intended = root.reason in INTENDED and route.service != DNS_SERVICE
         rank = Rank.OUTAGE if is_news and not is_intended else Rank.ASIDE
+        if self.is_repair and _is_due_to_fault(problem):
+            is_news, connection = True, connection._replace(outlasts_repair=True)
+            # What fails only on a node with a fault matters less than the result of the repair.
+            rank = Rank.ASIDE if route.node else Rank.OUTAGE
         is_local = route.client.kind not in ("Pod", "Node") and problem.reason in LOCAL
-        node = new[0].probe.client.node if is_local else ""
+        node = new[0].probe.client.node if is_local else route.node
         if problem.reason == "closed port":
             connection = connection._replace(facts=_list_port_facts(story, route.service, problem))
         elif problem.reason == "no server" and route.service not in story.writes:
             connection = connection._replace(facts=_list_unprobed_facts(story, problem))
         return connection._replace(problem=problem, is_news=is_news, rank=rank, node=node)
+
+
+def _is_due_to_fault(problem: Problem) -> bool:
+    """Tell a fault of the cluster from a policy, or from a mistake in an app."""
+    if problem.subject == DNS_SERVICE and problem.reason in ("no endpoints", *INTENDED):
+        return True
+    return problem.root.reason in REPAIRS or bool(problem.root.setting)
 
 
 def _list_port_facts(story: Comparison, service: Subject, problem: Problem) -> tuple[Fact, ...]:

@@ -135,6 +135,7 @@ class Connection(NamedTuple):
         has_called: Whether the client has used the Service itself. Otherwise it is never named.
         is_selective: Whether that of another client to the same Service fares differently.
         gates: The decisions of the NetworkPolicies on its way.
+        outlasts_repair: Whether another fault keeps it failing after a repair.
     """
 
     client: Subject
@@ -150,6 +151,7 @@ class Connection(NamedTuple):
     has_called: bool = False
     is_selective: bool = False
     gates: tuple[Obj, ...] = ()
+    outlasts_repair: bool = False
 
 
 class Traffic(NamedTuple):
@@ -188,6 +190,7 @@ class Clients(NamedTuple):
         interruption: Why requests failed on the way, or else what a Service went through.
         has_outage: Whether requests still fail, and the story has to do with that.
         other_traffic: The results of the loads that the action has nothing to do with.
+        downtime: How many Services had no endpoints for a while, if several did.
     """
 
     connections: tuple[Connection, ...] = ()
@@ -196,10 +199,15 @@ class Clients(NamedTuple):
     interruption: Fact | None = None
     has_outage: bool = False
     other_traffic: Traffic | None = None
+    downtime: Fact | None = None
 
     @property
     def lost(self) -> list[Connection]:
         return [one for one in self.connections if one.is_news and one.problem]
+
+    @property
+    def unrepaired(self) -> list[Connection]:
+        return [one for one in self.connections if one.outlasts_repair]
 
     @property
     def restored(self) -> list[Connection]:
@@ -239,6 +247,9 @@ class Ending(NamedTuple):
         stalls: The faults that decide the outcome, whenever they began. A task's endings have none.
         homes: The namespaces that have an app of each name, to tell namesakes apart.
         hides_causes: Whether it belongs to a task, an incident or an exam.
+        api_failure: Why the user's writes fail, although the action suggests that they work.
+        first_repair: The fault that has to be repaired before that of the headline.
+        replaces_partition: Whether the action has reconnected what an earlier partition cut off.
     """
 
     change: Change
@@ -254,6 +265,9 @@ class Ending(NamedTuple):
     stalls: tuple[Stall, ...] = ()
     homes: Homes = {}
     hides_causes: bool = False
+    api_failure: Stall | None = None
+    first_repair: Problem | None = None
+    replaces_partition: bool = False
 
     @property
     def headline(self) -> Finding:
@@ -300,7 +314,7 @@ class Ending(NamedTuple):
         if headline.problem is None:
             return False
         if headline.rank is Rank.OUTAGE:
-            return headline.problem.reason in MISROUTED
+            return headline.problem.reason in MISROUTED or headline in self.clients.unrepaired
         return headline.rank <= Rank.BROKEN and headline.problem.root.reason not in HARMLESS
 
     @property
@@ -308,6 +322,9 @@ class Ending(NamedTuple):
         """Whether anything is wrong, even if it was intended."""
         loads = filter(None, (self.clients.traffic, self.clients.other_traffic))
         if self.earlier or self.clients.lost or any(one.failing_share for one in loads):
+            return True
+        called = (one for one in self.clients.connections if one.has_called)
+        if any(one.problem and one.problem.reason in MISROUTED for one in called):
             return True
         is_held_up = self.change.rank is Rank.BLOCKED or self.change.fate is Fate.WAITING
         return is_held_up or bool(self.change.problem) or any(one.problem for one in self.effects)

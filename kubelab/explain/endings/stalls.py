@@ -19,7 +19,7 @@ from kubelab.explain.endings.comparison import App, Comparison, is_system
 from kubelab.explain.endings.record import Clients, Fact, Stall
 from kubelab.explain.health import faults, inference
 from kubelab.explain.health.inference import get_subject, is_active, is_ready
-from kubelab.explain.health.problems import Problem, Problems, build_problem
+from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.readers.transitions import list_ready_endpoints
 from kubelab.explain.traffic.packets import list_slices
 from kubelab.sim.links import get_role
@@ -56,7 +56,7 @@ def find_blocker(problems: Problems, role: str) -> Problem | None:
     if "/" in role and role in outages.stopped:
         return problems.find_outage(role)
     if outages.groups and (cut := faults.describe_cut(outages, replicas)):
-        return build_problem(cut.subject, cut.reason, cut.text)._replace(values=cut.values)
+        return problems.blame_partition()._replace(text=cut.text, brief=cut.text, values=cut.values)
     return outage
 
 
@@ -153,8 +153,7 @@ def _find_silence(problems: Problems, node: str) -> Problem | None:
         kubelets = [name for name in stopped.names if name.startswith("kubelet/")]
         return problems.narrow_fault(stopped, kubelets)
     if outages.is_cut_off(node) and f"kubelet/{node}" in outages.list_isolated():
-        text = f"a network partition cuts {node} off from the API server"
-        return build_problem(Subject("Node", node), "partitioned", text)
+        return problems.blame_partition()
     return None
 
 
@@ -246,7 +245,8 @@ def _has_stale_endpoints(problems: Problems, service: Obj) -> bool:
     slices = list_slices(problems.stored.moment, key_of(service))
     listed = {address for one in slices for address in list_ready_endpoints(one)}
     pods = [pod for pod in problems.stored.list_pods(service) if is_active(pod) and is_ready(pod)]
-    return spec.get("type") != "ExternalName" and len(listed) != len(pods)
+    addresses = {get(pod, "status", "podIP") for pod in pods}
+    return spec.get("type") != "ExternalName" and listed != addresses
 
 
 # The other roles.

@@ -6,7 +6,7 @@ from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from itertools import pairwise
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, cast
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import get, labels_of, namespace_of
@@ -161,10 +161,21 @@ class EndpointHistory:
             fact = _find_low_point(story, service, self._totals.get(service, []))
             fact = fact or _find_unprobed_start(story, Subject("Pod", origin.refused_by))
             return fact or Fact("error", {"reason": origin.reason})
-        for service, totals in self._totals.items():
-            if service != DNS_SERVICE and (fact := _find_low_point(story, service, totals)):
-                return fact
-        return None
+        return next(iter(self._list_low_points(story)), None)
+
+    def find_downtime(self, story: Comparison) -> Fact | None:
+        """Sum up the Services that were without endpoints and have recovered, if several were."""
+        facts = self._list_low_points(story)
+        gaps = [one.values["ns"] for one in facts if one.name != "dead endpoint"]
+        if len(gaps) < 2:
+            return None
+        return Fact("gaps", {"count": len(gaps), "ns": max(cast("list[int]", gaps))})
+
+    def _list_low_points(self, story: Comparison) -> list[Fact]:
+        """Return the worst moment of each Service. Those that were down altogether come first."""
+        own = (one for one in self._totals if one != DNS_SERVICE)
+        facts = filter(None, (_find_low_point(story, one, self._totals[one]) for one in own))
+        return sorted(facts, key=lambda one: one.name == "dead endpoint")
 
 
 def _find_unprobed_start(story: Comparison, subject: Subject) -> Fact | None:

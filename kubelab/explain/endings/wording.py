@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from enum import IntEnum, auto
+from typing import cast
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption
@@ -59,6 +60,7 @@ MAX_LISTED = 2
 OBVIOUS = ("node lost", "NotReady", "degraded", "rollout", "no endpoints", "no class", "undecided")
 # These problems already say what a stopped component would have done.
 SELF_EXPLAINING = ("unobserved", "stale rules")
+RECOVERIES = ("healed", "recovered", "pod ready again")
 SENTENCE_END = re.compile(r"(?<=\.) (?![^“]*”)")
 SYMPTOMS = {
     "rollout": "the rollout of {app} is {state}",
@@ -71,6 +73,7 @@ class Need(IntEnum):
 
     SETTING = auto()
     CAUSE = auto()
+    UNREPAIRED = auto()
     FAULT = auto()
     OUTAGE = auto()
     UNFINISHED = auto()
@@ -164,14 +167,25 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
         title, cause = describe_requests(traffic).rstrip("."), headline
     parts = [(Need.CAUSE, cause), *details, *_iter_clues(ending), *_iter_results(ending)]
     parts += [(Need.OUTAGE, describe_fact(one)) for one in ending.change.access]
+    parts += _iter_unrepaired(ending)
+    if ending.replaces_partition:
+        parts.append((Need.FAULT, TEXTS["partition replaced"]))
+    if ending.clients.downtime:
+        parts.append((Need.OUTAGE, describe_fact(ending.clients.downtime)))
     parts += [*_iter_stalls(ending), *_iter_drain_results(ending)]
     parts += _iter_policy_results(ending)
     if ending.headline.rank not in (Rank.RESPONSE, Rank.INTERRUPTION):
         parts += _iter_clients(ending)
     parts += _iter_failed_nodes(ending)
-    parts += [(Need.PROBLEM, one.text) for one in _list_other_problems(ending)]
+    others = _list_other_problems(ending)
+    # The failed pods of further apps would crowd out the fault that has evicted them.
+    minor = [one for one in others if one.reason == "left over"][1:]
+    parts += [(Need.DETAIL if one in minor else Need.PROBLEM, one.text) for one in others]
     if ending.has_remedy and ending.headline.problem:
-        parts.append((Need.REMEDY, ending.headline.problem.remedy))
+        remedy = ending.headline.problem.remedy
+        if first := ending.first_repair:
+            remedy = f"{first.remedy.rstrip('.')}, and then {remedy[0].lower()}{remedy[1:]}"
+        parts.append((Need.REMEDY, remedy))
     if ending.unfinished:
         text = describe_fact(Fact("unfinished"), ending.unfinished, ending.homes)
         parts.append((Need.UNFINISHED, text))
@@ -339,7 +353,12 @@ def _count_results(ending: Ending) -> Fact | None:
         return None
     count = sum(one.subject.kind == "Namespace" for one in _list_results(ending))
     nouns = ["namespaces"] * bool(count) + ["workloads"] * (count < len(gone))
-    return Fact("many gone" if gone[0] else "many arrived", {"count": len(gone), "nouns": nouns})
+    results = [one.facts[0] for one in _list_results(ending)]
+    # A recovery has taken as long as that of the slowest app.
+    delays = [one.values for one in results if one.name in RECOVERIES]
+    slowest = max(delays, key=lambda one: cast("int", one.get("ns", 0)), default=EMPTY)
+    values = {**slowest, "count": len(gone), "nouns": nouns}
+    return Fact("many gone" if gone[0] else "many arrived", values)
 
 
 def _iter_results(ending: Ending) -> Iterator[Sentence]:
@@ -379,7 +398,8 @@ def _write_connection_headline(ending: Ending, first: Connection) -> tuple[str, 
     problem, clients = first.problem, ending.clients
     if problem is None:
         return _describe_connections(first, clients.restored), []
-    if problem.subject == DNS_SERVICE == first.subject and problem.reason != "no record":
+    is_total = first.after is Reach.NONE and problem.reason != "no record"
+    if problem.subject == DNS_SERVICE == first.subject and is_total:
         return TEXTS["no DNS"], [(Need.CAUSE, explain(problem)), *_iter_root_cause(problem)]
     title = _describe_connections(first, clients.lost)
     detail = "" if problem.setting else problem.detail.replace("default/", "")
@@ -415,6 +435,7 @@ def _describe_connections(first: Connection, others: list[Connection]) -> str:
         is_answered = first.problem and first.problem.reason == "no record"
         services, goal = [DNS_SERVICE], "resolve some names" if is_answered else "resolve names"
     else:
+        services = [one for one in services if one != DNS_SERVICE]
         goal = f"reach {_name_services(services)}"
     clients = {who: None for who, _ in pairs if all((who, one) in pairs for one in services)}
     places = {one.client: f" on {one.node}" for one in alike if one.node}
@@ -437,6 +458,8 @@ def _name_services(services: list[Subject]) -> str:
 
 def _iter_clients(ending: Ending) -> Iterator[Sentence]:
     clients, headline, traffic = ending.clients, ending.headline, ending.clients.traffic
+    if clients.unrepaired and headline.rank is not Rank.INTERRUPTION:
+        return
     if traffic and traffic.origin and ending.leads_with_outage:
         yield from _iter_outage_causes(ending, traffic.origin.reason)
         return
@@ -458,7 +481,7 @@ def _iter_clients(ending: Ending) -> Iterator[Sentence]:
             yield Need.TRAFFIC, _describe_connections(spared[0], spared)
     elif traffic:
         yield Need.TRAFFIC, describe_requests(traffic)
-    elif clients.interruption:
+    elif clients.interruption and not clients.downtime:
         yield Need.TRAFFIC, describe_fact(clients.interruption)
     elif clients.restored and not isinstance(headline, Connection):
         yield Need.TRAFFIC, _describe_connections(clients.restored[0], clients.restored)
@@ -522,6 +545,26 @@ def describe_requests(traffic: Traffic, error: str = "") -> str:
 # What else is wrong.
 
 
+def _iter_unrepaired(ending: Ending) -> Iterator[Sentence]:
+    """Yield what still fails, in one sentence for each fault that the headline does not name."""
+    clients, headline, traffic = ending.clients, ending.headline, ending.clients.traffic
+    failures: list[tuple[str, Problem]] = []
+    if ending.api_failure:
+        failures.append((describe_fact(ending.api_failure.work), ending.api_failure.outage))
+    first = min(clients.unrepaired, key=lambda one: one.rank, default=None)
+    if first and first.problem:
+        if traffic and traffic.failing_share and not ending.leads_with_outage:
+            failures.append((to_lower(describe_requests(traffic)).rstrip("."), first.problem))
+        elif first is not headline:
+            failures.append((_describe_connections(first, clients.unrepaired), first.problem))
+    symptoms: dict[str, list[str]] = {}
+    for text, problem in failures:
+        is_told = headline.problem and _is_among(problem.root, headline.problem.chain)
+        symptoms.setdefault("" if is_told else f", because {problem.root.brief}", []).append(text)
+    for cause, texts in symptoms.items():
+        yield Need.UNREPAIRED, ", and ".join(texts) + cause
+
+
 def _iter_stalls(ending: Ending) -> Iterator[Sentence]:
     """Yield what each deciding fault holds up, and name the faults that the headline does not."""
     problem = ending.headline.problem
@@ -562,7 +605,7 @@ def _list_other_problems(ending: Ending, *earlier: Problem) -> list[Problem]:
     """Return the problems and faults that neither the headline nor another accounts for."""
     headline = ending.headline
     told = headline.problem.chain if headline.problem else []
-    told += [one.outage for one in ending.stalls]
+    told += [one.outage for one in (*ending.stalls, ending.api_failure) if one]
     # An app's own effect is left out, because those of its pods say the same in more detail.
     caused = [one.problem for one in ending.effects if one.problem and one.rank > Rank.BROKEN]
     others: list[Problem] = []
@@ -575,7 +618,9 @@ def _list_other_problems(ending: Ending, *earlier: Problem) -> list[Problem]:
             continue
         untold = [one for one in problem.parts or [problem] if not _is_among(one, told)]
         if untold:
-            others += untold if len(untold) < len(problem.parts) else [problem]
+            # A pod's problem does not spell out that its own node is NotReady too.
+            is_partial = len(untold) < len(problem.parts) and problem.reason != "NotReady"
+            others += untold if is_partial else [problem]
             # The text of a fault does not include its cause.
             told += [problem] if problem.names else problem.chain
     return others

@@ -19,6 +19,7 @@ from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.readers.transitions import get_container, list_container_statuses
 from kubelab.explain.readers.user_transitions import LIMIT_RANGER
 from kubelab.explain.records.holds import find_subject
+from kubelab.explain.records.settings import get_pod_component
 from kubelab.explain.sentences import shorten_note
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.records.reasons import Subject
@@ -121,7 +122,9 @@ def _describe_probe(cluster: ClusterLike, pod: Obj, container: Obj, kind: str) -
     port = numbers.get(action["port"], action["port"])
     if port != action["port"]:
         text += f" ({port})"
-    ports = _list_open_ports(cluster, pod) if is_running else None
+    # The API server's port is served outside its pod, so the kernel does not list it there.
+    is_listed = is_running and not get_pod_component(pod).startswith("apiserver")
+    ports = _list_open_ports(cluster, pod) if is_listed else None
     # The ports are evidence only if the probe misses them all.
     if ports is None or ("TCP", port) in ports:
         return text

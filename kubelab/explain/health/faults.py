@@ -12,9 +12,9 @@ from kubelab.api.objects import get, name_of
 from kubelab.explain.health.inference import Stored
 from kubelab.explain.index import index_of
 from kubelab.explain.past import inspect_at
-from kubelab.explain.records.outages import Outages
+from kubelab.explain.records.outages import PERMANENT, Outages
 from kubelab.explain.sentences import to_lower
-from kubelab.sim.interface.plurals import format_count, join_names
+from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
 from kubelab.sim.kernel import SECOND, Event, World, to_datetime
 from kubelab.sim.links import Links, get_role
 from kubelab.sim.records.reasons import Subject
@@ -23,6 +23,7 @@ from kubelab.sim.templates import format_subject
 # The kind of a subject that is a process, such as `etcd-1`, and not a stored object.
 COMPONENT = "component"
 REPLICATED_ROLES = {"scheduler", "controller-manager", "apiserver"}
+MAX_NAMED = 3
 
 
 class Fault(NamedTuple):
@@ -68,11 +69,37 @@ def lacks_majority(outages: Outages) -> bool:
     return 2 * len(outages.stopped.intersection(outages.members)) >= len(outages.members) > 0
 
 
-def describe_partition(outages: Outages, text: str = "the network is partitioned") -> Fault:
+def describe_partition(outages: Outages, text: str = "") -> Fault:
+    """Say who is cut off from whom. A task passes a `text` that reveals less."""
+    text = text or f"a network partition cuts {_name_sides(outages)}"
     names = outages.list_isolated() or outages.groups[0]
     nodes = [name.partition("/")[2] for name in names if name.startswith("kernel/")]
     subject = Subject("Node", nodes[0]) if nodes else Subject(COMPONENT, names[0])
     return Fault(subject, "partitioned", text, "Heal the network.")
+
+
+def _name_sides(outages: Outages) -> str:
+    main, *others = (_list_labels(side, outages) for side in outages.list_sides())
+    if len(others) != 1:
+        sides = [f"({join_names(one)})" if one[1:] else one[0] for one in (main, *others)]
+        return f"{join_names(sides)} off from each other"
+    permanent = (name for name in outages.cluster.world.components if name.startswith(PERMANENT))
+    if all(name in outages.links.groups for name in permanent):
+        smaller, larger = sorted([others[0], main], key=len)
+        if len(larger) > MAX_NAMED:
+            return f"{join_names(smaller)} off from the rest of the cluster"
+    return f"{join_names(others[0])} off from {join_names(main)}"
+
+
+def _list_labels(side: list[str], outages: Outages) -> list[str]:
+    """Name one side of a partition. A node stands for the components on it."""
+    nodes = [name.partition("/")[2] for name in side if name.startswith("kernel/")]
+    names = [name for name in side if not nodes or "/" not in name]
+    labels = sorted(nodes, key=get_natural_sort_key)
+    if outages.members and set(outages.members) <= set(names):
+        labels.append("etcd")
+        names = [name for name in names if name not in outages.members]
+    return labels + [name_component(name, outages.cluster.world) for name in names]
 
 
 def describe_cut(outages: Outages, replicas: list[str]) -> Fault | None:
@@ -83,14 +110,12 @@ def describe_cut(outages: Outages, replicas: list[str]) -> Fault | None:
     if any(map(outages.can_write, running)) or not any(map(healed.can_write, running)):
         return None
     servers = [name for name in outages.servers if name not in outages.stopped]
+    text = describe_partition(outages).text
     if not any(map(outages.has_quorum, outages.members)):
-        text, group = "a network partition leaves etcd without a quorum", outages.members
+        text, group = f"{text}, leaving etcd without a quorum", outages.members
     elif not any(map(outages.has_quorum, servers)):
-        who = join_names(name_component(name, outages.cluster.world) for name in servers)
-        text, group = f"a network partition cuts {who} off from etcd", outages.servers
+        group = outages.servers
     else:
-        who = join_names(name_component(name, outages.cluster.world) for name in running)
-        text = f"a network partition cuts {who} off from the API server"
         group = [*replicas, *outages.servers]
     # A stopped replica matters only if it could have made up for the partition.
     stopped = [name for name in group if name in outages.stopped]
@@ -108,7 +133,9 @@ def name_component(name: str, world: World) -> str:
     return f"{label[4:]} 1" if has_replicas and label.startswith("the ") else label
 
 
-def iter_faults(outages: Outages, stored: Stored | None) -> Iterator[Fault]:
+def iter_faults(
+    outages: Outages, stored: Stored | None, *, hides_causes: bool = False
+) -> Iterator[Fault]:
     """Name what is off, stopped, cut off or impaired. `stored` is None in a standalone etcd."""
     cluster, event = outages.cluster, outages.event
     stopped = sorted(outages.stopped - outages.unstarted)
@@ -127,7 +154,7 @@ def iter_faults(outages: Outages, stored: Stored | None) -> Iterator[Fault]:
     if down:
         yield describe_stopped(down, outages)
     if any(outages.groups):
-        yield describe_partition(outages)
+        yield describe_partition(outages, "the network is partitioned" if hides_causes else "")
     for key, reason in stored.moment.find_damage().items() if stored else ():
         text = f"the API server cannot serve {key}, because {reason}"
         yield Fault(Subject("Key", key), "damaged", text, "Correct or delete it with etcdctl.")
@@ -186,14 +213,29 @@ def _read_impairments(world: World) -> list[Fault]:
     texts += [
         (names[0], text.format(join_names(names)))
         for text, names in (
-            ("the disk is slow on {}", slow),
             ("messages from {} are unreliable", lossy),
             ("the clock runs fast on {}", [name for name in rates if rates[name] > 1000]),
             ("the clock runs slow on {}", [name for name in rates if rates[name] < 1000]),
         )
         if names
     ]
-    return [Fault(Subject(COMPONENT, name), "impaired", text) for name, text in texts]
+    found = [Fault(Subject(COMPONENT, name), "impaired", text) for name, text in texts]
+    if slow:
+        # A write waits for the slowest disk of the fastest majority.
+        delays = sorted(getattr(one, "fsync_ns", 0) for one in members.values())
+        values = {"write_ns": delays[len(delays) // 2]}
+        text = f"the disk is slow on {join_names(slow)}"
+        found.append(Fault(Subject(COMPONENT, slow[0]), "impaired", text, values=values))
+    return found
+
+
+def find_slow_disk(outages: Outages, seconds: float) -> Fault | None:
+    """Return the fault that makes every write to etcd take some seconds or more."""
+    for fault in _list_impairments(outages.cluster, outages.event):
+        write_ns = fault.values.get("write_ns")
+        if isinstance(write_ns, int) and write_ns >= seconds * SECOND:
+            return fault
+    return None
 
 
 def iter_failing_loads(cluster: ClusterLike, event: int) -> Iterator[Fault]:

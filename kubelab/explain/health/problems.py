@@ -142,6 +142,8 @@ SWITCHES = (
 NODE_HOLDS = ("toleration", "node deleted")
 # The reasons that an unusable CNI file leads to.
 NEEDS_NETWORK = ("no setup", "sandbox")
+# A request can wait for two fsyncs, which then come close to the timeouts of the control plane.
+HARMFUL_FSYNC_SECONDS = 2
 HOST_PORT, ANTI_AFFINITY = "host port", "anti-affinity rule"
 
 
@@ -217,6 +219,11 @@ class Problem(NamedTuple):
     def is_lasting(self) -> bool:
         """Whether it is no normal stage. A crash loop lasts even while its container runs."""
         return not self.is_passing or bool(self.root.values.get("may_recur"))
+
+    @property
+    def is_fault(self) -> bool:
+        """Whether it is a partition, or a fault of some nodes or components."""
+        return bool(self.names) or self.reason == "partitioned"
 
     @property
     def names(self) -> list[str]:
@@ -327,7 +334,8 @@ class Problems:
     @cached_property
     def faults(self) -> list[Problem]:
         """The faults in force, such as stopped components, and the nodes that are not healthy."""
-        found = list(faults.iter_faults(self.outages, self.stored if self.has_api else None))
+        stored = self.stored if self.has_api else None
+        found = list(faults.iter_faults(self.outages, stored, hides_causes=self.hides_causes))
         states: dict[str, list[str]] = defaultdict(list)
         for node in self.stored.list_kind("Node") if self.has_api else ():
             name = name_of(node)
@@ -386,17 +394,9 @@ class Problems:
         running = [name for name in own if name not in outages.stopped]
         if outages.groups and outages.members and running:
             if not any(map(outages.can_write, running)):
-                node = role.partition("/")[2]
-                text = "a network partition keeps the control plane from storing changes"
-                if node and outages.is_cut_off(node):
-                    text = f"a network partition cuts {node} off from the API server"
-                elif any(map(outages.can_write, set(outages.servers) - outages.stopped)):
-                    who = faults.name_component(running[0], self.cluster.world)
-                    text = f"a network partition keeps {who} from storing changes"
-                elif not self.hides_causes and (cut := faults.describe_cut(outages, own)):
-                    # Nothing can be stored at all, so say where the network is cut.
+                if not self.hides_causes and (cut := faults.describe_cut(outages, own)):
                     return _from_fault(cut)
-                return _from_fault(faults.describe_partition(outages, text))
+                return self.blame_partition(self._describe_symptom_of_cut(running[0]))
         for fault in self.faults:
             if fault.reason == "expired" and fault.values["certificate"] == "apiserver":
                 return fault
@@ -408,6 +408,20 @@ class Problems:
                 return build_problem(Subject(COMPONENT, group[0]), "failing", text, cause=cause)
         leases = (one for holds in self.holds.values() for one in holds if one.reason == "lease")
         return next((_from_hold(one) for one in leases if one.holder in running), None)
+
+    def blame_partition(self, symptom: str = "") -> Problem:
+        """Return the partition as a root cause. A task tells only a symptom, and not the sides."""
+        text = symptom if self.hides_causes else ""
+        return _from_fault(faults.describe_partition(self.outages, text))
+
+    def _describe_symptom_of_cut(self, component: str) -> str:
+        outages, node = self.outages, component.partition("/")[2]
+        if node and outages.is_cut_off(node):
+            return f"a network partition cuts {node} off from the API server"
+        who = "the control plane"
+        if any(map(outages.can_write, set(outages.servers) - outages.stopped)):
+            who = faults.name_component(component, self.cluster.world)
+        return f"a network partition keeps {who} from storing changes"
 
     def _explain_stop(self, component: str) -> Problem | None:
         """Return the problem of a stopped component's static pod, or the setting that stops it."""
@@ -433,7 +447,7 @@ class Problems:
                     problem = _from_hold(hold)
                 if problem is None:
                     continue
-                problem = self._add_setting(pod, problem)
+                problem = self._add_slow_disk(self._add_setting(pod, problem))
                 # A readiness probe also fails while the API server or etcd is down.
                 is_echo = (
                     problem.root.reason == "probe fails"
@@ -447,12 +461,18 @@ class Problems:
                     problems[component] = problem
         return problems
 
+    def _add_slow_disk(self, problem: Problem) -> Problem:
+        """Continue the failure of a control plane pod to a disk on which its requests time out."""
+        if problem.cause or self.hides_causes or problem.reason not in IN_PROGRAM:
+            return problem
+        disk = faults.find_slow_disk(self.outages, HARMFUL_FSYNC_SECONDS)
+        return problem._replace(cause=_from_fault(disk)) if disk else problem
+
     def _find_sync_failure(self, scheduler: str, pod: Obj) -> Problem | None:
         """Say why a scheduler cannot read from its node's API server, which it must to be Ready."""
         node, outages = get(pod, "spec", "nodeName"), self.outages
         if outages.links.is_partitioned(scheduler, settings.get_component("kube-apiserver", node)):
-            text = "a network partition cuts it off from the API server"
-            return _from_fault(faults.describe_partition(outages, text))
+            return self.blame_partition("a network partition cuts it off from the API server")
         for fault in faults.iter_faults(outages, self.stored):
             is_needed = fault.values.get("certificate") in ("apiserver", "scheduler")
             if is_needed and fault.subject.key == node:
@@ -716,7 +736,9 @@ class Problems:
         if not name or not (is_active(pod) or is_deleted):
             return None
         if is_ready(pod) and not is_deleted and f"kernel/{name}" not in self.outages.stopped:
-            return None
+            # A static pod has its component's problem, and a task keeps to the stored status.
+            if self.hides_causes or settings.is_static(pod) or not self.outages.is_down(pod):
+                return None
         node = self.find(Subject("Node", name))
         if node is None or node.reason in ("cordoned", "under pressure", "terminating"):
             return None
@@ -763,28 +785,30 @@ class Problems:
             unknown = _from_state(subject, Inference("not created", values))
             causes.append(self._find_controller_outage(obj["kind"]) or unknown)
         cause = max(causes, key=lambda one: one.is_lasting)
-        problem = _from_state(subject, state, self._join_faults(cause, causes))
+        problem = _from_state(subject, state, self.join_faults(cause, causes))
         if obj["kind"] == "Job":
             # A Job's goal is for its pods to finish, and not to be Ready.
             return problem._replace(text=f"{name_subject(subject)} is not complete")
         return problem
 
-    def _join_faults(self, problem: Problem, others: list[Problem]) -> Problem:
+    def join_faults(self, problem: Problem, others: list[Problem]) -> Problem:
         """Extend a root cause on one node or in one process to the others that have cost pods."""
         root = problem.root
-        roots = [one.root for one in (problem, *others) if one.root.names]
+        roots = [one.root for one in (problem, *others) if one.root.is_fault]
         # In a task, finding the other faults is the learner's job.
-        if self.hides_causes or not root.names or len({one.subject for one in roots}) < 2:
+        if self.hides_causes or not root.is_fault or len({one.text for one in roots}) < 2:
             return problem
         if problem.cause:
-            return problem._replace(cause=self._join_faults(problem.cause, others))
+            return problem._replace(cause=self.join_faults(problem.cause, others))
         groups: dict[tuple[str, str], set[str]] = defaultdict(set)
         for one in roots:
             groups[one.subject.kind, one.reason].update(one.names)
         joined = []
         for (kind, reason), group in groups.items():
             names = sorted(group, key=get_natural_sort_key)
-            if kind == COMPONENT:
+            if reason == "partitioned":
+                joined.append(self.blame_partition())
+            elif kind == COMPONENT:
                 joined.append(self._explain_fault(faults.describe_stopped(names, self.outages)))
             else:
                 remedy = f"Power on {join_names(names)}." if reason == "powered off" else ""

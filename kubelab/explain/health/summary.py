@@ -109,7 +109,10 @@ def list_troubles(problems: Problems) -> list[Problem]:
             others.append(problem)
     troubles = []
     for (_, name, status, _), group in sorted(groups.items()):
-        first, pod = group[0], pods[group[0].subject]
+        first, pod = problems.join_faults(group[0], group), pods[group[0].subject]
+        if problems.hides_causes and first.root.is_fault:
+            # A task names only one fault, which does not account for the pods of other nodes.
+            group[:] = [one for one in group if one.root.text == first.root.text]
         who = f"{format_count(len(group), 'pod')} of {name}" if get_workload(pod) else f"pod {name}"
         verb = "are" if group[1:] else "is"
         if first.reason == "failed" and get_workload(pod) and not is_deleted(pod):

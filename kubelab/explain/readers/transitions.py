@@ -241,7 +241,8 @@ def _get_owner(obj: Obj) -> str:
 
 def list_ready_endpoints(obj: Obj | None) -> set[str]:
     rows = get(obj, "endpoints") or ()
-    return {str(row["addresses"]) for row in rows if get(row, "conditions", "ready") is not False}
+    ready = (row for row in rows if get(row, "conditions", "ready") is not False)
+    return {",".join(map(str, row["addresses"])) for row in ready}
 
 
 def list_new_taints(old: Obj, new: Obj) -> list[str]:

@@ -148,6 +148,11 @@ class Outages:
             return "unreported", f"running, API says {word}"
         return "unreported", f"still running, API says {word.replace('Running', 'not ready')}"
 
+    def is_down(self, pod: Obj) -> bool:
+        """Check whether a pod that is stored as Running has no running container."""
+        node = get(pod, "spec", "nodeName")
+        return self.correct_pod(key_of(pod), node, "ready", "Running")[0] != "ready"
+
     def list_unlisted_pods(self, pods: Iterable[Obj]) -> list[tuple[str, str]]:
         """List the key and node of each pod that runs out of contact and is not among `pods`."""
         nodes = {
@@ -171,11 +176,14 @@ class Outages:
 
     def list_isolated(self) -> list[str]:
         """List the components that a partition separates from the side that still works best."""
+        return sorted(name for group in self.list_sides()[1:] for name in group)
+
+    def list_sides(self) -> list[list[str]]:
+        """List the sides of a partition, beginning with the one that works best."""
 
         def rank(group: list[str]) -> tuple[bool, bool, bool, int]:
             has_majority = len(self.members) > 1 and self.has_quorum(group[0])
             serves = any(name in group for name in (*self.servers, *self.members))
             return has_majority, self.can_write(group[0]), serves, len(group)
 
-        sides = sorted(filter(None, self.groups), key=rank, reverse=True)
-        return sorted(name for group in sides[1:] for name in group)
+        return sorted(filter(None, self.groups), key=rank, reverse=True)

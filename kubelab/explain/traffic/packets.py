@@ -229,13 +229,24 @@ class Failure:
         return any(row.get("name", "") in names for one in slices for row in one.get("ports") or ())
 
     def _explain_stale_endpoint(self, rows: list[Obj], address: str) -> Problem | None:
-        """Recognize an endpoint that has outlived its pod."""
+        """Recognize an endpoint that has outlived its pod, or the pod's address."""
         pod = next(row.get("targetRef") for row in rows if address in row["addresses"])
         key = f"{get(pod, 'namespace')}/{get(pod, 'name')}"
-        if get(pod, "kind") != "Pod" or find_object(self.moment, "Pod", key):
+        if get(pod, "kind") != "Pod":
             return None
         title = f"{self.name} still lists a pod that is gone as an endpoint"
         cause = self.problems.find_outage("controller-manager")
+        if stored := find_object(self.moment, "Pod", key):
+            if cause is None or self.problems.hides_causes:
+                return None
+            node, outages = get(stored, "spec", "nodeName"), self.problems.outages
+            if get(stored, "status", "podIP") != address:
+                title = f"{self.name} still lists the old address of a pod"
+            elif f"kernel/{node}" not in outages.stopped and outages.is_down(stored):
+                title = f"{self.name} still lists a pod that is not running"
+                cause = self.problems.find_node_outage(node)
+            else:
+                return None
         return build_problem(self.subject, "stale endpoint", title, cause=cause)
 
     def _explain_stale_rules(self, symptom: str) -> Problem:

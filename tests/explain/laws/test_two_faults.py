@@ -24,7 +24,7 @@ SETUP = (
     "-- sleep infinity",
 )
 SIZES = {"single": {}, "replicated": {"etcd": 3, "apiservers": 2}}
-CUT = "partition (cuts|keeps) "
+CUT = "partition cuts "
 # For each kind of cluster, a fault and the words that name it with its state.
 FAULTS = {
     "single": {
@@ -77,6 +77,7 @@ SAMPLE = (
     "single-proxy-scale-first",
     "single-cut-scheduler-scale-first",
     "single-off-power-first",
+    "single-disk-scale-last",
     "single-kubelets-power-first",
     "replicated-cut-etcd-power-first",
     "replicated-mixed-power-first",
@@ -146,8 +147,10 @@ def test_an_ending_names_a_fault_exactly_if_it_decides(name):
     outcomes = zip(both, action_only, fault_only, neither, strict=True)
     decides = any(a != b and alone == normal for a, b, alone, normal in outcomes)
     print(f"\n{name} {'decides' if decides else 'does not decide'}: {text}")
-    if decides:
+    # A fault that comes last is the action, and is told for as long as it is in force.
+    if decides or (order == "last" and fault != "election"):
         assert re.search(words, text, re.IGNORECASE), text
     elif order == "first" and both == action_only:
-        # A fault that comes last is the action, and is told whatever it leads to.
         assert not re.search(words, text, re.IGNORECASE), text
+    else:
+        pytest.skip("the fault is over, or does its harm without the action")

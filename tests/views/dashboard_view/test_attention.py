@@ -95,7 +95,7 @@ def drained(cluster: Any) -> None:
             "is in Init:CrashLoopBackOff, because container first keeps exiting with code 1",
             "Pod",
         ),
-        (cut_off, "the network is partitioned", "Node"),
+        (cut_off, "a network partition cuts", "Node"),
         (drained, "node-1 is cordoned", "Node"),
     ],
 )

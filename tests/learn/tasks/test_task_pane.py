@@ -65,3 +65,17 @@ def test_a_solved_task_shows_its_result_and_saves_a_record_that_passes(task):
     assert "Solved." in saved["text/html"] and "API server" in saved["text/html"]
     solved = attempts.load_solved(task.id, task.sitting.seed)
     assert attempts.replay(solved, task.sitting.entry.pack, "pod").check()
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("task")
+@pytest.mark.parametrize("has_player", [False, True])
+def test_without_a_player_the_picture_shows_the_result_of_a_drain(has_player):
+    task = learn.challenge("ops-maintenance/empty-node")
+    page = SimpleNamespace(on_msg=lambda _: None, send=lambda _: None)
+    live = task.view.live = LiveView(task.view, page)
+    for line in task.item.solution.text.splitlines():
+        message = {"command": "type", "kind": "feed", "text": line, "has_player": has_player}
+        live.received(page, message, [])
+    assert task.view.innermost.position.is_behind_cluster == has_player
+    assert task.journal.screen.endswith("node/node-1 drained\n") != has_player

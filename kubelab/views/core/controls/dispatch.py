@@ -179,7 +179,9 @@ def open_journal(view: View) -> Journal:
     return journal
 
 
-def run_control(view: View, control: Control, value: Value, where: str) -> tuple[View, str]:
+def run_control(
+    view: View, control: Control, value: Value, where: str, *, has_player: bool = True
+) -> tuple[View, str]:
     """Run a control's commands. Return the view that they ran in, and any error that was kept."""
     commands = control.build_commands(value)
     view.end_preview()
@@ -199,7 +201,8 @@ def run_control(view: View, control: Control, value: Value, where: str) -> tuple
             commands, keeps_failure=control.keeps_failure, restore_view=remember_place(view)
         )
     if is_look():
-        note_if_ahead(view, start)
+        if has_player:
+            note_if_ahead(view, start)
         return view, error
     if control.seconds:
         view.cluster.run(control.seconds)
@@ -210,6 +213,8 @@ def run_control(view: View, control: Control, value: Value, where: str) -> tuple
         view.position.is_stepping = False
     if has_changes(view.cluster, start):
         view.position.remember_passed(seen)
+    if not has_player:
+        _catch_up(view)
     return view, error
 
 
@@ -225,7 +230,9 @@ def explain_stopped_clock(view: View) -> str:
     return pauses.STEPPING if view.player.is_partway else ""
 
 
-def type_input(view: View, kind: str, text: str | None, *, in_notebook: bool) -> bool:
+def type_input(
+    view: View, kind: str, text: str | None, *, in_notebook: bool, has_player: bool = True
+) -> bool:
     """Give the terminal an input and show its result. Return whether the output got a note."""
     journal, player, view.has_acted = open_journal(view), view.player, True
     seen, note = player.find_last_seen(), explain_stopped_clock(view)
@@ -253,17 +260,25 @@ def type_input(view: View, kind: str, text: str | None, *, in_notebook: bool) ->
         show_action(view, start)
         view.position.remember_passed(seen)
         # A command that waits, such as a drain, reports its progress up to the outcome.
-        if journal.entries[-1].has_waited and "\n" in journal.last_output.strip():
+        if has_player and journal.entries[-1].has_waited and "\n" in journal.last_output.strip():
             is_ahead = note_if_ahead(view, start)
     elif has_paused():
         player.pass_to_present(seen, was_over=was_over)
-    elif journal.was_look:
+    elif journal.was_look and has_player:
         is_ahead = note_if_ahead(view, start)
+    if not (has_player or verdict):
+        _catch_up(view)
     has_gone_on = journal.entries[-1].has_waited or has_changes(view.cluster, start)
     if note and has_effect and not has_gone_on:
         journal.screen += note
         return True
     return is_ahead
+
+
+def _catch_up(view: View) -> None:
+    """Show the present, on a page that has no buttons with which to step there."""
+    if view.position.is_behind_cluster:
+        view.player.pass_to_present(None, was_over=False)
 
 
 def _find_verdict(view: View, journal: Journal) -> Verdict | None:

@@ -57,7 +57,9 @@ def run_control(live: LiveView, control: Control, content: Content) -> None:
     # The entries of a submenu have no place of their own.
     is_in_menu = control.place == "selection" or control.name.startswith("selected-")
     with nullcontext() if is_in_menu else _clearing_selection(owner):
-        view, error = dispatch.run_control(owner, control, value, where)
+        view, error = dispatch.run_control(
+            owner, control, value, where, has_player=content.get("has_player", True)
+        )
     live.show_result(view)
     live.reply["shows_output"] = control.shows_output
     if error:
@@ -95,7 +97,13 @@ def _type(live: LiveView, content: Content) -> None:
     kind, text = str(content.get("kind")), None if text is None else str(text)
     story_start = find_latest_start(view.cluster)
     with _clearing_selection(view):
-        has_note = dispatch.type_input(view, kind, text, in_notebook=live.in_notebook)
+        has_note = dispatch.type_input(
+            view,
+            kind,
+            text,
+            in_notebook=live.in_notebook,
+            has_player=content.get("has_player", True),
+        )
     # A command that never reaches the cluster leaves the open output in place.
     has_effect = len(view.cluster.trace) != journal.input_start.events
     live.show_result(view)

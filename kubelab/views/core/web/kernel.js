@@ -8,6 +8,8 @@ const KERNEL_SILENT =
 const SERVER_UNREACHABLE =
   "The Jupyter server cannot be reached. Check your connection, or launch it again in this browser.";
 const SILENCE_MS = 5000;
+// On a slow computer, a task's checks can take this much longer without anything being wrong.
+const CHECK_MS = 25_000;
 // The kernel statuses in which a widget's Python state is lost.
 const LOST_STATUSES = ["restarting", "autorestarting", "terminating", "dead"];
 // The widgets that show the notice have different style sheets.
@@ -15,6 +17,12 @@ const NOTICE_STYLE = `box-sizing: border-box; padding: 4px 10px; white-space: no
   background: var(--kl-tint-alarm); color: var(--kl-ink);`;
 const BUBBLE_STYLE = `position: absolute; left: 0; top: 0; z-index: 12; width: min(30em, 90%);
   border: 1px solid var(--kl-alarm); border-radius: 8px; pointer-events: none;`;
+const PROGRESS_STYLE = `position: absolute; z-index: 12; display: grid; place-items: center;
+  box-sizing: border-box; padding: 0 8px; white-space: nowrap; pointer-events: none;
+  border: 1px solid var(--kl-edge); border-radius: 7px; background: var(--kl-soft); color: var(--kl-ink);`;
+
+// A hint runs the checks too, to find the first goal that is not met.
+const runsChecks = (message) => ["check", "hint"].includes(message.do) || message.text === "check";
 
 function measureControl(control, root) {
   const [box, frame] = [control, root].map((node) => node.getBoundingClientRect());
@@ -56,7 +64,18 @@ function createKernelNotice(root, signal) {
     notice.textContent = text;
     if (used) placeKernelNotice(notice, root, used);
   }
-  return { show, hide: () => notice.remove() };
+  // Progress is no warning, and lies on the control itself, where it covers no goal.
+  function showProgress(text) {
+    if (!used) return;
+    const { right, top, width, height } = used.lastOffset;
+    notice.textContent = text;
+    notice.style.cssText = `${PROGRESS_STYLE} top: ${top - root.clientTop}px; min-height: ${height}px;`;
+    if (getComputedStyle(root).position === "static") root.style.position = "relative";
+    if (used.control.matches("button")) notice.style.minWidth = `${width}px`;
+    root.append(notice);
+    notice.style.left = `${Math.max(0, right - notice.offsetWidth)}px`;
+  }
+  return { show, showProgress, hide: () => notice.remove() };
 }
 
 // `send` is for what the user asks for, and `post` for messages that need no notice. Both return
@@ -77,8 +96,14 @@ export function watchKernel(model, { root, signal, onLost, onMessage } = {}) {
     onReply();
     onMessage?.(message);
   }
-  function onSilence() {
+  function onSilence(isChecking) {
     const isCutOff = ["connecting", "disconnected"].includes(kernel?.connectionStatus);
+    if (isChecking && !isCutOff) {
+      notice?.showProgress("Checking…");
+      // Only a kernel can be held up by something else, such as a cell.
+      if (!model.silence) timer = setTimeout(onSilence, CHECK_MS, false);
+      return;
+    }
     notice?.show(isCutOff ? SERVER_UNREACHABLE : (model.silence ?? KERNEL_SILENT));
   }
   function markLost() {
@@ -106,7 +131,7 @@ export function watchKernel(model, { root, signal, onLost, onMessage } = {}) {
   }
   function send(message, buffers) {
     clearTimeout(timer);
-    timer = setTimeout(onSilence, SILENCE_MS);
+    timer = setTimeout(onSilence, SILENCE_MS, runsChecks(message));
     if (post(message, buffers)) return true;
     clearTimeout(timer);
     notice?.show(KERNEL_LOST);

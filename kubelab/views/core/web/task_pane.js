@@ -126,7 +126,7 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
       putAway();
       focusStep(root);
     }
-    ask({ do: name, has_player: !showsFiles() });
+    ask({ do: name });
   }
   function leaveFork() {
     if (head.can_leave) send({ command: "leave" });
@@ -311,5 +311,17 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
   setFolded(false);
   drawBar();
   const { warn } = files;
-  return { receive, afterPicture, show, takeOver, onCommand, showPanel, putAway, warn, close };
+  const hasPlayer = () => !showsFiles();
+  return {
+    hasPlayer,
+    receive,
+    afterPicture,
+    show,
+    takeOver,
+    onCommand,
+    showPanel,
+    putAway,
+    warn,
+    close,
+  };
 }

@@ -56,7 +56,7 @@ export function render({ model, el, signal }) {
     parts.task?.onCommand(message);
     parts.dock.onCommand(message);
     parts.tools.onCommand(message);
-    connection.send(message);
+    connection.send(parts.task ? { ...message, has_player: parts.task.hasPlayer() } : message);
   };
   const open = {
     why: false,

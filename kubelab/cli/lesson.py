@@ -145,6 +145,8 @@ def _write_handout(arguments: argparse.Namespace) -> int:
     sys.stdout.write(f"\nGive your students the whole folder {arguments.folder}.\n")
     sys.stdout.write(
         "They open its notebook in JupyterLab, where `report()` has a Hand in button.\n"
+        "Share only a folder that has not been worked in, as Start over keeps passes and files.\n"
+        "After a trial, write the handout again, into a new folder.\n"
     )
     return 0
 

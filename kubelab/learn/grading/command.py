@@ -198,6 +198,7 @@ def _run(arguments: argparse.Namespace, scratch: Path) -> None:
         results = _grade_class(assignment, students, arguments)
         changes = [result.change_ids for result in results]
         shared = shared_work.find_shared_work(assignment.items, students, changes)
+        shared = shared_work.add_origins(shared, students, results)
         _report_findings(students, results, shared)
         outputs = _build_outputs(assignment, students, results, shared, gradebook)
         _write_outputs(outputs, arguments.output)
@@ -261,6 +262,8 @@ def _report_findings(
         _print(shared_work.EXPLANATION)
     for group in shared:
         _print(f"  {group.describe()}")
+        for line in group.origins:
+            _print(f"    {line}")
 
 
 def _build_outputs(

@@ -150,7 +150,7 @@ class Grader:
             tuple(notes),
             warnings,
             read_predictions({name: path for name, path in own.items() if path not in inner}),
-            shared_work.read_change_ids(own_records, self.tasks),
+            *shared_work.read_work(own_records, self.tasks),
         )
 
     def cancel(self) -> None:

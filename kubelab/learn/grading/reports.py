@@ -151,7 +151,9 @@ def format_overview(
 
 
 def _format_shared_work(shared: Sequence[SharedWork]) -> str:
-    lines = _format_list(_escape(one.describe()) for one in shared)
+    lines = _format_list(
+        "<br>".join(map(_escape, [one.describe(), *one.origins])) for one in shared
+    )
     return f"<h2>Shared work</h2><p>{EXPLANATION}</p>{lines}" if shared else ""
 
 

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from kubelab.learn.grading.assignment import GradedItem
+from kubelab.learn.grading.pass_origins import TaskRecord
 from kubelab.learn.packs.results.predictions import FirstPrediction
 
 NOT_HANDED_IN = "No answer was handed in."
@@ -62,6 +63,7 @@ class StudentResult(NamedTuple):
     warnings: tuple[str, ...] = ()
     predictions: Mapping[str, FirstPrediction] = {}
     change_ids: ChangeIds = {}
+    task_records: Mapping[str, Sequence[TaskRecord]] = {}
 
     @property
     def needs_review(self) -> bool:

@@ -12,7 +12,8 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from kubelab.learn.grading.assignment import GradedItem
-from kubelab.learn.grading.results import ChangeIds
+from kubelab.learn.grading.pass_origins import Origin, TaskRecord, find_origin, read_record
+from kubelab.learn.grading.results import ChangeIds, StudentResult
 from kubelab.learn.grading.roster import fold_name, strip_copy_marks
 from kubelab.learn.grading.students import Student
 from kubelab.learn.grading.submissions import Files, Submission
@@ -25,6 +26,12 @@ EXPLANATION = (
     "These hand-ins contain the same recorded changes, as after working in pairs, sharing a "
     "computer or continuing a demo. This does not show who did the work, and no mark was changed."
 )
+ORIGINS = {
+    Origin.SHARED: "The pass uses shared commands or files",
+    Origin.UNCLEAR: "The record does not show whether the pass uses shared commands",
+    Origin.OWN: "Only began from the same copy, and passed with separate changes",
+    None: "No confirmed pass",
+}
 
 
 class SharedWork(NamedTuple):
@@ -32,6 +39,10 @@ class SharedWork(NamedTuple):
 
     students: tuple[str, ...]
     items: tuple[str, ...]
+    # The students' positions in the class, because two of them can have the same name.
+    rows: tuple[int, ...] = ()
+    # The sentences that say what their passes owe to shared work.
+    origins: tuple[str, ...] = ()
 
     def describe(self) -> str:
         """Return a sentence for the teacher."""
@@ -39,17 +50,21 @@ class SharedWork(NamedTuple):
         return f"{names} share work on {', '.join(self.items)}."
 
 
-def read_change_ids(records: Files, tasks: AssignedTasks) -> ChangeIds:
-    """Return the random IDs in a student's own progress files and notebooks, by assigned task."""
+def read_work(
+    records: Files, tasks: AssignedTasks
+) -> tuple[ChangeIds, dict[str, list[TaskRecord]]]:
+    """Return the random IDs and the attempts in a student's own files, by assigned task."""
     ids: ChangeIds = {}
+    attempts: dict[str, list[TaskRecord]] = {}
     for path in records.values():
         for location, entry in _read_entries(path.read_bytes()):
             if entry.get("attempts") and (item := tasks.find_item(location)):
+                attempts.setdefault(item.id, []).append(read_record(entry))
                 # A pass also counts if it belongs to a side that Restore has closed.
                 for side in (*sides.list_open(entry), *sides.list_closed(entry)):
                     for states in side.list_ancestries():
                         ids.setdefault(item.id, set()).update(ancestry.list_random(states))
-    return ids
+    return ids, attempts
 
 
 def _read_entries(data: bytes) -> Iterator[tuple[str, Entry]]:
@@ -81,10 +96,36 @@ def find_shared_work(
         for group in dict.fromkeys(shared):
             groups[group].append(item.id)
     return [
-        SharedWork(tuple(students[index].name for index in group), tuple(groups[group]))
+        SharedWork(tuple(students[index].name for index in group), tuple(groups[group]), group)
         for group in sorted(groups, key=lambda group: (len(group), group))
         if not set.intersection(*(_list_sources(students[index]) for index in group))
     ]
+
+
+def add_origins(
+    groups: Sequence[SharedWork], students: Sequence[Student], results: Sequence[StudentResult]
+) -> list[SharedWork]:
+    """Say for each group and task whose pass uses shared work, and whose does not."""
+    sources = [_list_sources(student) for student in students]
+
+    def judge(row: int, item: str) -> Origin | None:
+        if not any(mark.item == item and mark.share == 1 for mark in results[row].marks):
+            return None
+        # A student gets the same answer in every group, and shares nothing with a resubmission.
+        rows = {n for one in groups if row in one.rows and item in one.items for n in one.rows}
+        peers = [results[n] for n in sorted(rows - {row}) if not sources[n] & sources[row]]
+        others = [record for peer in peers for record in peer.task_records[item]]
+        return find_origin(results[row].task_records[item], others)
+
+    def describe(group: SharedWork) -> Iterator[str]:
+        for item in group.items:
+            origins = {row: judge(row, item) for row in group.rows}
+            task = f" ({item})" if len(group.items) > 1 else ""
+            for origin, words in ORIGINS.items():
+                if names := [students[row].name for row in group.rows if origins[row] is origin]:
+                    yield f"{words}{task}: {', '.join(names)}."
+
+    return [group._replace(origins=tuple(describe(group))) for group in groups]
 
 
 def _list_sources(student: Student) -> set[Submission | str]:

@@ -136,6 +136,7 @@ class TaskSession(TaskCommands):
             self._adopt_old_attempts()
             self._mention_other_seed()
             self._mention_notebook()
+            self._mention_earlier_pass()
         self._mention_solution(self._seen)
         self.journal.load_files()
         self._work = self._describe_work()
@@ -187,6 +188,14 @@ class TaskSession(TaskCommands):
             if self.folder.starting or any(one.folder for one in stored):
                 location = TaskFolder(self.item.id, other, {}).location
                 self._add_alert(self.labels.fill("other_seed_files", folder=location))
+
+    def _mention_earlier_pass(self) -> None:
+        """Say that a task which looks unsolved has a pass, which a copy of the folder has too."""
+        if not self._is_kept or self.attempt.claims_solved:
+            return
+        entry = get_progress_store().entries.get(self.item.id, {})
+        if has_unaided_pass(entry, self.item.id, self.sitting.seed):
+            self._add_alert(self.labels["earlier_pass"])
 
     def _mention_solution(self, latest: Attempt) -> None:
         """Say that the solution has been shown, before the learner works for a mark in vain."""
@@ -441,6 +450,7 @@ class TaskSession(TaskCommands):
         self.results = []
         self.alert = self.labels["files_kept"] if self.folder.read() != self.folder.starting else ""
         self.record(False)
+        self._mention_earlier_pass()
         self.on_change()
 
     def _reset_cluster(self, restore_view: RestoreView) -> None:

@@ -77,6 +77,12 @@ export class Catalog {
     this.render();
   }
 
+  // Return the item with which a link to a pack begins, or undefined if there is none left.
+  findFirst(pack) {
+    const { solved } = this;
+    return this.all.find(({ path }) => path === pack)?.items.find(({ id }) => !solved.has(id))?.id;
+  }
+
   // Return the next unsolved item in the same pack, or undefined if all are solved.
   findNext(id) {
     const items = this.all.find(({ path }) => id.startsWith(`${path}/`))?.items ?? [];
@@ -98,7 +104,9 @@ export class Catalog {
     byId("packs").replaceChildren(
       ...this.all.map(({ path, name, title, items, isOwn }) => {
         const done = countSolved(items);
-        const tab = pageButton(element("b", {}, isOwn ? title : name.toUpperCase()), null, "pack");
+        // An exam's pack has domains, and is known by its initials.
+        const label = isOwn || !items[0]?.area ? title : name.toUpperCase();
+        const tab = pageButton(element("b", {}, label), null, "pack");
         tab.append(
           element("small", {}, `${done} of ${items.length} solved`),
           element("progress", { value: done, max: items.length || 1, ariaHidden: true }),

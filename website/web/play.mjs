@@ -187,7 +187,20 @@ async function show(update, isCommand = false, isSave = false) {
     showPane("preview");
     showPage(update.page);
   }
-  if (update.stale_view) await (opening ??= openWorkbench());
+  const isConcealed = Boolean(update.task?.hides_workbench);
+  concealWorkbench(isConcealed);
+  if (!isConcealed && (update.stale_view || !view)) await (opening ??= openWorkbench());
+}
+
+// While the map would give the answer away, the terminal takes its place.
+function concealWorkbench(isConcealed) {
+  if (isConcealed === document.body.classList.contains("only-terminal")) return;
+  document.body.classList.toggle("only-terminal", isConcealed);
+  panes[0].textContent = isConcealed ? "Terminal" : "Workbench";
+  view?.close();
+  view = null;
+  byId("view").replaceChildren();
+  requestAnimationFrame(() => requestAnimationFrame(() => terminal.scrollToEnd()));
 }
 
 // Panes.
@@ -450,6 +463,10 @@ async function followFragment() {
   if (fragment === "practice") {
     history.replaceState(null, "", location.pathname + location.search);
     catalog.open();
+  } else if (fragment.startsWith("practice=")) {
+    const item = catalog.findFirst(new URLSearchParams(fragment).get("practice"));
+    if (item) await start(item);
+    else catalog.open();
   } else if (fragment.startsWith("question=")) {
     await openQuestion(Object.fromEntries(new URLSearchParams(fragment)));
   } else if (fragment)

@@ -52,9 +52,8 @@ export class TaskPanel {
     if (word === "again") this.reset();
     await this.show(update);
     // The other commands' output is already part of the panel.
-    const isExamAnswer = word === "answer" && this.task.exam;
-    if (["answer", "cause"].includes(word) && !isExamAnswer && update.message)
-      this.say(update.message);
+    const isShown = word === "answer" && (this.task.exam || this.task.verdict.length);
+    if (["answer", "cause"].includes(word) && !isShown && update.message) this.say(update.message);
   }
 
   say(message) {
@@ -84,6 +83,7 @@ export class TaskPanel {
     if (task.title !== this.title) this.showTask(task);
     this.showControls(task);
     this.showHelp(task);
+    this.showVerdict(task, previous);
     const isNew = (field) => task[field] && !previous?.[field];
     // A goal's hint replaces that of an earlier goal, so the list need not grow.
     const hasNewHint = previous && task.hints.length && task.hints.at(-1) !== previous.hints.at(-1);
@@ -111,7 +111,7 @@ export class TaskPanel {
     this.scheduleChecks();
   }
 
-  showControls({ kind, exam, solved, answer, options, has_more_hints, needs_cause }) {
+  showControls({ kind, exam, solved, answer, options, verdict, has_more_hints, needs_cause }) {
     const isQuestion = kind === "Question";
     const isOver = Boolean(exam?.results);
     byId("task").dataset.solved = solved;
@@ -120,7 +120,7 @@ export class TaskPanel {
     byId("hint").disabled = !has_more_hints;
     byId("again").hidden = isOver;
     byId("next").hidden = Boolean(exam) && (isOver || exam.position + 1 === exam.opened.length);
-    byId("next").classList.toggle("primary", solved || Boolean(exam));
+    byId("next").classList.toggle("primary", solved || Boolean(exam) || verdict.length > 0);
     byId("finish").hidden = byId("timer").hidden = !this.isInExam;
     byId("leave").hidden = this.isInExam;
     byId("cause").hidden = !needs_cause || isOver;
@@ -151,6 +151,16 @@ export class TaskPanel {
       }),
     );
     this.showTimeLeft();
+  }
+
+  // The verdict of a diagnosis takes the place of its question, so that all of it is in sight.
+  showVerdict({ verdict, lessons }, previous) {
+    byId("task-text").hidden = byId("options").hidden = verdict.length > 0;
+    if (verdict.length || previous?.verdict.length) this.say(verdict.join("\n"));
+    for (const { name, path } of lessons) {
+      const link = element("a", { href: `../${path}`, target: "_blank" }, name);
+      byId("verdict").append(element("p", {}, "Lesson: ", link));
+    }
   }
 
   showHelp({ hints, solution, warning }) {

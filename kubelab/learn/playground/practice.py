@@ -128,6 +128,9 @@ def describe(task: TaskCommands) -> dict[str, Any]:
         "files": list(item.files),
         "options": {letter: option.says for letter, option in item.lettered.items()},
         "answer": session.stage.runner.answer,
+        "hides_workbench": session.hides_workbench,
+        "verdict": list(session.verdict),
+        "lessons": [_describe_lesson(one) for one in item.notebooks] if session.verdict else [],
         "checks": [] if session.exam else [check.that for check in item.checks],
         "hints": [hint.text for hint in entry.list_shown_hints()],
         "has_more_hints": entry.has_more_hints,
@@ -138,6 +141,15 @@ def describe(task: TaskCommands) -> dict[str, Any]:
         and (session.exam or (0 < entry.share < 1 and not entry.missing)),
         "exam": _describe_exam(session) if session.exam else None,
     }
+
+
+def _describe_lesson(lesson: str) -> dict[str, str]:
+    """Return a lesson's name, and its address from the site's front page."""
+    name = course.get_notebook_title(lesson)
+    if lesson in course.MAIN_LESSONS:
+        return {"name": lesson, "path": f"lessons/{lesson}/"}
+    is_known = lesson in course.NOTEBOOK_FILES
+    return {"name": name, "path": f"course/lab/index.html?path={name}" if is_known else "lessons/"}
 
 
 def _describe_exam(session: PracticeSession) -> dict[str, Any]:

@@ -190,10 +190,14 @@ class Playground(worker.Page):
             "offers_paste": self._take_paste_offer(),
         }
 
+    @property
+    def _hides_workbench(self) -> bool:
+        return self.session is not None and self.session.hides_workbench
+
     def _take_paste_offer(self) -> bool:
         """Check whether kubectl has just needed a URL, whose text the workbench could take."""
         before, self._missed_downloads = self._missed_downloads, self.terminal.missed_downloads
-        if self._missed_downloads <= before or self.live is None:
+        if self._missed_downloads <= before or self.live is None or self._hides_workbench:
             return False
         return find_control(self.live.view.owner, "add-manifest") is not None
 
@@ -369,7 +373,7 @@ class Playground(worker.Page):
         }
         if self.session is not None and practice.PACKS in Path(_locate_item(self.start)).parents:
             state["pack"] = self.session.entry.pack.title
-        if self.live is not None:
+        if self.live is not None and not self._hides_workbench:
             view = self.live.root.inner or self.live.root
             state["view"] = {
                 "scene": self.live.root.describe_tabs()["tab"],
@@ -404,7 +408,7 @@ class Playground(worker.Page):
             self.allows_python, self.blocked_python = trusted, False
             self._replay(link)
             differs = link.get("last") not in (None, self._identify_last_event())
-            self.position = None if differs else link.get("view")
+            self.position = None if differs or self._hides_workbench else link.get("view")
         except Exception as error:
             vars(self).update(before)
             if isinstance(error, EventLimitReached):

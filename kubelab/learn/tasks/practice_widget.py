@@ -24,7 +24,7 @@ from kubelab.learn.packs.results.rendering import Note, Renderable, is_static
 from kubelab.learn.packs.selection import select_items
 from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.predictions import page
-from kubelab.learn.tasks import attempts, saved_notebooks
+from kubelab.learn.tasks import attempts, diagnosis, saved_notebooks
 from kubelab.learn.tasks.journal import format_task_key
 from kubelab.learn.tasks.rules import IMMEDIATE_COMMANDS, SESSION_COMMANDS
 from kubelab.learn.tasks.session import TaskSession
@@ -123,6 +123,8 @@ class Practice(Renderable):
         self.sitting = sitting
         self.id = sitting.item.id
         self.said, self._shows_files = "", False
+        # The picture that takes the terminal's place after a diagnosis, while it is shown.
+        self._map: dict[str, str] | None = None
         self._resume = resume and not is_static()
         self._tasks: dict[str, TaskSession] = {}
         # What a typed command has said last, which the terminal already shows.
@@ -179,13 +181,15 @@ class Practice(Renderable):
 
     def again(self) -> Practice:
         """Reset the cluster of the current item, and keep its files."""
-        self.said = ""
+        self.said, self._map = "", None
         self.session.start_over()
         return self
 
     def answer(self, word: str) -> Renderable:
         """Submit the answer to a question, or the value that a task asks for."""
-        return self.sitting.answer(str(word))
+        reply = self.sitting.answer(str(word))
+        self._redraw()
+        return reply
 
     def solution(self) -> Renderable:
         """Return a sample solution."""
@@ -233,7 +237,7 @@ class Practice(Renderable):
         results, labels = self.session.results, self.session.labels
         hides_goals = question or sitting.exam
         goals = [] if hides_goals else list_goals(item, results, labels, opens_forks=False)
-        remark = "" if self.said == self._printed else self.said
+        remark = "" if self.said in (self._printed, "\n".join(sitting.verdict)) else self.said
         return {
             "kind": "task",
             "id": self.id,
@@ -243,6 +247,10 @@ class Practice(Renderable):
             "answered": sitting.stage.runner.answer if question else "",
             "last": sitting.at + 1 == len(sitting.entries),
             "said": self.said,
+            "has_only_terminal": item.has_only_terminal,
+            "verdict": list(sitting.verdict),
+            "lessons": diagnosis.list_lessons(item) if sitting.verdict else [],
+            "map": self._map if sitting.verdict else None,
             "goals": [goal._asdict() for goal in goals],
             # The page draws the checklist itself, and needs only what follows it.
             "remark": remark.removeprefix("\n".join(format_results(results, labels))).strip(),
@@ -278,6 +286,8 @@ class Practice(Renderable):
                 self._handle_terminal(command)
             elif do == "answer":
                 self.run_commands(f"answer {command.get('word', '')}")
+            elif do == "map" and self.sitting.verdict:
+                self._map = None if self._map else diagnosis.draw_map(self.sitting.stage)
             elif do == "files":
                 self._shows_files = not self._shows_files
             elif do == "version":
@@ -349,6 +359,7 @@ class Practice(Renderable):
     def _open_task(self) -> None:
         """Register the current item and open its saved work, which Restore may have replaced."""
         register_session(self)
+        self._map = None
         if self.sitting.item.id not in self._tasks:
             session = TaskSession(self.sitting, in_workbench=False)
             self._tasks[session.item.id] = session

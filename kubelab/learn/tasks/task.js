@@ -9,6 +9,36 @@ import { createVersionsPanel } from "../../views/core/web/versions.js";
 import { Terminal } from "../../views/terminal_view/terminal.js";
 import { element } from "../predictions/element.js";
 
+const isDiagnosis = (item) => item.has_only_terminal && item.options.length > 0;
+
+// JupyterLab opens a relative link only if its own handlers have seen it.
+function renderLessonLink({ name, path }, model) {
+  if (!path) return name;
+  const link = element("a", { href: path, target: "_blank" }, name);
+  const { resolver, linkHandler } = model.widget_manager?.rendermime ?? {};
+  resolver?.resolveUrl(path).then((url) => linkHandler?.handleLink(link, decodeURIComponent(url)));
+  return link;
+}
+
+// The verdict takes the place of the question, where the learner has just clicked.
+function renderVerdict(item, model) {
+  const [result, ...reasons] = item.verdict;
+  const links = item.lessons.flatMap((one) => [", ", renderLessonLink(one, model)]).slice(1);
+  const verdict = element(
+    "div",
+    { class: "klq-verdict" },
+    element("b", {}, ...renderInlineCode(result)),
+    ...reasons.map((line) => element("div", {}, ...renderInlineCode(line))),
+    links.length ? element("div", {}, "Lesson: ", ...links) : null,
+  );
+  return [element("b", {}, item.head), verdict];
+}
+
+function renderMap({ svg, alt }) {
+  const src = `data:image/svg+xml,${encodeURIComponent(svg)}`;
+  return element("img", { class: "klq-map", src, alt });
+}
+
 function renderText(item, say) {
   const options = item.options.map(([letter, text]) => {
     const onclick = () => say({ do: "answer", word: letter });
@@ -16,7 +46,7 @@ function renderText(item, say) {
     return element("button", attributes, `${letter}) ${text}`);
   });
   const text = element("p", { class: "klq-text" }, ...renderInlineCode(item.text));
-  return [element("b", {}, item.head), text, ...options];
+  return [element("b", {}, item.head), text, element("div", { class: "klq-options" }, ...options)];
 }
 
 function renderButtons(item, say) {
@@ -24,17 +54,19 @@ function renderButtons(item, say) {
     ["check", "Check"],
     ["hint", "Hint"],
     ["next", item.last ? "Finish" : "Next"],
+    ...(item.verdict?.length ? [["map", item.map ? "Show the terminal" : "Show the map"]] : []),
     ["again", "Start over"],
     ["solution", item.has_warned ? "Show the solution anyway" : "Solution"],
-    ["story", "What you did"],
+    ...(item.has_only_terminal ? [] : [["story", "What you did"]]),
     ...(item.has_files ? [["files", "My files"]] : []),
   ];
+  const main = item.verdict?.length ? "next" : "check";
   return buttons
     .filter(([what]) => !item.options.length || !["check", "hint", "solution"].includes(what))
     .map(([what, text]) => {
       // A double click must not answer the warning that its first click has caused.
       const onclick = (event) => (what === "solution" && event.detail > 1) || say({ do: what });
-      return element("button", { class: what === "check" ? "klq-main" : "", onclick }, text);
+      return element("button", { class: what === main ? "klq-main" : "", onclick }, text);
     });
 }
 
@@ -43,7 +75,10 @@ function render({ model, el, signal }) {
   // The editor checks its text by itself, which needs no notice.
   const say = (fields) =>
     (fields.type === "check" ? kernel.post : kernel.send)({ id: getItem().id, ...fields });
-  const [text, screen] = [element("div"), element("div")];
+  const [screen, map] = [element("div"), element("div")];
+  const text = element("div", { "aria-live": "polite" });
+  let drawnText = "";
+  let drawnCount = getItem().count;
   const buttons = element("div", { class: "klq-sure" });
   const said = element("p", { class: "klq-text klq-said" });
   const alert = element("p", { class: "klq-alert", role: "status" });
@@ -53,7 +88,7 @@ function render({ model, el, signal }) {
   const root = element("div", { class: "klq", tabindex: "-1", "data-task": getItem().id });
   const kernel = watchKernel(model, { root, signal });
   const versions = createVersionsPanel(say);
-  root.append(text, screen, buttons, versions.box, messages);
+  root.append(text, screen, map, buttons, versions.box, messages);
   keepKeys(root);
   el.append(root);
   const terminal = new Terminal(screen, (message) => say({ do: "terminal", ...message }), {
@@ -62,7 +97,13 @@ function render({ model, el, signal }) {
   });
   const draw = (overrides) => {
     const item = getItem();
-    text.replaceChildren(...renderText(item, say));
+    root.toggleAttribute("data-diagnosis", Boolean(isDiagnosis(item)));
+    const parts = item.verdict?.length ? renderVerdict(item, model) : renderText(item, say);
+    const html = parts.map((part) => part.outerHTML).join("");
+    if (html !== drawnText) text.replaceChildren(...parts);
+    drawnText = html;
+    screen.hidden = Boolean(item.map);
+    map.replaceChildren(item.map ? renderMap(item.map) : "");
     buttons.replaceChildren(...renderButtons(item, say));
     [said.textContent, alert.textContent] = [item.remark, item.alert];
     const onCommand = (command) => terminal.lineEditor.propose(command);
@@ -71,6 +112,10 @@ function render({ model, el, signal }) {
     drawnGoals = key;
     versions.draw(item.files);
     terminal.receive({ ...item.terminal, ...overrides });
+    // A diagnosis fits the window, so its verdict and its prompt can always be in sight.
+    const isReply = item.count !== drawnCount && !item.terminal.editor;
+    if (isDiagnosis(item) && isReply) root.scrollIntoView({ block: "nearest" });
+    drawnCount = item.count;
   };
   const redraw = () => draw({});
   model.on("change:whole", redraw);

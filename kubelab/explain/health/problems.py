@@ -28,6 +28,7 @@ from kubelab.explain.health.faults import COMPONENT, Fault
 from kubelab.explain.health.inference import Inference, Stored, get_subject, is_active, is_ready
 from kubelab.explain.past import split_name
 from kubelab.explain.readers import transitions
+from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.explain.readers.milestones import is_well_formed
 from kubelab.explain.readers.rejections import summarize_tally
 from kubelab.explain.records import settings
@@ -675,8 +676,10 @@ class Problems:
         problem = _from_hold(hold, self.find(hold.on) if hold.on else None)
         if hold.reason == "unschedulable" and hold.values.get("tally") and not self.hides_causes:
             # A task keeps to the scheduler's own message, which names no label, taint or amount.
-            spec = get(find_subject(self.stored.moment, hold.subject), "spec", default=Obj())
-            nodes = summarize_tally(hold.values["tally"], spec)
+            pod, tally = find_subject(self.stored.moment, hold.subject), hold.values["tally"]
+            if pod:
+                tally = AffinityReader(self.stored.moment, pod).complete_tally(tally)
+            nodes = summarize_tally(tally, get(pod, "spec", default=Obj()))
             text = f"no node fits {name_subject(hold.subject)}: {nodes}"
             return problem._replace(text=text, brief=f"no node fits: {nodes}")
         if self._is_early(hold):

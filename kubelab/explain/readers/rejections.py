@@ -10,8 +10,10 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.nodeaffinity import REQUIRED, parse_node_terms
 from kubelab.api.objects import EMPTY, Obj, get, key_of
 from kubelab.api.selectors import Requirement, compile_selector
+from kubelab.control_plane.scheduler.framework.selectors import AffinityTerm
 from kubelab.control_plane.scheduler.plugins import interpodaffinity, nodeaffinity
 from kubelab.control_plane.scheduler.tally import PRE_FILTER
+from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.explain.readers.transitions import explain_unschedulable
 from kubelab.explain.records.holds import list_holds
 from kubelab.sim.interface.plurals import join_names
@@ -42,6 +44,7 @@ OPERATORS = {"In": "=", "NotIn": "≠", "Gt": ">", "Lt": "<"}
 # The taints with this prefix stand for the state of a node.
 NODE_STATE = "node.kubernetes.io/"
 MAX_SUMMARIZED = 3
+MAX_PEERS = 2
 
 
 def format_amount(resource: str, amount: int) -> str:
@@ -78,7 +81,7 @@ def _describe_fault(rejection: Record, *, in_full: bool = False) -> str:
     if plugin == "TaintToleration" and "taint" in rejection:
         taint = rejection["taint"]
         pair = f"{name_key(taint['key'])}={taint['value'] or ''}".rstrip("=")
-        return f"{{has}} the untolerated taint {pair}"
+        return f"{{has}} the untolerated taint {pair}:{taint['effect']}"
     if plugin == "NodeAffinity" and "wants" in rejection:
         label = f"{name_key(rejection['key'])}={rejection['wants']}"
         return f"{{lacks}} the label {label}" if in_full else f"{{lacks}} {label}"
@@ -86,6 +89,12 @@ def _describe_fault(rejection: Record, *, in_full: bool = False) -> str:
         return f"{{has}} host port {rejection['port']} in use"
     if plugin == "PodTopologySpread" and "lacks" in rejection:
         return f"{{has}} no {name_key(rejection['lacks'])} label"
+    if plugin == "InterPodAffinity" and rejection.get("apps"):
+        return f"would break the anti-affinity rule of {join_names(rejection['apps'], MAX_PEERS)}"
+    if plugin == "InterPodAffinity" and rejection.get("terms") and not in_full:
+        selectors = dict.fromkeys(format_selector(term.selector) for term in rejection["terms"])
+        searched = name_namespaces(rejection["terms"])
+        return f"would break the affinity to {' and '.join(selectors)} in {searched}"
     if plugin == "InterPodAffinity" and "place" in rejection:
         return "would break an anti-affinity rule"
     if plugin == "DynamicResources" and "asks" in rejection:
@@ -116,6 +125,17 @@ def format_selector(
         else:
             terms.append(("" if operator == "Exists" else "!") + name_key(key))
     return ", ".join(terms) or "any labels"
+
+
+def name_namespaces(terms: Sequence[AffinityTerm], prefix: str = "") -> str:
+    """Name the namespaces in which some affinity terms search. `prefix` precedes a limit."""
+    names = sorted({name for term in terms for name in term.namespaces})
+    parts = [f"the namespace{'s' if names[1:] else ''} {join_names(names)}"] if names else []
+    selectors = [term.namespace_selector for term in terms]
+    parts += [f"the namespaces with {format_selector(one)}" for one in selectors if one]
+    # An empty selector matches every namespace, but a pod has to match the other terms too.
+    is_open = all(one is not None and not one for one in selectors)
+    return "any namespace" if is_open else prefix + " and ".join(dict.fromkeys(parts))
 
 
 def format_node_terms(required: Obj | None, name_key: Callable[[str], str] = shorten_key) -> str:
@@ -150,13 +170,14 @@ def summarize_tally(tally: Sequence[Record], spec: Obj) -> str:
     return f"{', '.join(first)}, and {last}" if first else last
 
 
-def describe_no_fit(cluster: ClusterLike, pod: Obj, record: Record) -> str:
+def describe_no_fit(cluster: ClusterLike, pod: Obj, record: Record, event: int) -> str:
     """Say why no node fits a pod, from the values of the scheduler's hold or decision.
 
     A task keeps to the message in the pod's status, which names no label, taint or amount.
     """
     if record.get("tally") and not cluster.history.hides_causes:
-        return summarize_tally(record["tally"], pod["spec"])
+        tally = AffinityReader(cluster.at(event=event), pod).complete_tally(record["tally"])
+        return summarize_tally(tally, pod["spec"])
     return explain_unschedulable(pod)
 
 
@@ -173,7 +194,7 @@ def describe_no_fit_at(cluster: ClusterLike, pod: Obj, event: int) -> str:
     """Like `describe_no_fit`, for the scheduler's hold just after an event."""
     holds = list_holds(cluster, event, Subject("Pod", key_of(pod)))
     records = (hold.values for hold in holds if hold.reason == "unschedulable")
-    return describe_no_fit(cluster, pod, next(records, EMPTY))
+    return describe_no_fit(cluster, pod, next(records, EMPTY), event)
 
 
 def _describe_values(group: Record, spec: Obj) -> str:
@@ -188,7 +209,7 @@ def _describe_values(group: Record, spec: Obj) -> str:
     if "volume_affinity" in group:
         return f"volume {group['volume']} is in {format_node_terms(group['volume_affinity'], str)}"
     if plugin == "InterPodAffinity":
-        return _describe_peers(reasons, spec)
+        return _describe_peers(group, spec)
     if plugin == "PodTopologySpread" and "maxSkew" in group:
         return f"maxSkew {group['maxSkew']} by {group['key']}"
     if plugin == "VolumeZone" and "wants" in group:
@@ -212,12 +233,16 @@ def _describe_supply(resource: str, amounts: Mapping[str, int]) -> str:
     return f"at most {format_amount(resource, max(amounts['free'], 0))} free"
 
 
-def _describe_peers(reasons: Sequence[str], spec: Obj) -> str:
+def _describe_peers(group: Record, spec: Obj) -> str:
+    reasons = group.get("reasons", ())
     if interpodaffinity.REASON_EXISTING in reasons:
-        return "that of a running pod"
+        # The pod has no name if it is gone by now, or if its binding is still on its way.
+        return "" if group.get("apps") else "that of another pod"
     kind = "podAffinity" if interpodaffinity.REASON_AFFINITY in reasons else "podAntiAffinity"
     rules = [
         f"{compile_selector(term.get('labelSelector'))} by {term.get('topologyKey')}"
         for term in get(spec, "affinity", kind, REQUIRED) or ()
     ]
+    if rules and group.get("terms"):
+        return f"{join_names(rules)}, which searches {name_namespaces(group['terms'], 'only ')}"
     return join_names(rules, empty="")

@@ -11,6 +11,7 @@ from kubelab.api.objects import Obj, get, key_of, namespace_of
 from kubelab.control_plane.controllers.deployment.rolling import REVISION
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.explain.readers import transitions
+from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.explain.readers.event_reader import is_kill
 from kubelab.explain.readers.milestone_kinds import USER, MilestoneKind
 from kubelab.explain.readers.milestones import (
@@ -130,12 +131,12 @@ class WriteReader:
         if transition.kind is MilestoneKind.NO_NODE:
             record = decision.values if decision else EMPTY
             return Obj(
-                faults=describe_no_fit(cluster, pod, record),
+                faults=describe_no_fit(cluster, pod, record, write.event.id),
                 lacks_only_resources=lacks_only_resources(record),
             )
         if transition.kind is MilestoneKind.SCHEDULED and decision:
             is_told = decision.event in self._early_choices
-            return Obj(_read_attempt(cluster, decision), is_decision_told=is_told)
+            return Obj(_read_attempt(cluster, pod, decision), is_decision_told=is_told)
         if transition.kind is MilestoneKind.NODE_SELECTED and decision:
             self._early_choices.add(decision.event)
             return _read_attempt(cluster, decision)
@@ -157,12 +158,15 @@ class WriteReader:
         return OLD if may_be_old and _is_outdated(cluster, write.revision, obj) else ""
 
 
-def _read_attempt(cluster: ClusterLike, decision: Decision) -> Obj:
+def _read_attempt(cluster: ClusterLike, pod: Obj, decision: Decision) -> Obj:
     """Return the built-in scheduler's record of the filters and scores behind a binding."""
     if decision.reason == "bind-to-named-node":
         return Obj(is_pinned=True)
     trace = cluster.trace
     detail = trace[decision.event - 1].detail if decision.event > trace.begins else EMPTY
+    if "InterPodAffinity" in detail.get("refused", ()):
+        reader = AffinityReader(cluster.at(event=decision.event), pod)
+        return Obj(attempt=reader.complete_decision(detail))
     return Obj(attempt=detail) if "looked" in detail else EMPTY
 
 

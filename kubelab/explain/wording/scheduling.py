@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from kubelab.api.objects import get
+from kubelab.control_plane.controllers.nodelifecycle.condition_taints import CORDONED
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.readers.rejections import Record, describe_fault, format_resource
 from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
@@ -21,6 +23,8 @@ PREFERENCES = {
     "TaintToleration": "avoids the nodes with a PreferNoSchedule taint",
 }
 MAX_TITLED_FAULTS = 2
+# Longer clauses would take the headline to a third line.
+MAX_TITLED_LENGTH = 105
 
 
 def group_rejections(decision: Record) -> list[tuple[str, str]]:
@@ -58,8 +62,11 @@ def describe_filtering(decision: Record) -> Caption:
         return Caption(title, join_sentences(f"T{why[1:]}", unchecked))
     groups = group_rejections(decision)
     left = f"{describe_remaining(feasible)}." if feasible else "No node is left."
-    if len(groups) <= MAX_TITLED_FAULTS:
-        clauses = ", and ".join(f"{nodes}, which {fault}" for nodes, fault in groups)
+    if any(get(one, "taint", "key") == CORDONED for one in decision["rejected"].values()):
+        # The filter for cordons runs first, so this node has just been uncordoned.
+        left += " The node controller has yet to remove the cordon's taint."
+    clauses = ", and ".join(f"{nodes}, which {fault}" for nodes, fault in groups)
+    if len(groups) <= MAX_TITLED_FAULTS and len(clauses) <= MAX_TITLED_LENGTH:
         return Caption(f"The filters reject {clauses}", join_sentences(left, unchecked))
     title = f"The filters reject {format_count(looked - feasible, 'node')}"
     return Caption(title, join_sentences(_list_faults(groups), left, unchecked))

@@ -17,6 +17,7 @@ from kubelab.api.helpers import quotas
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of, with_
 from kubelab.api.rest import build_url, resolve_kind
 from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
+from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import format_count
 from kubelab.tools.oncall.dry_run import DryRunResult, assume_pod
@@ -64,7 +65,8 @@ def estimate_capacity(cluster: ClusterLike, kind: str, obj: Obj) -> DryRunResult
     if count:
         many = f"{'at least ' if why is None else ''}{format_count(count, 'more pod')}"
         lines = [f"There is room for {many} of {about}, on {format_count(len(nodes), 'node')}."]
-    reasons = summarize_rejections(why) if why is not None else ()
+    affinity = AffinityReader(cluster.moment(), pod)
+    reasons = summarize_rejections(why, affinity=affinity) if why is not None else ()
     if reasons:
         lines += ["The next pod would not fit:", *(f"  {reason}" for reason in reasons)]
     allowed, quota, resource = min([(count, "", ""), *_get_quota_headroom(cluster.moment(), pod)])

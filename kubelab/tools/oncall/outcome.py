@@ -10,11 +10,12 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import Any, NamedTuple
 
 from kubelab.api import selectors
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.helpers.podstatus import TERMINAL_PHASES, PodSummary, is_true
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of, uid_of
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.control_plane.scheduler.whatif.decide import is_running, preview_decision
+from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import SECOND, parse_timestamp
@@ -347,19 +348,19 @@ def _explain_pending(
         if get(pods[0], "spec", "schedulingGates"):
             reasons = ("it has a scheduling gate",)
         elif is_running(scheduler):
-            reasons = _get_pending_reasons(scheduler, pods[0])
+            reasons = _get_pending_reasons(scheduler, twin.moment(), pods[0])
         pending.append(PendingPods(owner, tuple(map(key_of, pods)), reasons))
     return pending, undecided
 
 
-def _get_pending_reasons(scheduler: Any, pod: Obj) -> tuple[str, ...]:
+def _get_pending_reasons(scheduler: Any, moment: SnapshotLike, pod: Obj) -> tuple[str, ...]:
     try:
         decision = preview_decision(scheduler, key_of(pod))
     except LookupError:
         return ("the scheduler has not tried to schedule it yet",)
     if decision.node is not None:
         return ("a node has just become available",)
-    return summarize_rejections(decision)
+    return summarize_rejections(decision, affinity=AffinityReader(moment, pod))
 
 
 def _blocking_budgets(twin: ClusterLike, remaining_pods: list[Obj]) -> Iterable[BlockedEviction]:

@@ -20,6 +20,7 @@ from kubelab.control_plane.scheduler.whatif.closest_miss import format_amount
 from kubelab.control_plane.scheduler.whatif.decide import preview_decision
 from kubelab.explain.health.clues import list_default_requests
 from kubelab.explain.health.inference import Stored, get_message
+from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.explain.readers.rejections import describe_group
 from kubelab.explain.sentences import join_sentences
 from kubelab.sim.interface.plurals import join_names
@@ -60,7 +61,7 @@ def diagnose_pending_pod(cluster: ClusterLike, scheduler: Any, pod: Obj, most: i
         advice = ("The scheduler retries automatically.",)
         return Answer(about, "Schedulable", headline, advice=advice, sure=LIKELY)
     headline = f"{name} has been Pending for {waited}.{_describe_requests(pod)}"
-    reasons = summarize_rejections(decision, pod["spec"])
+    reasons = summarize_rejections(decision, pod["spec"], AffinityReader(cluster.moment(), pod))
     notes = (
         *_compare_with_scheduler(pod, decision),
         *_describe_autoscaler_decision(cluster, pod),
@@ -149,9 +150,11 @@ def _describe_autoscaler_decision(cluster: ClusterLike, pod: Obj) -> tuple[str, 
     return (f"The cluster autoscaler reported: {get_message(event)}.",) if event else ()
 
 
-def summarize_rejections(decision: Decision, spec: Obj = EMPTY) -> tuple[str, ...]:
+def summarize_rejections(
+    decision: Decision, spec: Obj = EMPTY, affinity: AffinityReader | None = None
+) -> tuple[str, ...]:
     """Return a line for each kind of rejection, most common first. `spec` adds the pod's rules."""
-    tally = tally_decision(decision)
+    tally = [affinity.complete(one) if affinity else one for one in tally_decision(decision)]
     if not tally:
         text = decision.message.partition(": ")[2] or decision.message
         return (text.partition(". ")[0].rstrip("."),)

@@ -91,6 +91,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     events = [trace[number - 1] for number in numbers]
     event = events[0] if events else None
     messages = steps.get_step_messages(trace, event, is_whole=is_whole) if event else []
+    if event and is_whole and cursor.chapter:
+        messages = steps.add_arrival(cluster, cursor.chapter, event, messages)
     server, stages = steps.get_api_stages(trace, event, messages) if event else ("", {})
     hops = [steps.describe_hop(trace, message, is_brief=is_whole) for message in messages]
     if event and is_refusal(event):
@@ -99,7 +101,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     requests = requests or traffic.list_final_request(state)
     # etcd only passes a watch event on, so it stays quiet unless it stores something.
     involved = [hop["receiver"]["value"] for hop in hops]
-    involved += [hop["sender"]["value"] for hop in hops if not hop["watch"] or hop is hops[-1]]
+    for hop in hops:
+        if not hop["watch"] or hop is hops[-1] or get_role(hop["sender"]["value"]) != "etcd":
+            involved.append(hop["sender"]["value"])
     for one in events:
         if get_role(one.target) == get_role(events[0].target):
             involved += steps.get_initiator(one), steps.get_event_handler(one)["value"]

@@ -14,6 +14,7 @@ from typing import TypedDict
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.etcd_events import changes_keys
 from kubelab.control_plane.controllers.narration import ACTORS
+from kubelab.explain.chapters.chapter import Chapter
 from kubelab.explain.readers.milestones import read_object
 from kubelab.explain.readers.transitions import summarize_update
 from kubelab.explain.records.actions import REJECTION_CODES, is_user_action
@@ -24,10 +25,12 @@ from kubelab.explain.records.writers import (
     iter_causes,
     list_messages,
 )
+from kubelab.explain.story import get_story
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.links import get_role
 from kubelab.sim.trace import Trace
 from kubelab.views.core.drawing.evidence import Fact, cite
+from kubelab.views.core.inspection.arrivals import find_arrival, list_kubelet_work
 from kubelab.views.core.inspection.decisions import is_decision, is_refusal
 from kubelab.views.core.stepping.landing import find_decision_for_write
 from kubelab.views.core.stepping.stop_filter import StatefulFilter
@@ -43,6 +46,8 @@ BRIEF_LABELS = {
     "status": "report status",
     "scale": "scale",
     "eviction": "evict",
+    # After the arrow's number, the code would read as a part of it.
+    "200 response": "response",
 }
 
 
@@ -217,6 +222,18 @@ def get_step_messages(trace: Trace, event: Event, *, is_whole: bool = False) -> 
         if cause.verb == "packet" and cause.actor != cause.target:
             return [cause, event]
     return [event]
+
+
+def add_arrival(
+    cluster: ClusterLike, chapter: Chapter, event: Event, messages: list[Event]
+) -> list[Event]:
+    """Begin a kubelet's first chapter about a new pod with the watch event that brought the pod."""
+    pod = list_kubelet_work(chapter).get(event.id)
+    if not pod or any(one.verb == "watched" for one in messages):
+        return messages
+    chapters = get_story(cluster, chapter.end).outline.chapters
+    arrival = find_arrival(cluster, chapters, chapter, pod)
+    return [arrival, *messages] if arrival else messages
 
 
 def _find_original_message(trace: Trace, event: Event) -> Event:

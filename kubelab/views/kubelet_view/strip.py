@@ -258,8 +258,11 @@ def _add_connections(picture: Picture, data: Frame) -> None:
             "sandbox" if end.startswith("container/") else end
             for end in (message["source"], message["target"])
         ]
+        if message.get("is_arrival"):
+            _add_arrival(picture, message, kubelet, api_y)
+            continue
         is_sent = ends[0] == "kubelet"
-        if (other := ends[is_sent]) not in routes or (beat > 1 and other == "sandbox"):
+        if (other := ends[is_sent]) not in routes or (other == "sandbox" and not is_sent):
             continue
         if other == "api" and not is_sent and len(data["sends"]) > beat:
             continue
@@ -282,6 +285,26 @@ def _add_connections(picture: Picture, data: Frame) -> None:
             failed=message.get("stop", False),
             beat=beat,
         )
+
+
+def _add_arrival(picture: Picture, message: Frame, kubelet: Piece, api_y: float) -> None:
+    """Draw the watch event beside the link, which the chapter's own message may need."""
+    x, words = kubelet.x + kubelet.w - 30, message["text"]
+    room = measure_text(words, 12) + 10
+    diagram.add_arrow(
+        picture,
+        "api",
+        "kubelet",
+        [(x, api_y), (x, kubelet.y)],
+        sender=message["sender"],
+        receiver=message["receiver"],
+        tone="api",
+        words=words,
+        at=(x - 6 - room / 2, api_y + 13),
+        room=room,
+        dashed=True,
+        beat=1,
+    )
 
 
 def _route_to_pod(component: Piece, pod: Piece, reach: float) -> list[diagram.Point]:

@@ -42,6 +42,7 @@ from kubelab.views.core.drawing.stand_ins import get_stand_in_name
 from kubelab.views.core.drawing.workload_colors import get_workload_colors
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection import health
+from kubelab.views.core.inspection.arrivals import find_arrival, list_kubelet_work
 from kubelab.views.core.inspection.decisions import is_decision
 from kubelab.views.core.inspection.topic import Topic
 from kubelab.views.core.view import Kind, View
@@ -186,7 +187,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             stepped = get_pod(cluster.trace[cursor.focus - 1])
             is_aside = stepped.startswith("kube-system/") and cursor.focus < cursor.event
             pod = stepped if stepped and not is_aside else pod
-    return data | _describe_life(cluster, cursor, pod, moment, outages) if pod else data
+    return data | _describe_life(cluster, cursor, options, pod, moment, outages) if pod else data
 
 
 def _list_pods(
@@ -213,7 +214,12 @@ def _list_pods(
 
 
 def _describe_life(
-    cluster: ClusterLike, cursor: Cursor, pod: str, moment: SnapshotLike, outages: Outages
+    cluster: ClusterLike,
+    cursor: Cursor,
+    options: Mapping[str, object],
+    pod: str,
+    moment: SnapshotLike,
+    outages: Outages,
 ) -> dict[str, Any]:
     numbers = list_pod_events(cluster, pod, cursor.event)
     known = {number: cluster.trace[number - 1] for number in numbers}
@@ -258,6 +264,13 @@ def _describe_life(
     data["chain"] = list(getattr(runtime, "chain", ()))
     data["is_acting"] = bool(cursor.chapter and cursor.chapter.actor == f"kubelet/{life['node']}")
     data["sends"] = _list_messages(cluster.trace, cursor, pod, numbers, life["reports"])
+    # A hollow node has no runtime, and no kubelet of its own to draw messages for.
+    if runtime and cursor.chapter and cursor.shows == CHAPTER and list_kubelet_work(cursor.chapter):
+        chapters = list_chapters(cluster, get_story(cluster, cursor.event), options)
+        if arrival := find_arrival(cluster, chapters, cursor.chapter, pod):
+            watch = _make_message(arrival, "api", "kubelet", "watch", watch=True, is_arrival=True)
+            later = [beat for beat in data["sends"] if beat[0]["event"] != arrival.id]
+            data["sends"] = [[watch], *later]
     if data["sends"]:
         before = cursor.get_cut().before or Cut(data["sends"][0][0]["event"] - 1)
         data["was"] = replay(filter(before.includes, numbers), before, before.read_store(cluster))

@@ -73,9 +73,9 @@ def _join_replicas(cluster: ClusterLike, event: Event, stages: Stages) -> Stages
             return ""
         return key if other.id <= end or find_story_span(cluster, other.id)[0] == start else ""
 
-    keys = [key_of(one) for one in replicas.list_replicas(cluster, moment, pod)]
-    index, events = keys.index(stages.pod), index_of(cluster, "scheduling", get_event_pod)
-    if any((events.find_last(key, event.id) or 0) >= start for key in keys[:index]):
+    pods = replicas.list_replicas(cluster, moment, pod)
+    if replicas.follows_another(cluster, pods, stages.pod, event.id):
+        index = [key_of(one) for one in pods].index(stages.pod)
         label = f"Pod {replicas.get_number(pod, index)}"
         stages = stages._replace(labels=[one if one == PREEMPT else label for one in stages.labels])
     return stages._replace(series=get_replica)

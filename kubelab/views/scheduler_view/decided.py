@@ -28,8 +28,8 @@ from kubelab.views.scheduler_view.nodes import (
     Scene,
     describe_group,
     describe_node,
+    describe_rejection,
     describe_usage,
-    explain_rejection,
 )
 from kubelab.views.scheduler_view.preemption import (
     describe_preemption,
@@ -75,11 +75,17 @@ def describe_decided(
     """Describe a real decision, what has led to it, and what has changed since."""
     scene, moment, event = shown.scene, shown.moment, record.event
     data = describe_decision(scene, record, cursor.part if event.id == cursor.focus else None)
+    data["is_at_step"] = cursor.event == cursor.focus
     data["woken_by"] = queue.explain_retry(cluster, event)
     data["preempted"] = summarize_preemptions(find_preemptions(cluster, shown.key, event.id - 1))
     data["eviction"] = describe_story_preemption(cluster, event)
+    if data["step"][0] == "take" and not data["woken_by"]:
+        data["replaces"] = queue.explain_replacement(cluster, event)
     if not (data["done"] and shown.pod):
         return data
+    if cursor.focus and cluster.trace[cursor.focus - 1].detail.get("bound"):
+        pods = replicas.list_replicas(cluster, moment, shown.pod)
+        data["is_binding"] = not replicas.follows_another(cluster, pods, shown.key, cursor.focus)
     if cursor.event != event.id:
         data["changed_nodes"] = preview.list_changed_nodes(cluster, event, moment)
         if gone := _count_deleted_pods(scene, moment):
@@ -159,10 +165,11 @@ def describe_decision(scene: Scene, record: DecisionRecord, part: int | None) ->
     following = steps[len(shown)] if len(shown) < len(steps) else ("", "")
     stage = None
     if shown[-1][0] == "filter" and following == ("end", ""):
-        stage = describe_filtering(record.detail)
+        stage = describe_filtering(scene.complete(record))
     elif shown[-1][0] == "end" and not (record.get("feasible") or record.get("victims")):
         is_filtered = record.get("refused") and record.get("ran") and not record.changes
-        stage = describe_failure(record.detail) if is_filtered and part is not None else None
+        if is_filtered and part is not None:
+            stage = describe_failure(scene.complete(record))
     return {
         "event": record.event.id,
         "stage": list(stage) if stage else None,
@@ -182,6 +189,7 @@ def describe_decision(scene: Scene, record: DecisionRecord, part: int | None) ->
         "largest_cpu": max([usage[1] for usage in (record.get("usage") or {}).values()] + [0]),
         "largest_memory": max([usage[3] for usage in (record.get("usage") or {}).values()] + [0]),
         "node": record.get("node"),
+        "unchecked": record.get("unchecked") or "",
         "is_held": bool(record.get("waits_for") or record.get("failed")),
         "winner": record.get("node") if done else None,
         "message": (record.get("message") or "") if done else "",
@@ -274,14 +282,8 @@ def describe_row(
     if record is None:
         return result
     if node and group.verdict == "rejected":
-        rejection = record.get("rejected", node)
-        result["plugin"] = rejection["plugin"]
-        result["reason"] = explain_rejection(rejection)
-        result["reason_facts"] = record.cite_all("rejected", node)
-        for name in rejection.get("short", ()):
-            amounts = (record.cite("rejected", node, "short", name, one) for one in ("of", "free"))
-            result["reason_facts"].append(compute("difference", *amounts))
-        if "volume" in rejection:
+        result |= describe_rejection(scene, record, node)
+        if "volume" in record.get("rejected", node):
             result["reason_facts"] += [fact for need in data["needs"] for fact in need["facts"]]
     elif group.verdict == "scored" and group.reason:
         totals = [record.cite("totals", group.names[index]) for index in (-1, 0)]

@@ -166,6 +166,9 @@ def _describe_replicas(
         pods = replicas.list_replicas(cluster, moment, pod)
         until = cursor.focus if cursor.cut else cursor.event
         rows = replicas.describe_replicas(cluster, pods, scene.locate_pods(), data["pod"], until)
+        # With a cut, the position is a chapter of the story, which tells of all its pods at once.
+        if data["decided"] and not cursor.cut:
+            replicas.hold_back(cluster, rows, cursor.event)
     shown = next(one for one in rows if one["is_shown"])
     if data["decided"] or data["winner"]:
         shown["node"], shown["requests"] = data["winner"] or "", data["requests"]

@@ -16,18 +16,22 @@ from kubelab.control_plane.scheduler.framework.interface import CycleState
 from kubelab.control_plane.scheduler.whatif.rejections import build_snapshot_cycle
 from kubelab.explain.cut import Cut
 from kubelab.explain.past import find_object
+from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.explain.readers.rejections import (
+    MAX_PEERS,
     describe_fault,
     format_amount,
     format_node_terms,
     format_resource,
+    format_selector,
+    name_namespaces,
     shorten_key,
 )
-from kubelab.sim.interface.plurals import get_natural_sort_key
+from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute, constant, read_field
 from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view.record import DecisionRecord, find_attempt
-from kubelab.views.scheduler_view.requirements import Requirements, read_requirements
+from kubelab.views.scheduler_view.requirements import Requirements, name_domain, read_requirements
 
 # The position of each resource in a decision's `requests`. Its `usage` has two numbers for each.
 RESOURCES = {"cpu": 0, "memory": 1}
@@ -49,6 +53,7 @@ class Scene:
         # The keys of the pods that exist only in a preview.
         self.drafts: set[str] = set()
         self.pods: dict[str, list[Obj]] = {}
+        self._unplaced: list[Obj] = []
         for other in moment.list("Pod"):
             if key_of(other) == pod or get(other, "status", "phase") in ("Succeeded", "Failed"):
                 continue
@@ -58,6 +63,8 @@ class Scene:
                 node = attempt.detail.get("node")
             if node:
                 self.pods.setdefault(node, []).append(other)
+            else:
+                self._unplaced.append(other)
 
     @property
     def moment(self) -> SnapshotLike:
@@ -93,6 +100,27 @@ class Scene:
     def locate_pods(self) -> dict[str, str]:
         """Return the node of each pod."""
         return {key_of(pod): node for node, pods in self.pods.items() for pod in pods}
+
+    def complete(self, record: DecisionRecord) -> Mapping[str, Any]:
+        """Return a decision's detail, with the pods and namespaces behind its affinity rules."""
+        if self.pod is None or not record.get("refused", "InterPodAffinity"):
+            return record.detail
+        if record.completed is None:
+            reader = AffinityReader(self.moment, self.pod, self.locate_pods())
+            record.completed = reader.complete_decision(record.detail)
+        return record.completed
+
+    def list_nominees(self, node: str) -> list[str]:
+        """Name the pods that have preempted others on a node, and that this pod must yield to."""
+        priority, names = get(self.pod, "spec", "priority", default=0), []
+        for other in self._unplaced:
+            # The scheduler knows of a nomination before it is stored.
+            attempt = find_attempt(self._cluster, key_of(other), self.event)
+            nominated = attempt.detail.get("nominated") if attempt else None
+            if node == (nominated or get(other, "status", "nominatedNodeName")):
+                if other["spec"].get("priority", 0) >= priority:
+                    names.append(name_of(other))
+        return names
 
     def cite(self, obj: Obj, *path: str | int) -> Fact:
         """Cite a field of one of the scene's nodes or pods."""
@@ -185,6 +213,34 @@ def _describe_labels(node: Obj, requirements: Requirements) -> list[str]:
     return list(dict.fromkeys(parts))
 
 
+def describe_rejection(scene: Scene, record: DecisionRecord, node: str) -> dict[str, Any]:
+    """Describe why a filter rejected a node, with the facts behind the words."""
+    rejection = scene.complete(record)["rejected"][node]
+    reason, facts = explain_rejection(rejection), record.cite_all("rejected", node)
+    if "peers" in rejection or "terms" in rejection:
+        facts.append(constant(reason))
+    reserved = {}
+    for name in rejection.get("short", ()):
+        amounts = (record.cite("rejected", node, "short", name, one) for one in ("of", "free"))
+        counted = compute("difference", *amounts)
+        facts.append(counted)
+        if name in RESOURCES and record.get("usage", node):
+            # Unlike the node's usage, the filter also counts the pods that are nominated for it.
+            requested = record.cite("usage", node, 2 * RESOURCES[name])
+            if counted["value"] > requested["value"]:
+                reserved[name] = compute("difference", counted, requested)
+    result = {"plugin": rejection["plugin"], "reason": reason, "reason_facts": facts}
+    if reserved:
+        names = scene.list_nominees(node)
+        who = f"the nominated pod {names[0]}" if len(names) == 1 else "nominated pods"
+        kept = " and ".join(format_resource(name, one["value"]) for name, one in reserved.items())
+        asks = (format_resource(name, one["asks"]) for name, one in rejection["short"].items())
+        result["reason"] = f"has no room for {' and '.join(asks)}: {kept} is kept for {who}"
+        result["reserved"] = {name: one["value"] for name, one in reserved.items()}
+        facts += [*reserved.values(), constant(who)]
+    return result
+
+
 def explain_rejection(rejection: Mapping[str, Any]) -> str:
     """Explain a filter's verdict with the values that it compared, or else in its own words."""
     plugin, has = rejection["plugin"], rejection.__contains__
@@ -206,7 +262,14 @@ def explain_rejection(rejection: Mapping[str, Any]) -> str:
         )
     if plugin == "InterPodAffinity" and has("place"):
         key, _, value = rejection["place"].partition("=")
+        if peers := rejection.get("peers"):
+            owners = join_names(peers, MAX_PEERS)
+            return f"the anti-affinity of {owners} keeps the pod off this {name_domain(key)}"
         return f"anti-affinity with a pod in {shorten_key(key)}={value}"
+    if plugin == "InterPodAffinity" and (terms := rejection.get("terms")):
+        selectors = " and ".join(dict.fromkeys(format_selector(one.selector) for one in terms))
+        searched = name_namespaces(terms, "only ")
+        return f"the affinity searches {searched}, and finds no {selectors} here"
     if has("volume_affinity"):
         return f"the volume is in {format_node_terms(rejection['volume_affinity'])}"
     if plugin == "DynamicResources" and has("asks"):

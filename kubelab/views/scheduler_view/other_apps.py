@@ -86,7 +86,10 @@ def _find_new_attempt(cluster: ClusterLike, cursor: Cursor, pod: str, since: int
 def _drop_deleted(cluster: ClusterLike, cursor: Cursor, attempts: list[Event]) -> list[Event]:
     """Leave out the pods that a rollout or a scale-down has removed, unless no other is left."""
     store = cursor.read_store(cluster)
-    return [one for one in attempts if find_object(store, "Pod", get_event_pod(one))] or attempts
+    pods = [(one, find_object(store, "Pod", get_event_pod(one))) for one in attempts]
+    # A terminating pod already has a replacement, which would count as one replica too many.
+    kept = [one for one, pod in pods if pod and not pod["metadata"].get("deletionTimestamp")]
+    return kept or attempts
 
 
 def _build_chip(app: Subject, name: str, attempts: list[Event], *, is_later: bool) -> Chip:

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from collections import Counter
 
-from kubelab.explain.captions import Caption
+from kubelab.control_plane.scheduler.decision import NOMINATED
+from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.readers.rejections import format_resource
 from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view.bars import Frame
 from kubelab.views.scheduler_view.table import describe_plugin
+
+BINDING = "Binding only asks the API server to set spec.nodeName, and starts nothing."
 
 
 def _list_gaps(points: Frame) -> str:
@@ -43,7 +46,11 @@ def _explain_choice(data: Frame) -> str:
     if not winner:
         return f"For {pod}, no node passes the filters."
     if not points:
-        reason = "is the only node that fits" if data["all"] == data["total"] else "needs no score"
+        reason = "is the only node that fits"
+        if data["unchecked"] == NOMINATED:
+            reason = "needs no score, because the pod was nominated for it"
+        elif data["all"] < data["total"]:
+            reason = "needs no score, because the pod can run nowhere else"
         return f"For {pod}, {winner} {reason}."
     earlier = (one for one in data["replicas"] if one["state"] == "placed" and not one["is_shown"])
     counts, rival = Counter(one["node"] for one in earlier), points["rival"]
@@ -121,6 +128,18 @@ def summarize_preview(data: Frame) -> Caption:
         victims = join_names([key.rpartition("/")[2] for key in data["victims"]])
         why = f"Pod {data['shown']['number']} would preempt {victims} on {data['nominated']}."
     return Caption(f"{describe_draft(data)}, {_compare_placements(data)}", why)
+
+
+def summarize_binding(data: Frame, summary: Caption | None) -> Caption:
+    """Say what a binding is, for the pod that shows the stages."""
+    pod, node = data["pod"].rpartition("/")[2], data["winner"]
+    title = f"The scheduler has bound {pod} to {node}"
+    if data["is_at_step"]:
+        # The previous step has explained the choice.
+        return Caption(title, f"{BINDING} The kubelet there takes over.")
+    # An output opens on this picture, so it also has to give the result and the reason.
+    summary = summary or Caption(title, explain_lead(data["points"]) if data["points"] else "")
+    return summary._replace(why=join_sentences(summary.why, BINDING))
 
 
 def summarize_replicas(data: Frame) -> Caption | None:

@@ -129,7 +129,8 @@ def _describe_row(scene: Scene, record: DecisionRecord, name: str, resource: str
     elif failure:
         outcome = f"evicting is not enough: {format_reasons([failure])}"
     else:
-        outcome = f"evicting cannot help: {explain_rejection(record.get('rejected', name))}"
+        rejection = scene.complete(record)["rejected"][name]
+        outcome = f"evicting cannot help: {explain_rejection(rejection)}"
     row["facts"] += [
         *record.cite_all("rejected", name),
         record.cite("preemption", "failures", name),

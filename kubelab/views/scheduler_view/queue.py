@@ -19,7 +19,11 @@ from kubelab.control_plane.scheduler.narration import describe_cluster_event
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.explain.index import index_of
 from kubelab.explain.past import find_object
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.records.outages import Outages
+from kubelab.explain.sentences import to_lower
+from kubelab.explain.story import get_story
+from kubelab.explain.wording.titles import describe_reason
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import get_reason
 from kubelab.views.core.arguments import format_missing_pod
@@ -29,6 +33,13 @@ from kubelab.views.scheduler_view.record import find_attempt
 LOOK_BACK = 5_000
 # The number of events to search for decisions whose bindings are still on their way.
 BINDING_EVENTS = 100
+# How a pod that is replaced has lost its place.
+REMOVALS = {
+    MilestoneKind.USER_DELETED: "you deleted",
+    MilestoneKind.USER_EVICTED: "you evicted",
+    MilestoneKind.PREEMPTED: "was preempted",
+    MilestoneKind.EVICTED: "was evicted",
+}
 STATES = {
     "active": "waiting for its turn",
     "backoff": "backing off before the next attempt",
@@ -165,6 +176,27 @@ def explain_retry(cluster: ClusterLike, decision: Event) -> str:
     if "woken" in cause.detail:
         return describe_cluster_event(cause.detail)
     return "the pod itself changed" if cause.detail.get("kind") == "Pod" else ""
+
+
+def explain_replacement(cluster: ClusterLike, decision: Event) -> str:
+    """Name the pod whose removal made a controller create the pod of a decision, if one did."""
+    milestones = [
+        one for one in get_story(cluster, decision.id).milestones if one.event < decision.id
+    ]
+    own = [one for one in milestones if one.subject == ("Pod", decision.detail["pod"])]
+    created = next((one for one in reversed(own) if one.kind is MilestoneKind.CREATED), None)
+    if created is None:
+        return ""
+    # A StatefulSet reacts only when the old pod is gone, which is a later milestone of that pod.
+    causes = [one.subject for one in milestones if one.event == created.cause]
+    for one in reversed(milestones):
+        is_replica = one.subject.kind == "Pod" and one.workload == created.workload
+        if is_replica and one.subject in causes and one.kind in REMOVALS:
+            old = "an earlier pod" if one.name == created.name else one.name
+            text = f"The pod replaces {old}, which {REMOVALS[one.kind]}"
+            why = describe_reason(one) if one.kind is MilestoneKind.EVICTED else ""
+            return f"{text} because {to_lower(why).rstrip('.')}." if why else f"{text}."
+    return ""
 
 
 def explain_missing_decision(data: dict[str, Any]) -> str:

@@ -36,6 +36,7 @@ class DecisionRecord:
     changes: dict[str, Any] = field(default_factory=dict)
     # These are filled in on first use, because all steps of the decision share them.
     scene: Scene | None = None
+    completed: Mapping[str, Any] | None = None
     remedies: list[list[str]] | None = None
     fix: dict[str, str] | None = None
 

@@ -43,7 +43,7 @@ def group_nodes(
         group
         for plugin in ran
         if record.get("refused", plugin)
-        for group in _group_rejected(record, plugin)
+        for group in _group_rejected(scene, record, plugin)
     ]
     winner = record.get("node")
     feasible = list(totals) or ([winner] if winner and winner not in rejected else [])
@@ -82,8 +82,8 @@ def _explain_skip(record: DecisionRecord) -> str:
     return f"not checked: the search stops when {record.get('feasible')} nodes pass"
 
 
-def _group_rejected(record: DecisionRecord, plugin: str) -> list[NodeGroup]:
-    rejected, count = record.get("rejected"), record.cite("refused", plugin)
+def _group_rejected(scene: Scene, record: DecisionRecord, plugin: str) -> list[NodeGroup]:
+    rejected, count = scene.complete(record)["rejected"], record.cite("refused", plugin)
     named = [name for name in rejected if rejected[name]["plugin"] == plugin]
     named.sort(key=get_natural_sort_key)
     if len(named) < count["value"]:

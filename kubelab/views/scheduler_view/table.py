@@ -7,6 +7,7 @@ the verdict and the score move below the node.
 from __future__ import annotations
 
 from kubelab.explain.readers.rejections import format_amount
+from kubelab.sim.interface.plurals import join_names
 from kubelab.views.core.drawing import chips
 from kubelab.views.core.drawing.diagram import (
     draw_card,
@@ -122,7 +123,9 @@ def add_table(picture: Picture, data: Frame, top: float) -> float:
             _add_score(picture, layout, data, row, y + layout.middle)
     bottom = layout.top + len(layout.rows) * layout.pitch
     pending = [pod for pod in data["replicas"] if not pod["node"]]
-    if not (layout.has_pending and pending):
+    # Between two steps, the row stays for the pods that are still to come.
+    is_expecting = data["uncreated"] and data.get("is_at_step")
+    if not (layout.has_pending and (pending or is_expecting)):
         return bottom
     _add_pending(picture, layout, data, pending, bottom)
     return bottom + PENDING_HEIGHT
@@ -171,6 +174,16 @@ def _add_axis(picture: Picture, layout: Layout, resource: str) -> None:
     picture.add("axis", 0, layout.top - 6, body, layer=GROUND, facts=facts)
 
 
+def _choose_question(data: Frame) -> str:
+    """Return what a filter's step asks. The last one stands for all that have rejected a node."""
+    gates = [gate for gate in data["gates"] if gate["plugin"] == data["step"][1]]
+    if gates and data["next"][0] == "end":
+        gates = [gate for gate in data["gates"] if gate["lost"]] or gates
+    if len(gates) > 1:
+        return join_names([gate["title"].lower() for gate in gates], len(gates))
+    return str(gates[0]["ask"]) if gates else ""
+
+
 def _add_header(picture: Picture, layout: Layout, data: Frame, y: float) -> None:
     body, stage, end = "", "", picture.width - 4
     number = data["shown"]["number"] if has_replicas(data) else None
@@ -181,8 +194,10 @@ def _add_header(picture: Picture, layout: Layout, data: Frame, y: float) -> None
     elif layout.has_bars:
         _add_axis(picture, layout, data["resource"])
     if data["decided"] and data["step"][0] != "take" and not stage:
-        asks = (gate["ask"] for gate in data["gates"] if gate["plugin"] == data["step"][1])
-        stage = ": ".join(["Filter" if number is None else f"Filter for pod {number}", *asks])
+        stage = "Filter" if number is None else f"Filter for pod {number}"
+        if question := _choose_question(data):
+            has_room = measure_text(f"{stage}: {question}", 12) <= end - layout.verdict_x
+            stage = f"{stage if has_room else 'Filter'}: {question}"
     body += draw_label(layout.verdict_x, 18, stage, end - layout.verdict_x, size=12, fill="muted")
     if points := data["points"]:
         names = [describe_plugin(points, *column["plugins"]) for column in points["columns"]]

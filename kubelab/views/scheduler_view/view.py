@@ -35,6 +35,7 @@ from kubelab.views.scheduler_view.placement import (
     describe_draft,
     explain_lead,
     find_decisive_plugin,
+    summarize_binding,
     summarize_preview,
     summarize_replicas,
     summarize_stall,
@@ -221,13 +222,15 @@ def describe_frame(data: dict[str, Any]) -> Words:
         result = summarize_replicas(data) or result
         if data["eviction"] and (data["is_confirmation"] or (result and result.is_failure)):
             text, result = "", _put_preemption_first(data, result)
+        if data.get("is_binding"):
+            result = summarize_binding(data, result)
     elif data["unchanged"] and data["replicas"][1:] and data["done"]:
         text, result = "", summarize_preview(data)
     tables = [*_build_tables(data), *tables]
     return Words(
         alt=alt + describe_chips(data["chips"]),
         sentence=f"{text.removesuffix('.')}{note}." if text else "",
-        why=_explain_decisive_score(data),
+        why=data.get("replaces") or _explain_decisive_score(data),
         result=result._replace(title=result.title + note) if result else None,
         tables=tuple(table for table in tables if table.rows),
     )

@@ -70,7 +70,7 @@ def test_each_fault_stays_with_its_nodes():
     title, why = read_headline(view)
     assert title == "No node fits web, so it stays Pending."
     assert "node-1 is cordoned." in why
-    assert "node-2 has the untolerated taint gpu=yes." in why
+    assert "node-2 has the untolerated taint gpu=yes:NoSchedule." in why
     assert "node-3 and node-4 have no room for the requested 30 CPU." in why
 
 

@@ -341,7 +341,7 @@ def test_groups_add_up_to_the_message_and_open_on_click_or_search():
     assert "2 node(s) were unschedulable, 3 node(s) had untolerated" in view.frame["message"]
     assert [row["reason"] for row in groups] == [
         "are cordoned",
-        "have the untolerated taint a=b",
+        "have the untolerated taint a=b:NoSchedule",
         "have no room for the requested 5 CPU",
     ]
     assert audit_of(view) == []

@@ -185,7 +185,9 @@ def _draw_messages(picture: Picture, layout: Layout, data: Frame) -> None:
                 anchor = _find_free_corner(picture, layout, data)
         elif source.kind == target.kind == "component" and "/" in source.key:
             points = _route_within_node(start, end)
-            anchor = _get_middle(layout.route_to_api(layout.nodes[source.key.partition("/")[2]]))
+            # The label goes above the node, after those of the arrows that end there.
+            node = layout.nodes[source.key.partition("/")[2]]
+            anchor = _get_middle(layout.route_to_api(node, len(arrows)))
         elif source.key != "you" or target.y == source.y or end == layout.column:
             points = layout.route_between(start, end)
             anchor = min(start.cx, end.cx), points[len(points) // 2][1]

@@ -31,7 +31,7 @@ from kubelab.explain.records.holds import describe_hold, list_holds
 from kubelab.explain.records.outages import find_last_link_change, list_faults_until
 from kubelab.explain.records.waits import DEADLINES, Wait, format_duration, list_pending_waits
 from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper
-from kubelab.explain.story import find_latest_start, get_story
+from kubelab.explain.story import find_latest_start, find_story_span, get_story
 from kubelab.explain.wording.decisions import describe_actor
 from kubelab.explain.wording.naming import name_leader
 from kubelab.explain.wording.titles import MAX_REASON_LENGTH
@@ -294,6 +294,10 @@ def _introduce(troubles: str) -> str:
 def describe_age(view: View) -> str:
     """Say how long before the clock's time the step in the picture happened, if it is old."""
     trace, cursor = view.cluster.trace, view.cursor
+    if view.kind.name == "scheduler":
+        # A decision is still the news of its story when the pod has started, some seconds later.
+        if cursor.focus >= find_story_span(view.cluster, cursor.event)[0]:
+            return ""
     age_ns = get_time_ns(trace, cursor) - trace[cursor.focus - 1].ns if cursor.focus else 0
     return _format_age(age_ns) if age_ns >= SECOND else ""
 

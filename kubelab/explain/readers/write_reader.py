@@ -10,6 +10,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, namespace_of
 from kubelab.control_plane.controllers.deployment.rolling import REVISION
 from kubelab.control_plane.controllers.util.pods import is_terminating
+from kubelab.explain.past import find_object
 from kubelab.explain.readers import transitions
 from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.explain.readers.event_reader import is_kill
@@ -136,7 +137,7 @@ class WriteReader:
             )
         if transition.kind is MilestoneKind.SCHEDULED and decision:
             is_told = decision.event in self._early_choices
-            return Obj(_read_attempt(cluster, pod, decision), is_decision_told=is_told)
+            return Obj(_read_attempt(cluster, decision), is_decision_told=is_told)
         if transition.kind is MilestoneKind.NODE_SELECTED and decision:
             self._early_choices.add(decision.event)
             return _read_attempt(cluster, decision)
@@ -158,15 +159,16 @@ class WriteReader:
         return OLD if may_be_old and _is_outdated(cluster, write.revision, obj) else ""
 
 
-def _read_attempt(cluster: ClusterLike, pod: Obj, decision: Decision) -> Obj:
+def _read_attempt(cluster: ClusterLike, decision: Decision) -> Obj:
     """Return the built-in scheduler's record of the filters and scores behind a binding."""
     if decision.reason == "bind-to-named-node":
         return Obj(is_pinned=True)
     trace = cluster.trace
     detail = trace[decision.event - 1].detail if decision.event > trace.begins else EMPTY
     if "InterPodAffinity" in detail.get("refused", ()):
-        reader = AffinityReader(cluster.at(event=decision.event), pod)
-        return Obj(attempt=reader.complete_decision(detail))
+        moment = cluster.at(event=decision.event)
+        if pod := find_object(moment, "Pod", detail["pod"]):
+            return Obj(attempt=AffinityReader(moment, pod).complete_decision(detail))
     return Obj(attempt=detail) if "looked" in detail else EMPTY
 
 

@@ -102,8 +102,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     # etcd only passes a watch event on, so it stays quiet unless it stores something.
     involved = [hop["receiver"]["value"] for hop in hops]
     for hop in hops:
-        if not hop["watch"] or hop is hops[-1] or get_role(hop["sender"]["value"]) != "etcd":
-            involved.append(hop["sender"]["value"])
+        sender = hop["sender"]["value"]
+        if not hop["watch"] or hop is hops[-1] or get_role(sender) != "etcd":
+            involved.append(sender)
     for one in events:
         if get_role(one.target) == get_role(events[0].target):
             involved += steps.get_initiator(one), steps.get_event_handler(one)["value"]

@@ -264,8 +264,7 @@ def _describe_life(
     data["chain"] = list(getattr(runtime, "chain", ()))
     data["is_acting"] = bool(cursor.chapter and cursor.chapter.actor == f"kubelet/{life['node']}")
     data["sends"] = _list_messages(cluster.trace, cursor, pod, numbers, life["reports"])
-    # A hollow node has no runtime, and no kubelet of its own to draw messages for.
-    if runtime and cursor.chapter and cursor.shows == CHAPTER and list_kubelet_work(cursor.chapter):
+    if cursor.chapter and cursor.shows == CHAPTER and list_kubelet_work(cursor.chapter):
         chapters = list_chapters(cluster, get_story(cluster, cursor.event), options)
         if arrival := find_arrival(cluster, chapters, cursor.chapter, pod):
             watch = _make_message(arrival, "api", "kubelet", "watch", watch=True, is_arrival=True)

@@ -33,9 +33,3 @@ def test_only_the_first_chapter_has_the_watch(name, show):
     set_up(cluster, PODS[name])
     first, *later = list_watches(show(cluster, by="chapter"))
     assert first and not any(later)
-
-
-def test_the_map_of_a_large_cluster_has_it_too():
-    cluster = start(60)
-    set_up(cluster, PODS["replicas"])
-    assert list_watches(views.architecture(cluster, by="chapter")) == [True]

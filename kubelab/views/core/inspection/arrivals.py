@@ -7,11 +7,8 @@ from collections.abc import Iterable
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import Chapter
 from kubelab.explain.index import index_of
-from kubelab.explain.readers.milestone_kinds import MilestoneKind
-from kubelab.explain.story import find_story_span, get_story
+from kubelab.explain.story import find_story_span
 from kubelab.sim.kernel import Event
-
-SHARED_KUBELETS = "kubelets"
 
 
 def list_kubelet_work(chapter: Chapter) -> dict[int, str]:
@@ -33,8 +30,6 @@ def find_arrival(
         return None
     arrival = index_of(cluster, "arrivals", _get_arriving_pod).find_last(pod, min(own))
     if not arrival or arrival < find_story_span(cluster, chapter.end)[0]:
-        arrival = _find_hollow_arrival(cluster, pod, min(own))
-    if not arrival:
         return None
     for earlier in chapters:
         if earlier.position >= chapter.position:
@@ -45,26 +40,6 @@ def find_arrival(
         ):
             return None
     return cluster.trace[arrival - 1]
-
-
-def _find_hollow_arrival(cluster: ClusterLike, pod: str, until: int) -> int | None:
-    """Find the pod's binding in the one watch that the kubelets of a large cluster share."""
-    if SHARED_KUBELETS not in cluster.world.components:
-        return None
-    for one in reversed(get_story(cluster, until).milestones):
-        if one.kind is MilestoneKind.SCHEDULED and one.subject.key == pod and one.event < until:
-            revision = str(cluster.trace[one.event - 1].detail.get("revision"))
-            return index_of(cluster, "shared watch", _get_shared_revision).find_last(
-                revision, until
-            )
-    return None
-
-
-def _get_shared_revision(event: Event) -> str:
-    is_shared = event.verb == "watched" and event.target == SHARED_KUBELETS
-    return (
-        str(event.detail.get("revision")) if is_shared and event.detail.get("kind") == "Pod" else ""
-    )
 
 
 def _get_arriving_pod(event: Event) -> str:

@@ -7,11 +7,13 @@ from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import STEP
+from kubelab.explain.index import index_of
 from kubelab.explain.story import find_previous_display, find_story_span
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.workload_colors import get_workload_colors
+from kubelab.views.core.stepping.by_stage import EPISODE_GAP_NS
 from kubelab.views.core.stepping.episodes import Episode
 from kubelab.views.core.view import View
 from kubelab.views.scheduler_view.other_apps import list_other_apps
@@ -78,6 +80,8 @@ def _group_attempts(view: View, since: int, until: int) -> dict[Subject, list[At
             arrivals[pod] = [stop]
             latest.pop(pod, None)
         elif event.verb in ATTEMPTS:
+            if _is_premature(view.cluster, event, until):
+                continue
             attempt = Attempt(event, [*arrivals.pop(pod, ()), stop])
             if (
                 pod not in latest
@@ -89,6 +93,22 @@ def _group_attempts(view: View, since: int, until: int) -> dict[Subject, list[At
         elif pod in latest:
             latest[pod].stops.append(stop)
     return apps
+
+
+def _is_premature(cluster: ClusterLike, event: Event, until: int) -> bool:
+    """Check for a failed retry that another follows at once, without any action in between.
+
+    An uncordon wakes a pod before the cordon's taint is gone, and again a moment later.
+    """
+    pod, detail = get_event_pod(event), event.detail
+    if detail.get("node") or detail.get("victims") or not find_attempt(cluster, pod, event.id - 1):
+        return False
+    end = min(find_story_span(cluster, event.id)[1], until)
+    events = index_of(cluster, "scheduling", get_event_pod).ids[pod]
+    following = next((cluster.trace[one - 1] for one in events if event.id < one <= end), None)
+    if following is None or following.verb not in ATTEMPTS:
+        return False
+    return following.ns - event.ns <= EPISODE_GAP_NS
 
 
 def _has_had_trouble(cluster: ClusterLike, attempts: list[Attempt]) -> bool:

@@ -15,7 +15,7 @@ from kubelab.views.scheduler_view.table import describe_plugin
 BINDING = "Binding only asks the API server to set spec.nodeName, and starts nothing."
 
 
-def _list_gaps(points: Frame) -> str:
+def list_gaps(points: Frame) -> str:
     gaps = sorted(points["gaps"].items(), key=lambda entry: -entry[1]["value"])
     parts = [f"{describe_plugin(points, name)[0]} {gap['value']:+}" for name, gap in gaps]
     return ", ".join(parts).replace(" -", " −")
@@ -29,7 +29,7 @@ def explain_lead(points: Frame) -> str:
             rival = f"{'at least ' * points['more_may_tie']}{count} other nodes"
         return f"{best} ties with {rival}, and ties are broken at random."
     relation = "leads" if lead > 0 else "trails"
-    return f"{best} {relation} {rival} by {abs(lead)}: {_list_gaps(points)}."
+    return f"{best} {relation} {rival} by {abs(lead)}: {list_gaps(points)}."
 
 
 def find_decisive_plugin(data: Frame) -> str:
@@ -56,7 +56,7 @@ def _explain_choice(data: Frame) -> str:
     counts, rival = Counter(one["node"] for one in earlier), points["rival"]
     if find_decisive_plugin(data) == "PodTopologySpread" and counts[winner] < counts[rival]:
         reason = f"had fewer of these pods than {rival}"
-        return f"For {pod}, {winner} wins because it {reason}: {_list_gaps(points)}."
+        return f"For {pod}, {winner} wins because it {reason}: {list_gaps(points)}."
     return f"For {pod}, {explain_lead(points)}"
 
 

@@ -35,6 +35,7 @@ from kubelab.views.scheduler_view.placement import (
     describe_draft,
     explain_lead,
     find_decisive_plugin,
+    list_gaps,
     summarize_binding,
     summarize_preview,
     summarize_replicas,
@@ -154,6 +155,8 @@ def _describe_margin(data: Frame) -> str:
 
 def _explain_decisive_score(data: dict[str, Any]) -> str:
     plugin = "" if data["what_if"] or data["step"][0] != "end" else find_decisive_plugin(data)
+    if plugin and len(data["points"]["gaps"]) > 1:
+        return f"{describe_preference(plugin)} In points: {list_gaps(data['points'])}.".strip()
     return plugin and describe_preference(plugin)
 
 
@@ -220,7 +223,9 @@ def describe_frame(data: dict[str, Any]) -> Words:
         text, result = "", summarize_stall(data)
     elif not data["what_if"]:
         result = summarize_replicas(data) or result
-        if data["eviction"] and (data["is_confirmation"] or (result and result.is_failure)):
+        is_result = data["is_confirmation"] or (result and result.is_failure)
+        # While stepping, the preemption has had a step of its own.
+        if data["eviction"] and is_result and not data["is_at_step"]:
             text, result = "", _put_preemption_first(data, result)
         if data.get("is_binding"):
             result = summarize_binding(data, result)

@@ -149,14 +149,13 @@ def _describe_margin(data: Frame) -> str:
     points = data["points"]
     if plugin := find_decisive_plugin(data):
         lead = plural(points["lead"]["value"], "point")
-        return f"it is {lead} ahead of {points['rival']}, mainly due to {plugin}."
+        gaps = f" ({list_gaps(points)})" if len(points["gaps"]) > 1 else ""
+        return f"it is {lead} ahead of {points['rival']}, mainly due to {plugin}{gaps}."
     return explain_lead(points)
 
 
 def _explain_decisive_score(data: dict[str, Any]) -> str:
     plugin = "" if data["what_if"] or data["step"][0] != "end" else find_decisive_plugin(data)
-    if plugin and len(data["points"]["gaps"]) > 1:
-        return f"{describe_preference(plugin)} In points: {list_gaps(data['points'])}.".strip()
     return plugin and describe_preference(plugin)
 
 

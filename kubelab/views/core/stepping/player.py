@@ -194,7 +194,11 @@ class Player:
             self._show(known._replace(notice=""))
             self.is_fresh = known.is_animated
         elif not self.pending and (following := self.tour.find_neighbor(1)):
+            origin, trail = self.arrival, self._trail
             self.open_step(following)
+            # A later step may run an unfinished story, and Back still has to retrace these.
+            trail.add(origin, self.arrival)
+            self._trail = trail
             self.is_fresh = True
         else:
             self.run(moves.step)

@@ -13,7 +13,7 @@ from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.health.problems import Problem, Problems, blame_setting
 from kubelab.explain.records.writers import iter_causes
 from kubelab.explain.traffic.packets import Failure, list_consequences, name_root_cause, shorten
-from kubelab.network.dns.narration import NO_RESPONSE, explain_missing_name
+from kubelab.network.dns.narration import explain_missing_name
 from kubelab.network.dns.resolver import PORT
 from kubelab.network.dns.upstream import ONLY_SITE, PUBLIC_NAME
 from kubelab.network.resolvconf import CLUSTER_DNS, CLUSTER_DOMAIN, parse
@@ -139,39 +139,10 @@ class LookupRecord:
                 if "source" in one.detail and "rcode" in one.detail:
                     self.responses.append(one.detail)
 
-    def _find_response(self, name: str) -> Detail:
+    def find_response(self, name: str) -> Detail:
         """Return CoreDNS's response for a name, preferring one with records."""
         responses = [one for one in self.responses[::-1] if one.get("name") == name]
         return max(responses, key=lambda one: bool(one.get("answers")), default={})
-
-    def is_answered_by_coredns(self) -> bool:
-        """Check whether CoreDNS has responded for the name that the last event is about."""
-        return bool(self._find_response(self.events[-1].detail.get("name", "")))
-
-    def describe_query(self) -> Caption | None:
-        """Sum up the queries for one name, if the last event finished them."""
-        detail = self.events[-1].detail
-        if "rcode" not in detail or not ("next" in detail or "result" in detail):
-            return None
-        name, response = detail["name"].removesuffix("."), self._find_response(detail["name"])
-        results = [one for one in self.results if one["name"] == detail["name"]]
-        result = max(results[::-1], key=lambda one: bool(one.get("answers")))
-        step = "The search ends."
-        if "next" in detail:
-            step = f"The resolver tries {detail['next'].removesuffix('.')} next."
-        if not result.get("origin") and result["rcode"] in (*NO_RESPONSE, "UNREACHABLE"):
-            return Caption(f"No name server answers the query for {name}", step)
-        server = "CoreDNS" if response else f"The name server {result.get('server')}"
-        if result.get("answers"):
-            title = f"{server} answers {describe_response(response or result)} for {name}"
-            return Caption(title, "The first name that has a record ends the search.")
-        why = ""
-        if response.get("origin") == "upstream":
-            why = "The name is outside the cluster, so that is the upstream server's answer."
-        elif result["rcode"] == "NXDOMAIN" and (reason := explain_missing_name(response)):
-            why = f"{reason[0].upper()}{reason[1:]}."
-        title = f"{server} returns {describe_response(result)} for {name}"
-        return Caption(title, join_sentences(why, step))
 
     def describe_answer(self) -> Caption:
         """Return the address that a finished lookup found, or the root cause of its failure."""
@@ -199,7 +170,7 @@ class LookupRecord:
         return Caption(f"{self.name} {verb}, because {cause.title}", cause.why, is_failure=True)
 
     def _describe_success(self, end: Detail) -> Caption:
-        response = self._find_response(end["name"])
+        response = self.find_response(end["name"])
         source, kind = response.get("source") or {}, self.start.detail["type"]
         results = [one for one in self.results if one["name"] == end["name"]]
         records = [record for one in results for record in one.get("answers", ())]
@@ -240,7 +211,7 @@ class LookupRecord:
         failed = [one for one in self.results if one["rcode"] not in ("NOERROR", "NXDOMAIN")]
         result = failed[0] if failed else self.results[-1]
         if result.get("origin"):
-            problem = self._find_response(result["name"]).get("problem")
+            problem = self.find_response(result["name"]).get("problem")
             why = f"CoreDNS reports: {problem}." if problem else setting
             return Caption(f"the name server returns {result['rcode']}", why)
         packets = [one for one in self.events if one.target.startswith("kernel/")]

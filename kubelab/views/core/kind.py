@@ -95,6 +95,7 @@ class Kind:
     # A picture with its own time axis has a slider instead of the time track.
     has_chapters: bool = True
     # Assigns a stop to the view's own chapters. By default, the view tells the cluster's story.
+    # While the view steps by these chapters, `frame` gets the option `by_stage`.
     stages: Callable[[Any, Event, dict[str, Any]], Stages] | None = None
     # Returns whether the options leave the subject open, so that the view can follow the story.
     is_general: Callable[[Mapping[str, object]], bool] | None = None

@@ -6,5 +6,8 @@ and `hops.py` read the trace, `records.py` and `scene.py` add the Services and t
 the learner to predict each step. `zones.py` reads the records of each CoreDNS pod, `origin.py` puts
 them beside the objects that they come from, and `record_chapters.py` tells how they change.
 
+`dns_subject.py` chooses what the DNS view shows. `lookup_stages.py` divides a lookup into steps,
+`lookup_frame.py` collects the data of one, and `stage_words.py` and `dns_words.py` tell it.
+
 Upstream: comparable to `dig +search +showsearch`, `iptables-save` and `conntrack -L`.
 """

@@ -1,4 +1,4 @@
-"""The chapters of a lookup, one for each name that it tries, and those of a request."""
+"""The chapters of a lookup and of a request, and the one at which a view opens."""
 
 from __future__ import annotations
 
@@ -12,6 +12,8 @@ from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.stepping import cursors
 from kubelab.views.core.stepping.stages import Stages
 from kubelab.views.core.view import View
+from kubelab.views.request_view.hops import read_hops
+from kubelab.views.request_view.lookup_stages import read_stages
 from kubelab.views.request_view.lookups import list_causes
 
 # The verbs of the events in which a request starts.
@@ -47,17 +49,12 @@ def open_at(view: View, cursor: Cursor) -> Cursor:
     return cursors.at_stop(view, stop)._replace(event=max(stop, cursor.event))
 
 
-def get_lookup_stages(cluster: ClusterLike, event: Event) -> Stages:
-    chain = list_causes(cluster, event, ("lookup",))
-    if event.verb == "lookup":
-        label = "resolv.conf"
-    elif event.verb == "resolved":
-        label = "Address" if event.detail.get("connects") else "Result"
-    else:
-        label = f"Query {1 + sum(bool(cause.detail.get('next')) for cause in chain[1:])}"
+def get_lookup_stages(cluster: ClusterLike, event: Event, *, is_quiz: bool) -> Stages:
+    start, parts = read_stages(cluster, event, is_quiz=is_quiz)
     # The lookup of a request has the same subject as the rest of it.
-    start = cluster.trace[(chain[-1].cause or chain[-1].id) - 1]
-    return Stages(start.id if start.verb in PROGRAMS else chain[-1].id, [label])
+    program = cluster.trace[(start.cause or start.id) - 1]
+    subject = program.id if program.verb in PROGRAMS else start.id
+    return Stages(subject, [stage.label for stage in parts])
 
 
 def get_request_stages(cluster: ClusterLike, event: Event, parts: int) -> Stages:
@@ -68,5 +65,15 @@ def get_request_stages(cluster: ClusterLike, event: Event, parts: int) -> Stages
     elif event.verb == "received":
         label = "Server"
     else:
-        label = "Network" if event.detail.get("kind") == "request" else "Response"
+        label = _label_arrival(event) if event.detail.get("kind") == "request" else "Response"
     return Stages(list_causes(cluster, event, PROGRAMS)[-1].id, [label] * parts)
+
+
+def _label_arrival(event: Event) -> str:
+    """Return the stage in which a request reaches a node. Only a loss is a stage of its own."""
+    hops = read_hops(event)
+    if hops[-1]["bad"]:
+        return "Network"
+    # A request from outside meets the Service's rules only on the node that it enters.
+    is_rewritten = any(hop["before"] != hop["after"] for hop in hops)
+    return "Rules" if is_rewritten or hops[-1]["does"] == "forwarded" else "Server"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from itertools import pairwise
 from typing import Any
 
 from kubelab.views.core.drawing.diagram import (
@@ -29,6 +30,8 @@ from kubelab.views.request_view.records import find_namesakes
 # The distance from the top of CoreDNS's card to the middle of its pod, and a record's height.
 POD_Y, LINE = 44, 20
 MAX_SERVERS = 4
+# The first namespace has at most this many rows if the second one matters too.
+SHARED_ROWS = 2
 Frame = dict[str, Any]
 # A line among the records: its name, its value, how it is marked, and the object that it selects.
 Record = tuple[str, str, str, tuple[str, str]]
@@ -40,8 +43,9 @@ def add_coredns(picture: Picture, data: Frame, x: float, y: float, w: float, h: 
     is_absent = not (path["server"] or ready["value"])
     is_down = is_absent and not data.get("is_starting")
     actor = path["actor"] if path["actor"] and path["actor"]["value"] == path["server"] else None
+    is_active = bool(actor or (data["step"] == "record" and path["server"]))
     body = draw_card(
-        0, 0, w, h, tone="dns" * bool(path["server"]), active=bool(actor), failed=is_down, radius=10
+        0, 0, w, h, tone="dns" * bool(path["server"]), active=is_active, failed=is_down, radius=10
     )
     ink = "deep-alarm" if is_down else "deep-dns" if path["server"] else "ink"
     body += draw_label(14, 19, "CoreDNS", 80, size=14, bold=True, fill=ink)
@@ -134,54 +138,103 @@ def _add_plugins(picture: Picture, data: Frame, x: float, y: float, w: float) ->
     picture.put("plugins", x, y, w, 18, body, facts=tuple(data["path"]["recorded"].values()))
 
 
+def _list_relevant(data: Frame, found: list[str]) -> list[str]:
+    """List the Services that a name may mean. Most are known at once, so their rows stay put."""
+    if not data["asked"]:
+        return []
+    labels, own = data["name"].lower().split("."), data["pod"].partition("/")[0]
+    named = [f"{namespace}/{name}" for name, namespace in pairwise(labels)]
+    named += [f"{own}/{labels[-1]}"]
+    if data["type"] == "PTR":
+        address = ".".join(labels[3::-1])
+        named = [key for key, value in data["records"].items() if value == address]
+    exact = [key for key in named if key in data["records"]]
+    keys = exact or find_namesakes(data["records"], data["name"])
+    # With a search domain of its own or a rewrite, a pod can find any other Service.
+    return keys if set(found) <= set(keys[:1]) else found
+
+
 def _group_records(data: Frame) -> dict[str, list[Record]]:
-    """Return the lines of each namespace, with those that the query is about first."""
+    """Return the lines of the two namespaces that matter most, each with the likeliest first."""
     source = get_recorded(data["path"]).get("source") or {}
-    groups: dict[str, list[Record]] = {}
     marked = [source["service"]] if "service" in source else []
-    if source.get("missing") == "service" and find_namesakes([source["name"]], data["name"]):
-        namespace, _, name = source["name"].partition("/")
-        groups[namespace] = [(f"no {name} here", "", "missing", ("", ""))]
-    if source.get("missing") or data["result"] == "NXDOMAIN":
+    relevant = _list_relevant(data, marked)
+    # A namesake in another namespace explains the result, but CoreDNS never looks at it.
+    if data["result"] and (source.get("missing") or data["result"] == "NXDOMAIN"):
         marked = marked or find_namesakes(data["records"], data["name"])
     own = data["pod"].partition("/")[0]
+    groups: dict[str, list[Record]] = {}
+    if data["asked"] and data["records"] and "." not in data["name"] and "endpoints" not in source:
+        # A short name is looked for in the pod's namespace first, even if that has no Services.
+        groups[own] = []
     for key in sorted(
         data["records"],
-        key=lambda key: (key not in marked, not key.startswith(f"{own}/"), "kube-" in key, key),
+        key=lambda key: (key not in relevant, not key.startswith(f"{own}/"), "kube-" in key, key),
     ):
         namespace, _, name = key.partition("/")
         value, mark = data["records"][key], "match" if key in marked else ""
-        endpoints = source.get("endpoints", ()) if key == source.get("service") else ()
         if key == source.get("service") and "total" in source:
             value = f"{source['ready']} of {source['total']} ready"
         rows = groups.setdefault(namespace, [])
         rows.append((name, value, mark, ("Service", key)))
-        rows += [
-            (pod, address if is_ready else "not ready", "pod", ("Pod", f"{namespace}/{pod}"))
-            for pod, address, is_ready in endpoints
-        ]
-    return groups
+        if key == source.get("service") and source.get("endpoints"):
+            # The endpoints take the place of the other Services, rather than push them down.
+            rows += [
+                (pod, address if is_ready else "not ready", "pod", ("Pod", f"{namespace}/{pod}"))
+                for pod, address, is_ready in source["endpoints"]
+            ]
+            break
+    shown = list(groups)[:2]
+    if (missing := _find_missing(data)[0]) and missing not in shown:
+        shown[1:] = [missing]
+    if shown[1:] and (
+        missing == shown[1] or any(key.startswith(f"{shown[1]}/") for key in relevant)
+    ):
+        del groups[shown[0]][SHARED_ROWS:]
+    return {namespace: groups.get(namespace, []) for namespace in shown}
+
+
+def _find_missing(data: Frame) -> tuple[str, Record | None]:
+    """Return the namespace in which CoreDNS has looked for a Service in vain, and a line for it."""
+    source = get_recorded(data["path"]).get("source") or {}
+    if source.get("missing") != "service" or not find_namesakes([source["name"]], data["name"]):
+        return "", None
+    namespace, _, name = source["name"].partition("/")
+    return namespace, (f"no {name} here", "", "missing", ("", ""))
 
 
 def _add_records(picture: Picture, data: Frame, x: float, y: float, w: float, h: float) -> None:
     """Draw the records of the two most relevant namespaces, and count the other Services."""
-    groups = list(_group_records(data).items())[:2]
+    if data["is_unsynced"] and not data["records"]:
+        picture.add("records/none", x, y, draw_label(4, 14, "It has no records.", w, fill="muted"))
+        return
+    groups = _group_records(data)
+    searched, missing = _find_missing(data)
     facts: tuple[Fact, ...] = tuple(data["path"]["recorded"].values())
     if picture.width < STACK_BELOW:
-        for row in [row for _, rows in groups for row in rows if row[2] or not data["asked"]][:1]:
-            _add_record(picture, row, x, y - 1, w, facts)
+        marked = [row for rows in groups.values() for row in rows if row[2] or not data["asked"]]
+        if first := missing or next(iter(marked), None):
+            _add_record(picture, first, x, y - 1, w, facts)
         return
+    source = get_recorded(data["path"]).get("source") or {}
+    read = (source.get("service") or source.get("name", "")).partition("/")[0]
     bottom, shown = y + h - 18, 0
-    for index, (namespace, rows) in enumerate(groups):
-        # The second namespace needs room only if the name was found there.
-        is_needed = index == 0 and groups[1:] and groups[1][1][0][2] == "match"
-        rows = rows[: max(int((bottom - y - 28 - 56 * bool(is_needed)) // LINE), index == 0)]
-        if not rows:
+    for index, (namespace, rows) in enumerate(groups.items()):
+        capacity = max(int((bottom - y - 28) // LINE), index == 0)
+        if not capacity:
             break
+        rows = rows[:capacity]
         height = 28 + LINE * len(rows)
+        # What is missing stands beside the heading, so that no row has to move.
+        note = missing if namespace == searched else None
+        free = w - 18 - min(measure_text(namespace, 13, True), w / 3)
+        taken = min(measure_text(note[0], 13) + 24, free) if note else 0
+        ink = "deep-ok" if data["step"] == "record" and namespace == read else "ink"
         body = draw_rect(0, 0, w, height, radius=8, fill="paper")
-        body += draw_label(10, 18, namespace, w - 20, bold=True)
+        body += draw_label(10, 18, namespace, w - 16 - taken, bold=True, fill=ink)
         picture.put(f"namespace/{namespace}", x, y, w, height, body, layer=GROUND)
+        if note:
+            _add_record(picture, note, x + w - 4 - taken, y + 4, taken, facts)
         for at, row in enumerate(rows):
             _add_record(picture, row, x + 4, y + 24 + LINE * at, w - 8, facts)
         shown += sum(row[3][0] == "Service" for row in rows)

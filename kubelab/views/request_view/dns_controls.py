@@ -260,7 +260,7 @@ class DnsControls:
         elif self.data["scene"] and not (self.data["request"] or self.data["origin"]):
             others += [card["action"]] if "action" in card else []
             card["action"] = Control("details", "Show the queries", apply=self._show_details)
-        elif self.pod:
+        elif self.pod and (self.data["step"] != "file" or self.data["origin"]):
             label = "Show the queries" if self.data["shows_file"] else "Show resolv.conf"
             label = "Show the records" if self.data["shows_file"] and self.data["origin"] else label
             link = Control("details", label, style="link", apply=self._show_details)

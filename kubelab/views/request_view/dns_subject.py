@@ -95,6 +95,7 @@ def _build_subject_frame(
         "servers": servers,
         "explains": explains,
         "covers_lookup": not follows_services,
+        "shows_file": bool(options.get("file")),
     }
 
 

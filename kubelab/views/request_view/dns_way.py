@@ -12,11 +12,13 @@ from kubelab.views.core.drawing.diagram import (
     draw_link,
     draw_panel,
 )
+from kubelab.views.core.drawing.evidence import constant
 from kubelab.views.core.drawing.fonts import measure_text, shorten_host_name, shorten_name
 from kubelab.views.core.drawing.marks import GONE, draw_badge
 from kubelab.views.core.drawing.picture import GROUND, STACK_BELOW, Picture, Piece, draw_rect
 from kubelab.views.core.frames.words import plural
 from kubelab.views.request_view.hops import Arrow, get_packet_patterns
+from kubelab.views.request_view.lookups import RESULTS
 from kubelab.views.request_view.query_path import QueryPath
 from kubelab.views.request_view.records import CoreDnsPod, DnsService
 from kubelab.views.request_view.shapes import GATE_WIDTH, Route, add_message, add_trail
@@ -57,6 +59,7 @@ def add_service(
     *,
     is_stale: bool,
     is_starting: bool,
+    is_active: bool,
 ) -> None:
     """Draw the name server's address, and what the rules on the client's node have made of it."""
     key, ready, w = service["key"], service["ready"], SERVICE_WIDTH
@@ -67,7 +70,9 @@ def add_service(
     note = path["nameserver"]
     count = f"{note} · {plural(ready['value'], 'endpoint')}"
     note = count if service["exists"] and measure_text(count, 12) <= w - 14 else note
-    body = draw_panel(w, SERVICE_HEIGHT, tone="alarm" if has_failed else "", dashed=True)
+    body = draw_panel(
+        w, SERVICE_HEIGHT, tone="alarm" if has_failed else "dns" * is_active, dashed=True
+    )
     body += draw_label(8, 17, title, w - 14, bold=True)
     body += draw_label(8, 33, note, w - 14, size=12, fill="muted")
     has_rule = path["dnat"] or path["rejected"]
@@ -159,7 +164,13 @@ def find_chosen_pod(path: QueryPath, pods: Sequence[CoreDnsPod]) -> CoreDnsPod |
 
 
 def add_lines(
-    picture: Picture, path: QueryPath, arrow: Arrow | None, gate: str, *, is_sent: bool
+    picture: Picture,
+    path: QueryPath,
+    arrow: Arrow | None,
+    gate: str,
+    *,
+    is_sent: bool,
+    has_returned: bool,
 ) -> None:
     """Connect the parts of the way as far as the query has come. A `gate` may have blocked it."""
     network = picture.piece("network")
@@ -188,7 +199,11 @@ def add_lines(
             and (source, target) == legs[-1][:2]
             and target in (arrow["source"], arrow["target"])
         )
-        if is_taken and (arrow is None or (is_broken and not is_covered)):
+        # The way to the upstream server stays marked while its answer travels to the client.
+        stays = is_broken or source == "server"
+        if is_taken and (arrow is None or (stays and not is_covered)):
+            if route and has_returned and not is_broken:
+                route = route._replace(points=route.points[::-1])
             add_trail(picture, source, target, "deep-dns", failed=is_broken, route=route)
         elif route:
             picture.add(f"link/{source}", 0, 0, draw_link(route.points), layer=GROUND)
@@ -196,6 +211,21 @@ def add_lines(
         add_message(
             picture, arrow, "dns", route=_find_route(picture, arrow["source"], arrow["target"])
         )
+
+
+def add_result(picture: Picture, result: str, answers: Sequence[str]) -> None:
+    """Write what a lookup has returned above the line at the client."""
+    route = _find_route(picture, "client", "network") or _find_route(picture, "client", "upstream")
+    if route is None:
+        return
+    words = "no record" if result == "NOERROR" else RESULTS.get(result, "failed")
+    if answers:
+        value = answers[0].partition(" ")[2]
+        fits = len(answers) == 1 and measure_text(value, 12) <= route.room - 4
+        words = value if fits else "answer"
+    ink = "deep-dns" if answers else "deep-alarm"
+    body = draw_label(0, 4, words, route.room, size=12, fill=ink, anchor="middle")
+    picture.add("result", *route.at, body, facts=(constant(words),))
 
 
 def _find_route(picture: Picture, source: str, target: str) -> Route | None:

@@ -7,13 +7,12 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption
-from kubelab.explain.traffic.lookups import LookupRecord, describe_response, explain_name_server
+from kubelab.explain.traffic.lookups import describe_response
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
 from kubelab.views.core.drawing.chips import describe_chips
 from kubelab.views.core.frames.words import Narration, Table, Words, plural
 from kubelab.views.request_view import traffic
-from kubelab.views.request_view.dns_drawing import explain_order
 from kubelab.views.request_view.hops import describe_drop, describe_refusal
 from kubelab.views.request_view.lookups import (
     describe_event,
@@ -23,6 +22,7 @@ from kubelab.views.request_view.origin import (
     describe_origin,
 )
 from kubelab.views.request_view.query_path import get_recorded
+from kubelab.views.request_view.stage_words import explain_order
 
 # The table lists at most this many Services.
 MAX_SERVICES = 100
@@ -31,20 +31,6 @@ MAX_SERVICES = 100
 def join_records(records: list[str], total: int) -> str:
     """Name the first records and count the rest, including those that the trace leaves out."""
     return join_names(records + [""] * (total - len(records))) if records else ""
-
-
-def describe_stage(
-    data: dict[str, Any], cluster: ClusterLike, root: Event, event: Event
-) -> Caption | None:
-    if event.verb == "resolved":
-        return None if data["sentence"] else LookupRecord(cluster, root, event.id).describe_answer()
-    if event.id == root.id and data["questions"]:
-        first = data["questions"][0]["name"].removesuffix(".")
-        title = f"{name_resolver(data['pod'])} tries {first} first"
-        return Caption(title, explain_name_server(root) or explain_order(data))
-    if event.target.startswith("resolver/"):
-        return LookupRecord(cluster, root, event.id).describe_query()
-    return None
 
 
 def narrate_step(data: dict[str, Any], cluster: ClusterLike, event: Event) -> Narration:
@@ -138,7 +124,7 @@ def _describe_lookup(data: dict[str, Any]) -> Words:
     why = "This field is immutable, so changing it takes a new object." if data["draft"] else ""
     if "ndots" in data["draft"]:
         why = "A pod's ndots is immutable, so changing it takes a new pod."
-    result_who = "CoreDNS" if data.get("by_coredns") else ""
+    result_who = data["stage_actor"]
     return Words(alt, sentence, why, actor, who, tables, result, result_who, summary=summary)
 
 

@@ -11,7 +11,6 @@ from kubelab.api.references import choose_client
 from kubelab.explain.cut import Cut
 from kubelab.explain.past import find_object
 from kubelab.explain.records.outages import list_stopped_components
-from kubelab.explain.traffic.lookups import LookupRecord
 from kubelab.network import resolvconf
 from kubelab.network.dns.zone import describe_target
 from kubelab.network.payloads import describe_reply
@@ -21,8 +20,9 @@ from kubelab.views.core.drawing.evidence import cite
 from kubelab.views.core.drawing.palette import get_label
 from kubelab.views.core.drawing.workload_colors import get_workload_tone
 from kubelab.views.request_view.dns_way import find_chosen_pod
-from kubelab.views.request_view.dns_words import describe_stage, join_records, narrate_step
+from kubelab.views.request_view.dns_words import join_records, narrate_step
 from kubelab.views.request_view.hops import read_hops
+from kubelab.views.request_view.lookup_stages import StageKind, read_stages
 from kubelab.views.request_view.lookups import (
     Lookup,
     find_client,
@@ -39,6 +39,7 @@ from kubelab.views.request_view.records import (
     list_servers,
 )
 from kubelab.views.request_view.scene import Moment, build_scene, find_host
+from kubelab.views.request_view.stage_words import describe_stage
 from kubelab.views.request_view.zones import read_zone
 
 # The table lists at most this many of a query's hops.
@@ -85,6 +86,9 @@ def build_lookup_frame(
         "who": "",
         # The result of the stage that ends with this step, as a title and its reason.
         "stage": None,
+        "stage_actor": "",
+        # The kind of that stage, if the picture leaves out what belongs to later ones.
+        "step": "",
         "draft": options.get("draft") or {},
         "preview": get(options, "draft", "line", default=""),
     }
@@ -100,12 +104,22 @@ def build_lookup_frame(
     _read_start(data, cluster, moment, root)
     lookup = Lookup(cluster, root, cursor.focus)
     focus = cluster.trace[cursor.focus - 1]
+    stages = read_stages(cluster, focus, is_quiz=data["hide"]).parts
+    kind = stages[min(cursor.part, len(stages) - 1)].kind
+    if kind == "result":
+        lookup.turn_to_result()
     events = _read_queries(data, lookup, focus)
     data["sentence"], data["actor"], data["who"] = narrate_step(data, cluster, focus)
-    if stage := describe_stage(data, cluster, root, focus):
-        data["stage"] = list(stage)
-        if focus.target.startswith("resolver/") and focus.id != root.id:
-            data["by_coredns"] = LookupRecord(cluster, root, focus.id).is_answered_by_coredns()
+    data |= _read_records(cluster, moment, Cut(event), data)
+    if kind == "file":
+        # The event's own sentence is about the first query, which comes in its second part.
+        data["sentence"], data["shows_file"] = "", True
+    caption, data["stage_actor"] = describe_stage(data, cluster, kind, root, focus, events)
+    data["stage"] = list(caption) if caption else None
+    # A quiz reads its answers from the queries as soon as they are sent.
+    is_whole_stage = caption and options.get("by_stage") and not data["hide"]
+    if is_whole_stage or kind == "file" or (kind == "result" and focus.verb == "resolved"):
+        _keep_to_stage(data, kind, focus)
     if options.get("expanded") and events:
         data["scene"] = build_scene(
             cluster,
@@ -118,7 +132,25 @@ def build_lookup_frame(
             focus=cursor.focus,
             request="query",
         )
-    return data | _read_records(cluster, moment, Cut(event), data)
+    return data
+
+
+def _keep_to_stage(data: dict[str, Any], kind: StageKind, focus: Event) -> None:
+    """Leave out what the last event of a stage has already done for the next stage."""
+    data["step"], queries = kind, data["questions"]
+    if kind in ("file", "names"):
+        data["questions"] = [new_query(one["name"], one["type"], "not yet") for one in queries]
+        data["current"], data["arrow"] = "", None
+    elif kind == "record":
+        for index, query in enumerate(queries):
+            if query["name"] == focus.detail.get("next"):
+                queries[index] = new_query(query["name"], query["type"], "not yet")
+            elif data["answers"] and query["name"] == data["current"]:
+                # The answer returns in the result.
+                waiting = new_query(query["name"], query["type"], "asked", query["server"])
+                waiting["facts"] = query["facts"][:1]
+                queries[index], data["arrow"] = waiting, None
+        data["result"], data["answers"] = "", []
 
 
 def _read_records(
@@ -138,6 +170,7 @@ def _read_records(
     return {
         "service": describe_service(moment, data["path"]["nameserver"]),
         "records": list_records(zone or {}, source),
+        "is_unsynced": bool(data["path"]["server"]) and zone is None,
         "tone": get_workload_tone(cluster, data["pod"]),
         "tones": {
             name: get_workload_tone(cluster, f"{namespace}/{name}", "api")

@@ -249,6 +249,16 @@ class Lookup:
             ):
                 self._read(event)
 
+    def turn_to_result(self) -> None:
+        """Follow the query that explains a finished lookup best, which need not be the last."""
+        if self.end is None or self.end.detail["found"]:
+            return
+        if self.end.detail["result"] == "NXDOMAIN":
+            self.current = next(iter(self._relevant), self.current)
+        # Without any records, a name that exists says more than those that do not.
+        existing = (at for at, query in enumerate(self.queries) if query["rcode"] == "NOERROR")
+        self.current = next(existing, self.current)
+
     def _read(self, event: Event) -> None:
         owner = self._owners[event.id] = self._find_owner(event)
         self.current = self.current if owner is None else owner
@@ -290,11 +300,7 @@ class Lookup:
             self.end = event
             # An empty AAAA response often arrives last, but the records are what matters.
             answered = (index for index, query in enumerate(self.queries) if query["answers"])
-            # Without any records, a name that exists says more than those that do not.
-            existing = (at for at, query in enumerate(self.queries) if query["rcode"] == "NOERROR")
-            if detail["result"] == "NXDOMAIN":
-                self.current = next(iter(self._relevant), self.current)
-            self.current = next(answered, next(existing, self.current))
+            self.current = next(answered, self.current)
 
     def _close(self, index: int, event: Event) -> None:
         query, detail = self.queries[index], event.detail

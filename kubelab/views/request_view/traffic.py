@@ -291,7 +291,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             is_explained = verdict.is_failure or scene["table"]
             why = verdict.why if is_explained else verdict.why + _describe_path(data, scene)
             data["stage"] = list(verdict._replace(why=why.strip()))
-        elif event.verb == "transmit" and (stage := _describe_choice(scene)):
+        elif _is_choice(event, scene) and (stage := _describe_choice(scene)):
             data["stage"], data["sentence"] = list(stage), cluster.tell(event)
         if event == result and data["stage"] and (tally := _tally(cluster, event)):
             data["stage"][1] = f"{tally} {data['stage'][1]}".strip()
@@ -382,6 +382,11 @@ def _read_result(
         drops = [gate for event in lookup for gate in read_gates(event) if not gate["passed"]]
         scene["gates"] = drops[-1:]
         scene["table"] = build_policy_table(drops[-1]["record"]) if drops else None
+
+
+def _is_choice(event: Event, scene: Scene) -> bool:
+    """Check whether a request leaves its client, or meets the rules that pick its endpoint."""
+    return event.verb == "transmit" or scene["picked_by"].startswith(f"{event.id}/")
 
 
 def _describe_choice(scene: Scene) -> Caption | None:

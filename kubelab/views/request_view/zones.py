@@ -11,7 +11,7 @@ from kubelab.explain.index import Index, index_of
 from kubelab.sim.kernel import Event
 
 # The topics of the index. In addition, the answers about a Service are under its key.
-LOOKUP_ENDS, LOOKUP_RETURNS, ZONE_CHANGES = "ended", "returned", "zone"
+LOOKUP_ENDS, LOOKUP_RETURNS, ZONE_CHANGES, STARTS = "ended", "returned", "zone", "starts of"
 
 
 def _classify(event: Event) -> str:
@@ -22,6 +22,8 @@ def _classify(event: Event) -> str:
     detail = event.detail
     if event.target.startswith("resolver/"):
         return LOOKUP_ENDS if detail.get("asked") else ""
+    if event.verb == "start":
+        return f"{STARTS} {event.target}"
     if "zone_changes" in detail:
         return ZONE_CHANGES
     source = detail.get("source")
@@ -61,7 +63,11 @@ def read_zone(cluster: ClusterLike, server: str, cut: Cut) -> dict[str, Obj] | N
 
 def _read_earlier_process(cluster: ClusterLike, server: str, cut: Cut) -> dict[str, Obj] | None:
     zone: dict[str, Obj | None] = {}
-    for number in filter(cut.includes, get_dns_index(cluster).iter_backward(ZONE_CHANGES, cut.end)):
+    index = get_dns_index(cluster)
+    # The records are only in memory, so a process has none of those from before its start.
+    started = next(iter(index.iter_backward(f"{STARTS} {server}", cut.end)), 0)
+    changes = takewhile(lambda one: one > started, index.iter_backward(ZONE_CHANGES, cut.end))
+    for number in filter(cut.includes, changes):
         event = cluster.trace[number - 1]
         if event.target != server:
             continue

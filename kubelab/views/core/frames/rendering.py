@@ -45,6 +45,8 @@ class Renderer:
         options = view.options
         if view.kind.folds and (view.by == BY_CHAPTER or cursors.folds_stops(view)):
             options = {**options, "folds": True}
+        if view.kind.stages and view.by == BY_CHAPTER:
+            options = {**options, "by_stage": True}
         if view.game is not None:
             options = {**options, "is_prediction": True}
         if view.kind.summarizes and not has_step:

@@ -100,8 +100,8 @@ def test_a_pod_that_a_client_bound_was_waiting_for_its_own_scheduler(tmp_path):
 def test_a_lookup_tells_each_query_and_ends_in_its_address():
     c = shop().fork()
     chapters = read_chapters(look_up(c, "web.default"))
-    assert chapters["Query 1"].startswith("CoreDNS returns NXDOMAIN for web.default.default.svc")
-    assert chapters["Query 2"].startswith(f"CoreDNS answers {cluster_ip(c)} for web.default.svc")
+    assert chapters["Query 1"].startswith("CoreDNS finds no Service named default in namespace")
+    assert chapters["Query 2"].startswith("CoreDNS finds Service web in namespace default.")
     assert chapters["Result"].startswith(f"web.default resolves to {cluster_ip(c)}.")
     arrival = views.dns(c, "web.default").back().back()
     assert arrival.told.endswith(f"reaches pod client: CoreDNS answered {cluster_ip(c)}.")

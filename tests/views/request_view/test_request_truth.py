@@ -214,7 +214,8 @@ def test_a_gate_is_on_the_side_of_the_pod_that_it_guards(kind, name, key):
 def test_the_resolver_is_named_after_its_pod():
     view = play("DNS", "cluster-ip")
     sentences = [view.told for _ in frames(view)]
-    assert "The resolver in pod client queries web.default.svc.cluster.local" in sentences[0]
+    assert "The resolver in pod client reads /etc/resolv.conf" in sentences[0]
+    assert "The resolver in pod client queries web.default.svc.cluster.local" in sentences[1]
 
 
 def test_the_container_runtime_is_not_on_the_path():

@@ -13,9 +13,9 @@ SILENCES = {"TIMEOUT": "times out", "REFUSED": "is refused", "UNREACHABLE": "fin
 
 
 def describe_query(record: LookupRecord) -> Caption | None:
-    """Sum up the queries for the latest name, if the resolver has decided what to do next."""
+    """Sum up the queries for the latest name, if the resolver has finished them."""
     last = record.results[-1] if record.results else {}
-    if not last.keys() & {"next", "result", "again"}:
+    if not last.keys() & {"next", "result"}:
         return None
     name, response = last["name"].removesuffix("."), record.find_response(last["name"])
     results = [one for one in record.results if one["name"] == last["name"]]
@@ -39,8 +39,6 @@ def describe_query(record: LookupRecord) -> Caption | None:
 
 
 def _describe_next(record: LookupRecord, result: Detail, resolver: str) -> str:
-    if "again" in result:
-        return f"{resolver} tries again."
     if "next" in result:
         return f"{resolver} tries {result['next'].removesuffix('.')} next."
     # BusyBox's nslookup decides for itself whether to go on.

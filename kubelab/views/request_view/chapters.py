@@ -7,7 +7,8 @@ from kubelab.explain.chapters.chapter import ACTION
 from kubelab.explain.records.actions import REQUEST_VERBS, get_action_log
 from kubelab.explain.story import get_story
 from kubelab.explain.traffic.packets import list_consequences
-from kubelab.sim.kernel import Event
+from kubelab.network.dns.resolver import MAX_OPTION_VALUES
+from kubelab.sim.kernel import SECOND, Event
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.stepping import cursors
 from kubelab.views.core.stepping.stages import Stages
@@ -54,7 +55,9 @@ def get_lookup_stages(cluster: ClusterLike, event: Event, *, is_quiz: bool) -> S
     # The lookup of a request has the same subject as the rest of it.
     program = cluster.trace[(start.cause or start.id) - 1]
     subject = program.id if program.verb in PROGRAMS else start.id
-    return Stages(subject, [stage.label for stage in parts])
+    # All attempts for one name are one step.
+    timeout_ns = MAX_OPTION_VALUES["timeout"] * SECOND if parts[-1].kind == "record" else 0
+    return Stages(subject, [stage.label for stage in parts], timeout_ns=timeout_ns)
 
 
 def get_request_stages(cluster: ClusterLike, event: Event, parts: int) -> Stages:

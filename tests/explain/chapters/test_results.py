@@ -211,7 +211,8 @@ def test_the_error_page_of_an_ingress_is_traced_to_its_backend(command, cause):
 
 def test_a_proxys_own_request_is_not_told_as_the_clients():
     view = TRAFFIC["ingress"](shop().fork()).climb("chapter")
-    assert not any("send the request to pod ingress" in one.title for one in view.chapters)
+    clients, proxys = (one.title for one in view.chapters if one.label == "Rules")
+    assert "send the request to pod ingress" in clients and "send the request" not in proxys
 
 
 def test_a_write_says_what_it_means_and_whom_it_wakes():
@@ -248,5 +249,5 @@ def test_an_srv_record_is_told_as_a_port_and_a_name():
     c.dns.resolve(name, "SRV", pod="client")
     chapters = read_chapters(views.dns(c, name, type="SRV"))
     answer = "port 443 of kubernetes.default.svc.cluster.local"
-    assert chapters["Query 1"].startswith(f"CoreDNS answers {answer}")
+    assert chapters["Query 1"].startswith("CoreDNS finds Service kubernetes")
     assert chapters["Result"].startswith(f"{name} resolves to {answer}.")

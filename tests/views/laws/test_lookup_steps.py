@@ -79,8 +79,7 @@ def test_a_lookup_has_the_same_steps_before_and_after_it_has_run(seed):
     check_laws(view, steps)
     queries = [f"Query {at + 1}" for at in range(len({one.name for one in result.steps}))]
     assert list_labels(steps) == [*FIVE[:3], *queries, "Result"]
-    # While the cluster runs, a step also halts before each wait for a timeout.
-    assert {one.label: one.words for one in ahead} == {one.label: one.words for one in steps}
+    assert [one.words for one in ahead] == [one.words for one in steps]
 
 
 @pytest.mark.parametrize(

@@ -127,7 +127,7 @@ def test_a_lookup_continues_into_its_request(view):
     labels = [chapter.label for chapter in view.chapters]
     assert ",".join(labels) == "resolv.conf,Names,Send,Query 1,Address,Rules,Server,Response"
     assert view.picture().piece("rules").name == "default/api"
-    assert view.go_to_chapter(2).picture().piece("query/1").state == "ready"
+    assert view.go_to_chapter(4).picture().piece("query/1").state == "ready"
     audit = Audit()
     audit.check(view.climb("message"), also=check_meaning)
     audit.assert_true(claimed={"lookup", "transmit", "received", "answered"})

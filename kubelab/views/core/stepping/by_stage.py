@@ -77,7 +77,8 @@ def finish_stage(view: View, stop: int, part: int = 0) -> Stepping:
     for _ in range(MAX_STOPS):
         following = stop, part + 1
         if part + 1 >= view.parts(stop):
-            limit_ns = view.cluster.trace[stop - 1].ns + EPISODE_GAP_NS
+            wait_ns = read_stages(view, stop).timeout_ns + EPISODE_GAP_NS
+            limit_ns = view.cluster.trace[stop - 1].ns + wait_ns
             yield from search.run_work(view.cluster, limit_ns, partial(_find_successor, view, stop))
             following = _find_successor(view, stop), 0
         if not following[0] or read_stages(view, following[0]).labels[following[1]] != stage:

@@ -31,13 +31,16 @@ class Stages(NamedTuple):
     pod: str = ""
     # Names the subject of an event that shares the track with this one, as replicas do.
     series: Callable[[Event], str] | None = None
+    # How long Step waits for the rest of the stage, if that can include a timeout.
+    timeout_ns: int = 0
 
 
 def _list_track_stops(
     trace: Trace, stops: Stops, at: int, read: Callable[[int], Stages]
 ) -> list[int]:
     """List the stops on the same track as the last of the first `at`, one subject after another."""
-    subject, _, includes, _, series = read(stops.ids[at - 1])
+    stages = read(stops.ids[at - 1])
+    subject, includes, series = stages.subject, stages.includes, stages.series
     first, last = max(at - MAX_STOPS, 0), at + MAX_STOPS
     if series:
         groups: dict[Hashable, list[int]] = {}

@@ -231,7 +231,10 @@ def test_views_of_one_thing_have_their_own_chapters():
     cluster.kubectl("run client --image=busybox -- sleep 9999")
     for open_view, labels in (
         (lambda: views.scheduler(cluster, "client", by="chapter"), "Queue,Filter,Score,Bind"),
-        (lambda: views.dns(cluster, "web.default", by="chapter"), "resolv.conf,Names,Send,Query 1,Query 2"),
+        (
+            lambda: views.dns(cluster, "web.default", by="chapter"),
+            "resolv.conf,Names,Send,Query 1,Query 2",
+        ),
     ):
         view, expected = open_view(), labels.split(",")
         while len(view.chapters) < len(expected):

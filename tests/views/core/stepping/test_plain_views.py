@@ -130,7 +130,7 @@ def test_the_dns_view_steps_through_the_deletion_of_a_service(c, by):
 def test_a_dns_view_with_a_name_looks_it_up(c):
     page = Page(views.dns(c, "web"))
     page.ask("step")
-    assert "tries web.default.svc.cluster.local first" in page.head["sentence"]["what"]
+    assert "reads /etc/resolv.conf" in page.head["sentence"]["what"]
 
 
 @pytest.mark.slow

@@ -277,7 +277,8 @@ class DnsControls:
         """Show resolv.conf, or go back from it or from a query's hops."""
         shown = view.inner if self.draft and view.inner else view
         is_open = self.data["shows_file"] or (self.data["scene"] and not self.data["origin"])
-        shown.options = {**shown.options, "file": not is_open, "expanded": False}
+        details = {"file": not is_open, "file_at": self.data["focus"], "expanded": False}
+        shown.options = {**shown.options, **details}
 
     def _suggest_action(self) -> Control | None:
         """Return what to try after a lookup: a name that works, or a request."""

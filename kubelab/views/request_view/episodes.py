@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Sequence
 from itertools import takewhile
 
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import STEP
+from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.chips import MAX_CHIPS
 from kubelab.views.core.stepping import by_stage
 from kubelab.views.core.stepping.episodes import Episode
 from kubelab.views.core.view import View
-from kubelab.views.request_view.chapters import PROGRAMS
-from kubelab.views.request_view.lookups import find_root
+from kubelab.views.request_view.lookup_stages import StageKind, read_stages
+from kubelab.views.request_view.lookups import find_client
 from kubelab.views.request_view.other_lookups import list_own_lookups
 
 NOUN = "lookup"
@@ -22,6 +25,9 @@ def list_episodes(view: View, last: Cursor, with_others: bool) -> list[Episode]:
     cluster = view.cluster
     lookups = list_own_lookups(cluster, last.event) if with_others else []
     lookups = [one for one in lookups if one.returned.id in view.stops]
+    # One command can make several lookups that share their steps.
+    subjects = {by_stage.read_stages(view, one.returned.id).subject: one for one in lookups}
+    lookups = list(subjects.values())
     drawn = _list_stops(view, last.focus) if last.shows == STEP and last.focus in view.stops else []
     episodes = [Episode(drawn, NOUN)] if drawn else []
     # Of equal lookups, the latest has the chip. The picture only counts those beyond its chips.
@@ -39,15 +45,54 @@ def list_episodes(view: View, last: Cursor, with_others: bool) -> list[Episode]:
         else:
             stops = lookup.start.id, end
             episodes.append(Episode(stops, NOUN, name, is_brief=True, is_repeat=True))
-    return sorted(episodes, key=lambda one: one.stops[0])
+    return list(_skip_unchanged(cluster, sorted(episodes, key=lambda one: one.stops[0])))
+
+
+def _skip_unchanged(cluster: ClusterLike, episodes: list[Episode]) -> Iterator[Episode]:
+    """Leave out the first stages of a lookup, where they repeat those of the pod's previous one."""
+    known: dict[tuple[str, StageKind], object] = {}
+    for episode in episodes:
+        start = cluster.trace[episode.stops[0] - 1]
+        if episode.is_brief or start.verb != "lookup":
+            yield episode
+            continue
+        pod, skips = find_client(cluster.trace, start), []
+        for kind, (event, part) in _find_first_stages(cluster, episode.stops).items():
+            content = _summarize_stage(kind, start, event)
+            if known.get((pod, kind)) == content:
+                skips.append((event.id, part))
+            known[pod, kind] = content
+        yield episode._replace(skips=skips)
+
+
+def _find_first_stages(
+    cluster: ClusterLike, stops: Sequence[int]
+) -> dict[StageKind, tuple[Event, int]]:
+    """Return the last event and part of each stage that comes before the first record."""
+    ends: dict[StageKind, tuple[Event, int]] = {}
+    for event in (cluster.trace[stop - 1] for stop in stops):
+        for part, stage in enumerate(read_stages(cluster, event, is_quiz=False).parts):
+            if stage.kind in ("record", "result"):
+                return ends
+            ends[stage.kind] = event, part
+    return ends
+
+
+def _summarize_stage(kind: StageKind, start: Event, end: Event) -> object:
+    if kind == "file":
+        return start.detail["resolv_conf"]
+    if kind == "names":
+        return start.detail["candidates"]
+    # Any pod behind the name server is the same way, but each failure is told.
+    is_delivered = end.detail.get("verdict") == "delivered"
+    return (start.target, start.detail["servers"]) if is_delivered else end.id
 
 
 def _list_stops(view: View, stop: int) -> list[int]:
     """List the stops of a lookup and of its request. Those of other clients can lie in between."""
     subject = by_stage.read_stages(view, stop).subject
-    root = find_root(view.cluster, stop, PROGRAMS) or find_root(view.cluster, stop, ("lookup",))
+    # The subject is the event with which the lookup or its request began.
+    assert isinstance(subject, int)
     end = by_stage.find_episode_end(view, stop)
-    stops = takewhile(
-        lambda one: one <= end, view.stops.iter_forward((root.id if root else stop) - 1)
-    )
+    stops = takewhile(lambda one: one <= end, view.stops.iter_forward(subject - 1))
     return [one for one in stops if by_stage.read_stages(view, one).subject == subject]

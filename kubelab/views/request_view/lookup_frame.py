@@ -114,6 +114,9 @@ def build_lookup_frame(
     if kind == "file":
         # The event's own sentence is about the first query, which comes in its second part.
         data["sentence"], data["shows_file"] = "", True
+    elif options.get("by_stage") and options.get("file_at", focus.id) != focus.id:
+        # A file that was opened at another step would cover what this one is about.
+        data["shows_file"] = False
     caption, data["stage_actor"] = describe_stage(data, cluster, kind, root, focus, events)
     data["stage"] = list(caption) if caption else None
     # A quiz reads its answers from the queries as soon as they are sent.

@@ -103,6 +103,33 @@ def test_a_command_has_the_steps_that_it_took(command, labels):
     check_back(view, steps)
 
 
+@pytest.mark.parametrize(
+    ("name", "client", "fault", "labels"),
+    [
+        ("db", "client", "", ["Names", "Query 1", "Result"]),
+        ("web", "client", "", FIVE[3:]),
+        ("web", "client", "stopped", FIVE[2:]),
+        ("web", "eager", "", FIVE),
+    ],
+)
+def test_a_later_lookup_skips_what_has_not_changed(name, client, fault, labels):
+    cluster = build_cluster().fork()
+    cluster.dns.resolve("web", pod="client")
+    if fault:
+        FAULTS[fault](cluster)
+    cluster.dns.resolve(name, pod=client)
+    view, steps = replay(cluster)
+    assert list_labels(steps) == FIVE + labels
+    check_each_step_changes_the_picture(steps)
+    check_back(view, steps)
+
+
+def test_a_file_that_was_opened_beforehand_covers_no_later_step():
+    view = views.dns(build_cluster().fork(), "web", by="chapter").use("details")
+    assert [one.label for one in walk(view.step()) if "resolv.conf" in one.picture] == FIVE[:1]
+    assert view.use("details").picture().piece("resolv.conf")
+
+
 def test_a_name_in_the_hosts_file_has_only_a_result():
     view = stories.look_up_by_curl(build_cluster().fork(), "localhost").climb("chapter")
     assert list_labels(view.chapters) == ["Result"]

@@ -21,6 +21,7 @@ class Episode(NamedTuple):
         is_brief: Whether it takes one step, which shows its result.
         is_repeat: Whether it only does again what an earlier one did, so that it is folded first.
         size: The number of lookups, decisions or writes that it stands for.
+        skips: The last stop and part of each chapter that an earlier episode has already told.
     """
 
     stops: Sequence[int]
@@ -29,6 +30,7 @@ class Episode(NamedTuple):
     is_brief: bool = False
     is_repeat: bool = False
     size: int = 1
+    skips: Sequence[tuple[int, int]] = ()
 
 
 # Returns the chapters that some stops form.
@@ -37,7 +39,7 @@ ReadChapters = Callable[[Sequence[int]], list[Chapter]]
 
 def list_chapters(episode: Episode, read: ReadChapters) -> list[Chapter]:
     if not episode.is_brief:
-        return read(episode.stops)
+        return [one for one in read(episode.stops) if (one.end, one.part) not in episode.skips]
     last = read(episode.stops[-1:])[-1]
     last = last._replace(start=episode.stops[0])
     if episode.name:
@@ -51,7 +53,7 @@ def fold(episodes: list[Episode], read: ReadChapters, limit: int) -> list[Episod
         # Counting stages means reading them, which too many episodes are not worth.
         if len(shorter) > limit:
             continue
-        if sum(1 if one.is_brief else len(read(one.stops)) for one in shorter) <= limit:
+        if sum(1 if one.is_brief else len(list_chapters(one, read)) for one in shorter) <= limit:
             break
     return shorter
 

@@ -5,13 +5,15 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
+from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import Obj, get
+from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.captions import Caption
 from kubelab.explain.readers.field_changes import describe_changes, list_changed_fields
 from kubelab.explain.readers.milestones import is_well_formed
 from kubelab.explain.readers.transitions import summarize_update
 from kubelab.explain.records.writers import get_author, get_decision
-from kubelab.explain.sentences import to_upper
+from kubelab.explain.sentences import to_lower, to_upper
 from kubelab.explain.wording.decisions import describe_actor, describe_decision
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
@@ -43,6 +45,9 @@ def describe_write(write: Event, kind: str, name: str, old: Obj | None, new: Obj
     elif change := summarize_update(old, new):
         field = _describe_assignment(old, new)
         if old.get("spec") == new.get("spec") and old.get("status") != new.get("status"):
+            if new["kind"] == "Pod" and is_ready(new) and not is_ready(old):
+                # The same report often makes the pod Running, which is not the same as Ready.
+                change = "its Ready condition is now True"
             # A controller also reports the status after a decision about something else.
             verb, before, why = "report", "the status of", f"{to_upper(change)}."
         elif field and len(field) <= MAX_FIELD_LENGTH:
@@ -57,14 +62,18 @@ def describe_write(write: Event, kind: str, name: str, old: Obj | None, new: Obj
     return Caption(title, why)
 
 
-def describe_woken(watchers: Iterable[str], controller: str = "") -> str:
-    """Name a controller and the components whose watches select a write, if there are any."""
+def describe_woken(watchers: Iterable[str]) -> str:
+    """Name the controllers and components that a write gives work to, if there are any."""
     roles: dict[str, list[str]] = {}
     for name in watchers:
         roles.setdefault(get_role(name), []).append(name)
-    names = [f"the {controller}"] if controller else []
+    names: list[str] = []
     for role, members in roles.items():
-        if role == "outside" or (not members[1:] and role not in ("coredns", "you")):
+        if role in ACTORS:
+            names.append(to_lower(describe_actor(role)))
+        elif role in ("outside", "operator") or (
+            not members[1:] and role not in ("coredns", "you")
+        ):
             names += map(describe_component, members)
         elif role in ("kubelet", "kube-proxy"):
             names.append(f"{describe_component(role)} on {len(members):,} nodes")

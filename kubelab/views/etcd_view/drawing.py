@@ -120,6 +120,8 @@ def describe_scope(data: dict[str, Any], width: float) -> str:
     if "contents" in data:
         return f"All {plural(data['contents']['total']['value'], 'key')}"
     total = plural(data["total"]["value"], "key")
+    if data["silence"] and data["is_story"] and not data["history"]["by_writer"]:
+        return "The node's last writes"
     if data["is_story"]:
         return "The story's writes"
     if data["count"] == data["total"]["value"] and not data["owner"]:

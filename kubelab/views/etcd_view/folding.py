@@ -1,17 +1,46 @@
-"""Fold keys of the same kind into one row, until a story fits into the picture."""
+"""Fold keys into shared rows, until a story fits into the picture.
+
+The folds are chosen turn by turn, as the keys appeared, so a later step never undoes one.
+"""
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
+from itertools import groupby
 from typing import NamedTuple
 
+from kubelab.explain.readers.milestones import WORKLOAD_KINDS
 from kubelab.sim.interface.plurals import pluralize
-from kubelab.views.core.drawing.marks import GONE, NEW
+from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
 from kubelab.views.core.inspection.etcd_journal import Journal
 
 MAX_ROWS = 8
 # An open fold lists this many keys, and has another fold for the rest.
 MAX_MEMBERS = 40
+# The rows that show how a workload becomes Ready, or how a node's failure reaches its pods.
+MAIN_KINDS = (*WORKLOAD_KINDS, "ReplicationController", "Node")
+SERVICE_KINDS = ("Service", "EndpointSlice")
+# These lead to further writes too. The kind has to tell, since those may not have happened yet.
+SUPPORT_KINDS = (
+    "PersistentVolumeClaim",
+    "PersistentVolume",
+    "Namespace",
+    "HorizontalPodAutoscaler",
+)
+# Objects of different kinds share one row, and join it in this order.
+IDLE, SUPPORT, SERVICE, MAIN = range(4)
+# A kind, and whether the story has created the keys.
+Family = tuple[str, bool]
+MIXED: Family = ("", False)
+
+
+class KeyState(NamedTuple):
+    """When a key joined the picture, whether the story created it, and what has become of it."""
+
+    turn: float
+    is_new: bool
+    mark: str
 
 
 class Group(NamedTuple):
@@ -22,33 +51,83 @@ class Group(NamedTuple):
     title: str = ""
 
 
+class Folds(NamedTuple):
+    """The rows, and the largest number of them that any turn has had."""
+
+    rows: list[Group]
+    most_rows: int
+
+
+class _Plan:
+    """The families that are folded, each with the row that it is folded into."""
+
+    def __init__(self, levels: Mapping[str, int]) -> None:
+        self.levels = levels
+        self.sizes: Counter[Family] = Counter()
+        self.homes: dict[Family, Family] = {}
+        self.subject_count = 0
+
+    def count_rows(self) -> int:
+        unfolded = sum(size for family, size in self.sizes.items() if family not in self.homes)
+        return self.subject_count + unfolded + len(set(self.homes.values()))
+
+    def make_room(self) -> None:
+        self._mix(IDLE)
+        for family in sorted(self.sizes, key=self.sizes.__getitem__)[::-1]:
+            if self.count_rows() > MAX_ROWS and self.sizes[family] > 1:
+                self.homes.setdefault(family, family)
+        self._mix(SUPPORT)
+        self._mix(SERVICE)
+
+    def _mix(self, level: int) -> None:
+        if self.count_rows() > MAX_ROWS:
+            self.homes |= {one: MIXED for one in self.sizes if self.levels[one[0]] <= level}
+
+
 def fold_keys(
-    journal: Journal, marks: Mapping[str, str], subjects: Collection[str], opened: Collection[str]
-) -> list[Group]:
-    """Return the rows for some keys, given their marks. The subjects keep their own rows."""
-    siblings: dict[tuple[str, str], list[str]] = {}
-    kinds = {key: (journal.find_kind(key) or "key", mark) for key, mark in marks.items()}
-    for key, kind in kinds.items():
-        if key not in subjects:
-            siblings.setdefault(kind, []).append(key)
-    excess, folded = len(marks) - MAX_ROWS, set()
-    for kind, keys in sorted(siblings.items(), key=lambda item: len(item[1]))[::-1]:
-        if excess > 0 and keys[1:]:
-            excess -= len(keys) - 1
-            folded.add(kind)
+    journal: Journal,
+    keys: Mapping[str, KeyState],
+    subjects: Collection[str],
+    opened: Collection[str],
+) -> Folds:
+    """Return the rows for keys that are sorted by turn. The subjects keep their own rows."""
+    families = {key: (journal.find_kind(key) or "key", one.is_new) for key, one in keys.items()}
+    plan, most_rows = _Plan({kind: _rate(journal, kind) for kind, _ in {*families.values()}}), 0
+    for _, batch in groupby(keys, key=lambda key: keys[key].turn):
+        for key in batch:
+            if key in subjects:
+                plan.subject_count += 1
+            else:
+                plan.sizes[families[key]] += 1
+        plan.make_room()
+        most_rows = max(most_rows, plan.count_rows())
+    members: dict[Family | str, list[str]] = {}
+    for key, family in families.items():
+        members.setdefault(key if key in subjects else plan.homes.get(family, key), []).append(key)
     rows: list[Group] = []
-    for key, kind in kinds.items():
-        if kind not in folded:
-            rows.append(Group(key, [key]))
-        elif key == siblings[kind][0]:
-            noun, mark = kind
-            adjective = {NEW: "new ", GONE: "deleted "}.get(mark, "")
-            for subject in sorted(one for one in subjects if kinds.get(one) == kind):
-                rows.append(Group(subject, [subject]))
+    for group in members.values():
+        kind, is_new = family = families[group[0]]
+        if not group[1:]:
+            rows.append(Group(group[0], group))
+        elif any(families[key] != family for key in group):
+            rows += _iter_fold("other objects", "other ", "objects", group, opened)
+        else:
+            is_gone = all(keys[key].mark == GONE for key in group)
+            mark = NEW if is_new else GONE if is_gone else CHANGED
+            adjective = "deleted " if is_gone else "new " * is_new
+            if family in map(families.get, subjects):
                 adjective = "more "
-            name = f"{mark} {noun}"
-            rows += _iter_fold(name, adjective, pluralize(noun), siblings[kind], opened)
-    return rows
+            rows += _iter_fold(f"{mark} {kind}", adjective, pluralize(kind), group, opened)
+    return Folds(rows, max(most_rows, len(rows)))
+
+
+def _rate(journal: Journal, kind: str) -> int:
+    # A custom resource is the workload of its operator.
+    if kind in MAIN_KINDS or kind in journal.custom_kinds.values():
+        return MAIN
+    if kind in SERVICE_KINDS:
+        return SERVICE
+    return SUPPORT if kind in SUPPORT_KINDS else IDLE
 
 
 def _iter_fold(

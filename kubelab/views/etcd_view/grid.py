@@ -66,12 +66,14 @@ class Grid:
         self.rows = history["rows"]
         self.height = (6 if self.is_stacked else MAX_ROWS) * ROW_HEIGHT - WATCH_HEIGHT * has_watch
         self.pitch: float = ROW_HEIGHT
-        if len(self.rows) <= FEW_ROWS:
+        if history["most_rows"] <= FEW_ROWS:
             # The value of a plain key is short, so its panel needs no more room.
             has_objects = any(row["name"].startswith(REGISTRY) for row in self.rows)
             if has_objects or self.is_stacked:
                 self.height = FEW_ROWS * ROW_HEIGHT + (4 if self.is_stacked or has_watch else 36)
-            self.pitch = min(self.height // max(len(self.rows), 1), MAX_PITCH)
+            # A chain leaves room for its next rows, so that they do not move the others.
+            count = FEW_ROWS if history["by_writer"] else max(len(self.rows), 1)
+            self.pitch = min(self.height // count, MAX_PITCH)
         self.pill_height = min((self.pitch + 16) // 2, MAX_PILL_HEIGHT)
         self.rows_top = self.top + HEADER_HEIGHT
         self.bottom = self.rows_top + self.height + WATCH_HEIGHT * has_watch
@@ -113,9 +115,14 @@ class Grid:
         needed = {name, *self.cells}
         if not self.history["by_writer"] and any(row["name"] in needed for row in self.rows[size:]):
             self.rows = sorted(self.rows, key=lambda row: row["name"] not in needed)
+        cells, arrows = self.history["cells"], self.history["arrows"]
+        effects = {cells[effect]["row"] for _, effect in arrows}
+        last = max((at for at, row in enumerate(self.rows) if row["name"] in effects), default=0)
         for index, row in enumerate(self.rows):
             if row["name"] == name:
-                return index + size - 1 if row["is_open"] else index
+                # As much as possible of what a write led to is visible below it.
+                lowest = index + size - 1
+                return lowest if row["is_open"] else min(max(index, last), lowest)
         return 0
 
     def count_next_page(self) -> int:

@@ -13,14 +13,16 @@ from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.cut import Cut
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.sim.interface.plurals import format_count
+from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing import scrolling
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
 from kubelab.views.core.drawing.palette import get_actor
 from kubelab.views.core.inspection.etcd_journal import NOISE, Entry, is_visible
 from kubelab.views.etcd_view.browsing import KEY_HISTORY, ROUTINE, Browsing
-from kubelab.views.etcd_view.folding import Group, fold_keys
+from kubelab.views.etcd_view.folding import Group, KeyState, fold_keys
 from kubelab.views.etcd_view.story_keys import StoryKeys, has_row, rank_key
 from kubelab.views.etcd_view.summaries import find_actor, name_writer, summarize_write
+from kubelab.views.etcd_view.turns import AT_ENDING, assign_turns
 from kubelab.views.etcd_view.writes import find_cause
 
 # No picture has room for more revisions than this.
@@ -32,6 +34,7 @@ GROUP_WORDS = {
     MilestoneKind.READY: "Ready",
     MilestoneKind.DELETED: "Terminating",
 }
+MARKS = {"create": NEW, "delete": GONE}
 
 Write = tuple[Entry, str]
 # The name of a row, and the index of a column.
@@ -79,7 +82,7 @@ class History(TypedDict):
         arrows: Pairs of indexes into `cells`, from a write to one that it caused.
         routine: The number of the story's routine writes, which are drawn if `shows_routine`.
         reveal: The name of a row that must be visible.
-        effect: The controller or component that made the next write because of the current one.
+        most_rows: The largest number of rows that this or an earlier step has had.
     """
 
     by_writer: bool
@@ -94,7 +97,7 @@ class History(TypedDict):
     routine: int
     shows_routine: bool
     reveal: str
-    effect: str
+    most_rows: int
 
 
 class HistoryBuilder:
@@ -109,28 +112,47 @@ class HistoryBuilder:
         self.scope = {**story.options, "noise": True}
         self.routine = 0
 
-    def arrange_by_writer(self, cut: Cut, subjects: set[str]) -> History:
-        """Give each writer a column, in the order in which they joined the story."""
-        entries = self.select(cut, self.story.list_notable(cut))
+    def arrange_by_writer(self, cursor: Cursor, subjects: set[str]) -> History:
+        """Give each writer a column and each key a row, in the order in which they were told."""
+        turns = self._select_turns(cursor)
         columns: dict[str, list[Entry]] = {}
-        marks: dict[str, str] = {}
-        for entry in entries:
+        keys: dict[str, KeyState] = {}
+        for entry in self.select(cursor.get_cut(), list(turns)):
+            turn = turns.setdefault(entry, AT_ENDING)
             columns.setdefault(self._name(entry), []).append(entry)
             for key, change in zip(entry.keys, entry.changes or [""], strict=True):
                 if self._has_row(entry, key):
-                    old = marks.get(key) or (change and CHANGED)
-                    marks[key] = {"create": NEW, "delete": GONE}.get(change, old)
+                    old = keys.get(key) or KeyState(turn, change == "create", "")
+                    mark = MARKS.get(change) or old.mark or (change and CHANGED)
+                    keys[key] = KeyState(min(old.turn, turn), old.is_new, mark)
         for subject in sorted(subjects - {""}):
-            marks.setdefault(subject, "")
-        order = sorted(marks, key=lambda key: (self._rank_row(key), marks[key] == GONE))
-        marks = {key: marks[key] for key in order}
-        rows = fold_keys(self.journal, marks, subjects, self.browsing.folds)
-        writers = sorted(columns.values(), key=self._rank_column)
-        history = self._build(rows, writers, by_writer=True)
+            keys.setdefault(subject, KeyState(0, False, ""))
+        order = sorted(keys, key=lambda key: (keys[key].turn, self._rank_row(key)))
+        subjects = {*subjects, self.story.find_main_key()}
+        folds = fold_keys(
+            self.journal, {key: keys[key] for key in order}, subjects, self.browsing.folds
+        )
+        writers = sorted(
+            columns.values(),
+            key=lambda entries: (min(turns[one] for one in entries), self._rank_column(entries)),
+        )
+        history = self._build(folds.rows, writers, by_writer=True)
         for row in history["rows"]:
-            row["mark"] = marks.get(row["name"], "")
-        history["last"] = self._find_last(writers)
+            row["mark"] = "" if row["title"] else keys[row["name"]].mark
+        # A step without a write stays on the columns of the step before it.
+        latest = max(turns, key=lambda one: (turns[one], one), default=None)
+        anchor = latest if cursor.chapter and not cursor.is_ending else None
+        history["last"], history["most_rows"] = self._find_last(writers, anchor), folds.most_rows
         return history
+
+    def _select_turns(self, cursor: Cursor) -> dict[Entry, float]:
+        """Return the notable entries whose turn has come, each with its turn."""
+        # The writes that the cut hides still decide how long later ones have to wait.
+        notable = self.story.list_notable(Cut(cursor.event))
+        turns = assign_turns(self.story, {one: self._name(one) for one in notable})
+        if cursor.chapter is None or cursor.is_ending:
+            return turns
+        return {entry: turn for entry, turn in turns.items() if turn <= cursor.event}
 
     def arrange_key(self, cut: Cut) -> History:
         """Give each write a column, for the key or the cell that the user has opened."""
@@ -179,10 +201,11 @@ class HistoryBuilder:
         history["first"], history["last"], history["total"] = first, last, len(entries)
         return history
 
-    def _find_last(self, columns: list[list[Entry]]) -> int:
+    def _find_last(self, columns: list[list[Entry]], anchor: Entry | None = None) -> int:
         if self.browsing.last_column is not None:
             return min(self.browsing.last_column, len(columns) - 1)
-        own = (at for at, one in enumerate(columns) if self.step and self.step[0] in one)
+        anchor = self.step[0] if self.step else anchor
+        own = (at for at, one in enumerate(columns) if anchor in one)
         return next(own, len(columns) - 1)
 
     def _name(self, entry: Entry) -> str:
@@ -198,7 +221,7 @@ class HistoryBuilder:
         reveal = row_names.get(self.current[1], "") if self.current else ""
         if self.browsing.folds and not self.browsing.write and not self.shows_routine:
             reveal = self.browsing.folds[-1]
-        arrows, effect = self._trace_chain(cells)
+        arrows = self._trace_chain(cells)
         return History(
             by_writer=by_writer,
             is_detail=bool(self.browsing.writer),
@@ -214,7 +237,7 @@ class HistoryBuilder:
             routine=self.routine,
             shows_routine=self.shows_routine,
             reveal=reveal,
-            effect=effect,
+            most_rows=len(rows),
         )
 
     def _describe_column(self, entries: list[Entry], *, by_writer: bool) -> Column:
@@ -258,12 +281,12 @@ class HistoryBuilder:
             return format_count(len(writes), "write")
         return f"{len(writes)} {word}"
 
-    def _trace_chain(self, cells: dict[Place, list[Write]]) -> tuple[list[list[int]], str]:
+    def _trace_chain(self, cells: dict[Place, list[Write]]) -> list[list[int]]:
         """Follow the causes of the current write to the left, and its effects to the right."""
         groups, columns = list(cells.values()), [column for _, column in cells]
         start = next((at for at, writes in enumerate(groups) if self.current in writes), None)
         if start is None or self.current is None:
-            return [], ""
+            return []
         homes = {one: at for at, writes in reversed([*enumerate(groups)]) for one, _ in writes}
         current = self.current[0]
 
@@ -282,13 +305,11 @@ class HistoryBuilder:
                 # An earlier round led to this one, and its arrows would cross these.
                 break
             entry, at = cause, homes[cause]
-        paths, effect = {current: [start]}, ""
+        paths = {current: [start]}
         later = sorted(one for one in homes if one > current)
         for entry in later[: 2 * scrolling.MAX_ROWS]:
             cause = find_drawn_cause(entry)
             if cause and cause in paths and columns[homes[entry]] > columns[homes[cause]]:
                 paths[entry] = [*paths[cause], homes[entry]]
-            if not effect and find_cause(self.cluster, self.journal, entry) == current:
-                effect = find_actor(self.cluster, self.journal, entry)
         path = max(paths.values(), key=len)
-        return [*arrows, *(path[at : at + 2] for at in range(len(path) - 1))], effect
+        return [*arrows, *(path[at : at + 2] for at in range(len(path) - 1))]

@@ -8,7 +8,7 @@ from functools import lru_cache
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.chapters.chapter import STEP
+from kubelab.explain.chapters.chapter import ACTION, STEP
 from kubelab.explain.past import read_key_at
 from kubelab.explain.records.actions import USER_CLIENTS
 from kubelab.explain.records.writers import get_author, get_request
@@ -35,7 +35,8 @@ from kubelab.views.core.inspection.etcd_journal import (
 from kubelab.views.etcd_view.conflicts import Conflict, find_conflict
 from kubelab.views.etcd_view.endings import describe_race, name_key
 from kubelab.views.etcd_view.fields import Version, describe_fields, rank_changes
-from kubelab.views.etcd_view.history import HistoryBuilder, Write
+from kubelab.views.etcd_view.heartbeats import Silence, describe_silence
+from kubelab.views.etcd_view.history import History, HistoryBuilder, Write
 from kubelab.views.etcd_view.leases import describe_lease
 from kubelab.views.etcd_view.ownership import narrow_options
 from kubelab.views.etcd_view.prefixes import count_keys
@@ -54,6 +55,7 @@ from kubelab.views.etcd_view.subjects import (
 from kubelab.views.etcd_view.summaries import find_actor
 from kubelab.views.etcd_view.watchers import count_received, describe_expiry, describe_watchers
 from kubelab.views.etcd_view.whole_value import WholeValue, describe_whole_value
+from kubelab.views.etcd_view.woken import list_receivers
 from kubelab.views.etcd_view.writes import describe_entry, describe_transaction, describe_value
 
 
@@ -139,7 +141,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     elif scene.browsing.writer:
         data["history"] = builder.arrange_key(cursor.get_cut())
     elif isinstance(subject, Chain):
-        data["history"] = builder.arrange_by_writer(cursor.get_cut(), {subject.key, scene.opened})
+        # A chapter's own key stays in its fold, because the rows would move with every step.
+        key = "" if cursor.chapter and not cursor.is_ending else subject.key
+        data["history"] = builder.arrange_by_writer(cursor, {key, scene.opened})
     else:
         # The columns follow the slider.
         builder.step = current if scene.read else subject.step
@@ -151,10 +155,20 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             # The keys that were written before the story come first, as their columns do.
             keys[:0] = [one.keys[0] for one in entries if one.event < scene.story.start]
         data["history"] = builder.arrange_revisions(entries, keys)
+        if data["silence"]:
+            _label_stored_status(data["history"], data["silence"])
     data["rows"] = _describe_rows(scene.story, scene.event, data, stored)
     shows_value = scene.browsing.shows_value
     data["whole_value"] = _describe_whole_value(cluster, data) if shows_value else None
     return data
+
+
+def _label_stored_status(history: History, silence: Silence) -> None:
+    """Label a silent node's last write with the status that it stored, whatever it changed."""
+    ready = silence["ready"]
+    cells = [cell for cell in history["cells"] if cell["key"] == ready["key"]]
+    for cell in cells[-1:]:
+        cell["text"] = f"Ready: {ready['value']}"
 
 
 def _describe_store(scene: Scene, subject: Subject) -> tuple[dict[str, Any], dict[str, Any]]:
@@ -216,10 +230,24 @@ def _add_panel(scene: Scene, subject: Subject, data: dict[str, Any]) -> Write | 
     current = scene.clicked or subject.step
     focus = scene.focus if current == scene.step and not scene.clicked else None
     _add_current(scene.story, data, current, focus, scene.event)
+    _add_chapter(scene, data)
     if read := scene.read:
         data["read"] = describe_read(scene.cluster, read, data["revision"], data["compacted"])
         return scene.find_write(str(data["read"]["written"]), read.key)
     return None if outcome or data["expiry"] or data["since"] else current
+
+
+def _add_chapter(scene: Scene, data: dict[str, Any]) -> None:
+    """Add what a chapter says besides its write, unless the user has asked for something else."""
+    data |= {"no_write": "", "silence": None, "chapter_reason": ""}
+    if data["explains"]:
+        return
+    chapter, data["no_write"] = scene.cursor.chapter, scene.no_write
+    if scene.silent_node:
+        data["silence"] = describe_silence(scene.cluster, scene.silent_node, data["revision"])
+    # The reason must fit all the writes of the headline, and a status report records none.
+    if chapter and chapter.kind != ACTION and scene.cursor.focus in chapter.events:
+        data["chapter_reason"] = chapter.why
 
 
 def _add_current(
@@ -228,6 +256,7 @@ def _add_current(
     """Add the write that the panel shows, and its watchers."""
     cluster, journal, current = story.cluster, story.journal, None
     data |= {"kind": "", "race": None, "fields": [], "notification": None, "expiry": None}
+    data["receivers"] = []
     if write:
         entry, key = write
         current = describe_entry(cluster, entry, {**story.options, "noise": True})
@@ -239,8 +268,10 @@ def _add_current(
             data["race"] = list(race)
         if entry.keys:
             data["fields"], data["value"] = describe_value(
-                cluster, entry, key, data["revision"], event
+                cluster, entry, key, data["revision"], event, story.told.get(entry.event)
             )
+        if entry.type == "write":
+            data["receivers"] = list_receivers(cluster, journal, entry, key)
         if (conflict := find_conflict(cluster, entry)) and conflict.read:
             _add_missed_changes(story, data, conflict, conflict.read)
     data["current"], notified, expired = current, "", 0
@@ -249,6 +280,7 @@ def _add_current(
         data["notification"] = [cite(focus, "actor"), cite(focus, "target")]
         if is_expired_watch(focus):
             expired, data["expiry"] = focus.id, describe_expiry(cluster, focus.id)
+    data["notified"] = notified
     stored = current if current and current["verb"] == "write" else None
     columns = data["ribbon"]
     if stored and all(one["event"] != stored["event"] for one in columns):

@@ -28,7 +28,9 @@ from kubelab.views.core.drawing.scrolling import add_scrolling_list
 from kubelab.views.core.frames.words import plural
 from kubelab.views.etcd_view.browsing import KEY_HISTORY, VALUE
 from kubelab.views.etcd_view.fields import ADDED, REMOVED, Field
+from kubelab.views.etcd_view.heartbeats import Silence
 from kubelab.views.etcd_view.story_keys import Outcome
+from kubelab.views.etcd_view.subjects import STORES_NOTHING
 from kubelab.views.etcd_view.wakes import Watching, add_woken
 from kubelab.views.etcd_view.yaml_diff import Line, fit_diff
 
@@ -238,6 +240,12 @@ def _describe(data: dict[str, Any]) -> Content:
         verdict = f"The watch {start}, but the history only goes back to {expiry['oldest']}"
         caption = "The client must list the keys again, and then watch from there."
         return Content(title, caption, [*expiry["facts"], constant(410)], (), verdict, False)
+    if data["silence"]:
+        return _describe_silence(data["silence"])
+    if data["no_write"] == STORES_NOTHING:
+        return Content("This step stores nothing")
+    if data["no_write"]:
+        return Content("This step changes none of these keys")
     if current is None:
         return Content("No write yet", "" if data["is_story"] else "Press Step, or put a key.")
     if current["verb"] == "compact":
@@ -246,6 +254,23 @@ def _describe(data: dict[str, Any]) -> Content:
         verdict = f"A read or a watch that starts before revision {facts[0]['value']} now fails."
         return Content(f"Compacted up to revision {facts[0]['value']}", caption, facts, (), verdict)
     return _describe_write(data)
+
+
+def _describe_silence(silence: Silence) -> Content:
+    node, ready, renewed = silence["node"], silence["ready"], silence["renewed"]
+    texts = (
+        f"# Node {node}, status.conditions",
+        "- type: Ready",
+        f'  status: "{ready["value"]}"',
+        f"# Lease {node}, spec",
+        f"renewTime: {renewed['value']}",
+    )
+    lines = [Line("stored", "", text, [ready, renewed, constant(text)]) for text in texts]
+    caption = (
+        "Nothing is stored when a node falls silent, so it keeps its last status. "
+        "Only its Lease stops changing."
+    )
+    return Content(f"What etcd still says about {node}", caption, lines=lines, is_diff=False)
 
 
 def _describe_outcome(outcome: Outcome) -> Content:
@@ -299,7 +324,7 @@ def _describe_write(data: dict[str, Any]) -> Content:
         facts,
         verdict=verdict,
         passed=passed,
-        fields=data["fields"],
+        fields=data["fields"][: value["lead_count"] or None],
         field_count=value["field_count"],
         heading=heading,
         is_diff=bool(current["source"] or is_stale),

@@ -202,10 +202,13 @@ class StoryKeys:
         if chapter is None and cursor.shows == STATE:
             chapters = self.story.list_chapters(self.cluster)
             chapter = chapters[-1] if chapters and chapters[-1].end == cursor.event else None
+        return self.find_main_key() if chapter and chapter.ending else ""
+
+    def find_main_key(self) -> str:
+        """Return the key of the object that the story began with, if the view shows it."""
         objects = filter(self.journal.find_kind, self.keys)
         key = str(self.options.get("owner") or next(objects, ""))
-        is_shown = self.journal.find_kind(key) and is_visible(key, self.options)
-        return key if chapter and chapter.ending and is_shown else ""
+        return key if self.journal.find_kind(key) and is_visible(key, self.options) else ""
 
     def describe_key(self, key: str, revision: int) -> Outcome:
         """Compare a key at a revision with what it was before the story first wrote it."""

@@ -7,21 +7,28 @@ from itertools import islice, takewhile
 from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.chapters.chapter import STATE, STEP
+from kubelab.explain.chapters.chapter import ACTION, STATE, STEP
 from kubelab.explain.cut import Cut
+from kubelab.explain.readers.milestones import WORKLOAD_KINDS
 from kubelab.explain.story import find_previous_display
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.inspection.etcd_journal import Entry, get_journal, is_visible
 from kubelab.views.etcd_view.browsing import get_browsing
 from kubelab.views.etcd_view.conflicts import find_conflict
+from kubelab.views.etcd_view.heartbeats import SilentNode, find_silent_node
 from kubelab.views.etcd_view.history import MAX_REVISIONS, Write
 from kubelab.views.etcd_view.ownership import narrow_options
 from kubelab.views.etcd_view.story_keys import StoryKeys, is_default_scope
 from kubelab.views.etcd_view.summaries import find_actor, name_writer
+from kubelab.views.etcd_view.woken import read_update
 
 REJECTIONS = ("failed", "conflict", "refused")
 NOTIFICATIONS = ("watch_response", "watched")
+# The reasons why a chapter has no write to show.
+STORES_NOTHING, OUT_OF_SCOPE = "stores nothing", "out of scope"
+# A change to the spec of one of these sets off a chain of writes.
+CHAIN_KINDS = (*WORKLOAD_KINDS, "ReplicationController", "Service")
 
 
 class Inventory(NamedTuple):
@@ -59,6 +66,8 @@ class Scene:
         recent: The latest entries that the options show, whichever story they belong to.
         step: The entry that the cursor is on, with one of its keys.
         is_stepping: Whether the user has moved to that entry, instead of looking at the outcome.
+        no_write: Why the cursor's chapter has no entry, if it has none.
+        silent_node: The node whose missing heartbeats are shown instead of an entry.
     """
 
     def __init__(self, cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> None:
@@ -92,6 +101,36 @@ class Scene:
         self.step = self._find_step()
         if self.step and self.step[0] not in self.recent:
             self.recent.insert(0, self.step[0])
+        self.no_write = self._explain_missing_write()
+        self.silent_node = self._find_silent_node()
+        if self.no_write or self.silent_node:
+            self.step = None
+
+    def _explain_missing_write(self) -> str:
+        chapter = self.cursor.chapter
+        if chapter is None or self.cursor.is_ending or self.cursor.shows == STEP:
+            return ""
+        if self.cursor.focus in chapter.events:
+            return ""
+        # A command or a refusal is told at another event than the one that etcd handles.
+        is_command = chapter.kind == ACTION or chapter.is_failure
+        if is_command and self.step and self.story.is_by_user(self.step[0]):
+            if self.step[0].event >= chapter.start or self.step[0].type in REJECTIONS:
+                return ""
+        is_stored = any(event in self.journal.by_event for event in chapter.events)
+        return OUT_OF_SCOPE if is_stored else STORES_NOTHING
+
+    def _find_silent_node(self) -> SilentNode | None:
+        if not is_default_scope(self.options) or self.options.get("owner"):
+            return None
+        wait = self.cursor.chapter.wait if self.cursor.chapter and self.no_write else None
+        is_awaited = wait and wait.hold and wait.hold.reason == "heartbeat"
+        # Until the story's first write, the node's silence is all there is to see. In a task,
+        # finding it is the learner's job.
+        is_quiet = not (self.story.keys or self.cluster.history.hides_causes)
+        if is_awaited or (is_quiet and not self.story.list_own(self.cut)):
+            return find_silent_node(self.cluster, self.cursor.event)
+        return None
 
     def _list_recent(self, until: int) -> list[Entry]:
         entries = self.journal.iter_entries_before(until, self.options)
@@ -136,9 +175,23 @@ def choose_subject(scene: Scene) -> Subject:
     own = story.list_own(scene.cut)
     if not (own or story.keys):
         return _choose_without_writes(scene)
-    if own and not story.has_component_writes():
+    if own and not (story.has_component_writes() or _expects_chain(scene)):
         return _choose_own_writes(scene, own)
     return _choose_chain(scene, own)
+
+
+def _expects_chain(scene: Scene) -> bool:
+    """Check whether the user has asked for something that the next chapters will carry out."""
+    story, journal = scene.story, scene.journal
+    if not scene.options.get("folds") or scene.cursor.is_ending or scene.ending_key:
+        return False
+    # A later command of the same story counts too, or the layout would change at its chapter.
+    for entry in (one for event in story.told for one in journal.by_event.get(event, ())):
+        if entry.type == "write" and journal.find_kind(entry.keys[0]) in CHAIN_KINDS:
+            update = story.is_by_user(entry) and read_update(scene.cluster, entry, entry.keys[0])
+            if update and update.changes("spec", "metadata.deletionTimestamp"):
+                return True
+    return False
 
 
 def _list_conflict(scene: Scene, step: Write | None) -> list[Entry]:
@@ -165,6 +218,8 @@ def _choose_without_writes(scene: Scene) -> Subject:
     is_asked_for = scene.browsing.shows_contents is False
     if is_open or is_asked_for or get_desk(scene.cluster).since is not None:
         return _choose_latest_writes(scene)
+    if node := scene.silent_node:
+        return Revisions(None, node.list_last_writes(scene.journal, scene.cursor.event), True)
     if experiment and scene.is_question and story.start <= experiment.since:
         # The question's commands will fill the table.
         return Revisions(step, scene.recent, True)
@@ -181,7 +236,7 @@ def _choose_own_writes(scene: Scene, own: list[Entry]) -> Revisions:
     """Show the user's writes and refusals, after the earlier revisions of their keys."""
     story, step = scene.story, scene.step
     is_compaction = step and step[0].type == "compact" and story.is_by_user(step[0])
-    if not (scene.is_stepping or is_compaction):
+    if not (scene.is_stepping or is_compaction or scene.no_write):
         step = scene.choose_key(own[-1])
     # A conflict brings the few writes that explain it, which others could push out of sight.
     keys = {key for one in own if one.type != "conflict" for key in one.keys}

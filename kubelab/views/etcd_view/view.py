@@ -7,7 +7,8 @@ a fault from the Members menu. That menu cannot add a member to a kubeadm cluste
 
 from __future__ import annotations
 
-from typing import Any, cast
+from dataclasses import replace
+from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption, join_sentences
@@ -28,13 +29,17 @@ from kubelab.views.etcd_view.endings import describe_inventory, describe_stored,
 from kubelab.views.etcd_view.episodes import list_episodes
 from kubelab.views.etcd_view.prefixes import Contents
 from kubelab.views.etcd_view.story_keys import Opened
+from kubelab.views.etcd_view.subjects import OUT_OF_SCOPE, STORES_NOTHING
 from kubelab.views.etcd_view.summaries import ALLOCATION_KEYS, find_actor, name_writer
-from kubelab.views.etcd_view.wakes import MANAGER, Watching, name_woken_controller
 
 # A step by decision waits this long for the writes that follow from it.
 LANDS_NS = 20_000_000
 VERBS = {"created": "create", "changed": "update", "deleted": "delete"}
 PAST_TENSE = {"created": "created", "changed": "updated", "deleted": "deleted"}
+NO_WRITE_NOTES = {
+    STORES_NOTHING: "This itself stores nothing in etcd.",
+    OUT_OF_SCOPE: "This writes to a key that the view leaves out.",
+}
 
 
 def etcd(
@@ -145,12 +150,10 @@ def _describe_write(data: dict[str, Any]) -> Caption | None:
         who = format_subject(current["who"])
         subject = f"{len(keys)} keys at once" if keys[2:] else join_names(current["names"])
         title = f"{who} {VERBS[value['what']]}{'s' * (who != 'You')} {subject}"
-    readers = (row for row in data["readers"] if not row["stopped"] and row["state"] != "expired")
-    acting = (row for row in readers if row["actor"] != "api" and not row["is_idle"])
-    names = [name for row in acting for name in row["woken"]]
-    others = [name for name in names if not name.startswith(MANAGER)]
-    controller = name_woken_controller(cast("Watching", data)) if others != names else ""
-    woken = describe_woken(others, controller)
+    workers = (one for one in data["receivers"] if one["has_work"])
+    groups = ([one["controller"]] if one["controller"] else one["names"] for one in workers)
+    woken = describe_woken(name for group in groups for name in group)
+    why = data["chapter_reason"] or why
     return Caption(title, join_sentences(why, woken or f"This is revision {current['revision']}."))
 
 
@@ -220,7 +223,10 @@ def _list_tables(data: dict[str, Any]) -> tuple[Table, ...]:
 def describe_frame(data: dict[str, Any]) -> Words:
     """Return the alt text, the sentence and the tables for a frame."""
     if contents := data.get("contents"):
-        return _describe_contents(contents)
+        words = _describe_contents(contents)
+        if data["no_write"]:
+            return replace(words, sentence="", why=NO_WRITE_NOTES[data["no_write"]])
+        return words
     alt = f"etcd at revision {data['revision']} with {plural(data['count'], 'key')}."
     alt += _describe_current(data)
     readers = (row for row in data["readers"] if row["missed"])
@@ -230,6 +236,11 @@ def describe_frame(data: dict[str, Any]) -> Words:
         count = plural(len(since["rows"]), "key")
         alt += f" From revision {since['from']} to {since['to']}, {count} changed."
     tables = _list_tables(data)
+    if silence := data["silence"]:
+        ready, renewed = silence["ready"]["value"], silence["renewed"]["value"]
+        alt += f" Ready is still {ready} for {silence['node']}, whose Lease dates from {renewed}."
+    if data["no_write"]:
+        return Words(alt, why=NO_WRITE_NOTES[data["no_write"]], tables=tables)
     # A notification is handled by its receiver, but the sentence names its sender first.
     sender = data["notification"][0]["value"] if data["notification"] else ""
     sender = "apiserver-1" if sender == "kubelets" else sender

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from typing import TypedDict
+from typing import NamedTuple, TypedDict
 
-from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.views.core.drawing.diagram import (
     Point,
@@ -19,13 +18,13 @@ from kubelab.views.core.drawing.fonts import measure_text
 from kubelab.views.core.drawing.picture import LINES, Picture, Piece, draw_line, draw_text
 from kubelab.views.core.inspection.etcd_journal import USER_CLIENT
 from kubelab.views.etcd_view.history import History
+from kubelab.views.etcd_view.woken import Receiver
 
-CHIP_HEIGHT, ARROW_LENGTH = 18, 30
+CHIP_HEIGHT, CHIP_GAP, LINE_PITCH, ARROW_LENGTH = 18, 4, 21, 30
+# The room for the count of the components that do not fit.
+MORE_WIDTH = 24
 # The components that send watch events.
 SENDERS = ("apiserver-*", "etcd*", "kubelets")
-MANAGER = "controller-manager"
-# The controller of each of these kinds is named after it.
-WORKLOADS = ("Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "Job", "CronJob")
 
 
 class Reader(TypedDict):
@@ -47,12 +46,26 @@ class Reader(TypedDict):
 class Watching(TypedDict):
     """The part of a frame that is about watchers."""
 
-    kind: str
     readers: list[Reader]
+    receivers: list[Receiver]
     history: History
     notification: list[Fact] | None
+    # The client that this very step notifies.
+    notified: str
     received: Fact | None
     in_flight: bool
+
+
+class Chip(NamedTuple):
+    """A watcher as it is drawn. It stands for the components in `names`."""
+
+    key: str
+    text: str
+    names: list[str]
+    actor: str
+    state: str
+    facts: list[Fact]
+    is_failed: bool = False
 
 
 def _describe_watcher(row: Reader) -> str:
@@ -73,61 +86,79 @@ def find_own_watch(data: Watching) -> Reader | None:
     return next(rows, None) if data["received"] else None
 
 
-def name_woken_controller(data: Watching) -> str:
-    """Name the controller that acts on the current write. Their manager watches nearly all keys."""
-    own = data["kind"].lower() if data["kind"] in WORKLOADS else ""
-    return ACTORS.get(data["history"]["effect"]) or ACTORS.get(own, "")
+def _build_reader_chip(row: Reader, text: str) -> Chip:
+    names = list(dict.fromkeys([*row["woken"], *row["names"]]))
+    return Chip(row["name"], text, names, row["actor"], row["state"], row["facts"], _is_failed(row))
+
+
+def _build_receiver_chip(data: Watching, receiver: Receiver) -> Chip:
+    names = receiver["names"]
+    rows = (row for row in data["readers"] if not set(names).isdisjoint(row["woken"]))
+    state = "seen" if any(row["state"].startswith("seen") for row in rows) else "waiting"
+    key = receiver["controller"] or names[0]
+    return Chip(key, receiver["label"], names, receiver["actor"], state, [])
+
+
+def _find_exception(data: Watching, woken: list[Chip]) -> tuple[str, Reader] | None:
+    """Return a watcher that comes before the woken ones, with the words that introduce it."""
+    own = find_own_watch(data)
+    rows = [row for row in data["readers"] if (row["woken"] or row["expiry"]) and row is not own]
+    # The step that delivers a watch event is about its client, whether or not that has work.
+    if rows and data["notified"] == rows[0]["name"] and not _is_failed(rows[0]):
+        is_first = woken and data["notified"] in woken[0].names
+        return None if is_first else ("Sent to", rows[0])
+    # A client that has stopped since it saw the write has not missed it.
+    missed = (row for row in rows if _is_failed(row) and not row["state"].startswith("seen"))
+    return next((("Missed by", row) for row in missed), None)
 
 
 def add_woken(picture: Picture, data: Watching, x: float, y: float, room: float) -> None:
-    """Draw the watcher that matters most to the current write, and name the others."""
-    notified = data["notification"][1]["value"] if data["notification"] else ""
-    # The client comes first only in the very step that notifies it.
-    if any(row["name"] != notified for row in data["readers"][:1]):
-        notified = ""
-    effect, own = data["history"]["effect"], find_own_watch(data)
-    rows = [row for row in data["readers"] if (row["woken"] or row["expiry"]) and row is not own]
-    # A client that has stopped since it saw the write neither watches it nor has missed it.
-    rows = [row for row in rows if not (row["stopped"] and row["state"].startswith("seen"))]
-    # The API server hears of every write, and passes it on.
-    rows = [
-        row for row in rows if row["actor"] != "api" or row["name"] == notified or _is_failed(row)
-    ] or rows
-    controller = name_woken_controller(data)
+    """Draw the components that the current write gives work to, and name its other receivers."""
+    own = [USER_CLIENT] if find_own_watch(data) else []
+    receivers = [one for one in data["receivers"] if one["names"] != own]
+    chips = [_build_receiver_chip(data, one) for one in receivers if one["has_work"]]
+    woken = [chip.text for chip in chips]
+    words, start = "Wakes", "Also sent to" if chips else "Sent to"
+    others = [one["label"] for one in receivers if not one["has_work"]]
+    if exception := _find_exception(data, chips):
+        words, row = exception
+        chips, start, others = [_build_reader_chip(row, _describe_watcher(row))], "Wakes", woken
+    left, top = x, y
+    if chips:
+        used, label = measure_text(words, 13) + 4, f"Wakes {', '.join(woken) or 'no client'}"
+        body = draw_text(0, 13, words, fill="muted")
+        picture.put("watchers", x, y, used, CHIP_HEIGHT, body, label=label, stands_for=SENDERS)
+        left, top = _add_chips(picture, data, chips, (x, y), used, room)
+    texts = (f"{start} {join_names(others, most)}" for most in range(len(others), 0, -1))
+    if text := next((one for one in texts if measure_text(one, 12) <= x + room - left), ""):
+        body = draw_text(0, 13, text, size=12, fill="muted")
+        picture.add("other watchers", left, top, body, facts=(constant(text),))
 
-    def is_manager(row: Reader) -> bool:
-        return row["name"].startswith(MANAGER) and not _is_failed(row)
 
-    def runs_effect(row: Reader) -> bool:
-        return effect in row["woken"] or (is_manager(row) and effect in ACTORS)
-
-    def describe(row: Reader) -> str:
-        return controller if controller and is_manager(row) else _describe_watcher(row)
-
-    rows = [row for row in rows if controller or not is_manager(row) or row["name"] == notified]
-    if not rows:
-        return
-
-    rows.sort(key=lambda row: (row["name"] != notified, not _is_failed(row), not runs_effect(row)))
-    first, text = rows[0], describe(rows[0])
-    is_failed = _is_failed(first)
-    awake = list(dict.fromkeys(describe(row) for row in rows if not _is_failed(row)))
-    words = "Missed by" if is_failed else "Wakes"
-    used, label = measure_text(words, 13) + 4, f"Wakes {', '.join(awake) or 'no client'}"
-    body = draw_text(0, 13, words, fill="muted")
-    picture.put("watchers", x, y, used, CHIP_HEIGHT, body, label=label, stands_for=SENDERS)
-    left = x + used + (2 if is_failed else ARROW_LENGTH)
-    width = min(measure_text(text, 12, True) + 16, x + room - left)
-    chip = _add_chip(picture, data, first, text, (left, y), width)
-    if not (is_failed or data["in_flight"]):
-        route = [(x + used, y + CHIP_HEIGHT / 2), (left - 1, y + CHIP_HEIGHT / 2)]
-        _add_watch_event(picture, "watchers", chip, route, data["notification"])
-    if others := awake if is_failed else awake[1:]:
-        start = "Wakes" if is_failed else "Also"
-        texts = [f"{start} {join_names(others, most)}" for most in range(len(others), 0, -1)]
-        text = next((one for one in texts if measure_text(one, 12) <= room), texts[-1])
-        body = draw_label(0, 33, text, room, size=12, fill="muted")
-        picture.add("other watchers", x, y, body, facts=(constant(text),))
+def _add_chips(
+    picture: Picture, data: Watching, chips: list[Chip], at: Point, indent: float, room: float
+) -> Point:
+    """Draw chips on up to two lines, and return where the second line continues."""
+    (x, y), (first, *rest) = at, chips
+    left, top = x + indent + (2 if first.is_failed else ARROW_LENGTH), y
+    width = min(measure_text(first.text, 12, True) + 16, x + room - left)
+    piece = _add_chip(picture, data, first, (left, y), width)
+    if not (first.is_failed or data["in_flight"]):
+        route = [(x + indent, y + CHIP_HEIGHT / 2), (left - 1, y + CHIP_HEIGHT / 2)]
+        _add_watch_event(picture, "watchers", piece, route, data["notification"])
+    left += width + CHIP_GAP
+    for index, chip in enumerate(rest):
+        width = min(measure_text(chip.text, 12, True) + 12, room - MORE_WIDTH)
+        if top == y and left + width > x + room:
+            left, top = x, y + LINE_PITCH
+        elif top > y and left + width + MORE_WIDTH * bool(rest[index + 1 :]) > x + room:
+            text = f"+{len(rest) - index}"
+            body = draw_text(0, 13, text, size=12, fill="muted")
+            picture.add("more watchers", left, top, body, facts=(constant(text),))
+            return x + room, top
+        _add_chip(picture, data, chip, (left, top), width)
+        left += width + CHIP_GAP
+    return x if top == y else left + CHIP_GAP, y + LINE_PITCH
 
 
 def add_own_watch(picture: Picture, data: Watching, y: float) -> None:
@@ -143,7 +174,7 @@ def add_own_watch(picture: Picture, data: Watching, y: float) -> None:
     else:
         words = [one["text"] for one in cells]
         text = _describe_received(text, received["value"], words, picture.width - 14)
-    chip = _add_chip(picture, data, row, text, (1, y), picture.width - 2)
+    chip = _add_chip(picture, data, _build_reader_chip(row, text), (1, y), picture.width - 2)
     for cell in {one["name"]: one for one in cells}.values():
         pill = picture.piece(f"write/{cell['name']}/{cell['key']}")
         if pill and not pill.passing:
@@ -163,30 +194,28 @@ def _describe_received(name: str, count: int, words: list[str], room: float) -> 
     return total
 
 
-def _add_chip(
-    picture: Picture, data: Watching, row: Reader, text: str, at: Point, w: float
-) -> Piece:
-    is_waiting = row["state"].startswith("waiting") or data["in_flight"]
-    tone, notification = "alarm" if _is_failed(row) else row["actor"], data["notification"]
+def _add_chip(picture: Picture, data: Watching, chip: Chip, at: Point, w: float) -> Piece:
+    is_waiting = chip.state.startswith("waiting") or data["in_flight"]
+    tone, notification = "alarm" if chip.is_failed else chip.actor, data["notification"]
     body = draw_card(
-        0, 0, w, CHIP_HEIGHT, tone=tone, active=not is_waiting, failed=_is_failed(row), radius=5
+        0, 0, w, CHIP_HEIGHT, tone=tone, active=not is_waiting, failed=chip.is_failed, radius=5
     )
     ink = get_deep_shade(tone)
-    body += draw_label(w / 2, 13, text, w - 12, size=12, fill=ink, bold=True, anchor="middle")
+    body += draw_label(w / 2, 13, chip.text, w - 10, size=12, fill=ink, bold=True, anchor="middle")
     return picture.put(
-        f"watcher/{row['name']}",
+        f"watcher/{chip.key}",
         *at,
         w,
         CHIP_HEIGHT,
         body,
         kind="component",
-        name=(row["woken"] or row["names"])[0],
-        label=f"{text}, {row['state']}",
-        state="failed" if row["expiry"] else "waiting" if is_waiting else "ready",
-        actor=row["actor"],
-        stands_for=tuple(row["names"]),
-        acts=notification[1] if notification and notification[1]["value"] in row["names"] else None,
-        facts=(*row["facts"], constant(text)),
+        name=chip.names[0],
+        label=f"{chip.text}, {chip.state}",
+        state="failed" if chip.state == "expired" else "waiting" if is_waiting else "ready",
+        actor=chip.actor,
+        stands_for=tuple(chip.names),
+        acts=notification[1] if notification and notification[1]["value"] in chip.names else None,
+        facts=(*chip.facts, constant(chip.text)),
     )
 
 

@@ -31,6 +31,7 @@ from kubelab.views.core.drawing.palette import get_actor, get_label
 from kubelab.views.core.inspection.etcd_journal import (
     TOO_OLD,
     USER_CLIENT,
+    Entry,
     Journal,
     Watch,
     get_kind_of_key,
@@ -182,6 +183,16 @@ def _track_watchers(
     return watchers
 
 
+def list_running_watchers(
+    cluster: ClusterLike, journal: Journal, entry: Entry, key: str
+) -> list[str]:
+    """List the clients that had an open watch on a key when a write changed it."""
+    column = {"verb": "write", "revision": entry.revision, "event": entry.event, "changes": [key]}
+    watchers = _track_watchers(cluster, journal, [column], entry.event).values()
+    selecting = (one for one in watchers if one.seen or one.missed)
+    return [one.name for one in selecting if not (one.is_stopped or one.expired)]
+
+
 def count_received(journal: Journal, event: int) -> Fact | None:
     """Count the events that the user's watch has received, which is one for each changed key."""
     command = journal.find_command_watch(event)
@@ -238,19 +249,11 @@ def describe_watchers(
         groups.setdefault((role, bool(watcher.missed), watcher.is_stopped), []).append(watcher)
 
     rows = [_describe_group(cluster, group, current) for group in groups.values()]
-    # A node's agents only hear their own reports, and the scheduler acts only on a new pod.
-    idle = {write["actor"]} - {"you", "controllers"} if write else set()
-    is_new = write and any(one["value"] == "create" for one in write["changes"].values())
-    if not (write and is_new and get_kind_of_key(write["key"]) == "Pod"):
-        idle.add("scheduler")
-    for row in rows:
-        row["is_idle"] = row["actor"] in idle
 
     def rank(row: dict[str, Any]) -> tuple[object, ...]:
         is_failing = row["state"] == "expired" or (row["stopped"] and bool(row["missed"]))
         order = ACTORS.index(row["actor"]) if row["actor"] in ACTORS else len(ACTORS)
-        is_api = row["actor"] == "api"
-        return row["name"] != notified, not is_failing, is_api, row["is_idle"], order
+        return row["name"] != notified, not is_failing, row["actor"] == "api", order
 
     return sorted(rows, key=rank)
 

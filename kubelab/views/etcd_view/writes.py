@@ -6,6 +6,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.past import read_key_at
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.records.writers import get_author, get_request, iter_causes, list_messages
 from kubelab.explain.wording.writes import describe_write
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_key, compute, constant
@@ -14,6 +15,7 @@ from kubelab.views.core.inspection.changes import diff_fields
 from kubelab.views.core.inspection.etcd_journal import Entry, Journal, get_journal, is_visible
 from kubelab.views.etcd_view.conflicts import find_conflict
 from kubelab.views.etcd_view.fields import Field, Version, describe_fields, rank_changes
+from kubelab.views.etcd_view.leads import select_leads
 from kubelab.views.etcd_view.leases import describe_lease
 
 # The panel says how long a write took if it was at least this slow.
@@ -110,24 +112,30 @@ def describe_transaction(cluster: ClusterLike, entry: Entry) -> dict[str, Any]:
 
 
 def describe_value(
-    cluster: ClusterLike, entry: Entry, key: str, revision: int, event: int
+    cluster: ClusterLike,
+    entry: Entry,
+    key: str,
+    revision: int,
+    event: int,
+    told: MilestoneKind | None,
 ) -> tuple[list[Field], dict[str, Any]]:
     """Return the fields that an entry changed in a key, and the key's metadata afterward.
 
-    `revision` and `event` identify the moment that the view shows.
+    `revision` and `event` identify the moment that the view shows. `told` is the kind of
+    milestone that the entry is in its story.
     """
     revision = entry.revision if entry.type == "write" else min(entry.revision, revision)
-    journal, place = get_journal(cluster), (entry, key, revision)
+    journal, place = get_journal(cluster), (entry, key, revision, told)
     # Each notification of a write shows the same value. Only its lease changes with time.
     if place not in journal.last_value:
-        journal.last_value = {place: _describe_version(cluster, entry, key, revision)}
+        journal.last_value = {place: _describe_version(cluster, entry, key, revision, told)}
     fields, value = journal.last_value[place]
     lease = describe_lease(cluster, event, value["lease"]) if value["lease"] else None
     return fields, value | {"lease": lease}
 
 
 def _describe_version(
-    cluster: ClusterLike, entry: Entry, key: str, revision: int
+    cluster: ClusterLike, entry: Entry, key: str, revision: int, told: MilestoneKind | None
 ) -> tuple[list[Field], dict[str, Any]]:
     after = read_key_at(cluster, revision, key)
     # A rejected write changes nothing, so its fields are those of the value that remains.
@@ -142,11 +150,15 @@ def _describe_version(
         if before and after:
             updates[key, revision] = before, changes
     changes = rank_changes(changes, is_whole=not (before and after))
+    kind = get_journal(cluster).find_kind(key)
+    leads = select_leads(changes, kind, entry.get_change(key), told)
+    changes = [*leads, *(one for one in changes if one not in leads)]
     fields = describe_fields(key, Version(before, revision - 1), Version(after, revision), changes)
     kv = after or before
     value: dict[str, Any] = {
         "what": "deleted" if after is None else "created" if before is None else "changed",
         "field_count": len(changes),
+        "lead_count": len(leads),
         "exists": after is not None,
         "lease": after and after.lease,
     }
@@ -157,8 +169,7 @@ def _describe_version(
     value["meaning"], value["reason"] = "", ""
     if entry.type == "write" and is_object:
         write, name = cluster.trace[entry.event - 1], key.rpartition("/")[2]
-        kind = get_journal(cluster).find_kind(key) or "key"
-        value["meaning"], value["reason"], _ = describe_write(write, kind, name, *objects)
+        value["meaning"], value["reason"], _ = describe_write(write, kind or "key", name, *objects)
     for name in ("create_revision", "mod_revision", "version") if kv else ():
         value[name] = cite_key(key, revision - (after is None), getattr(kv, name), name)
     return fields, value

@@ -203,12 +203,11 @@ def _describe_aside(view: View, chapter: Chapter) -> Headline | None:
 
 def _describe_chapter(view: View, chapter: Chapter, words: Words) -> Headline:
     why = chapter.why
-    # A picture of what etcd contains has a summary, and shows no write.
-    shows_write = view.kind.name == "etcd" and not words.summary
-    if shows_write and view.cursor.focus not in chapter.events:
-        why = f"{why} The picture shows another write.".strip()
-    elif shows_write and words.result:
+    if view.kind.name == "etcd" and words.result and not words.summary:
         why = words.result.why
+    elif view.kind.name == "etcd" and not words.sentence:
+        # The view has no write to describe, and says why.
+        why = f"{why} {words.why}".strip()
     group = [one for one in chapter.milestones if one.key == chapter.milestones[0].key]
     actor, who = name_leader(group) if group else (chapter.actor, describe_actor(chapter.actor))
     return Headline(chapter.title, why, actor, who, chapter.is_failure)

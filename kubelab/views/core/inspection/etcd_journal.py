@@ -165,7 +165,7 @@ class Journal(Scan):
         self.causes: dict[int, Entry | None] = {}
         self.summaries: dict[tuple[str, int], str] = {}
         # The description of the value that was drawn last.
-        self.last_value: dict[tuple[Entry, str, int], Any] = {}
+        self.last_value: dict[tuple[Entry, str, int, object], Any] = {}
         self._open: dict[tuple[str, Any, bool], Watch] = {}
         self._applied: set[tuple[Any, ...]] = set()
         self._revision = self.compacted = 0

@@ -111,10 +111,15 @@ class HistoryBuilder:
         self.shows_routine = ROUTINE in browsing.folds
         self.scope = {**story.options, "noise": True}
         self.routine = 0
+        # A step without a write keeps the arrows and the scroll position of the previous write.
+        self.previous: Write | None = None
 
     def arrange_by_writer(self, cursor: Cursor, subjects: set[str]) -> History:
         """Give each writer a column and each key a row, in the order in which they were told."""
         turns = self._select_turns(cursor)
+        if turns and cursor.chapter and not (cursor.is_ending or self.step):
+            latest = max(turns, key=lambda one: (turns[one], one))
+            self.previous = latest, latest.keys[0]
         columns: dict[str, list[Entry]] = {}
         keys: dict[str, KeyState] = {}
         for entry in self.select(cursor.get_cut(), list(turns)):
@@ -139,10 +144,7 @@ class HistoryBuilder:
         history = self._build(folds.rows, writers, by_writer=True)
         for row in history["rows"]:
             row["mark"] = "" if row["title"] else keys[row["name"]].mark
-        # A step without a write stays on the columns of the step before it.
-        latest = max(turns, key=lambda one: (turns[one], one), default=None)
-        anchor = latest if cursor.chapter and not cursor.is_ending else None
-        history["last"], history["most_rows"] = self._find_last(writers, anchor), folds.most_rows
+        history["last"], history["most_rows"] = self._find_last(writers), folds.most_rows
         return history
 
     def _select_turns(self, cursor: Cursor) -> dict[Entry, float]:
@@ -201,11 +203,11 @@ class HistoryBuilder:
         history["first"], history["last"], history["total"] = first, last, len(entries)
         return history
 
-    def _find_last(self, columns: list[list[Entry]], anchor: Entry | None = None) -> int:
+    def _find_last(self, columns: list[list[Entry]]) -> int:
         if self.browsing.last_column is not None:
             return min(self.browsing.last_column, len(columns) - 1)
-        anchor = self.step[0] if self.step else anchor
-        own = (at for at, one in enumerate(columns) if anchor in one)
+        anchor = self.step or self.previous
+        own = (at for at, one in enumerate(columns) if anchor and anchor[0] in one)
         return next(own, len(columns) - 1)
 
     def _name(self, entry: Entry) -> str:
@@ -218,10 +220,11 @@ class HistoryBuilder:
             for entry in entries:
                 for key in filter(row_names.__contains__, entry.keys):
                     cells.setdefault((row_names[key], index), []).append((entry, key))
-        reveal = row_names.get(self.current[1], "") if self.current else ""
+        anchor = self.current or self.previous
+        reveal = row_names.get(anchor[1], "") if anchor else ""
         if self.browsing.folds and not self.browsing.write and not self.shows_routine:
             reveal = self.browsing.folds[-1]
-        arrows = self._trace_chain(cells)
+        arrows = self._trace_chain(cells, anchor)
         return History(
             by_writer=by_writer,
             is_detail=bool(self.browsing.writer),
@@ -281,14 +284,14 @@ class HistoryBuilder:
             return format_count(len(writes), "write")
         return f"{len(writes)} {word}"
 
-    def _trace_chain(self, cells: dict[Place, list[Write]]) -> list[list[int]]:
-        """Follow the causes of the current write to the left, and its effects to the right."""
+    def _trace_chain(self, cells: dict[Place, list[Write]], write: Write | None) -> list[list[int]]:
+        """Follow the causes of a write to the left, and its effects to the right."""
         groups, columns = list(cells.values()), [column for _, column in cells]
-        start = next((at for at, writes in enumerate(groups) if self.current in writes), None)
-        if start is None or self.current is None:
+        start = next((at for at, writes in enumerate(groups) if write in writes), None)
+        if start is None or write is None:
             return []
         homes = {one: at for at, writes in reversed([*enumerate(groups)]) for one, _ in writes}
-        current = self.current[0]
+        current = write[0]
 
         def find_drawn_cause(entry: Entry) -> Entry | None:
             for _ in range(MAX_HIDDEN_CAUSES):

@@ -8,7 +8,7 @@ from functools import lru_cache
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.chapters.chapter import ACTION, STEP
+from kubelab.explain.chapters.chapter import ACTION, REPEAT, STEP
 from kubelab.explain.past import read_key_at
 from kubelab.explain.records.actions import USER_CLIENTS
 from kubelab.explain.records.writers import get_author, get_request
@@ -55,7 +55,7 @@ from kubelab.views.etcd_view.subjects import (
 from kubelab.views.etcd_view.summaries import find_actor
 from kubelab.views.etcd_view.watchers import count_received, describe_expiry, describe_watchers
 from kubelab.views.etcd_view.whole_value import WholeValue, describe_whole_value
-from kubelab.views.etcd_view.woken import list_receivers
+from kubelab.views.etcd_view.woken import describe_receivers
 from kubelab.views.etcd_view.writes import describe_entry, describe_transaction, describe_value
 
 
@@ -154,6 +154,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         if subject.is_story:
             # The keys that were written before the story come first, as their columns do.
             keys[:0] = [one.keys[0] for one in entries if one.event < scene.story.start]
+        if data["silence"]:
+            keys.sort(key=rank_key)
         data["history"] = builder.arrange_revisions(entries, keys)
         if data["silence"]:
             _label_stored_status(data["history"], data["silence"])
@@ -245,8 +247,11 @@ def _add_chapter(scene: Scene, data: dict[str, Any]) -> None:
     chapter, data["no_write"] = scene.cursor.chapter, scene.no_write
     if scene.silent_node:
         data["silence"] = describe_silence(scene.cluster, scene.silent_node, data["revision"])
-    # The reason must fit all the writes of the headline, and a status report records none.
-    if chapter and chapter.kind != ACTION and scene.cursor.focus in chapter.events:
+    if not (chapter and data["current"] and scene.cursor.focus in chapter.events):
+        return
+    # A status report records no reason, and one write's reason does not explain a whole cycle.
+    is_report = any(one["path"].startswith("status.") for one in data["fields"][:1])
+    if chapter.kind == REPEAT or (chapter.kind != ACTION and is_report):
         data["chapter_reason"] = chapter.why
 
 
@@ -256,7 +261,7 @@ def _add_current(
     """Add the write that the panel shows, and its watchers."""
     cluster, journal, current = story.cluster, story.journal, None
     data |= {"kind": "", "race": None, "fields": [], "notification": None, "expiry": None}
-    data["receivers"] = []
+    data["receivers"], data["idle_roles"] = [], []
     if write:
         entry, key = write
         current = describe_entry(cluster, entry, {**story.options, "noise": True})
@@ -271,7 +276,7 @@ def _add_current(
                 cluster, entry, key, data["revision"], event, story.told.get(entry.event)
             )
         if entry.type == "write":
-            data["receivers"] = list_receivers(cluster, journal, entry, key)
+            data |= describe_receivers(cluster, journal, entry, key)
         if (conflict := find_conflict(cluster, entry)) and conflict.read:
             _add_missed_changes(story, data, conflict, conflict.read)
     data["current"], notified, expired = current, "", 0

@@ -243,7 +243,9 @@ def _describe(data: dict[str, Any]) -> Content:
     if data["silence"]:
         return _describe_silence(data["silence"])
     if data["no_write"] == STORES_NOTHING:
-        return Content("This step stores nothing")
+        # The count of routine writes can still rise, which would seem to contradict the title.
+        note = "Events, heartbeats and most status reports only count as routine writes."
+        return Content("This step stores nothing", note if data["history"]["routine"] else "")
     if data["no_write"]:
         return Content("This step changes none of these keys")
     if current is None:

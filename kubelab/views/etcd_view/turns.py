@@ -22,6 +22,7 @@ def assign_turns(story: StoryKeys, writers: Mapping[Entry, str]) -> dict[Entry, 
     told = {event: one.end for one in chapters for event in one.events if event in stored}
     actions = {one.end for one in chapters if one.kind == ACTION}
     ends = [*sorted(set(told.values()) - actions), AT_ENDING]
+    system = {one.event for wave in story.story.waves for one in wave.milestones if one.is_system}
     turns: dict[Entry, float] = {}
     # The first turn of each writer and of each key.
     opened: dict[str, float] = {}
@@ -35,12 +36,13 @@ def assign_turns(story: StoryKeys, writers: Mapping[Entry, str]) -> dict[Entry, 
         else:
             # A write without a chapter must not appear before a write that may have caused it.
             turns[entry] = ends[bisect_left(ends, max(latest, entry.event))]
-            if entry.event not in story.told:
+            if entry.event not in story.told or entry.event in system:
                 side_effects.append(entry)
                 continue
         for name in (writer, *entry.keys):
             opened[name] = min(opened.get(name, AT_ENDING), turns[entry])
-    # No headline mentions these, such as a Service's empty EndpointSlice, so they open no column.
+    # No headline mentions these, such as a Service's empty EndpointSlice or a pod of CoreDNS,
+    # so they open no row or column before the ending.
     for entry in side_effects:
         waits = (opened.get(name, AT_ENDING) for name in (writers[entry], entry.keys[0]))
         turns[entry] = max(turns[entry], *waits)

@@ -37,8 +37,8 @@ LANDS_NS = 20_000_000
 VERBS = {"created": "create", "changed": "update", "deleted": "delete"}
 PAST_TENSE = {"created": "created", "changed": "updated", "deleted": "deleted"}
 NO_WRITE_NOTES = {
-    STORES_NOTHING: "This itself stores nothing in etcd.",
-    OUT_OF_SCOPE: "This writes to a key that the view leaves out.",
+    STORES_NOTHING: "This step stores nothing in etcd.",
+    OUT_OF_SCOPE: "This step writes to a key that the view leaves out.",
 }
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple, TypedDict
 
 from kubelab.sim.interface.plurals import format_count, join_names
+from kubelab.sim.links import get_role
 from kubelab.views.core.drawing.diagram import (
     Point,
     add_arrow,
@@ -18,7 +19,7 @@ from kubelab.views.core.drawing.fonts import measure_text
 from kubelab.views.core.drawing.picture import LINES, Picture, Piece, draw_line, draw_text
 from kubelab.views.core.inspection.etcd_journal import USER_CLIENT
 from kubelab.views.etcd_view.history import History
-from kubelab.views.etcd_view.woken import Receiver
+from kubelab.views.etcd_view.woken import Receiver, Receivers
 
 CHIP_HEIGHT, CHIP_GAP, LINE_PITCH, ARROW_LENGTH = 18, 4, 21, 30
 # The room for the count of the components that do not fit.
@@ -43,11 +44,10 @@ class Reader(TypedDict):
     facts: list[Fact]
 
 
-class Watching(TypedDict):
+class Watching(Receivers):
     """The part of a frame that is about watchers."""
 
     readers: list[Reader]
-    receivers: list[Receiver]
     history: History
     notification: list[Fact] | None
     # The client that this very step notifies.
@@ -109,7 +109,10 @@ def _find_exception(data: Watching, woken: list[Chip]) -> tuple[str, Reader] | N
         return None if is_first else ("Sent to", rows[0])
     # A client that has stopped since it saw the write has not missed it.
     missed = (row for row in rows if _is_failed(row) and not row["state"].startswith("seen"))
-    return next((("Missed by", row) for row in missed), None)
+    needed = (
+        one for one in missed if one["expiry"] or get_role(one["name"]) not in data["idle_roles"]
+    )
+    return next((("Missed by", row) for row in needed), None)
 
 
 def add_woken(picture: Picture, data: Watching, x: float, y: float, room: float) -> None:
@@ -129,7 +132,8 @@ def add_woken(picture: Picture, data: Watching, x: float, y: float, room: float)
         body = draw_text(0, 13, words, fill="muted")
         picture.put("watchers", x, y, used, CHIP_HEIGHT, body, label=label, stands_for=SENDERS)
         left, top = _add_chips(picture, data, chips, (x, y), used, room)
-    texts = (f"{start} {join_names(others, most)}" for most in range(len(others), 0, -1))
+    wholes = (f"{start} {join_names(others, most)}" for most in range(len(others), 0, -1))
+    texts = (text for one in wholes for text in (one, one.replace(" controller", " ctrl")))
     if text := next((one for one in texts if measure_text(one, 12) <= x + room - left), ""):
         body = draw_text(0, 13, text, size=12, fill="muted")
         picture.add("other watchers", left, top, body, facts=(constant(text),))

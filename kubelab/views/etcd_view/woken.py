@@ -37,9 +37,14 @@ class Receiver(TypedDict):
     has_work: bool
 
 
-def list_receivers(
-    cluster: ClusterLike, journal: Journal, entry: Entry, key: str
-) -> list[Receiver]:
+class Receivers(TypedDict):
+    """Who receives a write, and the roles that would have no work even if they received it."""
+
+    receivers: list[Receiver]
+    idle_roles: list[str]
+
+
+def describe_receivers(cluster: ClusterLike, journal: Journal, entry: Entry, key: str) -> Receivers:
     """List who receives a write, beginning with those that it gives work to."""
     update = read_update(cluster, entry, key)
     workers = list_workers(journal.find_kind(key), update) if update else []
@@ -65,7 +70,11 @@ def list_receivers(
             ranked.append((workers.index(worker), _describe(names, has_work=True)))
         elif role != "apiserver":
             ranked.append((len(workers), _describe(names, has_work=False)))
-    return [receiver for _, receiver in sorted(ranked, key=lambda pair: pair[0])]
+    busy = {MANAGER if name in ACTORS else name for name in workers}
+    return Receivers(
+        receivers=[receiver for _, receiver in sorted(ranked, key=lambda pair: pair[0])],
+        idle_roles=[role for role in (MANAGER, *CORE_ROLES) if role not in busy],
+    )
 
 
 def read_update(cluster: ClusterLike, entry: Entry, key: str) -> Update | None:

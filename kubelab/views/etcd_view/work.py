@@ -120,6 +120,11 @@ def _changes_counts(update: Update) -> bool:
     return is_moved or any(map(update.alters, (is_ready, is_terminating, is_terminal)))
 
 
+def _changes_replicas(update: Update) -> bool:
+    # A ReplicaSet has stopped counting a pod that has ended, so its removal changes nothing.
+    return _changes_counts(update) and not (update.old and is_terminal(update.old))
+
+
 def _changes_endpoint(update: Update) -> bool:
     is_relabeled = update.changes("metadata.labels") and get_endpoint_fields(update.obj)
     is_changed = bool(is_relabeled) or update.alters(get_endpoint_fields)
@@ -282,8 +287,8 @@ RULES: dict[str, dict[str, Condition]] = {
         "scheduler": _gives_pod_to_scheduler,
         "kubelet": _gives_pod_to_kubelet,
         "endpointslice": _changes_endpoint,
-        "replicaset": _concerns_owner("ReplicaSet", _changes_counts),
-        "replication": _concerns_owner("ReplicationController", _changes_counts),
+        "replicaset": _concerns_owner("ReplicaSet", _changes_replicas),
+        "replication": _concerns_owner("ReplicationController", _changes_replicas),
         "statefulset": _concerns_owner("StatefulSet", _changes_counts),
         "daemonset": _concerns_owner("DaemonSet", _changes_counts),
         "job": _concerns_owner("Job", lambda it: _changes_counts(it) or it.alters(_count_restarts)),

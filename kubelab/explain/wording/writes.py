@@ -62,7 +62,7 @@ def describe_write(write: Event, kind: str, name: str, old: Obj | None, new: Obj
     return Caption(title, why)
 
 
-def describe_woken(watchers: Iterable[str]) -> str:
+def describe_woken(watchers: Iterable[str], write: str = "This") -> str:
     """Name the controllers and components that a write gives work to, if there are any."""
     roles: dict[str, list[str]] = {}
     for name in watchers:
@@ -79,7 +79,7 @@ def describe_woken(watchers: Iterable[str]) -> str:
             names.append(f"{describe_component(role)} on {len(members):,} nodes")
         else:
             names.append(WATCHER_NAMES.get(role) or describe_component(role))
-    return f"This wakes {join_names(names, 3)}." if names else ""
+    return f"{write} wakes {join_names(names, 3)}." if names else ""
 
 
 def _describe_assignment(old: Obj, new: Obj) -> str:

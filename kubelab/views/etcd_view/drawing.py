@@ -191,9 +191,11 @@ def _add_pagers(picture: Picture, grid: Grid) -> None:
     """Count the writes in the columns on either side of the visible ones."""
     if not grid.spans:
         return
-    history, start, end = grid.history, min(grid.spans), max(grid.spans) + 1
+    history, start = grid.history, min(grid.spans)
     first, counts = history["first"], [column["count"] for column in history["columns"]]
-    later = sum(counts[end:]) + history["total"] - first - len(counts)
+    hidden = [at for at in range(start, len(counts)) if at not in grid.spans]
+    end = min(hidden, default=len(counts))
+    later = sum(counts[at] for at in hidden) + history["total"] - first - len(counts)
     for side, sign, x, count, last in (
         ("left", "‹", grid.left, first + sum(counts[:start]), start - 1),
         ("right", "›", grid.width - PAGER_WIDTH, later, end + grid.count_next_page() - 1),

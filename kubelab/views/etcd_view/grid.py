@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from itertools import accumulate
 
 from kubelab.views.core.drawing.fonts import measure_text
@@ -96,18 +97,36 @@ class Grid:
             return {}
         first, room = history["first"], self.width - self.left
 
-        def measure(start: int, end: int) -> float:
-            pagers = (first + start > 0) + (first + end < history["total"])
-            return sum(widths[start:end]) + pagers * PAGER_WIDTH
+        def fits(start: int, end: int) -> bool:
+            return self._measure_rest(widths, range(start, end)) >= 0
 
         end = history["last"] - first + 1
-        start = next((at for at in range(end) if measure(at, end) <= room), end - 1)
-        end = next((at for at in range(len(widths), end, -1) if measure(start, at) <= room), end)
-        wanted = [max(room / USUAL_COLUMNS - one, 0) for one in widths[start:end]]
-        share = min(max(room - measure(start, end), 0) / (sum(wanted) or 1), 1)
-        widths = [one + more * share for one, more in zip(widths[start:end], wanted, strict=True)]
-        edges = accumulate(widths, initial=self.left + PAGER_WIDTH * (first + start > 0))
-        return dict(enumerate(zip(edges, widths, strict=False), start))
+        start = next((at for at in range(end) if fits(at, end)), end - 1)
+        end = next((at for at in range(len(widths), end, -1) if fits(start, at)), end)
+        shown = list(range(start, end))
+        chain = {history["cells"][at]["column"] for arrow in history["arrows"] for at in arrow}
+        if history["by_writer"] and not history["is_paged"] and not chain.issubset(shown):
+            shown = self._fit_chain(widths, {*chain, history["last"]}) or shown
+        wanted = {at: max(room / USUAL_COLUMNS - widths[at], 0) for at in shown}
+        share = min(max(self._measure_rest(widths, shown), 0) / (sum(wanted.values()) or 1), 1)
+        widths = [widths[at] + more * share for at, more in wanted.items()]
+        edges = accumulate(widths, initial=self.left + PAGER_WIDTH * (first + shown[0] > 0))
+        return dict(zip(shown, zip(edges, widths, strict=False), strict=True))
+
+    def _measure_rest(self, widths: list[float], shown: Collection[int]) -> float:
+        """Return the room that some columns and their pagers leave."""
+        before = self.history["first"] + min(shown)
+        pagers = (before > 0) + (before + len(shown) < self.history["total"])
+        return self.width - self.left - sum(widths[at] for at in shown) - pagers * PAGER_WIDTH
+
+    def _fit_chain(self, widths: list[float], chain: set[int]) -> list[int]:
+        """Leave out writers that the arrows pass by, if the whole chain then fits."""
+        if self._measure_rest(widths, chain) < 0:
+            return []
+        for at in range(len(widths)):
+            if self._measure_rest(widths, {*chain, at}) >= 0:
+                chain = {*chain, at}
+        return sorted(chain)
 
     def _reveal(self, name: str) -> int:
         """Return the row to scroll to. The rows of visible revisions move up if they must."""

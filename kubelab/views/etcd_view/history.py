@@ -87,6 +87,7 @@ class History(TypedDict):
 
     by_writer: bool
     is_detail: bool
+    is_paged: bool
     rows: list[Row]
     columns: list[Column]
     cells: list[Cell]
@@ -131,7 +132,7 @@ class HistoryBuilder:
                     mark = MARKS.get(change) or old.mark or (change and CHANGED)
                     keys[key] = KeyState(min(old.turn, turn), old.is_new, mark)
         for subject in sorted(subjects - {""}):
-            keys.setdefault(subject, KeyState(0, False, ""))
+            keys.setdefault(subject, KeyState(AT_ENDING, False, ""))
         order = sorted(keys, key=lambda key: (keys[key].turn, self._rank_row(key)))
         subjects = {*subjects, self.story.find_main_key()}
         folds = fold_keys(
@@ -228,6 +229,7 @@ class HistoryBuilder:
         return History(
             by_writer=by_writer,
             is_detail=bool(self.browsing.writer),
+            is_paged=self.browsing.last_column is not None,
             rows=[
                 Row(name=one.name, title=one.title, is_open=not one.keys, mark="") for one in rows
             ],
@@ -274,15 +276,16 @@ class HistoryBuilder:
         )
 
     def _summarize_group(self, writes: list[Write]) -> str:
-        words = set()
+        """Count the keys if their last writes are alike, or else the writes."""
+        words = {}
         for entry, key in writes:
             change, kind = entry.get_change(key), self.story.told.get(entry.event)
             word = GROUP_WORDS.get(kind, "") if kind else ""
-            words.add(f"{change}d" if change in ("create", "delete") else word)
-        word, *others = sorted(words)
-        if others or not word or len({key for _, key in writes}) < len(writes):
+            words[key] = f"{change}d" if change in ("create", "delete") else word
+        word, *others = sorted(set(words.values()))
+        if others or not word:
             return format_count(len(writes), "write")
-        return f"{len(writes)} {word}"
+        return f"{len(words)} {word}"
 
     def _trace_chain(self, cells: dict[Place, list[Write]], write: Write | None) -> list[list[int]]:
         """Follow the causes of a write to the left, and its effects to the right."""

@@ -31,7 +31,8 @@ UPDATE_LEADS = {
     MilestoneKind.PULL_BACK_OFF: WAITING,
     MilestoneKind.CANNOT_START: WAITING,
     MilestoneKind.CRASH_BACK_OFF: WAITING,
-    MilestoneKind.EXITED: TERMINATED,
+    # If a container exits as it did before, only the record of its previous exit differs.
+    MilestoneKind.EXITED: (*TERMINATED, r"\.lastState\.terminated\.exitCode$", r"\.restartCount$"),
     MilestoneKind.INIT_DONE: TERMINATED,
     MilestoneKind.RESTARTED: (r"\.restartCount$",),
     MilestoneKind.RUNNING: PHASE,
@@ -49,6 +50,8 @@ IMAGES = r"^spec.*\.containers\[[^]]*\]\.image$"
 # Most fields of a new or deleted object are defaults, which say nothing about it.
 OBJECT_LEADS = {
     "Pod": (IMAGES, r"^spec\.nodeName$", r"^status\.phase$"),
+    "PersistentVolumeClaim": (r"^spec.*\.storage$", r"\.storageClassName$"),
+    "PersistentVolume": (r"^spec.*\.storage$", r"\.claimRef\.name$"),
     "EndpointSlice": (r"\.addresses\[0\]$|\.conditions\.ready$",),
 }
 

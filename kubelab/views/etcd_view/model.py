@@ -8,7 +8,7 @@ from functools import lru_cache
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.chapters.chapter import ACTION, REPEAT, STEP
+from kubelab.explain.chapters.chapter import ACTION, STEP
 from kubelab.explain.past import read_key_at
 from kubelab.explain.records.actions import USER_CLIENTS
 from kubelab.explain.records.writers import get_author, get_request
@@ -204,7 +204,7 @@ def _describe_store(scene: Scene, subject: Subject) -> tuple[dict[str, Any], dic
         "is_story": is_story,
         "first_revision": min(written, default=0) if has_story else 0,
         "ribbon": [describe_entry(cluster, one, options) for one in recent],
-        "focus": scene.cursor.focus,
+        "focus": scene.focus.id if scene.focus else scene.cursor.focus,
         "compacted": cite(cluster.trace[compactions[-1] - 1], "compacted") if compactions else None,
         "since": _diff_keys(cluster, moment, scene.event, options),
         "received": count_received(journal, scene.event),
@@ -231,7 +231,7 @@ def _add_panel(scene: Scene, subject: Subject, data: dict[str, Any]) -> Write | 
     data["explains"] = bool(scene.clicked or scene.read or scene.browsing.shows_contents)
     current = scene.clicked or subject.step
     focus = scene.focus if current == scene.step and not scene.clicked else None
-    _add_current(scene.story, data, current, focus, scene.event)
+    _add_current(scene, data, current, focus)
     _add_chapter(scene, data)
     if read := scene.read:
         data["read"] = describe_read(scene.cluster, read, data["revision"], data["compacted"])
@@ -241,7 +241,7 @@ def _add_panel(scene: Scene, subject: Subject, data: dict[str, Any]) -> Write | 
 
 def _add_chapter(scene: Scene, data: dict[str, Any]) -> None:
     """Add what a chapter says besides its write, unless the user has asked for something else."""
-    data |= {"no_write": "", "silence": None, "chapter_reason": ""}
+    data |= {"no_write": "", "silence": None, "chapter_reason": "", "is_one_of_many": False}
     if data["explains"]:
         return
     chapter, data["no_write"] = scene.cursor.chapter, scene.no_write
@@ -249,16 +249,19 @@ def _add_chapter(scene: Scene, data: dict[str, Any]) -> None:
         data["silence"] = describe_silence(scene.cluster, scene.silent_node, data["revision"])
     if not (chapter and data["current"] and scene.cursor.focus in chapter.events):
         return
-    # A status report records no reason, and one write's reason does not explain a whole cycle.
+    data["is_one_of_many"] = len(scene.journal.by_event.keys() & chapter.events) > 1
+    # A status report records no reason, and one write's reason does not explain the others.
     is_report = any(one["path"].startswith("status.") for one in data["fields"][:1])
-    if chapter.kind == REPEAT or (chapter.kind != ACTION and is_report):
+    is_decided = any(one.decision and one.row.uses_decision for one in chapter.milestones)
+    if chapter.kind != ACTION and (data["is_one_of_many"] or is_report or not is_decided):
         data["chapter_reason"] = chapter.why
 
 
 def _add_current(
-    story: StoryKeys, data: dict[str, Any], write: Write | None, focus: Event | None, event: int
+    scene: Scene, data: dict[str, Any], write: Write | None, focus: Event | None
 ) -> None:
     """Add the write that the panel shows, and its watchers."""
+    story, event = scene.story, scene.event
     cluster, journal, current = story.cluster, story.journal, None
     data |= {"kind": "", "race": None, "fields": [], "notification": None, "expiry": None}
     data["receivers"], data["idle_roles"] = [], []
@@ -273,7 +276,7 @@ def _add_current(
             data["race"] = list(race)
         if entry.keys:
             data["fields"], data["value"] = describe_value(
-                cluster, entry, key, data["revision"], event, story.told.get(entry.event)
+                cluster, entry, key, data["revision"], event, scene.find_milestone(entry)
             )
         if entry.type == "write":
             data |= describe_receivers(cluster, journal, entry, key)

@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import ACTION, STATE, STEP
 from kubelab.explain.cut import Cut
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import WORKLOAD_KINDS
 from kubelab.explain.story import find_previous_display
 from kubelab.views.core.cursor import Cursor
@@ -87,11 +88,11 @@ class Scene:
         self.event, self.focus = cursor.event, None
         # A new cluster has no story to point at, so it ends on its latest write.
         if cursor.focus and (self.story.keys or self.story.start > 1 or not cursor.is_ending):
-            self.focus = cluster.trace[cursor.focus - 1]
-        if cursor.cut and cursor.focus and not (self.clicked or self.opened or cursor.is_ending):
+            self.focus = cluster.trace[self._choose_focus() - 1]
+        if cursor.cut and self.focus and not (self.clicked or self.opened or cursor.is_ending):
             # A cut has no single revision, so show the store as the write being told left it.
             entries = self.journal.quiet_entries
-            at = bisect_right(entries, cursor.focus, key=lambda entry: entry.event)
+            at = bisect_right(entries, self.focus.id, key=lambda entry: entry.event)
             self.event = min([cursor.event, *(one.event - 1 for one in entries[at : at + 1])])
         until = self.focus.id if cursor.chapter and self.focus else self.event
         self.cut = Cut(cursor.event if cursor.is_ending else until)
@@ -105,6 +106,25 @@ class Scene:
         self.silent_node = self._find_silent_node()
         if self.no_write or self.silent_node:
             self.step = None
+
+    def _choose_focus(self) -> int:
+        """Among the objects of one command, prefer the workload with which the chain begins."""
+        chapter, key = self.cursor.chapter, self.story.find_main_key()
+        if not (chapter and chapter.kind == ACTION and chapter.subject):
+            return self.cursor.focus
+        if (
+            chapter.subject.kind in WORKLOAD_KINDS
+            or self.journal.find_kind(key) not in WORKLOAD_KINDS
+        ):
+            return self.cursor.focus
+        events = (one.event for one in self.story.writes.get(key, ()))
+        return next((one for one in events if one in chapter.events), self.cursor.focus)
+
+    def find_milestone(self, entry: Entry) -> MilestoneKind | None:
+        """Return what an entry is told as. One report can have a restart and an exit."""
+        milestones = self.cursor.chapter.milestones if self.cursor.chapter else ()
+        kinds = (one.kind for one in reversed(milestones) if one.event == entry.event)
+        return next(kinds, self.story.told.get(entry.event))
 
     def _explain_missing_write(self) -> str:
         chapter = self.cursor.chapter

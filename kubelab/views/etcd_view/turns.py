@@ -19,7 +19,7 @@ AT_ENDING = inf
 def assign_turns(story: StoryKeys, writers: Mapping[Entry, str]) -> dict[Entry, float]:
     """Return the turn of each entry, given the entries in their true order with their writers."""
     chapters, stored = story.story.outline.chapters, story.journal.by_event
-    told = {event: one.end for one in chapters for event in one.events if event in stored}
+    told = {event: one.end for one in chapters[::-1] for event in one.events if event in stored}
     actions = {one.end for one in chapters if one.kind == ACTION}
     ends = [*sorted(set(told.values()) - actions), AT_ENDING]
     system = {one.event for wave in story.story.waves for one in wave.milestones if one.is_system}

@@ -34,6 +34,8 @@ from kubelab.views.etcd_view.summaries import ALLOCATION_KEYS, find_actor, name_
 
 # A step by decision waits this long for the writes that follow from it.
 LANDS_NS = 20_000_000
+# About two lines below the headline.
+MAX_WHY_LENGTH = 220
 VERBS = {"created": "create", "changed": "update", "deleted": "delete"}
 PAST_TENSE = {"created": "created", "changed": "updated", "deleted": "deleted"}
 NO_WRITE_NOTES = {
@@ -152,9 +154,12 @@ def _describe_write(data: dict[str, Any]) -> Caption | None:
         title = f"{who} {VERBS[value['what']]}{'s' * (who != 'You')} {subject}"
     workers = (one for one in data["receivers"] if one["has_work"])
     groups = ([one["controller"]] if one["controller"] else one["names"] for one in workers)
-    woken = describe_woken(name for group in groups for name in group)
+    write = "The highlighted write" if data["is_one_of_many"] else "This"
+    woken = describe_woken((name for group in groups for name in group), write)
     why = data["chapter_reason"] or why
-    return Caption(title, join_sentences(why, woken or f"This is revision {current['revision']}."))
+    text = join_sentences(why, woken or f"{write} is revision {current['revision']}.")
+    # After a long reason, the panel alone says whom the write wakes.
+    return Caption(title, why if why and len(text) > MAX_WHY_LENGTH else text)
 
 
 def _describe_current(data: dict[str, Any]) -> str:

@@ -430,8 +430,9 @@ def test_components_do_not_share_a_leader_lease():
 def test_an_old_write_is_not_presented_as_the_effect_of_a_fault():
     view = views.etcd(break_cluster("stop metrics-server", 3), by="chapter").back()
     assert not any(one.kind == "write" for one in view.picture().pieces)
-    assert "shows another write" not in read_sentence(view)
-    assert "shows another write" in read_sentence(view.change(prefix="/registry/pods/"))
+    assert "stores nothing" in read_sentence(view)
+    assert "stores nothing" in read_sentence(view.change(prefix="/registry/pods/"))
+    assert not any(one.state == "current" for one in view.picture().pieces)
 
 
 def test_a_failed_connection_is_not_labelled_as_a_reply():

@@ -133,7 +133,7 @@ def test_a_group_of_kubelets_says_which_of_them_saw_a_write():
     (row,) = (row for row in view.frame["readers"] if row["label"] == "kubelet ×3")
     assert row["state"] == "seen (only kubelet on node-2)"
     assert row["woken"] == ["kubelet/node-2"]
-    assert "kubelet on node-2" in view.picture().piece("watchers").label
+    assert "kubelet on node-2" in view.picture().piece("other watchers").body
 
 
 @pytest.mark.sweep

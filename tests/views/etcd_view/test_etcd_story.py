@@ -66,10 +66,10 @@ def read_fields(bench):
             [
                 "Deployment changed",
                 "ReplicaSet new",
-                "ReplicaSet changed",
                 "Pod new",
-                "Pod gone",
                 "EndpointSlice changed",
+                "ReplicaSet changed",
+                "Pod gone",
             ],
             "− image: nginx:1.27 + image: nginx:1.28",
         ),

@@ -212,7 +212,7 @@ def test_each_write_of_an_object_shows_its_true_diff_and_guard(seed):
             for revision, before, after in check_write(claims, screen, cluster, "/registry/"):
                 claims.check(screen.text, "still at #", before and before.mod_revision)
                 claims.check_if(screen.text, "the key is new", before is None)
-                check_watchers(claims, screen, cluster.trace[start:], revision)
+                check_watchers(claims, screen, view.frame, cluster.trace[start:], revision)
                 fields = flatten(after.value) if after else {}
                 (pill,) = (p for p in screen.list_pieces("write") if p.state == "current")
                 ready = [v for path, v in fields.items() if path.endswith("].conditions.ready")]
@@ -223,22 +223,24 @@ def test_each_write_of_an_object_shows_its_true_diff_and_guard(seed):
         check_comparison(claims, Screen(views.etcd(cluster).compare(start)), cluster, first)
 
 
-def check_watchers(claims, screen, events, revision):
+def check_watchers(claims, screen, frame, events, revision):
     """The watchers of a write are the clients that the API server goes on to notify."""
     notified = {
         event.target
         for event in events
         if event.verb == "watched" and str(event.detail.get("revision")) == str(revision)
     }
+    receivers = frame["receivers"]
     proxies = [one for one in notified if one.startswith("kube-proxy/")]
     claims.check(screen.sentence, "kube-proxy on # nodes", len(proxies))
     claims.check_if(screen.sentence, "wakes .*the scheduler", "scheduler" in notified)
+    named = {name for one in claims.each("receivers", receivers) for name in one["names"]}
+    # The controller manager is named only by its controllers, and no component by its own write.
+    assert named <= notified <= {*named, "controller-manager", frame["current"]["who"]}
     for piece in claims.each("watchers", (p for p in screen.pieces if p.key == "watchers")):
         names = piece.label.removeprefix("Wakes ").split(", ")
-        counts = (int(name.partition("×")[2] or 1) for name in names if name != "API server")
-        # The controller manager is named only by one of its controllers.
-        has_controller = any(name.endswith(" controller") for name in names)
-        assert sum(counts) == len(notified if has_controller else notified - {"controller-manager"})
+        counts = (int(name.partition("×")[2] or 1) for name in names)
+        assert sum(counts) == sum(len(one["names"]) for one in receivers if one["has_work"])
 
 
 def check_story(claims, cluster, start):

@@ -36,7 +36,8 @@ def read_count(piece):
     """Return the number of writes that a pill, a link or a pager says it stands for."""
     if piece.label.startswith("/"):
         return int(read_drawn(piece).partition("×")[2] or 1)
-    return int(re.search(r"\d+", read_drawn(piece))[0])
+    # A fold's pill may count its keys, but its label always counts the writes.
+    return int(re.search(r"\d+", piece.label if piece.kind == "write" else read_drawn(piece))[0])
 
 
 def collect_pills(page):

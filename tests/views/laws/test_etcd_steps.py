@@ -162,7 +162,8 @@ def check_wakes(view, steps):
         view.change(browsing=None)
     for frame in (one for one in frames if one["current"] and one["current"]["verb"] == "write"):
         revision, names = str(frame["current"]["revision"]), list_woken(frame)
-        assert woken.setdefault(revision, names) == names
+        # An eviction changes the pod and its disruption budget in one revision.
+        assert woken.setdefault((revision, frame["kind"]), names) == names
         assert name_actor(trace[frame["current"]["event"] - 1]) not in names - {"garbage-collector"}
         for name in (name for one in frame["receivers"] for name in one["names"]):
             assert (revision, name) in received, frame["current"]["key"]
@@ -171,8 +172,9 @@ def check_wakes(view, steps):
         causes = iter_causes(trace, get_request(trace, trace[event - 1]))
         watched = next((one for one in causes if one.verb == "watched"), None)
         revision, actor = str(watched and watched.detail.get("revision")), authors[cell["name"]]
-        if revision in woken and actor not in ("you", authors.get(revision)):
-            assert actor in woken[revision], (cell, watched.detail)
+        write = revision, watched and watched.detail.get("kind")
+        if write in woken and actor not in ("you", authors.get(revision)):
+            assert actor in woken[write], (cell, watched.detail)
 
 
 @pytest.mark.parametrize(("name", "has_run"), CASES)

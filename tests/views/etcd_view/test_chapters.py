@@ -1,0 +1,92 @@
+"""What single chapters of the etcd view say and show."""
+
+import json
+
+import pytest
+
+from kubelab import views
+from tests.support import campus
+from tests.support.boots import fork_settled
+from tests.views.laws.claims import Screen, read_drawn
+from tests.views.truth import find_problems
+
+pytestmark = pytest.mark.slow
+
+
+def deploy():
+    cluster = fork_settled(nodes=2)
+    cluster.kubectl("create deployment web --image=nginx")
+    cluster.kubectl("expose deployment web --port=80")
+    cluster.settle()
+    return cluster
+
+
+def read(view, *prefixes):
+    pieces = (one for one in view.picture().pieces if not one.passing)
+    return [read_drawn(one) for one in pieces if one.key.startswith(prefixes)]
+
+
+def step_to(cluster, label):
+    view = views.etcd(cluster, by="chapter").replay()
+    for _ in range([one.label for one in view.chapters].index(label)):
+        view.step()
+    return view
+
+
+def test_ready_is_explained_by_its_condition_and_does_not_wake_the_kubelet():
+    view = step_to(deploy(), "Ready")
+    assert read(view, "field/") == ['− status: "False"', '+ status: "True"']
+    assert read(view, "watcher/") == ["EndpointSlice controller", "ReplicaSet controller"]
+    assert read(view, "other watchers") == ["Also sent to scheduler"]
+    assert "Running" not in view.told
+
+
+def test_a_component_that_starts_later_was_not_woken():
+    cluster = deploy()
+    cluster.faults.stop("scheduler")
+    cluster.kubectl("run late --image=nginx")
+    revision = cluster.get("Pod", "late")["metadata"]["resourceVersion"]
+    cluster.faults.start("scheduler")
+    cluster.run(30)
+    view = views.etcd(cluster, "/registry/pods/")
+    view.select("write", f"{revision}//registry/pods/default/late")
+    assert read(view, "caption")[0].startswith(f"Revision {revision} ")
+    assert read(view, "watcher") == []
+
+
+@pytest.mark.parametrize("spec", [{"schedulerName": "mine"}, {"schedulingGates": [{"name": "a"}]}])
+def test_the_scheduler_only_takes_note_of_a_pod_that_it_may_not_place(spec):
+    cluster = fork_settled(nodes=2)
+    cluster.kubectl(f"run web --image=nginx --overrides='{json.dumps({'spec': spec})}'")
+    assert read(step_to(cluster, "Create"), "watcher", "other watchers") == ["Sent to scheduler"]
+
+
+def test_a_silent_node_is_still_ready_and_its_lease_stands_still():
+    cluster = deploy()
+    cluster.run(25)
+    cluster.faults.stop_node("node-2")
+    renewed = cluster.get("Lease", "node-2", "kube-node-lease")["spec"]["renewTime"]
+    view = views.etcd(cluster, by="chapter")
+    for words in ("You power off", "for a heartbeat"):
+        assert words in view.told
+        assert [row["kind"] for row in view.frame["rows"]] == ["Node", "Lease"]
+        assert {'status: "True"', f"renewTime: {renewed}"} <= set(read(view, "stored"))
+        assert list(find_problems(cluster, view.picture(), view.cursor.event)) == []
+        view.step()
+    assert read(view, "field/") == ['− status: "True"', "+ status: Unknown"]
+
+
+def test_a_real_app_opens_on_the_chain_from_its_workload_to_ready():
+    cluster = campus.fork_empty()
+    cluster.apply(campus.build_manifests())
+    cluster.settle()
+    view = views.etcd(cluster)
+    chain = {"replicas: 3", "10 created", "14 created", "15 bound", "15 Ready"}
+    assert chain <= set(read(view, "write/"))
+    assert "ServiceAccount" not in [row["kind"] for row in view.frame["rows"]]
+    assert "Volume provisioner" not in read(view, "column/")
+    view.select("page", view.picture().piece("page/right").name)
+    assert "Volume provisioner" in read(view, "column/")
+    view.select("fold", "other objects")
+    assert "ServiceAccount" in [row["kind"] for row in view.frame["rows"]]
+    assert "wakes the Deployment controller" in Screen(step_to(cluster, "Create")).sentence

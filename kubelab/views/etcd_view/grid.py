@@ -106,7 +106,7 @@ class Grid:
         shown = list(range(start, end))
         chain = {history["cells"][at]["column"] for arrow in history["arrows"] for at in arrow}
         if history["by_writer"] and not history["is_paged"] and not chain.issubset(shown):
-            shown = self._fit_chain(widths, {*chain, history["last"]}) or shown
+            shown = self._fit_chain(widths, {*chain, history["last"]})
         wanted = {at: max(room / USUAL_COLUMNS - widths[at], 0) for at in shown}
         share = min(max(self._measure_rest(widths, shown), 0) / (sum(wanted.values()) or 1), 1)
         widths = [widths[at] + more * share for at, more in wanted.items()]
@@ -120,10 +120,10 @@ class Grid:
         return self.width - self.left - sum(widths[at] for at in shown) - pagers * PAGER_WIDTH
 
     def _fit_chain(self, widths: list[float], chain: set[int]) -> list[int]:
-        """Leave out writers that the arrows pass by, if the whole chain then fits."""
-        if self._measure_rest(widths, chain) < 0:
-            return []
-        for at in range(len(widths)):
+        """Leave out writers that the arrows pass by, and then the ends of the chain if need be."""
+        while len(chain) > 1 and self._measure_rest(widths, chain) < 0:
+            chain = chain - {max(chain) if max(chain) > self.history["last"] else min(chain)}
+        for at in range(min(chain), max(chain)):
             if self._measure_rest(widths, {*chain, at}) >= 0:
                 chain = {*chain, at}
         return sorted(chain)

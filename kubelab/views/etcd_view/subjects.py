@@ -205,6 +205,9 @@ def _expects_chain(scene: Scene) -> bool:
     story, journal = scene.story, scene.journal
     if not scene.options.get("folds") or scene.cursor.is_ending or scene.ending_key:
         return False
+    if scene.cursor.chapter is None and _has_ended_unanswered(story):
+        # These steps are the user's own writes, and lead to a picture of their revisions.
+        return False
     # A later command of the same story counts too, or the layout would change at its chapter.
     for entry in (one for event in story.told for one in journal.by_event.get(event, ())):
         if entry.type == "write" and journal.find_kind(entry.keys[0]) in CHAIN_KINDS:
@@ -212,6 +215,13 @@ def _expects_chain(scene: Scene) -> bool:
             if update and update.changes("spec", "metadata.deletionTimestamp"):
                 return True
     return False
+
+
+def _has_ended_unanswered(keys: StoryKeys) -> bool:
+    story, stored = keys.story, keys.journal.by_event
+    if not all(keys.is_by_user(stored[event][0]) for event in keys.told if event in stored):
+        return False
+    return not story.is_latest or any(one.ending for one in story.list_chapters(keys.cluster)[-1:])
 
 
 def _list_conflict(scene: Scene, step: Write | None) -> list[Entry]:

@@ -97,7 +97,9 @@ def _concerns_owner(kind: str, condition: Condition = _always) -> Condition:
 
     def check(update: Update) -> bool:
         reference = controller_of(update.obj)
-        if (reference and reference.get("kind") != kind) or not condition(update):
+        if reference and reference.get("kind") != kind:
+            return False
+        if not (condition(update) or _changes_selection(update, kind)):
             return False
         if reference:
             return any(uid_of(one) == reference.get("uid") for one in update.list_nearby(kind))
@@ -106,17 +108,25 @@ def _concerns_owner(kind: str, condition: Condition = _always) -> Condition:
     return check
 
 
-def _is_selected(update: Update, kind: str) -> bool:
-    """Check whether the selector of an object of some kind matches either version."""
+def _list_matches(update: Update, kind: str) -> list[set[bool]]:
+    """For each selector of the objects of some kind, return whether it matches the versions."""
     parse = selector_from_set if kind in ("Service", "ReplicationController") else compile_selector
     selectors = filter(None, (get(one, "spec", "selector") for one in update.list_nearby(kind)))
     versions = [labels_of(one) for one in (update.old, update.new) if one]
-    return any(parse(selector).matches(labels) for selector in selectors for labels in versions)
+    return [set(map(parse(selector).matches, versions)) for selector in selectors]
+
+
+def _is_selected(update: Update, kind: str) -> bool:
+    return any(True in matches for matches in _list_matches(update, kind))
+
+
+def _changes_selection(update: Update, kind: str) -> bool:
+    return update.changes("metadata.labels") and {True, False} in _list_matches(update, kind)
 
 
 def _changes_counts(update: Update) -> bool:
     """Check for a change to what the owner of a pod counts in its status."""
-    is_moved = update.changes("metadata.labels", "metadata.ownerReferences")
+    is_moved = update.changes("metadata.uid", "metadata.ownerReferences")
     return is_moved or any(map(update.alters, (is_ready, is_terminating, is_terminal)))
 
 
@@ -126,9 +136,9 @@ def _changes_replicas(update: Update) -> bool:
 
 
 def _changes_endpoint(update: Update) -> bool:
-    is_relabeled = update.changes("metadata.labels") and get_endpoint_fields(update.obj)
-    is_changed = bool(is_relabeled) or update.alters(get_endpoint_fields)
-    return is_changed and _is_selected(update, "Service")
+    if update.alters(get_endpoint_fields):
+        return _is_selected(update, "Service")
+    return bool(get_endpoint_fields(update.obj)) and _changes_selection(update, "Service")
 
 
 def _has_ended(update: Update) -> bool:

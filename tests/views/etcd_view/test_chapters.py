@@ -23,12 +23,12 @@ def deploy():
 
 def read(view, *prefixes):
     pieces = (one for one in view.picture().pieces if not one.passing)
-    return [read_drawn(one) for one in pieces if one.key.startswith(prefixes)]
+    return [" ".join(read_drawn(one).split()) for one in pieces if one.key.startswith(prefixes)]
 
 
-def step_to(cluster, label):
+def step_to(cluster, words):
     view = views.etcd(cluster, by="chapter").replay()
-    for _ in range([one.label for one in view.chapters].index(label)):
+    for _ in range([words in one.title for one in view.chapters].index(True)):
         view.step()
     return view
 
@@ -58,7 +58,9 @@ def test_a_component_that_starts_later_was_not_woken():
 def test_the_scheduler_only_takes_note_of_a_pod_that_it_may_not_place(spec):
     cluster = fork_settled(nodes=2)
     cluster.kubectl(f"run web --image=nginx --overrides='{json.dumps({'spec': spec})}'")
-    assert read(step_to(cluster, "Create"), "watcher", "other watchers") == ["Sent to scheduler"]
+    assert read(step_to(cluster, "You create"), "watcher", "other watchers") == [
+        "Sent to scheduler"
+    ]
 
 
 def test_a_silent_node_is_still_ready_and_its_lease_stands_still():
@@ -66,7 +68,7 @@ def test_a_silent_node_is_still_ready_and_its_lease_stands_still():
     cluster.run(25)
     cluster.faults.stop_node("node-2")
     renewed = cluster.get("Lease", "node-2", "kube-node-lease")["spec"]["renewTime"]
-    view = views.etcd(cluster, by="chapter")
+    view = step_to(cluster, "You power off")
     for words in ("You power off", "for a heartbeat"):
         assert words in view.told
         assert [row["kind"] for row in view.frame["rows"]] == ["Node", "Lease"]
@@ -89,4 +91,4 @@ def test_a_real_app_opens_on_the_chain_from_its_workload_to_ready():
     assert "Volume provisioner" in read(view, "column/")
     view.select("fold", "other objects")
     assert "ServiceAccount" in [row["kind"] for row in view.frame["rows"]]
-    assert "wakes the Deployment controller" in Screen(step_to(cluster, "Create")).sentence
+    assert "wakes the Deployment controller" in Screen(step_to(cluster, "You create")).sentence

@@ -47,7 +47,7 @@ def test_a_fault_without_writes_shows_the_contents():
     cluster = run()
     cluster.faults.stop("scheduler")
     view = views.etcd(cluster)
-    assert Screen(view).list_pieces("folder") and "stores nothing" in Screen(view).sentence
+    assert Screen(view).list_pieces("folder") and not list_pills(view)
     assert Screen(view.end()).list_pieces("folder")
 
 

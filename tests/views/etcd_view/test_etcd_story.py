@@ -233,7 +233,8 @@ def test_a_stopped_client_is_named_only_for_a_write_that_it_misses():
     cluster = build_scene().fork()
     cluster.faults.stop("scheduler")
     cluster.kubectl("run lone --image=nginx")
-    view = views.etcd(cluster, by="decision").run(1)
+    view = views.etcd(cluster, by="decision").run(0.01)
+    assert drawn_text(view, "title").endswith("/lone")
     assert drawn_text(view, "watcher") == "Missed by scheduler: stopped"
     cluster.kubectl("create configmap b")
     assert "scheduler" not in drawn_text(view.run(1))

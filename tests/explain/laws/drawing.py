@@ -19,7 +19,8 @@ def iter_texts(element, x=0, y=0):
         x, y = x + dx, y + dy
     if element.tag == "text" and element.text:
         size = float(element.get("font-size"))
-        w = measure_text(element.text, size, "font-weight" in element.attrib)
+        is_mono = "monospace" in element.get("font-family", "")
+        w = measure_text(element.text, size, "font-weight" in element.attrib, is_mono)
         left = x + float(element.get("x")) - w * ANCHORS[element.get("text-anchor")]
         baseline = y + float(element.get("y"))
         yield element.text, size, (left, baseline - 0.76 * size, left + w, baseline + 0.2 * size)

@@ -37,6 +37,9 @@ def _get_badge(mark: str) -> str:
 
 
 def _fit_text(text: str, room: float, max_lines: int) -> tuple[str, ...]:
+    if max_lines == 1:
+        # Wrapping would shorten a long name once for a line of its own, and then cut it again.
+        return (clip_end(" ".join(text.split()), room, 12),)
     lines = [line for field in text.split("\n") for line in wrap_text(field, room, 12)] or [""]
     if len(lines) > max_lines:
         lines[max_lines - 1 :] = [clip_end(" ".join(lines[max_lines - 1 :]), room, 12)]

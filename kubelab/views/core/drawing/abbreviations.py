@@ -19,7 +19,7 @@ Span = tuple[int, int]
 SEPARATOR = re.compile(r"[-._:/]")
 # Fewer characters than this do not remind a reader of a name.
 RECOGNIZABLE_LENGTH = 4
-# How much of a generated suffix to keep if the whole of it does not fit.
+# How much of a generated suffix to keep, in order of preference. A pod's has five characters.
 TAIL_LENGTHS = (5, 2, 3, 4)
 
 
@@ -88,25 +88,25 @@ def abbreviate_generated(
     """Keep a recognizable part of the owner's name, and the whole suffix if both fit."""
     # A part of an ordinal would be another ordinal.
     is_ordinal = suffix.isdecimal() and len(suffix) < TAIL_LENGTHS[0]
-    tails = [suffix] if is_ordinal else [suffix, *(suffix[-kept:] for kept in TAIL_LENGTHS)]
-    vague: dict[str, tuple[bool, bool]] = {}
+    tails = [suffix] if is_ordinal else [suffix[-kept:] for kept in TAIL_LENGTHS]
+    vague: dict[str, tuple[int, bool]] = {}
     for tail in dict.fromkeys(tails):
         start, label = _fit_stem(name, stem, tail, owners, fits)
         if not fits(label) or peers.list_confusable(label, name):
             continue
-        if start == stem or _is_recognizable(start, stem, owners):
+        missing = max(RECOGNIZABLE_LENGTH - _measure_word_start(start, stem), 0)
+        is_ambiguous = bool(owners.list_confusable(start, stem))
+        if start == stem or not (missing or is_ambiguous):
             return label
-        vague[label] = len(start.strip("…")) < 3, bool(owners.list_confusable(start, stem))
-    # The owner is hard to recognize, so take the longest suffix that leaves a few telling letters.
+        vague[label] = missing, is_ambiguous
+    # The owner is hard to recognize, so take the label that shows the most of it.
     return min(vague, key=vague.__getitem__) if vague else abbreviate(name, peers, fits)
 
 
-def _is_recognizable(label: str, name: str, peers: Peers) -> bool:
-    """Check for enough of the start of a word, in a label that can stand for no other name."""
+def _measure_word_start(label: str, name: str) -> int:
+    """Return the length of a label's longest part that begins where a word of the name does."""
     starts = [0, *(gap.end() for gap in SEPARATOR.finditer(name))]
-    parts = tuple(part for part in label.split("…") if len(part) >= RECOGNIZABLE_LENGTH)
-    has_word = any(name.startswith(parts, at) for at in starts)
-    return has_word and not peers.list_confusable(label, name)
+    return max(len(part) * name.startswith(part, at) for part in label.split("…") for at in starts)
 
 
 def _fit_stem(name: str, stem: str, tail: str, owners: Peers, fits: Fits) -> tuple[str, str]:
@@ -182,7 +182,7 @@ def _iter_excerpts(name: str, spans: list[Span], fits: Fits) -> Iterator[str]:
     for start in range(len(name)):
         if fits(label := _keep(name, (start, len(name)))):
             yield label
-        else:
+        elif not SEPARATOR.match(name[start]):
             yield from _fill(name, (start, len(name)), fits)
     # A peer differs right after each shared start, and right before each shared end.
     for first in dict.fromkeys(start for start, _ in spans):

@@ -13,6 +13,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from contextvars import ContextVar
+from functools import cached_property
 from typing import TYPE_CHECKING
 
 from kubelab.explain.index import index_of
@@ -33,7 +34,7 @@ EVENTS_PREFIX = "/registry/events/"
 _HASH, _RANDOM = rf"(?:[{ALPHABET}]{{6,10}}|\d{{8}})", f"[{ALPHABET}]{{5}}"
 GENERATED_NAME = re.compile(rf"(.+?)(?:-{_HASH})?-({_RANDOM}|{_HASH})")
 # The API server cuts a long prefix to make room for the random suffix.
-TRUNCATED_NAME = re.compile(rf"(?=.{{63}}$)(.+?)(?:-[{ALPHABET}]{{0,10}})?({_RANDOM})")
+TRUNCATED_NAME = re.compile(rf"(?=.{{63}}$)(.+?)(?:-[{ALPHABET}]{{0,10}}-?)?({_RANDOM})")
 
 _CLUSTER: ContextVar[ClusterLike | None] = ContextVar("drawn_cluster", default=None)
 
@@ -48,6 +49,13 @@ class Names:
 
     def __contains__(self, name: str) -> bool:
         return any(name in names for names in self._kinds.values())
+
+    @cached_property
+    def _hosts(self) -> Peers | None:
+        """The nodes' names without their domains, unless those are needed, as in an IP address."""
+        hosts = {name.partition(".")[0] for name in self._kinds[NODES]}
+        is_enough = len(hosts) == len(self._kinds[NODES]) and not any(map(str.isdecimal, hosts))
+        return Peers(hosts) if is_enough else None
 
     def _get_peers(self, name: str) -> Peers:
         kinds = self._list_kinds(name)
@@ -64,8 +72,9 @@ class Names:
     def abbreviate(self, name: str, fits: Fits) -> str:
         """Return the best label for a name that does not fit."""
         peers, kinds = self._get_peers(name), self._list_kinds(name)
-        if NODES in kinds:
-            return _abbreviate_host(name, peers, fits)
+        if NODES in kinds and self._hosts:
+            # The domain needs no ellipsis, because a host name is a name by itself.
+            return abbreviate(name.partition(".")[0], self._hosts, fits)
         if CLAIMS in kinds and (label := self._abbreviate_claim(name, peers, fits)):
             return label
         if not set(kinds) <= set(GENERATED):
@@ -73,11 +82,12 @@ class Names:
         stem, _, suffix = name.rpartition("-")
         if stem in self._workloads.names and suffix.isdecimal():
             return abbreviate_generated(name, stem, suffix, peers, self._get_peers(stem), fits)
-        match = GENERATED_NAME.fullmatch(name) or TRUNCATED_NAME.fullmatch(name)
+        match = TRUNCATED_NAME.fullmatch(name) or GENERATED_NAME.fullmatch(name)
         if not match:
             return abbreviate(name, peers, fits)
         stem, suffix = match.groups()
-        if fits(label := f"{stem}-…-{suffix}") and not peers.list_confusable(label, name):
+        label = f"{stem}-…-{suffix}" if name.endswith(f"-{suffix}") else f"{stem}…{suffix}"
+        if fits(label) and not peers.list_confusable(label, name):
             return label
         return abbreviate_generated(name, stem, suffix, peers, self._get_peers(stem), fits)
 
@@ -92,16 +102,6 @@ class Names:
 
         label = join(self.abbreviate(pod, lambda one: fits(join(one))))
         return label if fits(label) and not peers.list_confusable(label, name) else ""
-
-
-def _abbreviate_host(name: str, peers: Peers, fits: Fits) -> str:
-    """Drop a node's domain without an ellipsis, because its host name is a name by itself."""
-    host = name.partition(".")[0]
-    hosts = [one.partition(".")[0] for one in peers.names]
-    # A node may also be named after its IP address.
-    if host == name or host.isdecimal() or hosts.count(host) > 1:
-        return abbreviate(name, peers, fits)
-    return abbreviate(host, Peers(hosts), fits)
 
 
 NO_NAMES = Names({})

@@ -46,6 +46,7 @@ def test_labels_fit_and_differ(family):
         (POD, 11, "…grad…hc9mh"),
         (POD, 9, "…gradi…mh"),
         ("nginx-deployment-7d6869886d-7zxx8", 12, "nginx…7zxx8"),
+        (f"{campus.SERVICES[-1]}-5d555j6bfq", 16, "…timetable…j6bfq"),
         ("nginx-service", 10, "nginx…"),
         ("campus-portal-postgresql-0", 14, "…postgresql-0"),
         ("data-campus-portal-postgresql-0", 18, "data…postgresql-0"),

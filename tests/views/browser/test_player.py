@@ -23,7 +23,9 @@ def get_stage(stage):
 def test_the_main_button_steps_through_once_and_play_starts_over(stage, view):
     root = stage.show(view).root
     assert "Filter" in root.locator(".kl-track").inner_text()
+    place = root.locator(".kl-main").bounding_box()
     stage.press("Step through")
+    assert root.locator(".kl-main").bounding_box() == place
     assert get_stage(stage) == "Queue" and root.get_by_label("Play", exact=True).is_visible()
     for _ in range(7):
         stage.press("Step")

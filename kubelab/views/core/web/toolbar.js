@@ -75,6 +75,7 @@ export function controls(send, toggle, playback) {
     finish.toggleAttribute("data-spent", isSpent);
     again.toggleAttribute("data-next", isSpent && hasMoved);
     player.toggleAttribute("data-opening", opensAtEnd);
+    bar.dataset.wide ??= String(opensAtEnd);
   }
   const fullScreen = panel("Full screen", "fullScreen");
   const player = make(

@@ -136,6 +136,8 @@ class StandIn:
         hidden_until=-1,
         user_waits=(),
         action_starts=(),
+        fork_points=(),
+        is_served=False,
         note_action_start=lambda: None,
         note_wait=lambda _: None,
         hides_causes=False,

@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-from itertools import takewhile
-
 from kubelab.explain.cut import Cut
-from kubelab.explain.story import find_previous_display
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.inspection.etcd_journal import Entry
 from kubelab.views.core.stepping.episodes import Episode
@@ -21,11 +18,8 @@ def list_episodes(view: View, last: Cursor, with_others: bool) -> list[Episode]:
     own = story.list_own(Cut(last.event))
     if not own or story.has_component_writes():
         return []
-    since = find_previous_display(view.cluster, last.event)
-    older = story.journal.iter_entries_before(story.start - 1, view.options)
-    unseen = takewhile(lambda one: one.event > since and story.is_by_user(one), older)
     # One event can have several entries, as when two leases expire.
-    entries = {one.event: one for one in (*unseen, *own)}
+    entries = {one.event: one for one in (*story.iter_unseen(), *own)}
     return [
         Episode((event,), "write", _name_entry(entries[event]), is_brief=True)
         for event in sorted(entries)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
@@ -11,7 +11,7 @@ from kubelab.explain.chapters.chapter import STATE
 from kubelab.explain.cut import Cut
 from kubelab.explain.past import read_key_at
 from kubelab.explain.records.actions import USER_CLIENTS
-from kubelab.explain.story import get_story
+from kubelab.explain.story import find_previous_display, get_story
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_key, count_events
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
@@ -172,6 +172,21 @@ class StoryKeys:
         """List the user's writes and refusals."""
         entries = self.list_entries(cut, self.options)
         return self._drop_retries([one for one in entries if not self._is_by_component(one)])
+
+    def iter_unseen(self) -> Iterator[Entry]:
+        """Iterate over the user's entries before the story, back to a display or a chain of writes.
+
+        A cell has several stories if time passes between its commands, as it does in a terminal.
+        """
+        since = find_previous_display(self.cluster, self.event)
+        for entry in self.journal.iter_entries_before(self.start - 1, self.options):
+            if entry.event <= since:
+                return
+            if self.is_by_user(entry):
+                yield entry
+            elif entry.event in get_story(self.cluster, entry.event).reader.events:
+                # Any other write is a routine report, which only happens to come in between.
+                return
 
     def _drop_retries(self, entries: list[Entry]) -> list[Entry]:
         """Drop an update's failed comparison once the API server has tried again."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from itertools import islice, takewhile
+from itertools import islice
 from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
@@ -11,7 +11,6 @@ from kubelab.explain.chapters.chapter import ACTION, STATE, STEP
 from kubelab.explain.cut import Cut
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import WORKLOAD_KINDS
-from kubelab.explain.story import find_previous_display
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.inspection.etcd_journal import Entry, get_journal, is_visible
@@ -278,14 +277,7 @@ def _choose_own_writes(scene: Scene, own: list[Entry]) -> Revisions:
 
 
 def _list_unseen_writes(scene: Scene) -> list[Entry]:
-    """List the user's writes just before the story, back to a display or a component's write.
-
-    A cell has several stories if time passes between its commands, as it does in a terminal.
-    """
-    story, since = scene.story, find_previous_display(scene.cluster, scene.cursor.event)
-    older = scene.journal.iter_entries_before(story.start - 1, scene.options)
-    unseen = takewhile(lambda one: one.event > since and story.is_by_user(one), older)
-    return [one for one in islice(unseen, MAX_REVISIONS) if one.type == "write"]
+    return [one for one in islice(scene.story.iter_unseen(), MAX_REVISIONS) if one.type == "write"]
 
 
 def _choose_chain(scene: Scene, own: list[Entry]) -> Subject:

@@ -23,7 +23,8 @@ LINES = {
     "dns": [
         "c.dns.resolve('NAME', pod='client')",
         "c.dns.resolve('NAME.example.com.', pod='client')",
-        "k('create service clusterip NAME --tcp=80'); c.settle(); c.dns.resolve('NAME', pod='client')",
+        "k('create service clusterip NAME --tcp=80'); c.settle()\n"
+        "c.dns.resolve('NAME', pod='client')",
     ],
     "etcd": [
         "k('create configmap NAME')",

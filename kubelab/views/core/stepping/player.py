@@ -258,10 +258,7 @@ class Player:
         arrival = self._keep_clock(pending.origin.cursor, arrival)
         has_run = len(view.cluster.trace) > pending.size
         is_latest = view.by != BY_CHAPTER and not view.stops.next(arrival.cursor.focus)
-        # One press too many at the end of a tour must not count as a step into the future.
-        has_stayed = not has_run and arrival.cursor == pending.origin.cursor
-        is_idle = has_stayed and moves.is_at_end_of_tour(view)
-        self._show(arrival, is_news=(pending.was_present or has_run or is_latest) and not is_idle)
+        self._show(arrival, is_news=pending.was_present or has_run or is_latest)
         self.is_fresh, self.has_moved = arrival.is_animated, True
         self.position.is_stepping = move is moves.step and not arrival.notice
         if move is not moves.step:

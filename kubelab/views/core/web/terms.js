@@ -114,7 +114,7 @@ export function createTermTip(root, areas) {
     const label = findLabel(event);
     const terms = findTerms(label?.textContent ?? "");
     if (!terms.length) return;
-    const advanced = terms.filter((term) => !FIRST_LESSONS.includes(term.lesson));
+    const advanced = terms.filter((term) => !FIRST_TERMS.includes(term.title.split(", ")[0]));
     tip.replaceChildren(...defineTerms(advanced.length ? advanced : terms).slice(0, MAX_TIP_TERMS));
     tip.hidden = false;
     const box = label.getBoundingClientRect();

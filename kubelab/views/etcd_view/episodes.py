@@ -8,6 +8,7 @@ from kubelab.views.core.inspection.etcd_journal import Entry
 from kubelab.views.core.stepping.episodes import Episode
 from kubelab.views.core.view import View
 from kubelab.views.etcd_view.story_keys import StoryKeys, is_default_scope
+from kubelab.views.etcd_view.subjects import awaits_chain
 
 
 def list_episodes(view: View, last: Cursor, with_others: bool) -> list[Episode]:
@@ -16,7 +17,7 @@ def list_episodes(view: View, last: Cursor, with_others: bool) -> list[Episode]:
         return []
     story = StoryKeys(view.cluster, last.event, view.options)
     own = story.list_own(Cut(last.event))
-    if not own or story.has_component_writes():
+    if not own or story.has_component_writes() or awaits_chain(story):
         return []
     # One event can have several entries, as when two leases expire.
     entries = {one.event: one for one in (*story.iter_unseen(), *own)}

@@ -170,7 +170,7 @@ def _label_stored_status(history: History, silence: Silence) -> None:
     ready = silence["ready"]
     cells = [cell for cell in history["cells"] if cell["key"] == ready["key"]]
     for cell in cells[-1:]:
-        cell["text"] = f"Ready: {ready['value']}"
+        cell["text"] = "Ready" if ready["value"] == "True" else "not Ready"
 
 
 def _describe_store(scene: Scene, subject: Subject) -> tuple[dict[str, Any], dict[str, Any]]:

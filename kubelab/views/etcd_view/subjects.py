@@ -200,17 +200,23 @@ def choose_subject(scene: Scene) -> Subject:
 
 
 def _expects_chain(scene: Scene) -> bool:
-    """Check whether the user has asked for something that the next chapters will carry out."""
-    story, journal = scene.story, scene.journal
     if not scene.options.get("folds") or scene.cursor.is_ending or scene.ending_key:
         return False
-    if scene.cursor.chapter is None and _has_ended_unanswered(story):
-        # These steps are the user's own writes, and lead to a picture of their revisions.
-        return False
+    return _asks_for_chain(scene.story) if scene.cursor.chapter else awaits_chain(scene.story)
+
+
+def awaits_chain(story: StoryKeys) -> bool:
+    """Check whether components are going to write, even if only the user has written so far."""
+    return _asks_for_chain(story) and not _has_ended_unanswered(story)
+
+
+def _asks_for_chain(story: StoryKeys) -> bool:
+    """Check whether the user has created, deleted or changed a workload, a pod or a Service."""
+    journal = story.journal
     # A later command of the same story counts too, or the layout would change at its chapter.
     for entry in (one for event in story.told for one in journal.by_event.get(event, ())):
         if entry.type == "write" and journal.find_kind(entry.keys[0]) in CHAIN_KINDS:
-            update = story.is_by_user(entry) and read_update(scene.cluster, entry, entry.keys[0])
+            update = story.is_by_user(entry) and read_update(story.cluster, entry, entry.keys[0])
             if update and update.changes("spec", "metadata.deletionTimestamp"):
                 return True
     return False

@@ -133,10 +133,14 @@ def add_woken(picture: Picture, data: Watching, x: float, y: float, room: float)
         picture.put("watchers", x, y, used, CHIP_HEIGHT, body, label=label, stands_for=SENDERS)
         left, top = _add_chips(picture, data, chips, (x, y), used, room)
     wholes = (f"{start} {join_names(others, most)}" for most in range(len(others), 0, -1))
-    texts = (text for one in wholes for text in (one, one.replace(" controller", " ctrl")))
+    texts = (text for one in wholes for text in (one, _abbreviate(one)))
     if text := next((one for one in texts if measure_text(one, 12) <= x + room - left), ""):
         body = draw_text(0, 13, text, size=12, fill="muted")
         picture.add("other watchers", left, top, body, facts=(constant(text),))
+
+
+def _abbreviate(text: str) -> str:
+    return text.replace(" controller", " ctrl")
 
 
 def _add_chips(
@@ -151,6 +155,8 @@ def _add_chips(
         route = [(x + indent, y + CHIP_HEIGHT / 2), (left - 1, y + CHIP_HEIGHT / 2)]
         _add_watch_event(picture, "watchers", piece, route, data["notification"])
     left += width + CHIP_GAP
+    if sum(measure_text(one.text, 12, True) + 12 + CHIP_GAP for one in rest) > room + CHIP_GAP:
+        rest = [one._replace(text=_abbreviate(one.text)) for one in rest]
     for index, chip in enumerate(rest):
         width = min(measure_text(chip.text, 12, True) + 12, room - MORE_WIDTH)
         if top == y and left + width > x + room:

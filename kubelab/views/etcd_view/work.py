@@ -248,6 +248,12 @@ def _count_restarts(pod: Obj) -> int:
     return sum(one.get("restartCount", 0) for one in get(pod, "status", "containerStatuses") or ())
 
 
+def _needs_slices(update: Update) -> bool:
+    is_alias = get(update.obj, "spec", "type") == "ExternalName"
+    has_pods = bool(get(update.new, "spec", "selector")) and not is_alias
+    return has_pods and update.changes("spec", "metadata.labels")
+
+
 def _has_cluster_ip(update: Update) -> bool:
     addresses = (get(one, "spec", "clusterIP") for one in (update.old, update.new))
     return any(address not in (None, "", "None") for address in addresses)
@@ -326,9 +332,7 @@ RULES: dict[str, dict[str, Condition]] = {
         "ttl-after-finished": _has_expiry,
     },
     "Service": {
-        "endpointslice": lambda it: (
-            get(it.new, "spec", "selector") and it.changes("spec", "metadata.labels")
-        ),
+        "endpointslice": _needs_slices,
         "service": lambda it: _exists(it) and wants_load_balancer(it.obj),
         "kube-proxy": lambda it: it.changes("spec", "status") and _has_cluster_ip(it),
         "coredns": lambda it: it.changes("spec.clusterIP", "spec.ports", "spec.externalName"),

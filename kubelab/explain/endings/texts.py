@@ -95,7 +95,7 @@ TEXTS = {
     "settings": "pods are not restarted when their settings change",
     "limits": "these limits apply only to new pods",
     "placement": "this change to the node affects only where new pods go",
-    "evictions": "a budget only limits evictions",
+    "evictions": "a budget only limits requested evictions",
     # Drains.
     "none evicted": "the drain evicted no pod from {nodes}",
     "budget": "{budget} held back an eviction, because it requires {least:healthy pod}",

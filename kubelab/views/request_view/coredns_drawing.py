@@ -175,6 +175,9 @@ def _group_records(data: Frame) -> dict[str, list[Record]]:
         value, mark = data["records"][key], "match" if key in marked else ""
         if key == source.get("service") and "total" in source:
             value = f"{source['ready']} of {source['total']} ready"
+        if data.get("is_asking"):
+            # The address would give away the answer to the question beside the picture.
+            value = "?"
         rows = groups.setdefault(namespace, [])
         rows.append((name, value, mark, ("Service", key)))
         if key == source.get("service") and source.get("endpoints"):

@@ -65,6 +65,9 @@ def _build_subject_frame(
     data["is_pod_gone"] = data["asked"] and _has_gone(cluster, cursor, data["pod"])
     if not data["asked"] and health.is_starting(cluster, cursor):
         data["is_starting"] = True
+    experiment = get_desk(cluster).experiment
+    if experiment and experiment.tab == "dns" and cursor.event <= experiment.since:
+        data["is_asking"] = True
     if data["hide"] or data["draft"] or not cursor.event:
         return data
     topic = Topic(cluster, cursor)

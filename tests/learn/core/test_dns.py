@@ -17,6 +17,13 @@ from tests.support.page import Page
 pytestmark = [pytest.mark.slow, group_by_lesson("dns")]
 
 
+def test_the_picture_shows_a_services_address_only_after_the_prediction():
+    page = run_cell("dns/service-name")
+    assert ">10.96.0.80<" not in page.live.view.picture().svg()
+    page.ask("guess", value="a")
+    assert ">10.96.0.80<" in page.live.view.picture().svg()
+
+
 def test_a_short_name_is_completed_and_resolves_to_the_cluster_ip():
     page, headlines = take_page("dns/service-name")
     assert_in_order(headlines, "web.default.svc.cluster.local", "ClusterIP of Service web")

@@ -40,7 +40,7 @@ def test_the_text_agrees_with_the_first_picture_and_with_the_leader():
     pod = run_cell("etcd/delete-key").live.view.cluster.get("pod", "my-pod")
     assert f'resourceVersion: "{pod["metadata"]["resourceVersion"]}"' in text
     leader = play("etcd/leader-dies").question["commands"].removeprefix("stop ")
-    assert f"it stops the leader, {leader}," in text
+    assert f"it stops the leader, {leader}." in text
 
 
 def test_each_write_can_be_clicked_after_an_earlier_one():

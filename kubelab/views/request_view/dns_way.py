@@ -13,7 +13,7 @@ from kubelab.views.core.drawing.diagram import (
     draw_panel,
 )
 from kubelab.views.core.drawing.evidence import constant
-from kubelab.views.core.drawing.fonts import measure_text, shorten_host_name, shorten_name
+from kubelab.views.core.drawing.fonts import measure_text, shorten_name
 from kubelab.views.core.drawing.marks import GONE, draw_badge
 from kubelab.views.core.drawing.picture import GROUND, STACK_BELOW, Picture, Piece, draw_rect
 from kubelab.views.core.frames.words import plural
@@ -35,7 +35,7 @@ def add_client(
     name = shorten_name(pod.rpartition("/")[2], room, 12, True) if address else "no pod yet"
     body = draw_heptagon(14, 19, tone=tone, style="solid" if address else "dashed")
     body += draw_label(33, 15, name, room, size=12, bold=True)
-    body += draw_label(33, 30, shorten_host_name(node, room, 12), room, size=12, fill="muted")
+    body += draw_label(33, 30, shorten_name(node, room, 12), room, size=12, fill="muted")
     names = f"resolver/{node}", *get_packet_patterns(address)
     picture.put(
         "client",
@@ -99,7 +99,7 @@ def add_service(
     )
     if has_rule:
         rule = "Rejected on" if path["rejected"] else "Stale rule on" if is_stale else "DNAT on"
-        words = f"{rule} {shorten_host_name(node, w - 32 - measure_text(rule, 12), 12)}"
+        words = f"{rule} {shorten_name(node, w - 32 - measure_text(rule, 12), 12)}"
         tone = "alarm" if has_failed else "proxy"
         card = draw_card(0, 0, w - 8, 17, tone=tone, radius=6)
         body = card + draw_label(4, 13, f"{words} ›", w - 12, size=12, fill=f"deep-{tone}")
@@ -141,7 +141,7 @@ def add_chosen_pod(
     state = ("stopped" if pod["stopped"] else "not ready") if is_down else pod["address"]
     is_missed = not path["server"] and (path["failure"] or path["is_lost"])
     state = "not reached" if is_missed and not is_down else state
-    node = shorten_host_name(pod["node"], max(w - 60 - measure_text(state, 12), 50), 12)
+    node = shorten_name(pod["node"], max(w - 60 - measure_text(state, 12), 50), 12)
     ink = "deep-alarm" if is_down or is_missed else "muted"
     body += draw_label(40, 30, f"{state} · {node}", w - 46, size=12, fill=ink)
     label = f"Pod {pod['name']} on {pod['node']}, to which the query is sent"

@@ -3,6 +3,7 @@
 import pytest
 
 from kubelab import Cluster, views
+from tests.support import campus
 from tests.views.browser.cast import deployment, pod, service
 from tests.views.browser.test_reading_and_writing import find_out_of_sight, find_overlaps
 
@@ -33,6 +34,19 @@ def busy_cluster():
 def test_the_view_fits(stage, busy_cluster, name):
     view = OPENERS[name](busy_cluster.fork())
     assert stage.show(view.back(), "cell").layout_problems() == []
+
+
+@pytest.mark.sweep
+@pytest.mark.parametrize("name", ["architecture", "scheduler", "etcd", "dns"])
+def test_a_realistic_app_fits_and_has_whole_names_in_tooltips(stage, name):
+    cluster = campus.fork_deployed()
+    cluster.kubectl(f"scale deployment {campus.GATEWAY} --replicas=3")
+    cluster.settle()
+    assert stage.show(getattr(views, name)(cluster), "cell").layout_problems() == []
+    pod = stage.root.locator('g[data-kind="Pod"][data-name^="default/"]').first
+    whole = pod.get_attribute("data-name").removeprefix("default/")
+    assert whole in pod.locator("title").text_content()
+    assert whole in pod.get_attribute("aria-label")
 
 
 @pytest.mark.parametrize("name", ["architecture", "cluster", "dashboard", "owners"])

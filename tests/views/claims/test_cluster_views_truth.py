@@ -8,6 +8,7 @@ from kubelab import Cluster, views
 from kubelab.api import quantity
 from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.tools.kubectl.errors import KubectlError
+from tests.support import campus
 from tests.support.tiers import mark_others
 from tests.views.browser.cast import deployment, pod, service
 from tests.views.truth import Audit, frames
@@ -51,6 +52,18 @@ def test_pictures_are_true_and_fit(worlds, name):
     audit.assert_true()
     assert audit.facts
     assert audit.arrows or name in WITHOUT_ARROWS
+
+
+@pytest.mark.sweep
+@pytest.mark.parametrize("name", ["architecture", "scheduler", "etcd", "controllers", "owners"])
+def test_pictures_of_a_realistic_app_are_true_and_fit(name):
+    cluster, audit = campus.fork_deployed(), Audit()
+    start = len(cluster.trace)
+    cluster.kubectl(f"scale deployment {campus.GATEWAY} --replicas=3")
+    cluster.settle()
+    audit.check(getattr(views, name)(cluster, by="decision"), since=start)
+    audit.assert_true()
+    assert audit.facts
 
 
 @pytest.mark.parametrize("members", [1, 3, 5, 7])

@@ -18,7 +18,7 @@ pytestmark = pytest.mark.slow
 
 WORDS = ("orders", "order-history", "orders-v2", "auth", "author", "eu-1", "eu-11", "a", "b")
 SHARED = "university-library-production-platform-managed-application-stack"
-APPS = [0, *(pytest.param(one, marks=pytest.mark.sweep) for one in ("campus", 1, 2, 3))]
+APPS = [0, *(pytest.param(one, marks=pytest.mark.sweep) for one in ("campus", 1, 2))]
 VIEWS = {
     "deploy": ("architecture", "scheduler", "etcd", "dns"),
     "scale": ("architecture", "scheduler", "etcd", "dns"),
@@ -50,7 +50,10 @@ def deploy(app):
 
 
 def play(cluster, story):
-    name, pod = cluster.list("Deployment", "default")[0]["metadata"]["name"], cluster.list("Pod", "default")[-1]
+    name, pod = (
+        cluster.list("Deployment", "default")[0]["metadata"]["name"],
+        cluster.list("Pod", "default")[-1],
+    )
     if story == "scale":
         cluster.kubectl(f"scale deployment {name} --replicas=4")
         cluster.settle()

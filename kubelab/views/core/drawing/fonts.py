@@ -76,9 +76,6 @@ def shorten_name(
     return shorten_names([name], room, size, bold, mono)[0]
 
 
-shorten_host_name = shorten_name
-
-
 @lru_cache(maxsize=64)
 def _group_names(names: frozenset[str]) -> Names:
     return Names({OTHER: names})

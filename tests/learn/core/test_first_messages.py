@@ -89,7 +89,9 @@ def test_a_closed_port_names_the_pods_that_the_service_selects():
 
 def test_verbs_without_commas_are_shown_with_them():
     task = learn.challenge("ops-access/team")
-    task.journal.type("feed", "kubectl create role r -n sales --verb=get list watch --resource=pods")
+    task.journal.type(
+        "feed", "kubectl create role r -n sales --verb=get list watch --resource=pods"
+    )
     assert "--verb=get,list,watch" in task.journal.last_output
 
 

@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from typing import TypedDict
 
 from kubelab.control_plane.controllers.narration import ACTORS
+from kubelab.explain.chapters.chapter import STEP
 from kubelab.explain.cut import Cut
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.sim.interface.plurals import format_count
@@ -117,13 +118,18 @@ class HistoryBuilder:
 
     def arrange_by_writer(self, cursor: Cursor, subjects: set[str]) -> History:
         """Give each writer a column and each key a row, in the order in which they were told."""
-        turns = self._select_turns(cursor)
+        turns, cut = self._select_turns(cursor), cursor.get_cut()
+        if cursor.shows == STEP and self.step:
+            # A step by decision lasts until its requests land, but the next writes have their own.
+            later = (one.event - 1 for one in turns if one.event > cursor.focus)
+            cut = Cut(min(later, default=cut.end))
+            turns = {entry: turn for entry, turn in turns.items() if entry.event <= cut.end}
         if turns and cursor.chapter and not (cursor.is_ending or self.step):
             latest = max(turns, key=lambda one: (turns[one], one))
             self.previous = latest, latest.keys[0]
         columns: dict[str, list[Entry]] = {}
         keys: dict[str, KeyState] = {}
-        for entry in self.select(cursor.get_cut(), list(turns)):
+        for entry in self.select(cut, list(turns)):
             turn = turns.setdefault(entry, AT_ENDING)
             columns.setdefault(self._name(entry), []).append(entry)
             for key, change in zip(entry.keys, entry.changes or [""], strict=True):

@@ -4,9 +4,10 @@ import json
 
 import pytest
 
-from kubelab import views
+from kubelab import learn, views
 from tests.support import campus
 from tests.support.boots import fork_settled
+from tests.support.page import Page
 from tests.views.laws.claims import Screen, read_drawn
 from tests.views.truth import find_problems
 
@@ -39,6 +40,13 @@ def test_ready_is_explained_by_its_condition_and_does_not_wake_the_kubelet():
     assert read(view, "watcher/") == ["EndpointSlice controller", "ReplicaSet controller"]
     assert read(view, "other watchers") == ["Also sent to scheduler"]
     assert "Running" not in view.told
+
+
+def test_each_step_of_the_lecture_adds_one_write():
+    page = Page(learn.what_if("api-server/stored", tabs=False))
+    for count in range(1, 9):
+        page.ask("step")
+        assert len(read(page.live.view, "write/")) == count
 
 
 def test_a_component_that_starts_later_was_not_woken():

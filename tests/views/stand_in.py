@@ -138,6 +138,7 @@ class StandIn:
         action_starts=(),
         fork_points=(),
         is_served=False,
+        followed=False,
         note_action_start=lambda: None,
         note_wait=lambda _: None,
         hides_causes=False,

@@ -155,6 +155,22 @@ def test_setup_takes_one_step_until_its_chip_opens_it(notebook):
     assert list_labels(output.press("now"))[0] == "db"
 
 
+@pytest.mark.parametrize(
+    "shown", ["c.show()", "views.architecture(c)", "views.kubelet(c, by='chapter')"]
+)
+def test_other_views_of_a_finished_story_offer_its_steps(notebook, shown):
+    output = notebook.run("k('run solo --image=nginx'); c.settle()", shown)
+    assert output.head["is_at_end"] and not output.press("replay").head["is_at_end"]
+
+
+@pytest.mark.parametrize("by", [None, "chapter"])
+def test_a_single_write_has_a_step_before_the_ending(notebook, by):
+    output = notebook.run("k('create configmap a'); c.settle()", f"views.etcd(c, by={by!r})")
+    assert output.head["is_at_end"] and len(list_labels(output)) == 2
+    assert output.press("replay").text.startswith("You create ConfigMap a")
+    assert output.press("step").text.startswith("You created ConfigMap a")
+
+
 def test_slides_finish_a_story_on_a_fork(notebook):
     view = notebook.run("k('run solo --image=nginx')", "views.scheduler(c)").view
     size = len(notebook.c.trace)

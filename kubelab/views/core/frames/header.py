@@ -144,7 +144,7 @@ def _describe_buttons(view: View, track: dict[str, Sized] | None) -> dict[str, b
     return {
         "can_start_over": can_start_over,
         "is_at_end": is_at_end,
-        "can_continue": is_at_end and view.position.has_unfinished_work,
+        "can_continue": is_at_end and moves.can_continue(view),
     }
 
 

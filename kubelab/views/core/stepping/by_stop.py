@@ -34,7 +34,7 @@ def step(view: View, cursor: Cursor) -> Stepping:
 def _ends_with_story(view: View) -> bool:
     if not view.follows_story or view.step_size == "outcome":
         return False
-    return search.can_run_ahead(view.cluster) and not _shows_routine_events(view)
+    return search.can_run_ahead(view.cluster) and not shows_routine_events(view)
 
 
 def _step_within_story(view: View, cursor: Cursor) -> Stepping:
@@ -111,12 +111,12 @@ def _find_awaited_timer(view: View, end_ns: int) -> int | None:
     # The events of a view with an action are started by its button, not by a timer.
     if view.kind.action is not None or now_ns >= end_ns:
         return None
-    if _shows_routine_events(view):
+    if shows_routine_events(view):
         return now_ns
     return idle.find_next_significant_timer(view.cluster.world, end_ns)
 
 
-def _shows_routine_events(view: View) -> bool:
+def shows_routine_events(view: View) -> bool:
     routine = view.kind.routine
     return routine is not None and routine(view.cluster, view.step_size, view.options)
 

@@ -141,9 +141,20 @@ def shows_outcome(view: View) -> bool:
     """Check for the last step, or for the summary with which a view opens on a finished story."""
     if is_over(view):
         return True
-    is_summary = view.is_present and view.cursor.shows == STATE and not view.cursor.chapter
-    ends_with_story = view.by == BY_CHAPTER and view.player.stepper.tells_story
-    return is_summary and ends_with_story and search.has_ended(view.cluster)
+    shared = view.player.shared
+    if not view.is_present or shared.shows != STATE or shared.chapter:
+        return False
+    if view.by != BY_CHAPTER and (view.cursor.shows != STATE or by_stop.shows_routine_events(view)):
+        # Smaller steps go on after the story, if only from one heartbeat to the next.
+        return False
+    is_story = view.player.stepper.tells_story and not view.player.stepper.shows_stage
+    return (is_story or view.player.stepper.is_bystander) and search.has_ended(view.cluster)
+
+
+def can_continue(view: View) -> bool:
+    """Check whether Step runs the cluster even after the story's ending."""
+    ends_with_story = view.by == BY_CHAPTER or view.follows_story
+    return view.position.has_unfinished_work or not ends_with_story
 
 
 def can_start_over(view: View) -> bool:

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
-from kubelab.explain.chapters.chapter import ACTION, CHANGE, ENDING, STEP, Chapter
+from kubelab.explain.chapters.chapter import ACTION, CHANGE, ENDING, STATE, STEP, Chapter
 from kubelab.explain.records.actions import get_action_log, has_actions
 from kubelab.explain.sentences import to_lower
 from kubelab.explain.story import find_previous_display, find_story_span, get_story
@@ -19,7 +19,7 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.frames.words import plural
 from kubelab.views.core.kind import BY_CHAPTER
-from kubelab.views.core.stepping import by_stage, by_story, cursors, episodes, projection
+from kubelab.views.core.stepping import by_stage, by_story, cursors, episodes, projection, search
 from kubelab.views.core.stepping.episodes import Episode
 from kubelab.views.core.stepping.position import Position
 from kubelab.views.core.stepping.results import Arrival
@@ -76,7 +76,11 @@ class Tour:
             return None
         places = [_get_place(step.arrival.cursor) for step in self.steps]
         place = _get_place(self.view.cursor)
-        return places.index(place) if place in places else None
+        if place in places:
+            return places.index(place)
+        # Whichever write such a view highlights at the present, it has come to the end.
+        is_summary = self.view.player.shared.shows == STATE and not self.view.kind.stages
+        return len(places) - 1 if places and is_summary and self.view.is_present else None
 
     def covers_view(self) -> bool:
         """Check whether there is a tour, and the view has not gone back to an earlier output."""
@@ -143,10 +147,7 @@ def _build_steps(view: View, chosen: Arrival | None) -> list[Step]:
         return [*steps[:-1], steps[-1]._replace(chapter=chapter, arrival=last)]
     event = last.cursor.event
     result = Chapter("Result", "Result", CHANGE, event, event, view.cluster.trace[event - 1].ns)
-    if last.cursor.shows != STEP:
-        told = by_story.list_chapters(view, last.cursor)
-        result = last.cursor.chapter or next((one for one in told if one.kind == ENDING), result)
-    return [*steps, Step(result, last)]
+    return [*steps, Step(last.cursor.chapter or result, last)]
 
 
 def _find_opening(view: View) -> Arrival:
@@ -154,6 +155,9 @@ def _find_opening(view: View) -> Arrival:
     present = Position(view.cluster)
     # Step continues the work of an earlier action only from the ending itself.
     shared = present.find_chapter_cursor() if present.has_unfinished_work else present.cursor
+    if not view.kind.stages:
+        # With `by`, the view may open on a write that has only just happened, before the ending.
+        return Arrival(projection.project(view, present.find_chapter_cursor()), shared)
     return Arrival(projection.project_position(view, present), shared)
 
 
@@ -201,6 +205,9 @@ def _is_same_picture(view: View, step: Step, last: Cursor) -> bool:
     cursor = step.arrival.cursor
     if _get_place(cursor) == _get_place(last):
         return True
+    if cursor.chapter and last.shows != STEP and not search.has_ended(view.cluster):
+        # A story that goes on has no result yet, only its latest chapter.
+        return last.chapter is None
     if not view.kind.stages and last.chapter and is_refusal(last.chapter):
         # Such an ending has the same words as the refusal itself.
         return cursor.focus == last.focus

@@ -170,9 +170,12 @@ def _name_large_pod(pod: Frame, room: float, lines: int, *, has_status: bool) ->
     if lines > 2 or pod.get("is_only_replica"):
         return name, suffix if has_free_line else ""
     # A status can take the suffix's line, so the first line has to tell replicas apart by itself.
-    if workload in label or label.endswith(suffix) or not has_free_line:
+    if workload in label or not has_free_line:
         return label, ""
-    return name if workload in name else label, suffix
+    if workload in name:
+        # A workload's name that fits is cut only while a status is shown.
+        return name, suffix
+    return label, "" if label.endswith(suffix) else suffix
 
 
 def _add_pod(

@@ -135,8 +135,9 @@ def summarize_binding(data: Frame, summary: Caption | None) -> Caption:
     pod, node = data["pod"].rpartition("/")[2], data["winner"]
     title = f"The scheduler has bound {pod} to {node}"
     if data["is_at_step"]:
-        # The previous step has explained the choice.
-        return Caption(title, f"{BINDING} The kubelet there takes over.")
+        # The previous step has explained the choice. Victims are gone from the picture by now.
+        more = data["preempted"]["text"] if data["preempted"] else "The kubelet there takes over."
+        return Caption(title, join_sentences(BINDING, more))
     # An output opens on this picture, so it also has to give the result and the reason.
     summary = summary or Caption(title, explain_lead(data["points"]) if data["points"] else "")
     return summary._replace(why=join_sentences(summary.why, BINDING))

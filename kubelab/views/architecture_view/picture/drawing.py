@@ -29,6 +29,7 @@ from kubelab.views.core.drawing.picture import (
     draw_text,
 )
 
+WATCH_LABEL_WIDTH = 72
 MIN_LABEL_WIDTH = 40
 MAX_CAPTION_LENGTH = 160
 
@@ -185,9 +186,10 @@ def _draw_messages(picture: Picture, layout: Layout, data: Frame) -> None:
                 anchor = _find_free_corner(picture, layout, data)
         elif source.kind == target.kind == "component" and "/" in source.key:
             points = _route_within_node(start, end)
-            # The label goes above the node, after those of the arrows that end there.
+            # The label goes above the node, after that of the watch which brought the pod.
             node = layout.nodes[source.key.partition("/")[2]]
-            anchor = _get_middle(layout.route_to_api(node, len(arrows)))
+            x, y = _get_middle(layout.route_to_api(node))
+            anchor = x + WATCH_LABEL_WIDTH * len(arrows), y
         elif source.key != "you" or target.y == source.y or end == layout.column:
             points = layout.route_between(start, end)
             anchor = min(start.cx, end.cx), points[len(points) // 2][1]

@@ -94,7 +94,7 @@ def _describe_fault(rejection: Record, *, in_full: bool = False) -> str:
     if plugin == "InterPodAffinity" and rejection.get("terms") and not in_full:
         selectors = dict.fromkeys(format_selector(term.selector) for term in rejection["terms"])
         searched = name_namespaces(rejection["terms"])
-        return f"would break the affinity to {' and '.join(selectors)} in {searched}"
+        return f"would break an affinity rule ({' and '.join(selectors)} in {searched})"
     if plugin == "InterPodAffinity" and "place" in rejection:
         return "would break an anti-affinity rule"
     if plugin == "DynamicResources" and "asks" in rejection:

@@ -50,6 +50,8 @@ class Cursor(NamedTuple):
     chapter: Chapter | None = None
     cut: Cut | None = None
     pod: str = ""
+    # The step stands for all stages of its subject, so no earlier one has given the reason.
+    is_brief: bool = False
 
     @property
     def order(self) -> tuple[int, int, int]:

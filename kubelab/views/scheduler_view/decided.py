@@ -83,7 +83,8 @@ def describe_decided(
         data["replaces"] = queue.explain_replacement(cluster, event)
     if not (data["done"] and shown.pod):
         return data
-    if cursor.focus and cluster.trace[cursor.focus - 1].detail.get("bound"):
+    is_confirmed = cursor.focus and cluster.trace[cursor.focus - 1].detail.get("bound")
+    if is_confirmed and not cursor.is_brief:
         pods = replicas.list_replicas(cluster, moment, shown.pod)
         data["is_binding"] = not replicas.follows_another(cluster, pods, shown.key, cursor.focus)
     if cursor.event != event.id:

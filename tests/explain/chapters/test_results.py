@@ -60,7 +60,10 @@ def test_the_score_stage_names_the_winner_and_what_decided():
     chapters = read_chapters(view)
     assert chapters["Filter"].startswith("All 3 nodes pass the filters.")
     assert chapters["Score"].startswith("The scheduler picks node-2 for pod web.")
-    assert "TaintToleration. That plugin avoids the nodes with a Prefer" in chapters["Score"]
+    assert (
+        "TaintToleration (taints +300, free room −2). That plugin avoids the nodes with a Prefer"
+        in chapters["Score"]
+    )
     assert chapters["Bind"].startswith("The scheduler has bound web to node-2.")
 
 

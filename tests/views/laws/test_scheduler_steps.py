@@ -53,8 +53,11 @@ def check_words(step):
         if plugins := {row["plugin"] for row in step.frame["rows"] if row["plugin"]}:
             named = {one for one in HEADINGS if any(word in heading for word in HEADINGS[one])}
             assert named == plugins, step.words
-    if step.label == "Bind":
+    if step.label == "Bind" and not step.cursor.is_brief:
         assert "spec.nodeName" in step.words
+    elif step.frame["is_confirmation"] and step.frame["points"]:
+        # A pod that has only one step gets its reason there.
+        assert step.frame["points"]["rival"] in step.words or "ties with" in step.words
     assert " ago." not in step.words
 
 

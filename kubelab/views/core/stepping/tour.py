@@ -177,6 +177,7 @@ def _list_episode_steps(view: View, listed: list[Episode]) -> list[Step]:
             summary = f"This step sums up {plural(episode.size, episode.noun)}."
         for chapter in episodes.list_chapters(episode, partial(_read_chapters, view)):
             cursor = cursors.at_stop(view, chapter.end)._replace(part=chapter.part)
+            cursor = cursor._replace(is_brief=episode.is_brief)
             if chapter.ns < ns:
                 # Episodes that overlap are told one after another, but the clock never goes back.
                 cursor = cursor._replace(ns=ns)

@@ -128,6 +128,9 @@ def _add_plugins(picture: Picture, data: Frame, x: float, y: float, w: float) ->
     # For an alias, only the name that it points to was in the cache.
     if "cached" in recorded and "external_name" not in recorded.get("source", ()):
         chain = [last := f"cache hit, {recorded['seconds_left']} s left"]
+    if last == "forward" and measure_text(" › ".join(chain), 12) + 10 > w:
+        # On a phone, the upstream server leaves no room for the whole chain.
+        chain = chain[-2:]
     body, left = "", 0.0
     for plugin in chain:
         words, is_last = plugin if plugin == chain[-1] else f"{plugin} ›", plugin == last

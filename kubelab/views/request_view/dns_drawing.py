@@ -104,10 +104,12 @@ def _draw_subject(data: Frame, width: float) -> Picture:
     has_returned = is_result and any(
         one["origin"] for one in data["questions"] if one["name"] == data["current"]
     )
+    # On a phone, a message's arrow would bypass the Service that this step is about.
+    arrow = None if is_narrow and data["step"] == "way" else data["arrow"]
     dns_way.add_lines(
         picture,
         path,
-        data["arrow"],
+        arrow,
         key if blocked else "",
         is_sent=bool(data["hops"]),
         has_returned=has_returned,

@@ -153,7 +153,8 @@ def _add_names(
     rows = [_describe_name(data, name, sent) for name in names]
     if not data["asked"]:
         rows = [_describe_earlier_lookups(row) for row in data["earlier"]]
-    room = w - 20 - RESULT_WIDTH
+    # A phone has room for all of the names only while they have no results.
+    room = w - 20 - (0 if is_narrow and data["step"] == "names" else RESULT_WIDTH)
     size = 13 if all(len(wrap_name(row["text"], room, 13)) == 1 for row in rows) else 12
     height = max((8 + 14 * len(wrap_name(row["text"], room, size)) for row in rows), default=0)
     height = min(max(height, 23), LIST_HEIGHT - 20)
@@ -183,7 +184,8 @@ def _add_names(
         ink = {"ready": "deep-ok", "failed": "deep-alarm"}.get(row["state"], "muted")
         if row["state"] in ("ready", "failed"):
             body += draw_verdict(room + 24, height / 2, passed=row["state"] == "ready", r=7)
-        body += draw_label(room + 38, height / 2 + 4.5, result, RESULT_WIDTH - 24, fill=ink)
+        if result:
+            body += draw_label(room + 38, height / 2 + 4.5, result, RESULT_WIDTH - 24, fill=ink)
         label = f"{text} {result}".strip()
         picture.put(f"query/{index + 1}", x, top, w, height, body, label=label, **row)
 

@@ -101,8 +101,11 @@ def _draw_subject(data: Frame, width: float) -> Picture:
     if gates:
         add_gate(picture, key, gates[0], *gate)
     is_result = data["step"] == "result" and bool(data["hops"])
+    # A response from outside the cluster has no pod as its origin.
     has_returned = is_result and any(
-        one["origin"] for one in data["questions"] if one["name"] == data["current"]
+        one["origin"] or one["rcode"] in ("NOERROR", "NXDOMAIN")
+        for one in data["questions"]
+        if one["name"] == data["current"]
     )
     # On a phone, a message's arrow would bypass the Service that this step is about.
     arrow = None if is_narrow and data["step"] == "way" else data["arrow"]

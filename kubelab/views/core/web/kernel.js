@@ -73,7 +73,7 @@ function createKernelNotice(root, signal) {
     if (getComputedStyle(root).position === "static") root.style.position = "relative";
     if (used.control.matches("button")) notice.style.minWidth = `${width}px`;
     root.append(notice);
-    notice.style.left = `${Math.max(0, right - notice.offsetWidth)}px`;
+    notice.style.left = `${Math.max(0, right - root.clientLeft - notice.offsetWidth)}px`;
   }
   return { show, showProgress, hide: () => notice.remove() };
 }

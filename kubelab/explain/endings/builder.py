@@ -70,7 +70,7 @@ class EndingBuilder:
         effects += _list_deciders(story, effects)
         traffic, other_traffic = split_traffic(story)
         cause = self.endpoints.find_interruption(story, traffic)
-        is_repair = repairs.is_repair(story, effects)
+        is_repair = repairs.is_repair(story, effects, new_faults)
         clients = self._probe(story, new_faults, is_repair=is_repair)._replace(
             traffic=traffic,
             interruption=cause,

@@ -15,6 +15,7 @@ from kubelab.explain.health.summary import describe_counts
 from kubelab.explain.records.outages import PERMANENT, Outages, find_last_link_change
 from kubelab.explain.records.settings import is_manifest_removed
 from kubelab.sim.kernel import EFFECT_KEY, Event
+from kubelab.sim.links import get_role
 from kubelab.sim.records.reasons import Subject
 
 ROLES = ("apiserver", "controller-manager", "scheduler")
@@ -81,6 +82,9 @@ def _list_lost_roles(story: Comparison) -> list[str]:
 
 def _build_fault(story: Comparison, fault: Problem) -> Effect:
     lost = _list_lost_roles(story)
+    if lost[:1] != ["apiserver"]:
+        # Another fault of the same action may have cost the other role.
+        lost.sort(key=lambda role: role not in map(get_role, fault.names))
     setting = fault.root.setting
     if fault.setting and fault.setting.node and fault.setting.component != "containerd":
         outage = story.now.problems.find_outage(fault.subject.key)

@@ -88,7 +88,7 @@ class Prober:
         routes = self._choose_routes(clients[:MAX_CLIENTS], ports)
         if not routes:
             return Clients()
-        chosen = routes[:MAX_ROUTES] + self._list_local_routes(routes)[:MAX_ROUTES]
+        chosen = routes[:MAX_ROUTES] + self._list_local_routes(routes[:MAX_ROUTES])[:MAX_ROUTES]
         after = self._send(forks.fork_frozen(story.cluster), story.now, chosen)
         before = self._test_past({one: after[one] for one in after if not one.node})
         connections = [self._compare(one, before.get(one, []), after[one]) for one in after]
@@ -182,7 +182,11 @@ class Prober:
                 # A system pod may not use the cluster's DNS, so its node stands in for it.
                 client = Subject("Node", node) if is_system(client) else client
                 local += (one._replace(client=client, node=node) for one in routes)
-        return list(dict.fromkeys(local))
+        tested = set(map(self._identify, routes))
+        return [one for one in dict.fromkeys(local) if self._identify(one) not in tested]
+
+    def _identify(self, route: Route) -> tuple[Client | None, Subject]:
+        return self._find_sender(self.story.now, route.client, route.node), route.service
 
     def _find_sender(self, state: State, client: Subject, node: str = "") -> Client | None:
         """Return one running pod of an app, preferably one that the action affects."""
@@ -263,6 +267,9 @@ class Prober:
         connection = connection._replace(has_called=self._callers.has_called(*route[:2]))
         connection = connection._replace(gates=_find_gates(new))
         earlier = _explain(story.before, route, old)
+        if self.is_repair:
+            # What keeps the Service itself from working says more than a failed lookup does.
+            new = sorted(new, key=lambda one: one.probe.program == "resolve")
         problem = _explain(story.now, route, new)
         if problem is None:
             is_news = earlier is not None and earlier.reason != "no port"

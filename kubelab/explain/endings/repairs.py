@@ -9,20 +9,26 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kubelab.control_plane.etcd.server.pending_calls import REQUEST_TIMEOUT_SECONDS
-from kubelab.explain.endings.comparison import Comparison
+from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.record import Effect, EffectKind, Ending, Fact, Stall
 from kubelab.explain.endings.remedies import REPAIRS
 from kubelab.explain.endings.stalls import find_blocker
 from kubelab.explain.health.faults import find_slow_disk, name_component
 from kubelab.explain.health.problems import Problem, Problems, build_problem
+from kubelab.explain.traffic.probes import DNS_SERVICE
 
 
-def is_repair(story: Comparison, effects: Sequence[Effect]) -> bool:
+def is_repair(story: Comparison, effects: Sequence[Effect], new_faults: Sequence[Problem]) -> bool:
     """Check whether an action was meant to end a fault or a problem, or has ended one."""
     problems = story.now.problems
     if problems.hides_causes or problems.outages.unstarted:
         return False
-    return story.undoes_fault or any(one.kind is EffectKind.REPAIRED for one in effects)
+    if story.find_earlier_problem(DNS_SERVICE) and any(map(is_system, story.writes)):
+        # CoreDNS is repaired through the API, and another fault can keep that from taking effect.
+        return True
+    # A fault that has only grown counts as one that has ended and a new one.
+    has_ended = not new_faults and any(one.kind is EffectKind.REPAIRED for one in effects)
+    return story.undoes_fault or has_ended
 
 
 def find_api_failure(story: Comparison, *, is_repair: bool) -> Stall | None:
@@ -57,6 +63,6 @@ def find_first_repair(story: Comparison, ending: Ending) -> Problem | None:
     if problem is None or problem.root.reason not in REPAIRS or problems.hides_causes:
         return None
     # A node's pods return with new addresses, which only the controller manager can publish.
-    role = "controller-manager" if problem.root.reason == "powered off" else "apiserver"
-    blocker = find_blocker(problems, role)
+    needs_manager = problem.root.reason == "powered off" or ending.stalls
+    blocker = find_blocker(problems, "controller-manager" if needs_manager else "apiserver")
     return blocker if blocker and blocker.remedy != problem.remedy else None

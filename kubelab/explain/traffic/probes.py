@@ -149,7 +149,10 @@ def _find_lookup_problem(
         return build_problem(pod, "other name server", text, explain_name_server(start))
     if all(step.origin for step in lookup.steps):
         text = f"CoreDNS returns {lookup.rcode} for {lookup.name}"
-        return problems.find(service) or build_problem(DNS_SERVICE, "no record", text)
+        # A CoreDNS that starts during an outage cannot read the Services.
+        is_unsynced = lookup.rcode == "SERVFAIL" and not problems.hides_causes
+        cause = problems.find_outage() if is_unsynced else None
+        return problems.find(service) or build_problem(DNS_SERVICE, "no record", text, cause=cause)
     problem = problems.find(DNS_SERVICE)
     packets = [one for one in result.events if one.target.startswith("kernel/")]
     if packets and not problem:

@@ -35,6 +35,12 @@ CASES = {
     "reboot-no-api": ("single", ["stop apiserver-1", *REBOOT], "failing, because the API server"),
     "reboot-no-manager": ("single", ["stop controller-manager", *REBOOT], "manager is stopped"),
     "no-etcd": ("single", ["stop apiserver-1; stop etcd-1", "start apiserver-1"], "waits for etcd"),
+    "no-pods-wanted": (
+        "single",
+        ["kubectl scale deployment web --replicas=0", "stop controller-manager"],
+        "no controller reacts",
+    ),
+    "other-role": ("single", ["stop scheduler; slow_disk etcd-1 8s"], "new pods get no node"),
     "two-nodes": ("single", ["partition node-1 node-2"], "cuts node-1 and node-2 off"),
     "two-kubelets": (
         "single",

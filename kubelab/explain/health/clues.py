@@ -14,7 +14,12 @@ from kubelab.api.objects import Obj, controller_of, get, key_of, labels_of, name
 from kubelab.api.selectors import selector_from_set
 from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
 from kubelab.control_plane.scheduler.plugins.volume_helpers import get_pod_claim_refs
-from kubelab.explain.health.inference import Stored, is_active, is_rolling_out
+from kubelab.explain.health.inference import (
+    Stored,
+    find_selected_workload,
+    is_active,
+    is_rolling_out,
+)
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.readers.transitions import get_container, list_container_statuses
 from kubelab.explain.readers.user_transitions import LIMIT_RANGER
@@ -182,17 +187,6 @@ def list_near_bindings(stored: Stored, pod: Obj) -> list[str]:
         and ((other := row.get("namespace") or namespace_of(binding)) == space)
         != (namespace_of(binding) == space)
     ]
-
-
-def find_selected_workload(stored: Stored, service: Obj) -> Obj | None:
-    """Return a workload whose pods a Service would select."""
-    chosen = selector_from_set(get(service, "spec", "selector", default=Obj()))
-    for kind in ("Deployment", "StatefulSet", "DaemonSet"):
-        for obj in stored.list_kind(kind):
-            labels = get(obj, "spec", "template", "metadata", "labels", default=Obj())
-            if namespace_of(obj) == namespace_of(service) and chosen.matches(labels):
-                return obj
-    return None
 
 
 def list_near_pods(stored: Stored, service: Obj) -> list[str]:

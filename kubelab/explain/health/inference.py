@@ -391,3 +391,14 @@ def infer_refusal(stored: Stored, owner: Obj) -> Inference | None:
     if not message and event and event["reason"] == "FailedCreate":
         message = get_message(event).rpartition(" is forbidden: ")[2]
     return Inference("refused", {"message": message}) if message else None
+
+
+def find_selected_workload(stored: Stored, service: Obj) -> Obj | None:
+    """Return a workload whose pods a Service would select."""
+    chosen = selector_from_set(get(service, "spec", "selector", default=Obj()))
+    for kind in ("Deployment", "StatefulSet", "DaemonSet"):
+        for obj in stored.list_kind(kind):
+            labels = get(obj, "spec", "template", "metadata", "labels", default=Obj())
+            if namespace_of(obj) == namespace_of(service) and chosen.matches(labels):
+                return obj
+    return None

@@ -22,7 +22,7 @@ from kubelab.api.errors import ApiError
 from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, controller_of, get, labels_of, name_of, namespace_of, uid_of
-from kubelab.api.selectors import compile_selector, selector_from_set
+from kubelab.api.selectors import compile_selector
 from kubelab.explain.health import faults, inference
 from kubelab.explain.health.faults import COMPONENT, Fault
 from kubelab.explain.health.inference import Inference, Stored, get_subject, is_active, is_ready
@@ -145,6 +145,7 @@ NODE_HOLDS = ("toleration", "node deleted")
 NEEDS_NETWORK = ("no setup", "sandbox")
 # A request can wait for two fsyncs, which then come close to the timeouts of the control plane.
 HARMFUL_FSYNC_SECONDS = 2
+PODLESS = ("no matching pods", "pods deleted")
 HOST_PORT, ANTI_AFFINITY = "host port", "anti-affinity rule"
 
 
@@ -637,19 +638,14 @@ class Problems:
             cause = self.find_outage("scheduler")
         elif kind != "Pod" and cause is None:
             cause = self.find_outage("controller-manager")
-            if cause and state.reason == "no matching pods" and not self._awaits_pods(obj):
+            if cause and state.reason in PODLESS and not self._awaits_pods(obj):
                 cause = None
         return _from_state(subject, state, cause)
 
     def _awaits_pods(self, service: Obj) -> bool:
         """Check whether a running controller manager would create pods that a Service selects."""
-        selector = selector_from_set(service["spec"]["selector"])
-        return any(
-            selector.matches(get(one, "spec", "template", "metadata", "labels", default=Obj()))
-            for kind in WORKLOADS
-            for one in self.stored.list_kind(kind)
-            if namespace_of(one) == namespace_of(service) and get(one, "spec", "replicas") != 0
-        )
+        workload = inference.find_selected_workload(self.stored, service)
+        return workload is not None and get(workload, "spec", "replicas") != 0
 
     def _choose_hold(self, obj: Obj) -> Hold | None:
         """Return the hold that explains most: a failure, or else one that will not end soon."""

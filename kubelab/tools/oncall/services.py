@@ -11,14 +11,19 @@ from collections.abc import Iterator, Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
 from kubelab.api.selectors import selector_from_set
-from kubelab.explain.health.clues import find_selected_workload, list_near_pods, name_open_ports
+from kubelab.explain.health.clues import list_near_pods, name_open_ports
 from kubelab.explain.health.doubts import (
     describe_unmapped_ports,
     iter_loopback_servers,
     iter_unknown_port_names,
     list_declared_ports,
 )
-from kubelab.explain.health.inference import get_subject, is_active, is_ready
+from kubelab.explain.health.inference import (
+    find_selected_workload,
+    get_subject,
+    is_active,
+    is_ready,
+)
 from kubelab.explain.health.problems import RootCause
 from kubelab.explain.records.settings import SETTING
 from kubelab.explain.sentences import join_sentences

@@ -13,6 +13,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import key_of
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
+from kubelab.explain.index import index_of
 from kubelab.explain.readers.rejections import format_resource
 from kubelab.explain.wording.scheduling import describe_failure, describe_filtering, explain_pass
 from kubelab.sim.interface.plurals import get_natural_sort_key
@@ -88,6 +89,10 @@ def describe_decided(
         pods = replicas.list_replicas(cluster, moment, shown.pod)
         data["is_binding"] = not replicas.follows_another(cluster, pods, shown.key, cursor.focus)
     if cursor.event != event.id:
+        latest = index_of(cluster, "scheduling", get_event_pod).find_last(shown.key, cursor.event)
+        if data["node"] and latest == event.id and not (cursor.cut or data["recomputed"]):
+            # The binding may be stored already, but its response is the step that tells so.
+            data["is_unconfirmed"] = True
         data["changed_nodes"] = preview.list_changed_nodes(cluster, event, moment)
         if gone := _count_deleted_pods(scene, moment):
             data["deleted"] = gone

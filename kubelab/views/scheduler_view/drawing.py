@@ -110,7 +110,8 @@ def _describe_status(data: Frame) -> str:
     if not data["done"]:
         return "being scheduled"
     if data["winner"]:
-        return f"{'bound' if data['bound'] == data['winner'] else 'assigned'} to {data['winner']}"
+        is_bound = data["bound"] == data["winner"] and not data.get("is_unconfirmed")
+        return f"{'bound' if is_bound else 'assigned'} to {data['winner']}"
     node = data["nominated"] if data["preemption"] else data["nomination"]
     return f"nominated for {node}" if node else "unschedulable"
 

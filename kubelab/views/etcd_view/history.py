@@ -125,7 +125,8 @@ class HistoryBuilder:
             cut = Cut(min(later, default=cut.end))
             turns = {entry: turn for entry, turn in turns.items() if entry.event <= cut.end}
         if turns and cursor.chapter and not (cursor.is_ending or self.step):
-            latest = max(turns, key=lambda one: (turns[one], one))
+            pod = self.journal.find_key("Pod", cursor.pod)
+            latest = max(turns, key=lambda one: (turns[one], pod in one.keys, one))
             self.previous = latest, latest.keys[0]
         columns: dict[str, list[Entry]] = {}
         keys: dict[str, KeyState] = {}
@@ -311,6 +312,9 @@ class HistoryBuilder:
             return None
 
         arrows, entry, at = [], current, start
+        # A write that had to wait for the previous one of its cell continues that one's chain.
+        while (cause := find_drawn_cause(entry)) and homes[cause] == at:
+            entry = cause
         while (cause := find_drawn_cause(entry)) and columns[homes[cause]] != columns[at]:
             arrows.append([homes[cause], at])
             if columns[homes[cause]] > columns[at]:

@@ -9,6 +9,7 @@ from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.views.core.inspection.changes import Change
 
 READY = (r"\[Ready\]\.status$",)
+REPLICAS = (r"^spec\.replicas$",)
 TAINTS = (r"^spec\.taints.*\.(key|value|effect)$",)
 WAITING = (r"\.state\.waiting\.reason$",)
 TERMINATED = (r"\.state\.terminated\.(exitCode|reason)$",)
@@ -16,6 +17,8 @@ PHASE = (r"^status\.phase$", r"^status\.reason$")
 DELETION = (r"^metadata\.deletion",)
 # The patterns of the fields' paths, with the most important one first.
 UPDATE_LEADS = {
+    MilestoneKind.SCALED: REPLICAS,
+    MilestoneKind.REPLICA_SET_SCALED: REPLICAS,
     MilestoneKind.SCHEDULED: (r"^spec\.nodeName$",),
     MilestoneKind.NO_NODE: (r"\[PodScheduled\]\.(status|reason)$",),
     MilestoneKind.READY: READY,

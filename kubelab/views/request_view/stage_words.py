@@ -64,6 +64,8 @@ def _describe_names(data: Frame) -> Caption:
         return Caption(f"The resolver starts with {first}", why)
     if len(names) == 1:
         return Caption(f"The resolver has only one name to try, {first}", why)
+    if first != data["name"]:
+        why = f"{why.removesuffix('.')}: {first}."
     return Caption(f"The resolver lists {len(names)} names to try for {data['name']}", why)
 
 

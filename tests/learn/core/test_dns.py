@@ -63,7 +63,7 @@ def test_a_pod_has_a_name_only_below_its_service():
     page = run_cell("dns/pod-name")
     address = page.live.view.cluster.get("pod", "web-1")["status"]["podIP"]
     page, headlines = take_page("dns/pod-name")
-    assert f"answers {address} for web-1.peers.default.svc.cluster.local" in " ".join(headlines)
+    assert_in_order(headlines, "web-1.peers.default.svc.cluster.local", f"resolves to {address}")
     assert page.use("name", "web-1") == ""
     assert press_end(page).startswith("web-1 is not found")
 

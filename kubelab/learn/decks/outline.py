@@ -41,7 +41,7 @@ PARTS = "chart|code|diagram|figure|list|manifest|output|rule|table"
 # A sentence that tells the reader how to operate the notebook. The views' buttons have these names
 # in a lesson of any language, whereas the other phrases are recognized only in English.
 INSTRUCTION = re.compile(
-    r"\*\*(Back|Check|Delete|End|Hint|Play|Replay|Step|Submit|Undo|Zoom in|\?)\*\*"
+    r"\*\*(Back|Check|Delete|End|Hint|Play|Replay|Step|Step through|Submit|Undo|Zoom in|\?)\*\*"
     r"|\*\*(⋯|Step size|Keys and terms)\*\*"
     r"|\b(?:[Rr]un (?:the|a) cell|the (?:next|exercise) cell|Click|by clicking|[Dd]rag)\b"
     r"|\b(?:To follow along|the controls around)\b"

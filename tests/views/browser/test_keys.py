@@ -24,7 +24,7 @@ def test_only_unused_keys_leave_a_view(stage):
     c.settle()
     stage.show(c.show(), "bench").page.evaluate(LISTEN)
     line, piece = stage.root.get_by_label("Command line"), stage.root.locator("g[data-name]").first
-    step = stage.root.get_by_role("button", name="Step", exact=True)
+    step = stage.root.locator(".kl-main")
     for target, keys in (
         (line, ["b", "x", "Home", "ArrowUp", "Control+u"]),
         (piece, ["ArrowUp", "ArrowDown", "Enter"]),

@@ -37,7 +37,7 @@ def test_a_phone_shows_the_headline_the_subject_and_step_together(stage, monkeyp
     bench = stories.shop().fork().show().select("tab", "dns").use("name", "db")
     for key in ("response/0", "zone/0/records/1"):
         assert stage.show(bench.end(), "phone").layout_problems() == []
-        step = stage.root.get_by_role("button", name="Step", exact=True).bounding_box()
+        step = stage.root.locator(".kl-main").bounding_box()
         subject = stage.root.locator(f'g[data-key="{key}"]').bounding_box()
         assert subject["y"] + subject["height"] < step["y"] <= 664 - step["height"]
         bench.cluster.run(2)

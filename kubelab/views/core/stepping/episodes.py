@@ -83,6 +83,8 @@ def _join_runs(episodes: list[Episode], can_join: Callable[[Episode], bool]) -> 
         if is_joined and len(middle) > 1:
             size, noun = sum(one.size for one in middle), run[0].noun
             stops = middle[0].stops[0], middle[-1].stops[-1]
-            run[1:-1] = [Episode(stops, noun, plural(size, noun), is_brief=True, size=size)]
+            run[1:-1] = [
+                Episode(stops, noun, plural(size, noun), is_brief=True, is_repeat=True, size=size)
+            ]
         result += run
     return result

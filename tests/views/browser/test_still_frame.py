@@ -77,7 +77,11 @@ def test_a_verdict_leaves_a_lessons_picture_whole_until_all_evidence_is_asked_fo
 def test_step_a_change_and_a_tab_uncover_the_picture(stage):
     bench = Bench(stage.show(Cluster().show().use("deploy-web"), "bench").root)
     change = "kubectl create configmap a; seq 60"
-    for act in (lambda: bench.press("Step"), lambda: bench.type(change), lambda: bench.tab("DNS")):
+    for act in (
+        lambda: bench.press("Step through"),
+        lambda: bench.type(change),
+        lambda: bench.tab("DNS"),
+    ):
         assert covers_picture(bench.type("seq 60").root)
         with standing_still(bench.root):
             act()

@@ -8,7 +8,8 @@ from kubelab.views.core.inspection.etcd_journal import Entry
 from kubelab.views.core.stepping.episodes import Episode
 from kubelab.views.core.view import View
 from kubelab.views.etcd_view.story_keys import StoryKeys, is_default_scope
-from kubelab.views.etcd_view.subjects import awaits_chain
+from kubelab.views.etcd_view.subjects import awaits_chain, has_ended_unanswered
+from kubelab.views.etcd_view.woken import describe_receivers
 
 
 def list_episodes(view: View, last: Cursor, with_others: bool) -> list[Episode]:
@@ -19,12 +20,22 @@ def list_episodes(view: View, last: Cursor, with_others: bool) -> list[Episode]:
     own = story.list_own(Cut(last.event))
     if not own or story.has_component_writes() or awaits_chain(story):
         return []
+    if _wakes_controller(story, own[-1]) and not has_ended_unanswered(story):
+        # The story's chapters are about to go on, as after a taint or a change to a pod's label.
+        return []
     # One event can have several entries, as when two leases expire.
     entries = {one.event: one for one in (*story.iter_unseen(), *own)}
     return [
         Episode((event,), "write", _name_entry(entries[event]), is_brief=True)
         for event in sorted(entries)
     ]
+
+
+def _wakes_controller(story: StoryKeys, entry: Entry) -> bool:
+    if entry.type != "write":
+        return False
+    woken = describe_receivers(story.cluster, story.journal, entry, entry.keys[0])
+    return any(one["controller"] for one in woken["receivers"])
 
 
 def _name_entry(entry: Entry) -> str:

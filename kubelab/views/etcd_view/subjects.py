@@ -207,7 +207,7 @@ def _expects_chain(scene: Scene) -> bool:
 
 def awaits_chain(story: StoryKeys) -> bool:
     """Check whether components are going to write, even if only the user has written so far."""
-    return _asks_for_chain(story) and not _has_ended_unanswered(story)
+    return _asks_for_chain(story) and not has_ended_unanswered(story)
 
 
 def _asks_for_chain(story: StoryKeys) -> bool:
@@ -222,7 +222,7 @@ def _asks_for_chain(story: StoryKeys) -> bool:
     return False
 
 
-def _has_ended_unanswered(keys: StoryKeys) -> bool:
+def has_ended_unanswered(keys: StoryKeys) -> bool:
     story, stored = keys.story, keys.journal.by_event
     if not all(keys.is_by_user(stored[event][0]) for event in keys.told if event in stored):
         return False

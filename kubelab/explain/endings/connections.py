@@ -76,6 +76,14 @@ class Prober:
     def _callers(self) -> Callers:
         return Callers(self.story)
 
+    @cached_property
+    def _may_fail_in_part(self) -> bool:
+        """Whether a repair has left a fault, and either one concerns a node or the network."""
+        if not (self.is_repair and self.story.now.problems.faults):
+            return False
+        outages = self.story.before.problems.outages
+        return bool(outages.groups) or any("/" in name for name in outages.stopped)
+
     def test(self) -> Clients:
         """Return the connections that were tested, and what was left out."""
         story = self.story
@@ -230,7 +238,7 @@ class Prober:
     ) -> Iterator[Probe]:
         if route.service == DNS_SERVICE:
             # A repair must not seem complete because a few lookups were lucky.
-            rounds = LOOKUP_RETRIES if self.is_repair and self.story.now.problems.faults else 1
+            rounds = LOOKUP_RETRIES if state is self.story.now and self._may_fail_in_part else 1
             yield from [Probe(sender, "resolve", ("kubernetes.default",))] * LOOKUPS * rounds
             return
         service = state.find(route.service) or self.story.before.find(route.service)

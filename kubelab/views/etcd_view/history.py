@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import TypedDict
 
 from kubelab.control_plane.controllers.narration import ACTORS
-from kubelab.explain.chapters.chapter import STEP
+from kubelab.explain.chapters.chapter import ACTION, STEP
 from kubelab.explain.cut import Cut
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.sim.interface.plurals import format_count
@@ -124,6 +124,9 @@ class HistoryBuilder:
             later = (one.event - 1 for one in turns if one.event > cursor.focus)
             cut = Cut(min(later, default=cut.end))
             turns = {entry: turn for entry, turn in turns.items() if entry.event <= cut.end}
+        elif cursor.chapter and cursor.chapter.kind == ACTION and self.step:
+            # It is not known yet which of the writes during a long command will get a chapter.
+            cut = Cut(self.step[0].event)
         if turns and cursor.chapter and not (cursor.is_ending or self.step):
             pod = self.journal.find_key("Pod", cursor.pod)
             latest = max(turns, key=lambda one: (turns[one], pod in one.keys, one))

@@ -55,7 +55,7 @@ from kubelab.views.etcd_view.subjects import (
 from kubelab.views.etcd_view.summaries import find_actor
 from kubelab.views.etcd_view.watchers import count_received, describe_expiry, describe_watchers
 from kubelab.views.etcd_view.whole_value import WholeValue, describe_whole_value
-from kubelab.views.etcd_view.woken import describe_receivers
+from kubelab.views.etcd_view.woken import describe_receivers, read_update
 from kubelab.views.etcd_view.writes import describe_entry, describe_transaction, describe_value
 
 
@@ -280,6 +280,10 @@ def _add_current(
             )
         if entry.type == "write":
             data |= describe_receivers(cluster, journal, entry, key)
+            is_unexplained = not (data["value"]["meaning"] or entry.keys[1:])
+            if is_unexplained and data["kind"] and not read_update(cluster, entry, key):
+                # A direct write can store anything under the key of an object.
+                current["names"] = [f"key {key}"]
         if (conflict := find_conflict(cluster, entry)) and conflict.read:
             _add_missed_changes(story, data, conflict, conflict.read)
     data["current"], notified, expired = current, "", 0

@@ -314,8 +314,11 @@ def _iter_lost_room(backlog: Backlog) -> Iterator[Stall]:
     earlier = (one for one in nodes if _find_silence(story.before.problems, name_of(one)))
     names = (name_of(node) for node in earlier if any(_could_take(node, pod) for pod in waiting))
     lost = filter(None, (_find_silence(backlog.problems, name) for name in names))
-    for fault in {one.text: one for one in lost}.values():
-        yield Stall(fault, Fact("no room"))
+    if fault := next(lost, None):
+        # Only one sentence is left beside the cause, so it names the other lost nodes too.
+        usable = (name_of(one) for one in nodes if any(_could_take(one, pod) for pod in waiting))
+        others = list(filter(None, (_find_silence(backlog.problems, name) for name in usable)))
+        yield Stall(backlog.problems.join_faults(fault, others), Fact("no room"))
 
 
 def _could_take(node: Obj, pod: Obj) -> bool:

@@ -24,6 +24,8 @@ COMMON_NOUNS = {
 PROVISIONED_NAME = re.compile("^(pvc-.{8})-.{27}$")
 # A count is followed by the names if they have at most this many characters in all.
 MAX_LISTED_LENGTH = 24
+MAX_KINDS = 4
+APP_KINDS = ("Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job", "Pod", "Service")
 
 
 def name_actors(group: Sequence[Milestone]) -> str:
@@ -55,7 +57,14 @@ def name_subjects(group: Sequence[Milestone], more: str = "") -> str:
     kinds: dict[tuple[str, bool], list[Milestone]] = {}
     for one in group:
         kinds.setdefault((one.subject.kind, bool(one.workload)), []).append(one)
-    return join_names([_name_kind(part, more) for part in kinds.values()], 4, empty="")
+    parts = list(kinds.values())
+    if len(parts) <= MAX_KINDS:
+        return join_names([_name_kind(part, more) for part in parts], MAX_KINDS, empty="")
+    # A whole app starts with its accounts and settings, which say the least about it.
+    parts.sort(key=lambda part: (part[0].subject.kind not in APP_KINDS, -len(_list_names(part))))
+    named = [_name_kind(part, more) for part in parts[: MAX_KINDS - 1]]
+    rest = sum(len(_list_names(part)) for part in parts[MAX_KINDS - 1 :])
+    return join_names([*named, format_count(rest, "more object")], MAX_KINDS)
 
 
 def _name_kind(group: list[Milestone], more: str) -> str:

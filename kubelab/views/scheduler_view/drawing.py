@@ -158,9 +158,11 @@ def _add_pod(picture: Picture, data: Frame) -> None:
         is_rest = room < min(measure_text(words, 12) + 20, 160)
         if is_rest:
             words, facts = f"{len(rules) - index} more", [constant(len(rules) - index)]
-        width = 78 if is_rest else min(measure_text(words, 12) + 20, room)
+        fits = is_rest or measure_text(words, 12) + 12 <= room
+        shown = words if fits else need.get("brief", words)
+        width = 78 if is_rest else min(measure_text(shown, 12) + 20, room)
         body = draw_rect(0, 0, width, 24, radius=6, fill="paper", stroke="rule", width=1)
-        body += draw_label(width / 2, 16, words, width - 12, size=12, anchor="middle")
+        body += draw_label(width / 2, 16, shown, width - 12, size=12, anchor="middle")
         right -= width + 6
         place = right + 6, STACKED_CARD_HEIGHT - 1 if is_stacked else 6, width, 24
         picture.put(

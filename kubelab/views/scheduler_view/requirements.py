@@ -33,10 +33,15 @@ class Requirements:
     # The selectors of the pod's affinity terms and spread constraints.
     peer_selectors: list[Selector] = field(default_factory=list)
 
-    def add(self, text: str, *facts: Fact) -> None:
-        """Add a constraint to the summary. Its first fact cites the field of the pod's spec."""
+    def add(self, text: str, *facts: Fact, brief: str = "") -> None:
+        """Add a constraint to the summary. Its first fact cites the field of the pod's spec.
+
+        A chip that has no room for the text shows `brief` instead.
+        """
         source = facts[0]["field"][1] if facts else ""
         self.summary.append({"text": text, "field": source, "facts": list(facts)})
+        if brief:
+            self.summary[-1]["brief"] = brief
 
     def is_peer(self, other: Obj) -> bool:
         """Return whether the pod seeks or avoids another pod. By default, replicas are spread."""
@@ -133,7 +138,7 @@ def _add_volume(
     result: Requirements, claim: str, volume: Obj | None, event: int, source: Fact
 ) -> None:
     if volume is None:
-        result.add(f"claim {claim}, unbound before scheduling", source)
+        result.add(f"claim {claim}, unbound before scheduling", source, brief=f"claim {claim}")
         return
     path: tuple[str, ...] = ("spec", "nodeAffinity", "required", "nodeSelectorTerms")
     terms = [parse_requirements(term.get("matchExpressions")) for term in get(volume, *path) or ()]
@@ -145,4 +150,7 @@ def _add_volume(
     location = " or ".join(map(format_selector, terms))
     result.label_keys |= dict.fromkeys(rule.key for term in terms for rule in term)
     fact = cite_object(volume, *path, event=event, kind="PersistentVolume")
-    result.add(f"volume {claim}" + (f" in {location}" if location else ""), source, fact)
+    if location:
+        result.add(f"volume {claim} in {location}", source, fact, brief=f"volume in {location}")
+    else:
+        result.add(f"volume {claim}", source, fact)

@@ -179,7 +179,7 @@ def check_wakes(view, steps):
 
 
 @pytest.mark.parametrize(("name", "has_run"), CASES)
-def test_each_chapter_adds_to_the_chain(name, has_run, request):
+def test_each_chapter_adds_to_the_chain(name, has_run):
     view = open_story(name, has_run)
     steps = walk(view)
     layouts = [step.frame["history"]["by_writer"] for step in steps[:-1]]
@@ -188,7 +188,4 @@ def test_each_chapter_adds_to_the_chain(name, has_run, request):
     check_highlights(view.cluster, steps)
     check_each_step_changes_the_picture(steps, lambda step: "stores nothing" in step.words)
     check_wakes(view, steps)
-    if name == "database" and not has_run:
-        reason = "a volume's name is shortened differently once a second volume exists"
-        request.applymarker(pytest.mark.xfail(reason=reason, raises=AssertionError))
     check_back(view.select("", ""), steps)

@@ -145,3 +145,37 @@ def test_each_replica_shows_the_suffix_that_kubectl_prints():
     for name in (pod["metadata"]["name"] for pod in cluster.list("Pod", "default")):
         label = read_label(picture.piece(f"pod/default/{name}"))
         assert label.startswith(name[:RECOGNIZABLE_LENGTH]) and label.endswith(name[-5:])
+
+
+def read_texts(piece):
+    return tuple(one[0] for one in list_texts(piece.markup(data=False)))
+
+
+@pytest.mark.parametrize("count", [2, 5])
+@pytest.mark.parametrize("shape", range(3))
+@pytest.mark.parametrize("key", ["app", "app.kubernetes.io/name"])
+def test_different_selectors_look_different(key, shape, count):
+    cluster = campus.fork_empty()
+    for at, value in enumerate(generate_names(Random(shape), count, shape)):
+        service = cast.service(f"shop-{at}")
+        service["spec"]["selector"] = {"app.kubernetes.io/component": "server", key: value}
+        cluster.apply(service)
+    view = views.architecture(cluster)
+    picture = view.picture()
+    cards = [picture.piece(f"card/Service/default/shop-{at}") for at in range(count)]
+    # The first two texts are the kind and the name.
+    assert len({read_texts(card)[2:] for card in cards}) == count
+    assert not list(find_problems(cluster, picture, view.cursor.event))
+
+
+def test_a_narrow_chip_keeps_the_name_of_its_claim():
+    chip = views.scheduler(campus.fork_deployed(), f"{campus.DATABASE}-0").picture().piece("rule/0")
+    assert read_texts(chip) == ("claim data…postgresql-0",)
+    assert chip.label == f"claim data-{campus.DATABASE}-0, unbound before scheduling"
+
+
+def test_the_first_headline_counts_every_object():
+    assert len(campus.build_manifests()) == 11 + 10 + 1 + 5
+    assert views.architecture(campus.fork_deployed()).chapters[0].title == (
+        f"You create 11 Services, 10 Deployments, StatefulSet {campus.DATABASE} and 5 more objects"
+    )

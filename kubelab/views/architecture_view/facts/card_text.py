@@ -123,6 +123,16 @@ def _describe_selector(selector: object) -> str:
     return format_value({key.replace(RECOMMENDED_PREFIX, "…/"): selector[key] for key in keys})
 
 
+def list_selector(obj: Obj | None) -> list[str]:
+    """Return the labels that a Service selects, unless its summary starts with its type."""
+    if get(obj, "kind") != "Service" or get(obj, "spec", "type") != "ClusterIP":
+        return []
+    selector = get(obj, "spec", "selector")
+    if get(obj, "spec", "clusterIP") == "None" or not isinstance(selector, dict):
+        return []
+    return [f"{key.rpartition('/')[2]}={value}" for key, value in selector.items()]
+
+
 def _summarize_service(obj: Obj) -> str:
     if alias := _read(obj, "spec", "externalName"):
         return f"alias for {alias}"

@@ -71,6 +71,7 @@ class Card(TypedDict):
     Attributes:
         versions: What tells a ReplicaSet from the others, longest first. It replaces the title.
         is_old: Whether its pods are drawn pale, because their template is outdated.
+        selector: The labels that a Service selects, if its text says nothing else.
         tone: The color of its pods, if it is a workload.
         owner: The `key` of its owner's card, if it has one.
         rank: Its place in the order in which cards get room.
@@ -85,6 +86,7 @@ class Card(TypedDict):
     versions: list[str]
     is_old: bool
     text: str
+    selector: list[str]
     mark: str
     tone: str
     owner: str
@@ -269,6 +271,8 @@ class Cards:
         names = [*version.names, *version.numbers] if version else []
         facts += map(constant, names)
         is_colored = subject.kind in COLORED_KINDS and _is_users_own(subject)
+        text, obj = self._describe(subject, facts), self._find_latest(subject)
+        is_summarized = obj and self.marks[subject] != CHANGED and not is_deleted(obj)
         return {
             "key": get_card_key(subject),
             "kind": subject.kind,
@@ -276,7 +280,8 @@ class Cards:
             "title": title,
             "versions": names,
             "is_old": bool(version and version.is_old),
-            "text": self._describe(subject, facts),
+            "text": text,
+            "selector": card_text.list_selector(obj) if is_summarized else [],
             "mark": self.marks[subject],
             "tone": self.colors.find(*subject) if is_colored else "",
             "owner": get_card_key(owners[-1]) if owners else "",

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from kubelab.views.architecture_view.facts.cards import Card
 from kubelab.views.architecture_view.layout import Box
 from kubelab.views.core.drawing.evidence import constant
 from kubelab.views.core.drawing.fonts import clip_end, clip_text, measure_text, wrap_text
+from kubelab.views.core.drawing.label_lists import shorten_labels
 from kubelab.views.core.drawing.marks import (
     CHANGED,
     GONE,
@@ -46,9 +49,19 @@ def _fit_text(text: str, room: float, max_lines: int) -> tuple[str, ...]:
     return tuple(lines)
 
 
-def _list_lines(card: Card, w: float, max_lines: int = MAX_LINES) -> tuple[str, ...]:
+def _list_lines(
+    card: Card, w: float, max_lines: int = MAX_LINES, services: Sequence[Card] = ()
+) -> tuple[str, ...]:
     room = w - 2 * INSET - measure_badge(_get_badge(card["mark"]))
-    return _fit_text(card["text"], room, max_lines if card["may_wrap"] else 1)
+    count = max_lines if card["may_wrap"] else 1
+    lines, selector = _fit_text(card["text"], room, count), card["selector"]
+    others = [one for one in services if selector and one["selector"] != selector]
+    if all(_fit_text(one["text"], room, count) != lines for one in others):
+        return lines
+    # The cut has made two selectors alike, so the label that differs gets the whole line.
+    labels = [label for one in others for label in one["selector"]]
+    line = shorten_labels([min(selector, key=labels.count)], labels, room)
+    return ("selects", line) if lines[1:] else (line,)
 
 
 def place_cards(cards: list[Card], area: Box) -> list[tuple[Card, Box]]:
@@ -74,6 +87,7 @@ def place_cards(cards: list[Card], area: Box) -> list[tuple[Card, Box]]:
 
 def draw_cards(picture: Picture, placed: list[tuple[Card, Box]]) -> None:
     boxes, links = {card["key"]: box for card, box in placed}, ""
+    services = [card for card, _ in placed if card["selector"]]
     for card, box in placed:
         if owner := boxes.get(card["owner"]):
             links += f"M{box.x - INDENT / 2:.0f} {owner.bottom:.0f}V{box.cy:.0f}H{box.x:.0f}"
@@ -84,7 +98,7 @@ def draw_cards(picture: Picture, placed: list[tuple[Card, Box]]) -> None:
             box.y,
             box.w,
             box.h,
-            _draw_card(card, box),
+            _draw_card(card, box, services),
             kind=card["kind"],
             name=card["name"],
             label=f"{card['kind']} {card['name'].removeprefix('default/')} in etcd: {state}",
@@ -111,7 +125,7 @@ def _choose_title(card: Card, room: float) -> str:
     return next((one for one in titles if measure_text(one, 12, True) <= room), card["title"])
 
 
-def _draw_card(card: Card, box: Box) -> str:
+def _draw_card(card: Card, box: Box, services: Sequence[Card]) -> str:
     mark = card["mark"]
     ink = MARK_INKS[mark] if mark in (CHANGED, GONE) else "ink"
     # A pod's summary is its image, which need not be what is wrong with it.
@@ -123,7 +137,8 @@ def _draw_card(card: Card, box: Box) -> str:
         body += fade(stripe) if card["is_old"] else stripe
     room = box.w - 2 * INSET - 12 * card["is_cause"]
     body += draw_card_title(card["kind"], _choose_title(card, room), room, mark)
-    for row, line in enumerate(_list_lines(card, box.w, int(box.h - TITLE_HEIGHT) // LINE_HEIGHT)):
+    max_lines = int(box.h - TITLE_HEIGHT) // LINE_HEIGHT
+    for row, line in enumerate(_list_lines(card, box.w, max_lines, services)):
         body += draw_text(INSET, 29 + LINE_HEIGHT * row, line, size=12, fill=ink)
     if card["is_cause"]:
         # A cross in this corner would look like a button that closes the card.

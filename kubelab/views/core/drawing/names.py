@@ -17,6 +17,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 
 from kubelab.explain.index import index_of
+from kubelab.explain.wording.naming import PROVISIONED_NAME
 from kubelab.sim.rng import ALPHABET
 from kubelab.views.core.drawing.abbreviations import Fits, Peers, abbreviate, abbreviate_generated
 
@@ -77,6 +78,11 @@ class Names:
             return abbreviate(name.partition(".")[0], self._hosts, fits)
         if CLAIMS in kinds and (label := self._abbreviate_claim(name, peers, fits)):
             return label
+        if PROVISIONED_NAME.match(name):
+            # Volumes appear while a story runs, and the second must not change the first's label.
+            label = abbreviate(name, Peers([name]), fits)
+            if not peers.list_confusable(label, name):
+                return label
         if not set(kinds) <= set(GENERATED):
             return abbreviate(name, peers, fits)
         stem, _, suffix = name.rpartition("-")

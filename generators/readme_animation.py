@@ -12,6 +12,7 @@ from kubelab import Cluster, views
 
 ROOT = Path(__file__).resolve().parent.parent
 TARGET = ROOT / "docs/architecture.svg"
+ANIMATED_EXAMPLE = (ROOT / "README.md", "scheduler.svg")
 EXAMPLE = re.compile(r'```python\n([^`]*)\n(views\..*)\n```\n\n<img src="\w+/(\w+\.svg)"')
 
 
@@ -39,7 +40,10 @@ def draw_examples(page: Path, folder: Path, *, setup: str = "") -> None:
     exec(setup, namespace)
     for code, view, name in EXAMPLE.findall(page.read_text("utf-8")):
         exec(code, namespace)
-        views.save_frame(eval(view, namespace), folder / name)
+        if (page, name) == ANIMATED_EXAMPLE:
+            views.save_animation(eval(view, namespace), folder / name, seconds=4)
+        else:
+            views.save_frame(eval(view, namespace), folder / name)
 
 
 if __name__ == "__main__":

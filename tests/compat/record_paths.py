@@ -27,6 +27,7 @@ RELEASES = {
     "d0e8e25": TABLE,
     "2aaac4d": TABLE,
     "d3f7de2": TABLE,
+    "2db9b8f": TABLE,
 }
 FOLDERS = ("kubelab", "generators")
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from bisect import bisect_right
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import Any
@@ -65,6 +65,8 @@ class Watcher:
     # The event in which it learned that its watch had expired.
     expired: int = 0
     is_stopped: bool = False
+    # The event in which a server accepted its latest watch.
+    opened: int = 0
 
 
 @lru_cache(maxsize=8192)
@@ -104,7 +106,7 @@ def _watch_matches_key(
     return False
 
 
-def _find_last_event_id(events: list[int], until: int) -> int:
+def _find_last_event_id(events: Sequence[int], until: int) -> int:
     index = bisect_right(events, until)
     return events[index - 1] if index else 0
 
@@ -142,9 +144,10 @@ def _track_watchers(
                 progress = journal.progress.get((name, kind))
                 notified, reached = progress.get_progress_at(event) if progress else (0, 0)
                 expired = _find_last_event_id(journal.expirations.get((name, kind), []), event)
-                is_closed = (
-                    _find_last_event_id(watch.closed, event) > opened and name not in stopped
-                )
+                # A restart ends a watch too, although the client sends no message about it.
+                ends = watch.closed, cluster.world.switches.get(name, ())
+                closed = max(_find_last_event_id(events, event) for events in ends)
+                is_closed = closed > opened and name not in stopped
                 is_later = watch.opened[0] > column["event"]
                 if reached >= revision:
                     # A client that began to watch later learned of the write by listing, if at all.
@@ -156,6 +159,7 @@ def _track_watchers(
                 watcher = watchers.setdefault(name, Watcher(name, is_stopped=name in stopped))
                 (watcher.seen if reached >= revision else watcher.missed).add(revision)
                 watcher.event = max(watcher.event, notified or opened)
+                watcher.opened = max(watcher.opened, opened)
                 if expired > notified:
                     watcher.expired = expired
     for name, watcher in watchers.items():
@@ -185,12 +189,12 @@ def _track_watchers(
 
 def list_running_watchers(
     cluster: ClusterLike, journal: Journal, entry: Entry, key: str
-) -> list[str]:
+) -> list[Watcher]:
     """List the clients that had an open watch on a key when a write changed it."""
     column = {"verb": "write", "revision": entry.revision, "event": entry.event, "changes": [key]}
     watchers = _track_watchers(cluster, journal, [column], entry.event).values()
     selecting = (one for one in watchers if one.seen or one.missed)
-    return [one.name for one in selecting if not (one.is_stopped or one.expired)]
+    return [one for one in selecting if not (one.is_stopped or one.expired)]
 
 
 def count_received(journal: Journal, event: int) -> Fact | None:

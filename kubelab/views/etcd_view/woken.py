@@ -18,7 +18,7 @@ from kubelab.sim.links import get_role
 from kubelab.views.core.drawing.palette import get_actor
 from kubelab.views.core.inspection.etcd_journal import Entry, Journal
 from kubelab.views.etcd_view.summaries import find_actor
-from kubelab.views.etcd_view.watchers import list_running_watchers, name_component
+from kubelab.views.etcd_view.watchers import Watcher, list_running_watchers, name_component
 from kubelab.views.etcd_view.work import ADD_ON, GARBAGE_COLLECTOR, Update, list_workers
 
 MANAGER, HOLLOW_KUBELETS = "controller-manager", "kubelets"
@@ -87,16 +87,27 @@ def read_update(cluster: ClusterLike, entry: Entry, key: str) -> Update | None:
 def _list_reached(
     cluster: ClusterLike, journal: Journal, entry: Entry, key: str, update: Update | None
 ) -> list[str]:
-    names = list_running_watchers(cluster, journal, entry, key)
+    outages = Outages(cluster, entry.event)
+    watchers = list_running_watchers(cluster, journal, entry, key)
+    names = [one.name for one in watchers if not _is_watch_cut_off(outages, one)]
     if HOLLOW_KUBELETS in names:
         # The kubelets of a large cluster share one watch, but real ones do not.
         names.remove(HOLLOW_KUBELETS)
         node = get(update.obj, "spec", "nodeName") if update else None
         names += [f"kubelet/{node}"] if node and f"kubelet/{node}" not in names else []
-    outages = Outages(cluster, entry.event)
     if outages.groups and outages.servers:
         names = [one for one in names if one.startswith("you") or outages.can_write(one)]
     return [name for name in names if name not in outages.stopped]
+
+
+def _is_watch_cut_off(outages: Outages, watcher: Watcher) -> bool:
+    """Check for a watch on an API server behind a partition, even if another one is in reach."""
+    if not (outages.groups and watcher.opened):
+        return False
+    server = outages.cluster.trace[watcher.opened - 1].target
+    if server not in outages.servers:
+        return False
+    return outages.links.is_partitioned(watcher.name, server) or not outages.has_quorum(server)
 
 
 def _is_enabled(cluster: ClusterLike, controller: str, event: int) -> bool:

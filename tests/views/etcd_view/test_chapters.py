@@ -100,3 +100,28 @@ def test_a_real_app_opens_on_the_chain_from_its_workload_to_ready():
     view.select("fold", "other objects")
     assert "ServiceAccount" in [row["kind"] for row in view.frame["rows"]]
     assert "wakes the Deployment controller" in Screen(step_to(cluster, "You create")).sentence
+
+
+MANAGER = "controller-manager"
+
+
+@pytest.mark.parametrize(
+    ("faults", "is_woken"),
+    [
+        ([("stop", MANAGER)], False),
+        ([("stop", MANAGER), ("start", MANAGER)], False),
+        ([("partition", [MANAGER])], False),
+        ([("partition", [MANAGER], ["apiserver-1"])], False),
+        ([("partition", [MANAGER], ["apiserver-2"])], True),
+    ],
+    ids=["stopped", "restarted", "isolated", "cut from its server", "cut from the other server"],
+)
+def test_a_controller_is_only_woken_through_a_working_watch(faults, is_woken):
+    cluster = fork_settled(nodes=1, apiservers=2)
+    for name, *arguments in faults:
+        getattr(cluster.faults, name)(*arguments)
+        cluster.run(2)
+    cluster.kubectl("create deployment web --image=nginx")
+    cluster.run(1)
+    assert bool(cluster.list("ReplicaSet", "default")) == is_woken
+    assert ("Deployment controller" in read(step_to(cluster, "web"), "watcher/")) == is_woken

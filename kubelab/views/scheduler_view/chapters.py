@@ -195,10 +195,12 @@ def _iter_pods(view: View, cursor: Cursor, start: int) -> Iterator[str]:
 
 
 def find_result(view: View, cursor: Cursor) -> int:
-    """Return the stop that sums up the remaining replicas of the latest stop's pod, or 0."""
+    """Return the stop that sums up the remaining replicas of the user's latest pod, or 0."""
     if view.options.get("pod"):
         return 0
-    key = get_event_pod(view.cluster.trace[cursor.focus - 1])
+    # A drain also moves the cluster's own pods, which matter less than the user's.
+    own = _iter_pods(view, cursor, find_story_span(view.cluster, cursor.focus)[0])
+    key = next(own, get_event_pod(view.cluster.trace[cursor.focus - 1]))
     return _find_last_stop(view, cursor, _find_last_replica(view.cluster, cursor, key))
 
 

@@ -103,3 +103,13 @@ def test_room_that_is_kept_for_a_nominated_pod_is_not_called_requested():
     reasons = " ".join(row["reason"] for step in steps for row in step.frame["rows"])
     assert "2.4 CPU is kept for the nominated pod urgent-" in reasons and "5.3" not in reasons
     assert not any("4 pods" in chip["result"] for step in steps for chip in step.frame["chips"])
+
+
+def test_a_drain_tells_the_stages_of_the_users_pod():
+    cluster = stories.start()
+    stories.set_up(cluster, stories.build_app("web", 3))
+    node = cluster.list("Pod", "kube-system")[0]["spec"]["nodeName"]
+    stories.set_up(cluster, f"drain {node}")
+    steps = walk(views.scheduler(cluster, by="chapter").replay())
+    assert {step.frame["app"] for step in steps if step.label == "Filter"} == {"web"}
+    assert "coredns" in [step.label for step in steps]

@@ -189,6 +189,12 @@ class QuestionExperiment:
             return False
         return not get_journal(view.cluster).has_changes(self.end or self.start)
 
+    def hides_output(self, view: View) -> bool:
+        if not self._executed or get_journal(view.cluster).last_command != self.commands:
+            return False
+        has_returned = view.cursor.event >= self._executed.end.events
+        return not has_returned and moves.shows_stage(view) and self.awaits_verdict(view)
+
     def run(self, view: View, choice: str = "") -> None:
         self.choice = choice and require_one_of(choice, list(self.item.lettered), "the answer")
         self.begin(view)

@@ -40,6 +40,9 @@ class Experiment(Protocol):
     def awaits_verdict(self, view: View) -> bool:
         """Check whether a verdict is still to come."""
 
+    def hides_output(self, view: View) -> bool:
+        """Check whether the command line would give away a stage that is still to come."""
+
     def run(self, view: View, choice: str = "") -> None:
         """Record the letter of the prediction, if any, and begin the story."""
 
@@ -64,6 +67,8 @@ def add_experiment(head: dict[str, Any], view: View, words: Words) -> None:
         _hide_cause(head, view, words)
         return
     state = head["experiment"] = view.desk.experiment.describe(view)
+    if head["console"] and view.desk.experiment.hides_output(view):
+        head["console"]["output"] = ""
     if "options" in state and not head["preview"]:
         what, why = state["what"], state["why"]
         head["sentence"] = {

@@ -44,6 +44,14 @@ def test_another_namespace_must_be_named():
     assert press_end(page).startswith("api.default resolves to")
 
 
+def test_the_command_line_shows_the_exit_code_only_with_the_result():
+    page = run_cell("dns/other-namespace")
+    page.ask("guess", value="a")
+    assert page.head["console"]["output"] == ""
+    press_end(page)
+    assert "exit code 1" in page.head["console"]["output"]
+
+
 def test_ndots_or_a_final_dot_saves_three_queries():
     page, headlines = take_page("dns/outside-name")
     assert headlines[-1].endswith("took 4 queries.")

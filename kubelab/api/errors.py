@@ -44,6 +44,8 @@ STREAM_MEDIA = "application/json;stream=watch, application/vnd.kubernetes.protob
 
 # The text of an internal error after which a write may or may not be stored.
 ETCD_TIMEOUT = "etcdserver: request timed out"
+# When etcd gives that error: after five seconds plus two election timeouts.
+ETCD_TIMEOUT_SECONDS = 7.0
 
 
 class ApiError(Exception):

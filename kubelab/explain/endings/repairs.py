@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from kubelab.control_plane.etcd.server.pending_calls import REQUEST_TIMEOUT_SECONDS
+from kubelab.api.errors import ETCD_TIMEOUT_SECONDS
 from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.record import Effect, EffectKind, Ending, Fact, Stall
 from kubelab.explain.endings.remedies import REPAIRS
@@ -38,7 +38,7 @@ def find_api_failure(story: Comparison, *, is_repair: bool) -> Stall | None:
         return None
     if blocker := find_blocker(problems, "apiserver"):
         return Stall(blocker, Fact("no writes")) if is_repair else None
-    if is_repair and (disk := find_slow_disk(outages, REQUEST_TIMEOUT_SECONDS)):
+    if is_repair and (disk := find_slow_disk(outages, ETCD_TIMEOUT_SECONDS)):
         return Stall(build_problem(disk.subject, disk.reason, disk.text), Fact("slow writes"))
     if outages.groups and (is_repair or story.is_fault):
         return _find_stranded_client(problems)

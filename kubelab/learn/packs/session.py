@@ -454,8 +454,9 @@ class PracticeSession:
         options, labels = self.item.lettered, load_labels(self.item.folder)
         chosen, is_right = options[letter], letter == true
         lines = [f"{'✓' if is_right else '✗'} {letter}) {chosen.says}", chosen.because]
-        for one in "" if is_right else true:
-            lines.append(labels.fill("correct_answer", option=f"{one}) {options[one].says}"))
+        if not is_right:
+            answers = [f"{one}) {options[one].says}" for one in true]
+            lines += [labels.fill("correct_answer", option=answer) for answer in answers]
         output = TextOutput(*filter(None, [*lines, self.item.conclusion]), good=is_right)
         self.entry.verdict = output.lines
         self.stage.cluster.history.hides_causes = False

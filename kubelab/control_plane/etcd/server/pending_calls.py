@@ -15,6 +15,7 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
+from kubelab.api.errors import ETCD_TIMEOUT_SECONDS
 from kubelab.control_plane.etcd.consensus import raftlog as kinds
 from kubelab.control_plane.etcd.consensus.raft import LEADER, Raft
 from kubelab.control_plane.etcd.consensus.raftlog import ConfChange
@@ -23,8 +24,7 @@ from kubelab.control_plane.etcd.server.entries import Entry
 from kubelab.control_plane.etcd.server.explain import format_range
 from kubelab.sim.kernel import SECOND, Component
 
-# Five seconds plus two election timeouts.
-REQUEST_TIMEOUT_SECONDS = 7.0
+REQUEST_TIMEOUT_SECONDS = ETCD_TIMEOUT_SECONDS
 READ_RETRY_SECONDS = 0.5
 
 

@@ -63,7 +63,9 @@ def _choose_stage(chain: list[Event], earlier: list[Event]) -> Stage:
 
 def _goes_on(start: Event, end: Event) -> bool:
     """Check whether BusyBox's nslookup has found nothing yet, and has other names to try."""
-    is_empty = end.detail.get("origin") and not end.detail.get("found")
+    # The response of a server outside the cluster has no origin.
+    has_response = end.detail.get("origin") or end.detail.get("result") == "NXDOMAIN"
+    is_empty = has_response and not end.detail.get("found")
     return "tries_others" in start.detail and bool(is_empty) and end.detail["result"] != "REFUSED"
 
 

@@ -91,6 +91,7 @@ def test_a_lookup_has_the_same_steps_before_and_after_it_has_run(seed):
         ("client -- nslookup web", FIVE),
         ("client -- nslookup web.default", FIVE),
         ("client -- nslookup api", [*FIVE[:4], "Query 2", "Query 3", "Result"]),
+        ("client -- nslookup web 192.0.2.53", [*FIVE[1:4], "Query 2", "Query 3", "Result"]),
         ("tools -- curl web", [*FIVE[:4], "Address", "Rules", "Server", "Response"]),
     ],
 )

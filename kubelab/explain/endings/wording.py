@@ -482,7 +482,9 @@ def _iter_clients(ending: Ending) -> Iterator[Sentence]:
     elif traffic:
         yield Need.TRAFFIC, describe_requests(traffic)
     elif clients.interruption and not clients.downtime:
-        yield Need.TRAFFIC, describe_fact(clients.interruption)
+        # The leftover pods of several apps would crowd out the one Service that was down.
+        is_damage = clients.interruption.name != "dead endpoint" and len(_list_results(ending)) > 1
+        yield Need.OUTAGE if is_damage else Need.TRAFFIC, describe_fact(clients.interruption)
     elif clients.restored and not isinstance(headline, Connection):
         yield Need.TRAFFIC, _describe_connections(clients.restored[0], clients.restored)
 

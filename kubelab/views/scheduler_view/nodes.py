@@ -230,6 +230,9 @@ def describe_rejection(scene: Scene, record: DecisionRecord, node: str) -> dict[
             if counted["value"] > requested["value"]:
                 reserved[name] = compute("difference", counted, requested)
     result = {"plugin": rejection["plugin"], "reason": reason, "reason_facts": facts}
+    if rejection["plugin"] == "NodeAffinity" and rejection.get("has"):
+        # A cut would join the start of the wanted value to the end of the node's own.
+        result["brief_reason"] = explain_rejection({**rejection, "has": ""})
     if reserved:
         names = scene.list_nominees(node)
         who = f"the nominated pod {names[0]}" if len(names) == 1 else "nominated pods"

@@ -311,10 +311,13 @@ def _add_verdict(picture: Picture, layout: Layout, data: Frame, row: Frame, y: f
             body += draw_label(x, 4.5, note, room - x + 22, size=12, fill="muted")
     else:
         ink = "deep-alarm" if row["verdict"] == "rejected" else "muted"
-        if layout.height > 30 and wrap_text(words, room, 12)[1:]:
-            body += draw_paragraph(22, -4, words, room, max_lines=2, size=12, fill=ink)[0]
+        max_lines = 2 if layout.height > 30 else 1
+        fits = len(wrap_text(words, room, 12)) <= max_lines
+        shown = words if fits else row.get("brief_reason", words)
+        if max_lines > 1 and wrap_text(shown, room, 12)[1:]:
+            body += draw_paragraph(22, -4, shown, room, max_lines=2, size=12, fill=ink)[0]
         else:
-            body += draw_label(22, 4.5, words, room, fill=ink)
+            body += draw_label(22, 4.5, shown, room, fill=ink)
     picture.add(
         f"verdict/{key}",
         layout.verdict_x,

@@ -62,6 +62,15 @@ CASES = {
         [f"{ONLY_NODE_2}; {APPS}; settle; kubectl uncordon node-1 node-3", REBOOT[0]],
         "after the power cut. 3 Services had no ready endpoints",
     ),
+    "one-service-down": (
+        "single",
+        [
+            f"{ONLY_NODE_2}; {APPS}; settle; kubectl uncordon node-1 node-3",
+            "kubectl delete service mail stock",
+            REBOOT[0],
+        ],
+        "after the power cut. Service cart lost its only endpoint",
+    ),
     "worse": ("single", [PINNED, "kubectl taint node node-2 a=b:NoExecute"], "0 of 4 pods"),
 }
 SAMPLE = [
@@ -71,6 +80,7 @@ SAMPLE = [
     "second-partition",
     "late-failures",
     "several-apps",
+    "one-service-down",
     "worse",
 ]
 

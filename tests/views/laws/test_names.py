@@ -179,3 +179,14 @@ def test_the_first_headline_counts_every_object():
     assert views.architecture(campus.fork_deployed()).chapters[0].title == (
         f"You create 11 Services, 10 Deployments, StatefulSet {campus.DATABASE} and 5 more objects"
     )
+
+
+def test_a_cut_verdict_names_the_wanted_label_and_not_the_nodes_own():
+    cluster, pod = campus.fork_empty(), cast.pod("pinned", "1")
+    wanted = "campus-production-b-general-purpose"
+    pod["spec"]["nodeSelector"] = {"eks.amazonaws.com/nodegroup": wanted}
+    cluster.apply(pod)
+    cluster.settle()
+    verdict = views.scheduler(cluster, "pinned").picture().piece(f"verdict/{campus.NODES[0]}")
+    assert read_texts(verdict)[-1].endswith("-b-general-purpose")
+    assert verdict.label.endswith(f"{wanted}, has campus-production-a-general-purpose")

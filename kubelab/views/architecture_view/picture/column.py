@@ -60,7 +60,10 @@ def _list_lines(
         return lines
     # The cut has made two selectors alike, so the label that differs gets the whole line.
     labels = [label for one in others for label in one["selector"]]
-    line = shorten_labels([min(selector, key=labels.count)], labels, room)
+    rarest, rest = min(selector, key=labels.count), ", …" if selector[1:] else ""
+    line = shorten_labels([rarest], labels, room - measure_text(rest, 12)) + rest
+    if measure_text(f"selects {line}", 12) <= room:
+        return (f"selects {line}",)
     return ("selects", line) if lines[1:] else (line,)
 
 

@@ -74,6 +74,11 @@ class SessionEntry:
     # The lines that explain the latest answer to a diagnosis.
     verdict: tuple[str, ...] = ()
 
+    @property
+    def hides_title(self) -> bool:
+        """Whether this is a case of the drill, whose number would give it away in a later round."""
+        return self.item.is_diagnosis and self.pack.name == course.DRILL
+
     def list_remaining_hints(self) -> list[Hint]:
         """Return those of the item's `hints` that have not been given."""
         hints = (Hint(text, number) for number, text in enumerate(self.item.hints, 1))
@@ -207,7 +212,8 @@ class PracticeSession:
     def format_header(self) -> str:
         """Return a header with the item's position, title, domain, duration and the time left."""
         item, left = self.item, self.get_seconds_remaining()
-        parts = [item.title, *([item.area] if item.area else []), f"{item.minutes} min"]
+        title = self.entry.pack.title if self.entry.hides_title else item.title
+        parts = [title, *([item.area] if item.area else []), f"{item.minutes} min"]
         if len(self.entries) > 1:
             parts.insert(0, f"{self.at + 1} of {len(self.entries)}")
         if left is not None:
@@ -560,8 +566,8 @@ class PracticeSession:
                 f"{_format_points(self.entries)} points in total (each task is worth one point "
                 "per minute)"
             )
-        for entry in self.entries:
-            lines += _build_remarks(entry) if entry.begun else []
+        for number, entry in enumerate(self.entries, 1):
+            lines += _build_remarks(entry, number) if entry.begun else []
         if again := self.lessons_to_review():
             lines.append("Lessons to review (run `kubelab lab` to open the course):")
             lines += [f"  {course.get_notebook_title(number)}" for number in again]
@@ -588,7 +594,7 @@ def _format_points(entries: list[SessionEntry]) -> str:
     return f"{round(earned, 1):g} of {most}"
 
 
-def _build_remarks(entry: SessionEntry) -> list[str]:
+def _build_remarks(entry: SessionEntry, number: int) -> list[str]:
     """Return the report's remarks for an item, such as failed checks and hints used."""
     remarks = []
     if entry.share < 1:
@@ -605,4 +611,5 @@ def _build_remarks(entry: SessionEntry) -> list[str]:
         remarks.append("solution shown")
     if entry.late:
         remarks.append("finished after the time limit")
-    return [f"  {entry.item.title}: {'; '.join(remarks)}"] if remarks else []
+    title = f"Question {number}" if entry.hides_title else entry.item.title
+    return [f"  {title}: {'; '.join(remarks)}"] if remarks else []

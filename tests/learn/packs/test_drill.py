@@ -73,7 +73,7 @@ def test_all_cases_look_the_same_until_the_learner_asks_the_cluster():
             drill.run_commands(line)
             drill.on_command({"do": "map"})
             states.append(drill.get_state())
-        pages.add(re.sub(r"(case-|cluster )\d", "", json.dumps(states)))
+        pages.add(re.sub(r"case-\d", "", json.dumps(states)))
     assert len(pages) == 1
 
 

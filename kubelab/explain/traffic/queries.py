@@ -12,7 +12,7 @@ FROM_MEMORY = "It answers from memory, because it watches Services through the A
 SILENCES = {"TIMEOUT": "times out", "REFUSED": "is refused", "UNREACHABLE": "finds no route"}
 
 
-def describe_query(record: LookupRecord) -> Caption | None:
+def describe_query(record: LookupRecord, rejecting_node: str = "") -> Caption | None:
     """Sum up the queries for the latest name, if the resolver has finished them."""
     last = record.results[-1] if record.results else {}
     if not last.keys() & {"next", "result"}:
@@ -23,7 +23,11 @@ def describe_query(record: LookupRecord) -> Caption | None:
     tries = 1 + sum("again" in one for one in results[:-1])
     if not result.get("origin") and result["rcode"] in SILENCES:
         title = f"The query for {name} {SILENCES[result['rcode']]}"
-        why = f"The resolver has no response after {format_count(tries, 'attempt')}."
+        attempts = format_count(tries, "attempt")
+        why = f"The resolver has no response after {attempts}."
+        if result["rcode"] == "REFUSED":
+            rules = rejecting_node and f"The rules on {rejecting_node} reject it."
+            why = join_sentences(rules, f"The resolver gives up after {attempts}.")
         return Caption(title, join_sentences(why, _describe_next(record, last, "It")), True)
     # The queries for A and AAAA share a step, so their records are named together.
     records = list(dict.fromkeys(row for one in results for row in one.get("answers", ())))

@@ -22,7 +22,7 @@ from kubelab.views.core.inspection.etcd_journal import (
 )
 from kubelab.views.etcd_view.conflicts import Conflict, find_conflict
 from kubelab.views.etcd_view.ownership import narrow_options
-from kubelab.views.etcd_view.story_keys import StoryKeys, is_default_scope
+from kubelab.views.etcd_view.story_keys import StoryKeys, has_row, is_default_scope
 from kubelab.views.etcd_view.summaries import ALLOCATION_KEYS, find_actor, summarize_write
 
 VERBS = {"create": "created", "update": "updated", "delete": "deleted"}
@@ -154,8 +154,9 @@ def describe_stored(cluster: ClusterLike, options: Mapping[str, object]) -> str 
     changes: dict[str, str] = {}
     for entry in entries:
         for key, change in zip(entry.keys, entry.changes, strict=False):
+            is_drawn = is_visible(key, story.options) and has_row(entry, key, story.options)
             # A key that the story has created is new, however often it is updated.
-            if is_visible(key, story.options) and (key not in changes or change != "update"):
+            if is_drawn and (key not in changes or change != "update"):
                 changes[key] = change
     if not changes or (own and own[-1].type == "failed"):
         return _describe_unchanged(story, last, prefix)

@@ -253,7 +253,8 @@ def _add_chapter(scene: Scene, data: dict[str, Any]) -> None:
     # A status report records no reason, and one write's reason does not explain the others.
     is_report = any(one["path"].startswith("status.") for one in data["fields"][:1])
     is_decided = any(one.decision and one.row.uses_decision for one in chapter.milestones)
-    if chapter.kind != ACTION and (data["is_one_of_many"] or is_report or not is_decided):
+    has_reason = is_decided and not is_report and (data["value"] or {}).get("reason")
+    if chapter.kind != ACTION and (data["is_one_of_many"] or not has_reason):
         data["chapter_reason"] = chapter.why
 
 

@@ -357,4 +357,7 @@ def _describe_guard(data: dict[str, Any]) -> tuple[str, bool | None]:
     if len(terms) == 1 and terms[0][:2] == ("mod", "="):
         condition = f"the key is still at {expected}" if expected else "the key is new"
         found = f"but it is at {actual}" if actual else "but it does not exist"
+    elif set(terms) == {("mod", "=", "0")}:
+        # A Service is created in one transaction with its address.
+        condition = "the keys are new"
     return (f"Stored only if {condition}" + ("" if succeeded else f", {found}")), succeeded

@@ -244,6 +244,9 @@ def describe_frame(data: dict[str, Any]) -> Words:
     if silence := data["silence"]:
         ready, renewed = silence["ready"]["value"], silence["renewed"]["value"]
         alt += f" Ready is still {ready} for {silence['node']}, whose Lease dates from {renewed}."
+    if data["no_write"] == STORES_NOTHING and data["history"]["routine"]:
+        # An image pull, for example, is reported in Events, which raise the revision.
+        return Words(alt, why="Apart from routine writes, this step stores nothing.", tables=tables)
     if data["no_write"]:
         return Words(alt, why=NO_WRITE_NOTES[data["no_write"]], tables=tables)
     # A notification is handled by its receiver, but the sentence names its sender first.

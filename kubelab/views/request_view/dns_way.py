@@ -202,7 +202,8 @@ def add_lines(
         # The way to the upstream server stays marked while its answer travels to the client.
         stays = is_broken or source == "server"
         if is_taken and (arrow is None or (stays and not is_covered)):
-            if route and has_returned and not is_broken:
+            # A rule's rejection returns to the client, as an answer does.
+            if route and (has_returned or path["rejected"]) and not is_broken:
                 route = route._replace(points=route.points[::-1])
             add_trail(picture, source, target, "deep-dns", failed=is_broken, route=route)
         elif route:

@@ -235,6 +235,9 @@ def _describe_queries(data: Frame, queries: list[Query]) -> dict[str, Any]:
         state, result = "waiting", "sent"
     elif result == "NXDOMAIN":
         result = last["reason"] or "no such name"
+        # Only a reason that names the Service and its namespace can be this long.
+        if measure_text(result, 12) > RESULT_WIDTH - 24:
+            result = "no such Service"
     return {
         "result": result,
         "kind": "query",

@@ -39,7 +39,8 @@ def describe_stage(
     if kind == "way":
         return _describe_way(data, cluster, hops) if hops else None, ""
     if kind == "record" and (event.target == start.target or event.verb == "resolved"):
-        return describe_query(LookupRecord(cluster, start, event.id)), "CoreDNS"
+        node = data["node"] if data["path"]["rejected"] else ""
+        return describe_query(LookupRecord(cluster, start, event.id), node), "CoreDNS"
     # A preview has a sentence of its own.
     if event.verb == "resolved" and not data["sentence"]:
         return LookupRecord(cluster, start, event.id).describe_answer(), ""

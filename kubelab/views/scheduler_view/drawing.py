@@ -254,7 +254,7 @@ def _iter_notes(data: Frame) -> Iterator[Note]:
         )
     blocks = (block for row in data["rows"] for block in row.get("blocks", ()))
     if leaving := [one["pod"].rpartition("/")[2] for one in blocks if one.get("terminating")]:
-        words = f"Terminating pods count until they are gone: {join_names(leaving, 2)}."
+        words = f"Terminating pods take up room until they are gone: {join_names(leaving, 2)}."
         yield "terminating", words, "muted", [constant(len(leaving) - 2)]
     drawn = {data["pod"], *(one["key"] for one in data["replicas"])}
     drawn.update(chip["target"] for chip in data["chips"])

@@ -111,7 +111,10 @@ def describe_step(data: dict[str, Any]) -> str:
     if step == "take" and data["woken_by"]:
         return f"{who} takes {pod} from its queue again, because {data['woken_by']}."
     if step == "take":
-        return f"{who} takes {pod} from its queue: it checks {plural(data['all'], 'node')}."
+        # A replacement gives its own reason, and a previewed pod may have a node.
+        is_brief = data.get("replaces") or data["what_if"]
+        start = "it" if is_brief else "the pod has no node yet, so the scheduler"
+        return f"{who} takes {pod} from its queue: {start} checks {plural(data['all'], 'node')}."
     if step == "filter":
         lost = next(gate["lost"] for gate in data["gates"] if gate["plugin"] == plugin)
         count = data["remaining"]

@@ -9,6 +9,7 @@ from tests.support import campus
 from tests.support.boots import fork_settled
 from tests.support.page import Page
 from tests.views.laws.claims import Screen, read_drawn
+from tests.views.laws.steps import read_step
 from tests.views.truth import find_problems
 
 pytestmark = pytest.mark.slow
@@ -125,3 +126,13 @@ def test_a_controller_is_only_woken_through_a_working_watch(faults, is_woken):
     cluster.run(1)
     assert bool(cluster.list("ReplicaSet", "default")) == is_woken
     assert ("Deployment controller" in read(step_to(cluster, "web"), "watcher/")) == is_woken
+
+
+def test_a_new_service_has_a_reason_for_its_endpoints_and_counts_what_is_drawn():
+    cluster = deploy().fork()
+    cluster.kubectl("expose deployment web --name=front --port=80")
+    cluster.settle()
+    view = step_to(cluster, "ready endpoint")
+    assert "selector" in read_step(view).words
+    assert "the components created 1 object." in read_step(view.end()).words
+    assert read(view, "verdict") == ["Stored only if the keys are new"]

@@ -171,3 +171,19 @@ def test_a_coredns_that_has_restarted_without_an_api_server_has_no_records():
     frame = stories.look_up(cluster, "web").frame
     assert (frame["result"], frame["records"]) == ("SERVFAIL", {})
     assert "default/web" in views.dns(cluster, "db").frame["records"]
+
+
+def test_a_refused_query_names_the_rules_that_reject_it():
+    cluster = build_cluster().fork()
+    cluster.kubectl("scale deployment coredns -n kube-system --replicas=0")
+    cluster.settle()
+    cluster.dns.resolve("web", pod="client")
+    node = cluster.get("Pod", "client")["spec"]["nodeName"]
+    words = {step.label: step.words for step in walk(views.dns(cluster, by="chapter").replay())}
+    assert f"The rules on {node} reject it." in words["Query 1"]
+
+
+def test_the_reason_for_a_long_missing_name_is_not_cut():
+    cluster = build_cluster().fork()
+    cluster.dns.resolve("recommendations", pod="client")
+    assert ">no such Service<" in views.dns(cluster).picture().piece("query/1").body

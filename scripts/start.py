@@ -83,7 +83,8 @@ def install_packages(extra: str) -> None:
 def list_packages() -> list[Path]:
     """Return the metadata folder of each package in the environment."""
     library = "Lib" if os.name == "nt" else "lib/*"
-    return sorted(VENV.glob(f"{library}/site-packages/*-*.dist-info"))
+    # An interrupted upgrade leaves pip's backup behind, under a name that begins with a tilde.
+    return sorted(VENV.glob(f"{library}/site-packages/[!~]*-*.dist-info"))
 
 
 def is_stale_launcher(path: Path) -> bool:

@@ -107,6 +107,8 @@ def run_tool():
 
 @pytest.mark.slow
 def test_a_moved_clone_gets_its_commands_back(clone, monkeypatch, capsys):
+    (package,) = start.list_packages()
+    shutil.copytree(package, package.with_name("~ool-0.9.dist-info"))
     enter_clone(monkeypatch, clone.rename(clone.with_name("Ada's clone")))
     assert not run_tool()
     start.repair()

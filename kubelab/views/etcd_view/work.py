@@ -34,7 +34,6 @@ from kubelab.control_plane.controllers.nodelifecycle.taint_eviction import get_n
 from kubelab.control_plane.controllers.serviceloadbalancer import wants_load_balancer
 from kubelab.control_plane.controllers.ttlafterfinished import get_job_finish_time
 from kubelab.control_plane.controllers.util.pods import is_active, is_terminal, is_terminating
-from kubelab.control_plane.controllers.volume.provisioner import SUPPORTED_PROVISIONERS
 
 # Stands for any add-on that watches the kind, such as an ingress controller.
 ADD_ON = "add-on"
@@ -230,7 +229,7 @@ def _changes_daemon_pods(update: Update) -> bool:
 
 
 def _needs_volume(update: Update) -> bool:
-    is_supported = annotations_of(update.obj).get(rules.PROVISIONER) in SUPPORTED_PROVISIONERS
+    is_supported = annotations_of(update.obj).get(rules.PROVISIONER) in rules.SUPPORTED_PROVISIONERS
     return is_supported and _exists(update) and not get(update.obj, "spec", "volumeName")
 
 

@@ -152,7 +152,7 @@ def identify_pod(pod: Frame, room: float) -> str:
         namespace = name.removesuffix(workload)
         label = namespace + shorten_name(pod["title"], room - measure_text(namespace, 12), 12)
         if label.startswith(name):
-            return label
+            return str(label)
         if is_aside or pod.get("is_only_replica"):
             return str(name)
     return shorten_name(pod["title"] if suffix else workload, room, 12)

@@ -3,7 +3,8 @@
 In that release, pod IPs answered clients outside the cluster, ssh took an option after the host for
 the command, and kubectl read /dev/stdin only in the place of `-`. Until 0.8.0, a kubelet also
 forgot its ConfigMaps and Secrets during an outage, and an API server that had not read etcd judged
-requests and kept them indefinitely. Both can change the names of later pods.
+requests and kept them indefinitely. A late timeout sent a client back to an API server that it had
+already left. All three can change the names of later pods.
 
 A record does not tell which release ran a command: new attempts and links have the same version as
 0.6.0's, and an attempt can be continued after an upgrade. New work therefore gets this replay too.

@@ -42,6 +42,16 @@ def test_a_client_leaves_a_server_that_cannot_reach_etcd_for_one_that_can():
     assert create(c, "stored").ok
 
 
+def test_late_timeouts_do_not_lead_a_client_back_to_a_server_that_is_cut_off():
+    c = fork_settled(3, apiservers=2)
+    c.faults.partition(["apiserver-1"])
+    c.run(30)
+    first = len(c.trace)
+    c.run(90)
+    unanswered = [one.target for one in c.trace[first:] if "unanswered" in one.detail]
+    assert not [name for name in unanswered if name.startswith("kubelet/")]
+
+
 def test_retries_on_a_slow_disk_do_not_multiply():
     c = fork_settled(1)
     c.faults.slow_disk("etcd-1", 8)

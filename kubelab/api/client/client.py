@@ -14,6 +14,7 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from kubelab._compat.corrections import use_correction
 from kubelab.api import kinds
 from kubelab.api.client import narration, reasons
 from kubelab.api.client.informer import Informer
@@ -269,9 +270,10 @@ class Client(Component):
 
     def undelivered(self, target: str, verb: str, args: tuple[Any, ...], reason: str) -> None:
         if verb == "request":
-            self._fail_over(args[0] if reason == "timeout" and len(args) == 2 else args[1], reason)
+            call_id = args[0] if reason == "timeout" and len(args) == 2 else args[1]
+            self._fail_over(call_id, reason, target)
 
-    def _fail_over(self, call_id: int, reason: str) -> None:
+    def _fail_over(self, call_id: int, reason: str, target: str = "") -> None:
         """Fail over to the next server, or give up if all servers have been tried.
 
         A write that may have reached a server is not retried, because it could be applied twice.
@@ -281,7 +283,12 @@ class Client(Component):
             return
         self._count_response(0, call.request.method)
         server = self.client_config.server if self.client_config else self.servers[self.server]
-        self.server = (self.server + 1) % len(self.servers)
+        # Requests time out long after they were sent, and must not lead back to the silent server.
+        has_left = target in self.servers and target != self.servers[self.server]
+        if not (reason == "timeout" and has_left and use_correction()):
+            self.server = (self.server + 1) % len(self.servers)
+        elif self.client_config is None:
+            server = target
         can_retry = reason == "refused" or call.request.method == "GET"
         if can_retry and call.failures + 1 < len(self.servers):
             self._dispatch(call._replace(failures=call.failures + 1))

@@ -3,6 +3,7 @@
 import pytest
 
 from kubelab import views
+from kubelab._compat.corrections import replaying
 from kubelab.explain.health.summary import summarize
 from tests.support.boots import fork_settled
 from tests.views.browser.cast import deployment
@@ -314,9 +315,11 @@ def test_a_pod_is_not_blocked_while_its_container_is_recreated():
 def test_a_long_outage_is_not_blamed_on_a_lease():
     c = build_cluster(apiservers=2, controller_managers=2, seed=115)
     c.run(5)
-    c.terminal("partition apiserver-1")
-    c.run(110)
-    titles = " ".join(one.title for one in views.controllers(c).chapters)
+    # The former failover keeps the scheduler from the healthy server for over a minute.
+    with replaying(is_corrected=False):
+        c.terminal("partition apiserver-1")
+        c.run(110)
+        titles = " ".join(one.title for one in views.controllers(c).chapters)
     assert "The scheduler acquires" in titles and "Lease to expire" not in titles
 
 

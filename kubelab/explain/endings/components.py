@@ -41,6 +41,10 @@ def iter_effects(story: Comparison, new_faults: list[Problem]) -> Iterator[Effec
 def _is_about_etcd(story: Comparison, action: Event) -> bool:
     """Check whether etcd's state is the result. A healthy etcd that is out of reach is not."""
     outages = story.now.problems.outages
+    started = set(map(get_role, _list_started(story)))
+    if story.undoes_fault and not action.detail.get("node") and started & set(ROLES):
+        # Starting the whole control plane only begins with etcd.
+        return False
     is_bypassed = _list_lost_roles(story) and any(map(outages.has_quorum, outages.members))
     return _concerns_etcd(action) and not (is_bypassed and action.verb == "partition")
 

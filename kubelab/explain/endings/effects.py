@@ -12,7 +12,7 @@ from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
 from kubelab.explain.endings.releases import is_rolled_back
 from kubelab.explain.endings.runs import Runs
 from kubelab.explain.health.faults import lacks_majority
-from kubelab.explain.health.inference import get_subject, is_active
+from kubelab.explain.health.inference import get_subject, is_active, is_ready
 from kubelab.explain.health.problems import IN_PROGRAM
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.records.holds import find_subject
@@ -29,12 +29,21 @@ def list_effects(story: Comparison) -> list[Effect]:
     if story.now.problems.find_outage():
         # No mirror pod can be updated, so its status says nothing about a restarted container.
         running = [app for app in running if not is_static(app.obj)]
+    running = [app for app in running if not _is_false_recovery(story, app)]
     arrivals = [_build_arrival(story, app) for app in running if not app.problem]
     effects = [*_iter_removals(story), *_iter_brief_jobs(story), *arrivals]
     # Workloads matter more than single pods, except for a pod that has just left one.
     effects.sort(key=lambda one: story.get_owner(one.subject).kind == "Pod")
     effects += _list_failures(story, effects)
     return effects + list(_iter_other_objects(story, {one.subject for one in effects}))
+
+
+def _is_false_recovery(story: Comparison, app: App) -> bool:
+    """Check whether only an app's stored status has recovered. A task does not say why."""
+    problems = story.now.problems
+    if not (problems.hides_causes and story.find_earlier_problem(app.subject)):
+        return False
+    return any(is_ready(pod) and problems.outages.is_down(pod) for pod in app.active)
 
 
 def _rank_app(story: Comparison, subject: Subject, *, is_repaired: bool = False) -> Rank:

@@ -631,8 +631,11 @@ def _list_other_problems(ending: Ending, *earlier: Problem) -> list[Problem]:
 def _is_among(problem: Problem, others: list[Problem]) -> bool:
     if problem.setting:
         return any(one.setting and one.values == problem.values for one in others)
+    # A fault that has cost etcd its quorum also names the other stopped components.
+    reasons = ("stopped", "no quorum") if problem.reason == "stopped" else (problem.reason,)
     return any(
-        (problem.reason, problem.subject.kind) == (one.reason, one.subject.kind)
+        one.reason in reasons
+        and problem.subject.kind == one.subject.kind
         and problem.subject.key in (one.subject.key, *one.names)
         for one in others
     )

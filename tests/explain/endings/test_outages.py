@@ -5,7 +5,7 @@ from functools import cache
 import pytest
 
 from kubelab import Cluster
-from tests.support.endings import tell_ending
+from tests.support.endings import enter, play_lines, read_ending, tell_ending
 from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
@@ -104,3 +104,26 @@ def test_a_task_leaves_the_remaining_fault_to_the_learner():
     c = boot("single").fork()
     c.history.hides_causes = True
     assert "etcd" not in tell_ending(c, *CASES["no-etcd"][1])
+
+
+def test_a_task_tells_no_recovery_of_a_pod_that_does_not_run():
+    c = boot("single").fork()
+    c.history.hides_causes = True
+    text = tell_ending(c, *CASES["reboot-no-api"][1])
+    assert "no longer stuck" not in text and "Ready pods" not in text
+    assert "API server" not in text
+
+
+def test_the_menu_starts_the_rest_of_a_stopped_control_plane():
+    c = boot("lecture").fork()
+    page = play_lines(c)
+    page.select("component", "apiserver-1")
+    assert not page.use("selected-stop-all")
+    assert read_ending(page).count("API server 1") == 1
+    assert "waits for etcd" in read_ending(enter(page, "start apiserver-1"))
+    assert "RBAC" not in str(page.live.view.picture().pieces)
+    page.select("component", "apiserver-1")
+    assert not page.use("selected-start-all")
+    assert "pods are Ready" in read_ending(page)
+    assert "RBAC" not in str(page.live.view.picture().pieces)
+    assert not c.terminal("kubectl create configmap stored").status

@@ -396,9 +396,11 @@ class View(Nesting, PublicApi):
         self.go_to_chapter(index)
         # Smaller steps have no tour, so they number only the chapters of one subject or story.
         chapters, index = self.player.stepper.locate()
+        is_write = self.cursor.is_brief and not self.kind.stages
         if self.by == BY_CHAPTER:
             self.by = DETAIL_LEVELS[0] if plain.needs_messages(self) else self.step_size
-            if index < len(chapters):
+            # A single write has no smaller steps, and the story may count it as its ending.
+            if index < len(chapters) and not is_write:
                 self.go_to_chapter(index)
         return self
 

@@ -52,6 +52,13 @@ def test_a_short_window_keeps_the_wide_layout(stage, view):
     stage.page.locator(".kl[data-short]:not([data-stacked])").wait_for()
 
 
+def test_the_way_back_to_now_leaves_room_for_end_on_a_phone(stage, view):
+    stage.show(view, "phone").press("Step through")
+    end = stage.root.get_by_label("Skip to the end of the story").bounding_box()
+    now = stage.root.get_by_role("button", name="Go to now").bounding_box()
+    assert end["x"] + end["width"] <= now["x"]
+
+
 def test_an_exported_page_opens_on_its_first_step(stage, view, tmp_path):
     views.export(view, tmp_path / "steps.html")
     stage.page.goto((tmp_path / "steps.html").as_uri())

@@ -1,6 +1,7 @@
 """The buttons, the slides and an exported page have the same steps, which cover the picture."""
 
 import random
+import re
 
 import pytest
 
@@ -169,6 +170,32 @@ def test_a_single_write_has_a_step_before_the_ending(notebook, by):
     assert output.head["is_at_end"] and len(list_labels(output)) == 2
     assert output.press("replay").text.startswith("You create ConfigMap a")
     assert output.press("step").text.startswith("You created ConfigMap a")
+
+
+def test_opening_a_chapter_shows_its_write(notebook):
+    code = "for name in 'abc': k(f'create configmap {name}'); c.run(2)"
+    view = notebook.run(code, "views.etcd(c)").view
+    assert "You create ConfigMap c" in view.open_chapter(2).told
+
+
+def test_the_press_that_only_finishes_the_story_says_so(notebook):
+    output = notebook.run("k('run solo --image=nginx')", "views.scheduler(c)")
+    alerts = [output.press("step").head["alert"] for _ in range(5)]
+    assert alerts[:4] == [""] * 4 and "has now run to its end" in alerts[4]
+    assert output.head["is_at_end"] and not output.press("replay").head["alert"]
+
+
+@pytest.mark.parametrize("kind", ["architecture", "owners"])
+def test_an_export_by_decision_begins_where_replay_does(notebook, kind):
+    code = "k('create deployment web --image=nginx'); c.settle()"
+    output = notebook.run(code, f"views.{kind}(c)")
+    page = [update["head"]["sentence"] for _, update in record_view(output.view)[-1]["steps"]]
+    sheet = views.sheet(output.view).split("<li><b>")[1:]
+    assert len(sheet) <= 8 and re.search(
+        "You [a-z ]+ Deployment web", re.sub("<.*?>", "", sheet[0])
+    )
+    for index, sentence in enumerate(page):
+        assert output.press("step" if index else "replay").head["sentence"] == sentence
 
 
 def test_slides_finish_a_story_on_a_fork(notebook):

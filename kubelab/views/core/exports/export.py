@@ -76,7 +76,7 @@ def _list_places(view: View, count: int | None) -> list[Arrival]:
 
 @contextmanager
 def choosing_steps(
-    view: View, count: int | None, count_recent: Callable[[View], int]
+    view: View, count: int | None, limit: int, count_recent: Callable[[View], int] | None = None
 ) -> Iterator[tuple[View, int | None]]:
     """Provide the arguments of `iter_states`. Without a count, the steps are the buttons'."""
     # The buttons of a workbench move the tab that is open in it.
@@ -86,9 +86,32 @@ def choosing_steps(
         # Without an action there is no story, and the messages are all there is to step through.
         if count is None and shown.by == BY_CHAPTER and has_actions(view.cluster, 0):
             yield shown, None
+        elif count is None and (decisions := _count_story_decisions(shown)):
+            by = shown.by
+            try:
+                # Chapters fold the decisions, whereas the latest few would lack the beginning.
+                shown.by = BY_CHAPTER if decisions > limit else by
+                yield shown, None if decisions > limit else decisions
+            finally:
+                shown.by = by
         else:
             with plain.reading_messages(view):
-                yield view, count_recent(view) if count is None else count
+                if count is None:
+                    count = count_recent(view) if count_recent else limit
+                yield view, count
+
+
+def _count_story_decisions(view: View) -> int:
+    """Count the steps from Replay's on, if a view such as the map tells a story by decision."""
+    # The other views step by decision only if `by` asks for it, and then keep their history.
+    if view.by != "decision" or view.kind.list_episodes or view.is_tab:
+        return 0
+    if not (view.player.stepper.tells_story and moves.can_start_over(view)):
+        return 0
+    chapters = moves.list_steps(view).chapters
+    if not chapters:
+        return 0
+    return len(view.stops.ids) - view.stops.count_stops_until(chapters[0].start - 1)
 
 
 def _list_states(view: View, steps: int | None, width: float) -> list[dict[str, Any]]:
@@ -143,7 +166,7 @@ def export_page(view: View, path: str | Path | None = None, *, steps: int | None
         view: The view to export.
         path: The file to write. By default, nothing is written.
         steps: The number of recent steps to keep, of the size that `view.step()` takes. By default,
-            the page has the chapters that the buttons step through, or else the last 200 steps.
+            the page has the story that the buttons step through, or else the last 200 steps.
 
     Returns:
         The HTML.
@@ -171,7 +194,7 @@ def export_page(view: View, path: str | Path | None = None, *, steps: int | None
 
 def record_view(view: View, *, steps: int | None = None) -> list[dict[str, Any]]:
     """Record a view's steps at each of the supported page widths."""
-    with choosing_steps(_require_view(view), steps, lambda _: DEFAULT_STEPS) as (shown, count):
+    with choosing_steps(_require_view(view), steps, DEFAULT_STEPS) as (shown, count):
         return [
             {"width": width, "steps": record_states(_list_states(shown, count, width), shown.by)}
             for width in WIDTHS
@@ -245,7 +268,7 @@ def sheet(view: View, path: str | Path | None = None, *, frames: int | None = No
         >>> views.sheet(views.cluster(c), frames=2)[:15]
         '<!DOCTYPE html>'
     """
-    with choosing_steps(_require_view(view), frames, lambda _: DEFAULT_FRAMES) as (shown, count):
+    with choosing_steps(_require_view(view), frames, DEFAULT_FRAMES) as (shown, count):
         states = _list_states(shown, count, PRINT_WIDTH)
     # A list of causes cannot be unfolded on paper.
     items = [

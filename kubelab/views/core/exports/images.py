@@ -186,7 +186,7 @@ def _draw_moving_dot(way: str, tone: str, seconds: float) -> str:
 
 
 def _record(view: View, steps: int | None, caption: bool) -> list[Picture]:
-    with choosing_steps(view, steps, _count_story_steps) as (shown, count):
+    with choosing_steps(view, steps, MAX_STEPS, _count_story_steps) as (shown, count):
         return _compose(list(iter_states(shown, count)), caption)
 
 

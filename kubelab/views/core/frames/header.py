@@ -21,6 +21,7 @@ from kubelab.views.core.inspection.facts import describe_selection
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP, get_detail_levels
 from kubelab.views.core.stepping import moves
 from kubelab.views.core.stepping.position import get_subject
+from kubelab.views.core.stepping.results import RAN_TO_END
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -133,7 +134,8 @@ def _describe_end(view: View) -> dict[str, object]:
     if not moves.is_over(view) or all(one.kind == ENDING for one in moves.locate(view)[0]):
         return {"is_over": False}
     is_end_notice = view.player.arrival.is_over and view.alert == view.player.arrival.notice
-    return {"is_over": True, "alert": "" if is_end_notice else view.alert}
+    is_redundant = is_end_notice and view.alert != RAN_TO_END
+    return {"is_over": True, "alert": "" if is_redundant else view.alert}
 
 
 def _describe_buttons(view: View, track: dict[str, Sized] | None) -> dict[str, bool]:

@@ -25,7 +25,14 @@ from kubelab.views.core.arguments import Misuse, require_integer
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.stepping import by_stop, by_story, cursors, projection, search
-from kubelab.views.core.stepping.results import Arrival, Stepping, halt, stay_at_end
+from kubelab.views.core.stepping.results import (
+    RAN_TO_END,
+    THE_END,
+    Arrival,
+    Stepping,
+    halt,
+    stay_at_end,
+)
 from kubelab.views.core.stepping.tour import is_exercise
 
 if TYPE_CHECKING:
@@ -63,7 +70,13 @@ def step(view: View) -> Stepping:
         return (yield from by_stop.step(view, view.cursor))
     if is_at_end_of_tour(view) and not view.position.has_unfinished_work:
         return stay_at_end(view.cursor, view.player.shared)
-    return (yield from view.player.stepper.step())
+    origin, size = view.cursor, len(view.cluster.trace)
+    arrival = yield from view.player.stepper.step()
+    has_run = len(view.cluster.trace) > size
+    if has_run and arrival.notice == THE_END and arrival.cursor == origin and view.is_plain:
+        # The last stage stays on the screen, so nothing else shows what the press has done.
+        return arrival._replace(notice=RAN_TO_END)
+    return arrival
 
 
 def step_from(view: View, start: int) -> Stepping:

@@ -8,6 +8,7 @@ from typing import NamedTuple
 from kubelab.views.core.cursor import Cursor
 
 THE_END = "This is the end of the story. Change something to begin another, or press Replay."
+RAN_TO_END = "The story has now run to its end, with no further step for this view."
 
 
 class Arrival(NamedTuple):

@@ -12,6 +12,8 @@ const STEP_SIZES = {
   sweep: "Compare outcomes",
 };
 const REWIND = "Rewind the cluster to here";
+// A narrower bar has no room for a long button beside the player.
+const NARROW_BAR_PX = 400;
 // After one of these, it is the user who has brought the view to wherever it is.
 const MOVES = [
   "step",
@@ -231,7 +233,7 @@ export function controls(send, toggle, playback) {
     const isPast = head.mode === "past";
     now.hidden = !(isPast || head.is_earlier) || head.is_recording;
     const steps = head.chapters?.note ?? "";
-    const isBrief = head.can_leave || steps || head.is_earlier;
+    const isBrief = head.can_leave || steps || head.is_earlier || bar.offsetWidth < NARROW_BAR_PX;
     now.textContent = isBrief ? "Go to now" : "In the past · Go to now";
     // Before a question is answered, the latest story is only its setup.
     const isAsking = Boolean(head.experiment?.options);

@@ -102,7 +102,7 @@ def test_an_app_beside_the_sandbox_is_scheduled_stored_and_found_by_name(user, c
         assert address in output.inner_text()
         page.keyboard.press("Escape")
         assert service in bench.sentence and f"resolves to {address}" in bench.sentence
-        step_until(bench, "CoreDNS", address, button="Back")
+        step_until(bench, f"CoreDNS finds Service {service}", button="Back")
         take_screenshot(bench, "6-coredns")
         step_until(bench, "resolves to", address)
         take_screenshot(bench, "7-answer")

@@ -68,7 +68,7 @@ def _parse(stored: Iterable[object]) -> list[Attempt]:
 def find_origin(own: Sequence[TaskRecord], others: Sequence[TaskRecord]) -> Origin:
     """Compare the records of a student who has full marks with those of the other students."""
     has_checked = any(record.passes for record in own)
-    origins = []
+    origins: list[Origin] = []
     for record in own:
         comparison = _Comparison(record, others)
         # The grader also passes right work that the student has never checked.

@@ -313,7 +313,7 @@ def _add_verdict(picture: Picture, layout: Layout, data: Frame, row: Frame, y: f
         ink = "deep-alarm" if row["verdict"] == "rejected" else "muted"
         max_lines = 2 if layout.height > 30 else 1
         fits = len(wrap_text(words, room, 12)) <= max_lines
-        shown = words if fits else row.get("brief_reason", words)
+        shown = words if fits else str(row.get("brief_reason", words))
         if max_lines > 1 and wrap_text(shown, room, 12)[1:]:
             body += draw_paragraph(22, -4, shown, room, max_lines=2, size=12, fill=ink)[0]
         else:

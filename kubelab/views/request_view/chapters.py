@@ -57,10 +57,12 @@ def get_lookup_stages(cluster: ClusterLike, event: Event, *, is_quiz: bool) -> S
     subject = program.id if program.verb in PROGRAMS else start.id
     # All attempts for one name are one step.
     timeout_ns = MAX_OPTION_VALUES["timeout"] * SECOND if parts[-1].kind == "record" else 0
-    return Stages(subject, [stage.label for stage in parts], timeout_ns=timeout_ns)
+    labels = [stage.label for stage in parts]
+    return Stages(subject, labels, timeout_ns=timeout_ns, is_answer=parts[-1].kind == "result")
 
 
 def get_request_stages(cluster: ClusterLike, event: Event, parts: int) -> Stages:
+    is_answer = False
     if event.verb in ("lookup", "resolved"):
         label = "DNS"
     elif event.verb in ("curl", "connect", "transmit"):
@@ -68,8 +70,10 @@ def get_request_stages(cluster: ClusterLike, event: Event, parts: int) -> Stages
     elif event.verb == "received":
         label = "Server"
     else:
-        label = _label_arrival(event) if event.detail.get("kind") == "request" else "Response"
-    return Stages(list_causes(cluster, event, PROGRAMS)[-1].id, [label] * parts)
+        is_answer = event.detail.get("kind") != "request"
+        label = "Response" if is_answer else _label_arrival(event)
+    subject = list_causes(cluster, event, PROGRAMS)[-1].id
+    return Stages(subject, [label] * parts, is_answer=is_answer)
 
 
 def _label_arrival(event: Event) -> str:

@@ -178,6 +178,19 @@ def test_opening_a_chapter_shows_its_write(notebook):
     assert "You create ConfigMap c" in view.open_chapter(2).told
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("is_earlier", [False, True])
+@pytest.mark.parametrize(
+    "question", ["c.dns.resolve('setup', pod='client')", "c.curl('client', 'http://setup/')"]
+)
+def test_an_answer_offers_its_steps_before_the_cluster_settles(notebook, question, is_earlier):
+    output = notebook.run(f"k('expose deployment setup --port=80'); {question}", "views.dns(c)")
+    if is_earlier:
+        notebook.run("k('create configmap later')", "views.etcd(c)")
+    assert output.head["is_at_end"]
+    assert output.press("replay").head["chapters"]["at"] == 0
+
+
 def test_the_press_that_only_finishes_the_story_says_so(notebook):
     output = notebook.run("k('run solo --image=nginx')", "views.scheduler(c)")
     alerts = [output.press("step").head["alert"] for _ in range(5)]

@@ -142,11 +142,13 @@ def _describe_buttons(view: View, track: dict[str, Sized] | None) -> dict[str, b
     """Tell the page whether the output can start over, and whether Step has anything left to do."""
     can_start_over = view.by != SWEEP and moves.can_start_over(view)
     has_steps = track is not None and len(track["items"]) > 1
-    is_at_end = can_start_over and has_steps and moves.shows_outcome(view)
+    can_replay = can_start_over and has_steps
+    is_finished = can_replay and moves.shows_outcome(view)
+    is_at_end = is_finished or (can_replay and moves.opens_on_answer(view))
     return {
         "can_start_over": can_start_over,
         "is_at_end": is_at_end,
-        "can_continue": is_at_end and moves.can_continue(view),
+        "can_continue": moves.can_continue(view) if is_finished else is_at_end,
     }
 
 

@@ -24,7 +24,7 @@ from kubelab.explain.story import get_story
 from kubelab.views.core.arguments import Misuse, require_integer
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.kind import BY_CHAPTER
-from kubelab.views.core.stepping import by_stop, by_story, cursors, projection, search
+from kubelab.views.core.stepping import by_stage, by_stop, by_story, cursors, projection, search
 from kubelab.views.core.stepping.results import (
     RAN_TO_END,
     THE_END,
@@ -162,6 +162,15 @@ def shows_outcome(view: View) -> bool:
         return False
     is_story = view.player.stepper.tells_story and not view.player.stepper.shows_stage
     return (is_story or view.player.stepper.is_bystander) and search.has_ended(view.cluster)
+
+
+def opens_on_answer(view: View) -> bool:
+    """Check whether an output opens on a finished lookup or request, even if other work remains."""
+    player, stop = view.player, view.cursor.focus
+    if player.has_moved or not shows_stage(view) or stop not in view.stops:
+        return False
+    is_last = player.tour.find_index() == len(player.tour.steps) - 1
+    return is_last and by_stage.read_stages(view, stop).is_answer
 
 
 def can_continue(view: View) -> bool:

@@ -33,6 +33,8 @@ class Stages(NamedTuple):
     series: Callable[[Event], str] | None = None
     # How long Step waits for the rest of the stage, if that can include a timeout.
     timeout_ns: int = 0
+    # Whether the last part is an answer to the caller, which needs no further work.
+    is_answer: bool = False
 
 
 def _list_track_stops(

@@ -499,6 +499,9 @@ class Cluster(InspectionMixin):
             stream = not watch and is_streaming_request(request)
             self.act(client, "ask", token, request, watch or stream)
             response: Response = self.await_answer(token, client=client)
+            if response.status == 503 and self.trouble and not self.history.followed:
+                # A refused connection would hide that the user's own etcd is the cause.
+                raise TimeoutError(f"the API server did not answer: {self.trouble}")
             if (watch or stream) and response.ok and response.body is None:
                 body = (Stream if stream else Watch)(self, token, client)
                 return response._replace(body=body)

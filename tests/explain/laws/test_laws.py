@@ -37,7 +37,7 @@ def test_a_quick_sample(name):
         ("clean:0:app/pause:app/image:app/replicas", "4 pods instead of 2"),
         ("crash-loop:0:node/drain", "node-3 is cordoned"),
         ("crash-loop:1:node/drain", "Pod client is gone"),
-        ("clean:1:controller-manager/isolate:pod/force", "keeps the controller manager from"),
+        ("clean:1:controller-manager/isolate:pod/force", "cuts the controller manager off"),
         ("clean:1:typed/create+typed/expose", "creates 2 new pods of api"),
     ],
 )

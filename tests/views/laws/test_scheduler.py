@@ -250,7 +250,7 @@ def test_each_step_counts_its_nodes_and_credits_the_decisive_plugin(seed):
             for _ in frames(view, true.start):
                 words = view.kind.words(view.frame)
                 text = view.told
-                claims.check(text, "it checks # nodes", len(true.model.nodes))
+                claims.check(text, "the scheduler checks # nodes", len(true.model.nodes))
                 for nodes, plugin in claims.find(text, "rules out (.+) with the @ filter"):
                     lost = [node for node in true.rejected if true.rejected[node] == plugin]
                     assert nodes == (f"{len(lost)} nodes" if lost[1:] else lost[0])

@@ -113,7 +113,7 @@ def test_the_dns_view_does_not_vouch_for_a_wrong_answer(deployed):
     liar = "class Liar(diy.DNSServer):\n def resolve(self, *args):\n"
     c.replace("dns", define(liar + "  return 'NOERROR', [{'type': 'A', 'data': '192.0.2.1'}]"))
     c.run(5)
-    markup = get_markup(views.dns(c, "web").step(4))
+    markup = get_markup(views.dns(c, "web").step(5))
     assert "192.0.2.1" in markup and "This response comes from Liar." in markup
     assert "kubernetes ›" not in markup and "Liar ›" in markup
 

@@ -103,7 +103,8 @@ def test_starting_over_keeps_the_solved_attempt(task):
     task.journal.run([SCALE])
     assert task.check()
     task.on_command({"do": "again"})
-    assert (task.alert, list_events(task.view.cluster)) == ("", start)
+    assert task.alert == "This folder has an earlier pass of this task, which still counts."
+    assert list_events(task.view.cluster) == start
     assert not learn.challenge("week/three").check()
     (solved,) = [a for a in attempts.read_progress(get_progress_store().entries) if a.commands]
     assert attempts.replay(solved, *packs.resolve_location("week/three")).check()

@@ -50,7 +50,8 @@ def _choose_stage(chain: list[Event], earlier: list[Event]) -> Stage:
     if not start.detail.get("sent"):
         # The name is in /etc/hosts or is invalid, so there is only a result.
         return RESULT
-    if any(one.detail["name"] == start.detail["name"] for one in earlier):
+    name, type_ = start.detail["name"], start.detail["type"]
+    if any(one.detail["name"] == name or one.detail["type"] != type_ for one in earlier):
         # BusyBox's nslookup repeats each name for AAAA, which tells nothing new.
         return RESULT
     if event.verb == "resolved" and not _goes_on(start, chain[1]):

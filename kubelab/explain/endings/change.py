@@ -320,7 +320,9 @@ def _iter_storage_facts(story: Comparison) -> Iterator[Fact]:
     for subject, write in story.writes.items():
         names = expired if _has_expired(story, write) else stored
         names.append(f"{subject.kind} {subject.key.removeprefix('default/')}")
-    removed = {one.subject for one in story.milestones if one.kind is MilestoneKind.POD_REMOVED}
+    removed = dict.fromkeys(
+        one.subject for one in story.milestones if one.kind is MilestoneKind.POD_REMOVED
+    )
     if count := sum(map(is_deleted, filter(None, map(story.before.find, removed)))):
         yield Fact("pods removed", {"count": count})
     if expired:

@@ -92,7 +92,8 @@ def fold_keys(
 ) -> Folds:
     """Return the rows for keys that are sorted by turn. The subjects keep their own rows."""
     families = {key: (journal.find_kind(key) or "key", one.is_new) for key, one in keys.items()}
-    plan, most_rows = _Plan({kind: _rate(journal, kind) for kind, _ in {*families.values()}}), 0
+    kinds = dict.fromkeys(kind for kind, _ in families.values())
+    plan, most_rows = _Plan({kind: _rate(journal, kind) for kind in kinds}), 0
     for _, batch in groupby(keys, key=lambda key: keys[key].turn):
         for key in batch:
             if key in subjects:

@@ -19,6 +19,7 @@ from zlib import crc32
 import pytest
 from hypothesis import settings
 
+from kubelab.learn.packs.loading import lesson_file
 from kubelab.learn.packs.results.progress import ProgressStore
 from tests.support import tiers
 
@@ -182,6 +183,12 @@ def private_work(pytestconfig, tmp_path_factory):
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(ProgressStore, "path", staticmethod(find_private_path))
         yield
+
+
+@pytest.fixture(scope="module", autouse=True)
+def private_lessons():
+    """Forget the lesson folders that other test files opened, because many have the same ID."""
+    lesson_file.OPENED.clear()
 
 
 @pytest.fixture

@@ -45,7 +45,7 @@ def describe_query(record: LookupRecord, rejecting_node: str = "") -> Caption | 
 def _describe_next(record: LookupRecord, result: Detail, resolver: str) -> str:
     if "next" in result:
         return f"{resolver} tries {result['next'].removesuffix('.')} next."
-    # BusyBox's nslookup decides for itself whether to go on.
+    # BusyBox's nslookup decides for itself whether to continue.
     if result["found"] or record.start.detail.get("completed_by") == "busybox":
         return ""
     return f"{resolver} tries no other name."

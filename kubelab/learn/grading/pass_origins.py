@@ -78,7 +78,7 @@ def find_origin(own: Sequence[TaskRecord], others: Sequence[TaskRecord]) -> Orig
 
 
 class _Comparison:
-    """One record beside those with which it has states in common."""
+    """One record, compared with those that share states with it."""
 
     def __init__(self, record: TaskRecord, others: Sequence[TaskRecord]) -> None:
         self.record = record

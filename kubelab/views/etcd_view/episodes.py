@@ -21,7 +21,7 @@ def list_episodes(view: View, last: Cursor, with_others: bool) -> list[Episode]:
     if not own or story.has_component_writes() or awaits_chain(story):
         return []
     if _wakes_controller(story, own[-1]) and not has_ended_unanswered(story):
-        # The story's chapters are about to go on, as after a taint or a change to a pod's label.
+        # More chapters are about to follow, as after a taint or a change to a pod's label.
         return []
     # One event can have several entries, as when two leases expire.
     entries = {one.event: one for one in (*story.iter_unseen(), *own)}

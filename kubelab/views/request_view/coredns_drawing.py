@@ -142,7 +142,7 @@ def _add_plugins(picture: Picture, data: Frame, x: float, y: float, w: float) ->
 
 
 def _list_relevant(data: Frame, found: list[str]) -> list[str]:
-    """List the Services that a name may mean. Most are known at once, so their rows stay put."""
+    """List the Services that a name may mean. Most are known early, so their rows stay put."""
     if not data["asked"]:
         return []
     labels, own = data["name"].lower().split("."), data["pod"].partition("/")[0]
@@ -231,7 +231,7 @@ def _add_records(picture: Picture, data: Frame, x: float, y: float, w: float, h:
             break
         rows = rows[:capacity]
         height = 28 + LINE * len(rows)
-        # What is missing stands beside the heading, so that no row has to move.
+        # What is missing appears next to the heading, so that no row has to move.
         note = missing if namespace == searched else None
         free = w - 18 - min(measure_text(namespace, 13, True), w / 3)
         taken = min(measure_text(note[0], 13) + 24, free) if note else 0

@@ -83,13 +83,13 @@ def _summarize_stage(kind: StageKind, start: Event, end: Event) -> object:
         return start.detail["resolv_conf"]
     if kind == "names":
         return start.detail["candidates"]
-    # Any pod behind the name server is the same way, but each failure is told.
+    # All pods of one name server count as the same path, but each failure gets a step.
     is_delivered = end.detail.get("verdict") == "delivered"
     return (start.target, start.detail["servers"]) if is_delivered else end.id
 
 
 def _list_stops(view: View, stop: int) -> list[int]:
-    """List the stops of a lookup and of its request. Those of other clients can lie in between."""
+    """List the stops of a lookup and of its request. Those of other clients can come in between."""
     subject = by_stage.read_stages(view, stop).subject
     # The subject is the event with which the lookup or its request began.
     assert isinstance(subject, int)

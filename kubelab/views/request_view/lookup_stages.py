@@ -13,7 +13,7 @@ from kubelab.sim.kernel import Event
 from kubelab.views.request_view.lookups import list_causes
 
 StageKind = Literal["file", "names", "way", "record", "result"]
-# A query has only these events until a server receives it, or the resolver hears of its failure.
+# A query has only these events until a server receives it, or the resolver sees it fail.
 WAY_VERBS = ("transmit", "packet", "needed")
 
 
@@ -24,7 +24,7 @@ class Stage(NamedTuple):
 
 FILE, NAMES = Stage("file", "resolv.conf"), Stage("names", "Names")
 WAY, RESULT = Stage("way", "Send"), Stage("result", "Result")
-# A request goes on after the result of its lookup.
+# A request continues after the result of its lookup.
 ADDRESS = Stage("result", "Address")
 
 
@@ -74,7 +74,7 @@ def _list_earlier_queries(cluster: ClusterLike, start: Event) -> list[Event]:
     """BusyBox's nslookup makes a lookup of each query. List those before one, the latest first."""
     earlier: list[Event] = []
     while start.detail.get("completed_by") == "busybox":
-        # The previous lookup has returned to the shell, which has asked for this one at once.
+        # The previous lookup has returned to the shell, which immediately started this one.
         returned = start
         for _ in ("resolve", "finished", "resolved"):
             returned = cluster.trace[(returned.cause or returned.id) - 1]

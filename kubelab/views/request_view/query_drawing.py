@@ -95,7 +95,7 @@ def _summarize_queries(data: Frame, sent: list[Query], *, is_wide: bool) -> str:
     if not data["asked"] or data["step"] == "names":
         return ""
     if sent and data["completed_by"] == "busybox":
-        # Each of its queries is a lookup of its own, so the picture cannot count them.
+        # Each of its queries is a separate lookup, so the picture cannot count them.
         return "One query at a time is shown"
     summary = f"{plural(len(sent), 'query')} sent"
     outcomes = {query["outcome"] for query in sent}

@@ -87,7 +87,7 @@ def find_subject(cluster: ClusterLike, cursor: Cursor) -> tuple[str, str]:
 def _load_decision(
     cluster: ClusterLike, event: Event, shown: int, pod: Obj | None, options: dict[str, Any]
 ) -> tuple[DecisionRecord, Scene]:
-    """Load a decision and its nodes. A draft is decided anew."""
+    """Load a decision and its nodes. A draft is scheduled again."""
     key = event.detail["pod"]
     changes = draft.read_changes(options, key)
     if "spec" in changes and pod and not get_stand_in_name(cluster, "scheduler", shown):

@@ -150,7 +150,7 @@ def list_woken(frame):
 
 
 def check_wakes(view, steps):
-    """Whoever reacted to a write was named, and whoever was named received it."""
+    """Each component that reacted to a write was named, and each named one received it."""
     trace, woken, received = view.cluster.trace, {}, set()
     for event in trace:
         if event.verb == "watched":

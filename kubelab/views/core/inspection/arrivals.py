@@ -12,7 +12,7 @@ from kubelab.sim.kernel import Event
 
 
 def list_kubelet_work(chapter: Chapter) -> dict[int, str]:
-    """Return the events in which a chapter tells of a kubelet's work, each with its pod."""
+    """Return the events in which a chapter shows a kubelet's work, each with its pod."""
     told = set(chapter.events)
     return {
         one.event: one.target.key

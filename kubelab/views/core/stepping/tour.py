@@ -101,7 +101,7 @@ class Tour:
         if index is None:
             return ""
         step = self.steps[index]
-        # Without stages, each of the user's changes is a step of its own.
+        # Without stages, each of the user's changes is a separate step.
         changes = _describe_changes(self.view, step.gap) if self.view.kind.stages else ""
         return f"{changes} {step.summary}".strip()
 
@@ -179,7 +179,7 @@ def _list_episode_steps(view: View, listed: list[Episode]) -> list[Step]:
             cursor = cursors.at_stop(view, chapter.end)._replace(part=chapter.part)
             cursor = cursor._replace(is_brief=episode.is_brief)
             if chapter.ns < ns:
-                # Episodes that overlap are told one after another, but the clock never goes back.
+                # Episodes that overlap are shown one after another, but the clock never goes back.
                 cursor = cursor._replace(ns=ns)
             steps.append(Step(chapter, Arrival(cursor), summary, gap))
             gap, ns = range(0), max(ns, chapter.ns)
@@ -207,7 +207,7 @@ def _is_same_picture(view: View, step: Step, last: Cursor) -> bool:
     if _get_place(cursor) == _get_place(last):
         return True
     if cursor.chapter and last.shows != STEP and not search.has_ended(view.cluster):
-        # A story that goes on has no result yet, only its latest chapter.
+        # An unfinished story has no result yet, only its latest chapter.
         return last.chapter is None
     if not view.kind.stages and last.chapter and is_refusal(last.chapter):
         # Such an ending has the same words as the refusal itself.

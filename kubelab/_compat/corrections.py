@@ -1,10 +1,11 @@
-"""A switch with which the grader replays commands as kubelab 0.6.0 ran them.
+"""A switch with which the grader replays commands as an earlier release ran them.
 
-In that release, pod IPs answered clients outside the cluster, ssh took an option after the host for
-the command, and kubectl read /dev/stdin only in the place of `-`. Until 0.8.0, a kubelet also
-forgot its ConfigMaps and Secrets during an outage, and an API server that had not read etcd judged
-requests and kept them indefinitely. A late timeout sent a client back to an API server that it had
-already left. All three can change the names of later pods.
+Before 0.7.0, pod IPs answered clients outside the cluster, ssh took an option after the host for
+the command, and kubectl read /dev/stdin only in the place of `-`.
+
+Before 0.9.0, a kubelet forgot its ConfigMaps and Secrets during an outage, and an API server that
+had not read etcd judged requests and kept them indefinitely. A late timeout sent a client back to
+an API server that it had already left. All three can change the names of later pods.
 
 A record does not tell which release ran a command: new attempts and links have the same version as
 0.6.0's, and an attempt can be continued after an upgrade. New work therefore gets this replay too.
@@ -19,21 +20,24 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass
 
+Release = tuple[int, int]
+
 
 @dataclass
 class Replay:
-    """Whether a replay gets the corrected behavior, and whether that has made a difference."""
+    """Which corrections a replay gets, and the latest one that has made a difference."""
 
-    is_corrected: bool
-    is_affected: bool = False
+    before: Release | None
+    latest_correction: Release | None = None
 
 
 _REPLAY: ContextVar[Replay | None] = ContextVar("replay", default=None)
 
 
 @contextmanager
-def replaying(*, is_corrected: bool) -> Iterator[Replay]:
-    replay = Replay(is_corrected)
+def replaying(*, before: Release | None = None) -> Iterator[Replay]:
+    """Turn off the corrections of the release `before` and of all later ones."""
+    replay = Replay(before)
     token = _REPLAY.set(replay)
     try:
         yield replay
@@ -41,10 +45,12 @@ def replaying(*, is_corrected: bool) -> Iterator[Replay]:
         _REPLAY.reset(token)
 
 
-def use_correction() -> bool:
-    """Return whether to behave correctly. Call this only where 0.6.0 would have differed."""
+def use_correction(*, since: Release) -> bool:
+    """Return whether to behave correctly. Call this only where earlier releases would differ."""
     replay = _REPLAY.get()
     if replay is None:
         return True
-    replay.is_affected = True
-    return replay.is_corrected
+    if replay.before is not None and since >= replay.before:
+        return False
+    replay.latest_correction = max(since, replay.latest_correction or since)
+    return True

@@ -117,7 +117,7 @@ class Fabric(Component):
             return False
         if self.registry and self.world.components[self.registry].is_node_address(address):
             return False
-        return self.lookup(address) != self.default and use_correction()
+        return self.lookup(address) != self.default and use_correction(since=(0, 7))
 
     def list_machines(self, address: str) -> list[str]:
         """Return every machine that `lookup` can return for an address."""

@@ -45,10 +45,12 @@ def folder(tmp_path, monkeypatch):
 @pytest.mark.promise
 @pytest.mark.native
 @pytest.mark.slow
-def test_the_hand_ins_keep_their_marks(folder):
-    hand_ins = str(GRADING / "hand-ins")
-    assert not main(["grade", str(GRADING / "assignment.yaml"), hand_ins, "-o", "out"])
-    now, then = read_grades(folder / "out"), read_grades(GRADING)
+@pytest.mark.parametrize("assignment", ["grading", "after_outage"])
+def test_the_hand_ins_keep_their_marks(folder, assignment):
+    recorded = RECORDED / assignment
+    hand_ins = str(recorded / "hand-ins")
+    assert not main(["grade", str(recorded / "assignment.yaml"), hand_ins, "-o", "out"])
+    now, then = read_grades(folder / "out"), read_grades(recorded)
     assert now.keys() == then.keys()
     for name, row in then.items():
         assert now[name] | {"comments": ""} == row | {"comments": ""}

@@ -285,7 +285,7 @@ class Client(Component):
         server = self.client_config.server if self.client_config else self.servers[self.server]
         # Requests time out long after they were sent, and must not lead back to the silent server.
         has_left = target in self.servers and target != self.servers[self.server]
-        if not (reason == "timeout" and has_left and use_correction()):
+        if not (reason == "timeout" and has_left and use_correction(since=(0, 9))):
             self.server = (self.server + 1) % len(self.servers)
         elif self.client_config is None:
             server = target

@@ -188,7 +188,7 @@ class APIServer(CacherMixin, WebhookMixin):
             request = authentication.authenticate(self, client, request)
             rbac.authorize(self, client, request, route)
         except errors.ApiError as error:
-            if not self.has_read_etcd and use_correction():
+            if not self.has_read_etcd and use_correction(since=(0, 9)):
                 # The account or the role that allows this request may not have been loaded yet.
                 self.refuse_connection(client, call_id, request)
                 return

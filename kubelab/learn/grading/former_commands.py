@@ -9,11 +9,12 @@ from kubelab.learn.grading.results import Mark
 
 
 def keep_former_mark(grade_replay: Callable[[], Mark]) -> Mark:
-    """Grade a replay. If it uses such a command and fails, let the former behavior count too."""
-    with replaying(is_corrected=True) as replay:
-        mark = grade_replay()
-    if mark.share == 1 or not replay.is_affected:
-        return mark
-    with replaying(is_corrected=False):
-        former = grade_replay()
-    return former if former.share > mark.share else mark
+    """Grade a replay. If it uses such a command and fails, let each former behavior count too."""
+    with replaying() as replay:
+        best = grade_replay()
+    while best.share < 1 and replay.latest_correction is not None:
+        with replaying(before=replay.latest_correction) as replay:
+            former = grade_replay()
+        if former.share > best.share:
+            best = former
+    return best

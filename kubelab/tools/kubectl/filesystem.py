@@ -98,7 +98,7 @@ def with_stdin(text: str) -> Iterator[None]:
 def _is_stdin(path: str) -> bool:
     # Without a given input, the real computer has a /dev/stdin of its own.
     has_input = bool(_STDIN.get()) or _MACHINE.get() is not None
-    return path == STDIN_PATH and has_input and use_correction()
+    return path == STDIN_PATH and has_input and use_correction(since=(0, 7))
 
 
 def is_directory(path: str) -> bool:

@@ -26,7 +26,7 @@ def parse_arguments(args: list[str]) -> Options:
     command = options.operands[1:]
     if command[:1] == ["--"]:
         del options.operands[1]
-    elif command and command[0].startswith("-") and use_correction():
+    elif command and command[0].startswith("-") and use_correction(since=(0, 7)):
         return replace(SSH, stops_after=2).parse(args)
     return options
 

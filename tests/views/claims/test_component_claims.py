@@ -316,7 +316,7 @@ def test_a_long_outage_is_not_blamed_on_a_lease():
     c = build_cluster(apiservers=2, controller_managers=2, seed=115)
     c.run(5)
     # The former failover keeps the scheduler from the healthy server for over a minute.
-    with replaying(is_corrected=False):
+    with replaying(before=(0, 9)):
         c.terminal("partition apiserver-1")
         c.run(110)
         titles = " ".join(one.title for one in views.controllers(c).chapters)

@@ -112,7 +112,7 @@ class CacherMixin(EtcdClientMixin, aggregation.AggregationMixin):
             # The server sends its own requests only once, so they have to wait.
             if pending is None or pending.client == self.name:
                 continue
-            if self.now - pending.received_ns < MAX_WAIT_NS or not use_correction():
+            if self.now - pending.received_ns < MAX_WAIT_NS or not use_correction(since=(0, 9)):
                 continue
             cache.waiting.remove(token)
             before = self.because(pending.asked)

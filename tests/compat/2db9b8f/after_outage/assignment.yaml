@@ -1,0 +1,3 @@
+title: Week 9
+items:
+- week9/canary

@@ -87,6 +87,18 @@ def list_packages() -> list[Path]:
     return sorted(VENV.glob(f"{library}/site-packages/[!~]*-*.dist-info"))
 
 
+def read_record(package: Path) -> bytes:
+    """Return the list of a package's installed files, with forward slashes."""
+    record = package / "RECORD"
+    return record.read_bytes().replace(b"\\", b"/") if record.exists() else b""
+
+
+def is_finished(package: Path) -> bool:
+    """Return whether a package is complete. pip and uv count it as installed before that."""
+    # Both end by writing INSTALLER and recording it. An interrupted repair leaves the old one.
+    return (package / "INSTALLER").exists() and b"/INSTALLER," in read_record(package)
+
+
 def is_stale_launcher(path: Path) -> bool:
     """Return whether a command starts the Python of an environment in another place."""
     if not path.is_file() or path.stat().st_size > MAX_LAUNCHER_BYTES:
@@ -107,8 +119,7 @@ def list_moved_packages() -> list[Path]:
     rows = [os.fsencode(f"../{path.parent.name}/{path.name},") for path in stale]
     moved = []
     for package in list_packages():
-        record = package / "RECORD"
-        files = record.read_bytes().replace(b"\\", b"/") if record.exists() else b""
+        files = read_record(package)
         # A package from a folder or a URL must not be replaced by its namesake on PyPI.
         if any(row in files for row in rows) and not (package / "direct_url.json").exists():
             moved.append(package)
@@ -130,17 +141,18 @@ def reinstall(packages: list[Path]) -> None:
 
 def repair() -> None:
     """Repair what an interrupted installation or a move of the clone has broken."""
-    # pip and uv write INSTALLER after a package's files, but count it as installed before that.
-    unfinished = [package for package in list_packages() if not (package / "INSTALLER").exists()]
+    unfinished = [package for package in list_packages() if not is_finished(package)]
     moved = list_moved_packages()
     if not unfinished and not moved:
         return
     reason = "the clone has moved" if moved else "an installation was interrupted"
     sys.stderr.write(f"Repairing {VENV}, because {reason}.\n")
+    has_old_path = any(map(is_stale_launcher, PYTHON.parent.iterdir()))
     try:
-        if moved:
-            subprocess.run([PYTHON, "-c", WRITE_ACTIVATE, VENV], check=True)
         reinstall(sorted({*unfinished, *moved}))
+        # This comes last, so that the clone can move back after a failed repair.
+        if has_old_path:
+            subprocess.run([PYTHON, "-c", WRITE_ACTIVATE, VENV], check=True)
     except subprocess.CalledProcessError:
         # The parts that still work may be all that the user needs today.
         sys.stderr.write("The repair failed. The next start will try again, and needs a network.\n")

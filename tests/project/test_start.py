@@ -119,6 +119,27 @@ def test_a_moved_clone_gets_its_commands_back(clone, monkeypatch, capsys):
 
 
 @pytest.mark.slow
+def test_a_clone_can_move_back_after_a_failed_repair(clone, monkeypatch, capsys):
+    next(clone.parent.glob("*.whl")).unlink()
+    enter_clone(monkeypatch, clone.rename(clone.with_name("moved")))
+    start.repair()
+    assert "The repair failed" in capsys.readouterr().err
+    enter_clone(monkeypatch, start.ROOT.rename(clone))
+    assert run_tool() == bytes(start.VENV)
+
+
+@pytest.mark.slow
+def test_an_interrupted_repair_is_finished(clone, monkeypatch):
+    enter_clone(monkeypatch, clone.rename(clone.with_name("moved")))
+    (package,) = start.list_packages()
+    # pip has unpacked the wheel over the old files, but has not yet written the commands.
+    with ZipFile(next(clone.parent.glob("*.whl"))) as wheel:
+        wheel.extract(f"{package.name}/RECORD", package.parent)
+    start.repair()
+    assert run_tool() == bytes(start.VENV)
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("lost", [["INSTALLER"], ["INSTALLER", "RECORD", "METADATA"]])
 def test_an_interrupted_installation_is_finished_once_the_network_is_back(clone, lost, capsys):
     (package,), page = start.list_packages(), start.VENV / "share/page.html"

@@ -32,10 +32,17 @@ def add_client(
 ) -> None:
     """Draw the pod that sends the query."""
     address, room = path["client"], CLIENT_WIDTH - 34
-    name = shorten_name(pod.rpartition("/")[2], room, 12, True) if address else "no pod yet"
-    body = draw_heptagon(14, 19, tone=tone, style="solid" if address else "dashed")
-    body += draw_label(33, 15, name, room, size=12, bold=True)
-    body += draw_label(33, 30, shorten_name(node, room, 12), room, size=12, fill="muted")
+    name, style = (pod.rpartition("/")[2], "solid") if address else ("no pod yet", "dashed")
+    if measure_text(name, 12, True) <= room:
+        body = draw_heptagon(14, 19, tone=tone, style=style)
+        body += draw_label(33, 15, name, room, size=12, bold=True)
+        place = shorten_name(node, room, 12)
+    else:
+        # A generated name needs the whole width to keep its suffix, so the icon goes below it.
+        body, line = draw_heptagon(18, 27, r=9, tone=tone, style=style), CLIENT_WIDTH - 4
+        body += draw_label(2, 13, shorten_name(name, line, 12, True), line, size=12, bold=True)
+        place = "on " + shorten_name(node, room - measure_text("on ", 12), 12)
+    body += draw_label(33, 30, place, room, size=12, fill="muted")
     names = f"resolver/{node}", *get_packet_patterns(address)
     picture.put(
         "client",

@@ -168,6 +168,18 @@ def test_different_selectors_look_different(key, shape, count):
     assert not list(find_problems(cluster, picture, view.cursor.event))
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("app", ["web", "nginx-deployment"])
+def test_the_client_of_a_lookup_keeps_its_suffix(app):
+    cluster = campus.fork_empty()
+    cluster.kubectl(f"create deployment {app} --image=nginx --replicas=4")
+    cluster.settle()
+    cluster.dns.resolve("kubernetes", pod=f"deploy/{app}")
+    client = views.dns(cluster).picture().piece("client")
+    label = read_texts(client)[0]
+    assert label.startswith(app[:5]) and label.endswith(client.name[-5:])
+
+
 def test_a_narrow_chip_keeps_the_name_of_its_claim():
     chip = views.scheduler(campus.fork_deployed(), f"{campus.DATABASE}-0").picture().piece("rule/0")
     assert read_texts(chip) == ("claim data…postgresql-0",)

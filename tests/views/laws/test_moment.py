@@ -70,13 +70,15 @@ def check_request(session):
 
 
 def check_age(session):
-    """An earlier decision or lookup has its age, and a headline of its own."""
+    """An earlier lookup, or an earlier story's decision, has its age and its own headline."""
     view, trace = session.view, session.cluster.trace
     if session.tab not in ("scheduler", "dns") or view.frame.get("origin"):
         return
     cursor = view.cursor
     if cursor.shows == STEP and cursor.focus:
         is_old = get_time_ns(trace, cursor) - trace[cursor.focus - 1].ns >= SECOND
+        if session.tab == "scheduler":
+            is_old = is_old and cursor.focus < view.position.story.start
         assert ("ago." in read_headline(session)) == is_old
     elif session.tab == "scheduler" and view.frame["decided"]:
         assert any(view.frame["pod"] == one.subject.key for one in list_milestones(view))

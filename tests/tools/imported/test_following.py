@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import queue
+import threading
 import time
 from typing import Any
 
@@ -98,9 +99,17 @@ def mock(cluster, tmp_path, monkeypatch) -> Any:
 @pytest.fixture
 def live(mock) -> Any:
     """Follow the served cluster."""
+    earlier = set(threading.enumerate())
     found = Cluster.follow("prod", mock.kubeconfig)
     yield found
     found.unfollow()
+    # Python 3.11 leaks a socket that is reset before its TLS handshake, so the watches that are
+    # still connecting have to finish before the server closes.
+    mock.over.set()
+    deadline = time.monotonic() + 10
+    for thread in threading.enumerate():
+        if thread.name.startswith("watch ") and thread not in earlier:
+            thread.join(max(deadline - time.monotonic(), 0))
 
 
 def of_cluster(live: Cluster) -> list[Any]:

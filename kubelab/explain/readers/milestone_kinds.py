@@ -47,6 +47,7 @@ class Row(NamedTuple):
         is_general: Whether `why` says more than an example if the recorded reasons differ.
         is_ageless: Whether it adds nothing to call the pod new.
         names_node: Whether the text names the node, so that its kubelet is just "the kubelet".
+        is_policy: Whether `why` is how the built-in component decides, which another need not.
     """
 
     label: Text
@@ -67,6 +68,7 @@ class Row(NamedTuple):
     is_general: bool = False
     is_ageless: bool = False
     names_node: bool = False
+    is_policy: bool = False
 
 
 def choose_case(text: Text, values: Mapping[str, object]) -> str:
@@ -209,6 +211,7 @@ class MilestoneKind(Enum):
         note_is_news=False,
         is_general=True,
         addendum="{placement}",
+        is_policy=True,
     )
     CLAIM_BOUND = Row(
         "Bound",
@@ -231,6 +234,7 @@ class MilestoneKind(Enum):
         "Every node is ruled out: {rejections}",
         uses_decision=False,
         is_failure=True,
+        is_policy=True,
     )
     SCHEDULED = Row(
         "Scheduled",
@@ -249,6 +253,7 @@ class MilestoneKind(Enum):
         note_is_news=False,
         is_general=True,
         addendum={"is_decision_told": "", "": "{placement}"},
+        is_policy=True,
     )
     BLOCKED = Row(
         "Blocked",
@@ -317,6 +322,7 @@ class MilestoneKind(Enum):
         },
         uses_decision=False,
         importance=4,
+        is_policy=True,
     )
     READY = Row(
         "Ready",
@@ -329,6 +335,7 @@ class MilestoneKind(Enum):
         },
         uses_decision=False,
         importance=14,
+        is_policy=True,
     )
     REFRESHED = Row(
         "Files updated",
@@ -386,6 +393,7 @@ class MilestoneKind(Enum):
         "Pods unready",
         "{actor} mark{v} {who} as not Ready",
         {"is_probed": "The readiness probe keeps failing", "": "A container is not ready"},
+        is_policy=True,
     )
     # Its containers are ready, but its node or a readiness gate is not.
     MARKED_UNREADY = Row(
@@ -435,6 +443,7 @@ class MilestoneKind(Enum):
         },
         uses_decision=False,
         is_ageless=True,
+        is_policy=True,
     )
     CRASH_BACK_OFF = Row(
         "CrashLoopBackOff",
@@ -443,6 +452,7 @@ class MilestoneKind(Enum):
         uses_decision=False,
         importance=10,
         is_minor=True,
+        is_policy=True,
     )
 
     # The end of a pod.
@@ -513,6 +523,7 @@ class MilestoneKind(Enum):
         note_is_news=False,
         is_cumulative=True,
         is_general=True,
+        is_policy=True,
     )
     PORT = Row(
         "Port",

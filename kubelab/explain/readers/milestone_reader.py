@@ -20,11 +20,14 @@ from kubelab.explain.records.outages import list_unstarted_components
 from kubelab.explain.records.waits import MIN_WAIT_NS
 from kubelab.explain.records.writers import iter_causes
 from kubelab.sim.kernel import Event
+from kubelab.sim.links import get_role
 from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import EMPTY
 
 DEFAULT_ACCOUNT_KEY = "/registry/serviceaccounts/default/default"
+# A class that replaces a controller runs under its own name, but these keep the component's.
+REPLACEABLE_ROLES = ("scheduler", "kubelet")
 
 
 class MilestoneReader:
@@ -58,7 +61,14 @@ class MilestoneReader:
         self.events[event.id] = found[-1]
         self._written.update(one.subject for one in found if one.is_user)
         self.may_drop |= any(map(_may_cause_drops, found))
-        return [one._replace(cause=cause, qualifier=self._qualify(cluster, one)) for one in found]
+        return [
+            one._replace(
+                cause=cause,
+                qualifier=self._qualify(cluster, one),
+                stand_in=_find_stand_in(cluster, one),
+            )
+            for one in found
+        ]
 
     def _qualify(self, cluster: ClusterLike, milestone: Milestone) -> str:
         if milestone.kind is MilestoneKind.USER_CREATED:
@@ -198,6 +208,20 @@ class MilestoneReader:
         pod = find_object(cluster.at(event=milestone.event), "Pod", milestone.subject.key) or EMPTY
         is_new = get(pod, "metadata", "uid") in self._write_reader.new_pods
         return milestone._replace(workload=get_workload(pod), age=NEW if is_new else "")
+
+
+def _find_stand_in(cluster: ClusterLike, milestone: Milestone) -> str:
+    """Name the user's class that acts in place of the scheduler or a kubelet, if one does."""
+    role = get_role(milestone.actor)
+    if role not in REPLACEABLE_ROLES:
+        return ""
+    # The decision's own record still holds after the class has been replaced in turn.
+    if milestone.decided > cluster.trace.begins:
+        decision = cluster.trace[milestone.decided - 1]
+        if decision.target == milestone.actor and "stand_in" in decision.detail:
+            return str(decision.detail["stand_in"])
+    current = cluster.world.replacements.get(role)
+    return current.program.__name__ if current and current.since <= milestone.event else ""
 
 
 def _get_handled_key(event: Event) -> str:

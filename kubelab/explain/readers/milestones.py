@@ -57,6 +57,7 @@ class Milestone(NamedTuple):
         effects: What the API server added to the request, by the keys of `SERVER_EFFECTS`.
         qualifier: The namespace and a slash, if the subject's app has a namesake in another one.
         narration: What `c.tell` says about the event, for a row that has no text of its own.
+        stand_in: The name of the user's class, if one has replaced the actor.
     """
 
     event: int
@@ -77,6 +78,7 @@ class Milestone(NamedTuple):
     effects: Obj = EMPTY
     narration: str = ""
     qualifier: str = ""
+    stand_in: str = ""
 
     @property
     def row(self) -> Row:
@@ -108,6 +110,13 @@ class Milestone(NamedTuple):
         return self.row.topic == USER
 
     @property
+    def is_built_in(self) -> bool:
+        """Whether the actor is known to decide as Kubernetes does."""
+        if self.stand_in or self.actor == "cluster":
+            return False
+        return self.actor.startswith("outside/kube-") or not self.actor.startswith(OWN_CONTROLLERS)
+
+    @property
     def is_pod(self) -> bool:
         return self.subject.kind == "Pod"
 
@@ -136,7 +145,7 @@ class Milestone(NamedTuple):
     def key(self) -> tuple[object, ...]:
         """What milestones must have in common to be told in one clause."""
         # The same verb can take objects of several kinds, but pods have chapters of their own.
-        actor = get(self.values, "access", "user") or self.role
+        actor = get(self.values, "access", "user") or self.stand_in or self.role
         return actor, self.case, self.is_pod, "" if self.row.lists_notes else self.note
 
     @property

@@ -37,9 +37,11 @@ def find_request_start(trace: Trace, event: Event) -> Event | None:
 def get_author(write: Event) -> str:
     """Return the component that asked for a write, which etcd stored or the API server rejected.
 
-    This is the etcd member itself if it acted on its own, as it does when a lease expires.
+    This is the etcd member itself if it acted on its own, as it does when a lease expires. In a
+    followed cluster, it is `cluster` unless the object's `managedFields` name the writer.
     """
-    unrecorded = write.actor if write.verb == "request" else write.target
+    is_sender = write.verb == "request" or write.actor == "cluster"
+    unrecorded = write.actor if is_sender else write.target
     author = str(write.detail.get("author") or unrecorded)
     return "you" if author == "you/etcd" else author
 

@@ -32,14 +32,16 @@ def name_actors(group: Sequence[Milestone]) -> str:
     """Name who acts, to start a sentence. Only kubelets act together."""
     actors = sorted({one.actor for one in group}, key=get_natural_sort_key)
     is_placed = group[0].row.names_node and actors[0].startswith("kubelet/")
+    nodes = [one.partition("/")[2] for one in actors if one.startswith("kubelet/")]
+    place = f"{len(nodes)} nodes" if len(nodes) > 2 else join_names(nodes, empty="")
+    if stand_in := group[0].stand_in:
+        return f"{stand_in} on {place}" if place and not is_placed else stand_in
     if len(actors) == 1:
         return "The kubelet" if is_placed else describe_actor(actors[0])
     # "The kubelets on a and b pull x and y" would read as if a pulled x.
     if is_placed or len({one.note for one in group}) > 1:
         return "The kubelets"
-    if len(actors) > 2:
-        return f"The kubelets on {len(actors)} nodes"
-    return f"The kubelets on {join_names(one.partition('/')[2] for one in actors)}"
+    return f"The kubelets on {place}"
 
 
 def name_leader(group: Sequence[Milestone]) -> tuple[str, str]:

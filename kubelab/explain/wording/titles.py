@@ -73,13 +73,18 @@ def describe_reason(milestone: Milestone, *, is_plural: bool = False) -> str:
     """Give the reason that a milestone's actor recorded, or else the rule in its row."""
     if milestone.hold:
         return _describe_hold(milestone.hold)[1]
-    rule = _fill(milestone.row.why, [milestone])
+    rule = _write_rule([milestone])
     recorded = _describe_decision(milestone, has_rule=bool(rule), is_plural=is_plural)
     effects = [
         fill_template(SERVER_EFFECTS[name], {"value": value, "name": milestone.name})
         for name, value in milestone.effects.items()
     ]
     return join_sentences([recorded, *effects]) if effects else recorded or rule
+
+
+def _write_rule(group: Group) -> str:
+    first = group[0]
+    return "" if first.row.is_policy and not first.is_built_in else _fill(first.row.why, group)
 
 
 def _describe_decision(milestone: Milestone, *, has_rule: bool, is_plural: bool) -> str:
@@ -142,7 +147,7 @@ def _write_shared_reason(group: Group) -> str:
     if len(examples) == 1:
         return f"In each case, {to_lower(reasons[0])}" if others and has_pronoun else reasons[0]
     if first.row.is_general:
-        return _fill(first.row.why, group)
+        return _write_rule(group)
     is_sequence = first.source and all(one.source == first.source for one in group)
     if is_sequence and len(reasons) == 2 and len("".join(reasons)) < MAX_REASON_LENGTH:
         return join_sentences([reasons[0], f"Then {to_lower(reasons[1])}"])
@@ -333,7 +338,7 @@ def _quote_one(first: Milestone) -> str:
 # The placeholders that are made from a whole group, or that need more than a value's plain text.
 PHRASES: dict[str, Callable[[Group], str]] = {
     "actor": name_actors,
-    "v": lambda group: "s" if len({one.actor for one in group}) == 1 else "",
+    "v": lambda group: "s" if len({one.stand_in or one.actor for one in group}) == 1 else "",
     "s": lambda group: "" if _has_several_subjects(group) else "s",
     "noun": lambda group: "Pods" if group[0].is_pod else group[0].subject.kind,
     "notes": lambda group: join_names(_list_notes(group), 4),

@@ -14,11 +14,16 @@ from typing import Any, NamedTuple, Protocol
 
 from kubelab.api import kinds
 from kubelab.api.kinds import Kind
-from kubelab.api.objects import EMPTY, Obj, freeze, name_of
+from kubelab.api.objects import EMPTY, Obj, freeze, get, name_of
+from kubelab.control_plane.controllers.util.pods import is_terminating
+from kubelab.sim.links import OUTSIDE
 from kubelab.sim.templates import format_count
 from kubelab.tools.imported import change_summary
 from kubelab.tools.imported.interning import freeze_like
 from kubelab.tools.imported.watcher import WatchEvent
+
+# The components of a simulated cluster that stand for these field managers.
+COMPONENTS = {"kube-controller-manager": "controller-manager", "kube-scheduler": "scheduler"}
 
 
 class ObjectStore(Protocol):
@@ -110,11 +115,29 @@ def _build_summary(old: Obj | None, new: Obj | None, received: WatchEvent) -> Ob
     who = received.writer if new is None else change_summary.find_writer(old, new, received.writer)
     if who:
         summary["writer"] = who
+        if author := _find_author(old, new, who):
+            summary["author"] = author
     about = new or old or EMPTY
     summary |= {"version": received.version, "kind": about["kind"], "name": name_of(about)}
     if about["metadata"].get("namespace"):
         summary["namespace"] = about["metadata"]["namespace"]
     return freeze(summary)  # type: ignore[no-any-return]
+
+
+def _find_author(old: Obj | None, new: Obj | None, manager: str) -> str:
+    """Name the component that made a change, or return "" if `managedFields` cannot tell."""
+    if new is None:
+        # A deletion leaves no entry, so the last manager only wrote something earlier.
+        return ""
+    author = COMPONENTS.get(manager, f"{OUTSIDE}{manager}")
+    if manager == "kubelet" and new["kind"] in ("Pod", "Node"):
+        node = name_of(new) if new["kind"] == "Node" else get(new, "spec", "nodeName")
+        author = f"kubelet/{node}" if node else author
+    if old is None or any(old.get(one) != new[one] for one in new.keys() - {"metadata", "status"}):
+        return author
+    # Entries are dated to the second, so a tool can seem to have written the status that followed.
+    is_report = old.get("status") != new.get("status") and not author.startswith(OUTSIDE)
+    return author if is_report and is_terminating(old) == is_terminating(new) else ""
 
 
 def _diff_after_relist(kind: Kind, items: list[dict[str, Any]], store: ObjectStore) -> Change:

@@ -14,6 +14,7 @@ from kubelab import ApiError, Cluster, KubectlError, views
 from kubelab.cli.main import main
 from kubelab.tools.imported import watcher
 from tests.tools.imported.mock import Mock
+from tests.views.laws.steps import walk
 
 pytestmark = [pytest.mark.slow, pytest.mark.native]
 POD = {
@@ -137,6 +138,34 @@ def test_each_change_becomes_one_revision_and_one_event(mock, live):
     assert live.run_until("pod/web delete", 10)
     assert {method for method, _, _ in mock.asked} == {"GET"}
     assert not [path for path in mock.paths() if "secret" in path or "configmap" in path]
+
+
+@pytest.mark.parametrize("scheduler", ["default-scheduler", "packer"])
+def test_chapters_credit_the_writer_and_never_etcd(mock, live, scheduler):
+    pod = {**POD, "spec": {**POD["spec"], "schedulerName": scheduler}}
+    bound = {**pod, "spec": {**pod["spec"], "nodeName": "node-2"}}
+    status = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
+    mock.cluster.tell("pods", "ADDED", pod)
+    mock.cluster.tell("pods", "MODIFIED", bound)
+    mock.cluster.tell("pods", "MODIFIED", {**bound, "status": status}, "kubelet")
+    assert live.run_until("pod/web condition=Ready", 10)
+    # The kubelet is still the last manager of a pod that another client deletes.
+    mock.cluster.tell("pods", "DELETED", {**bound, "status": status}, "kubelet")
+    assert live.run_until("pod/web delete", 10)
+    live.settle()
+    view = views.architecture(live, by="chapter")
+    told = {one.title: one.why for one in view.chapters if one.events}
+    who = "packer" if scheduler == "packer" else "The scheduler"
+    assert list(told) == [
+        "helm creates pod web",
+        f"{who} assigns pod web to node-2",
+        "The kubelet on node-2 reports pod web Ready",
+        "The cluster deletes pod web",
+    ]
+    assert ("score" in told[f"{who} assigns pod web to node-2"]) == (scheduler != "packer")
+    for show in (views.architecture, views.etcd, views.scheduler, views.owners):
+        steps = walk(show(live, by="chapter").replay())
+        assert not [one.words for one in steps if "etcd-1" in one.words]
 
 
 def test_scheduling_decision_is_reconstructed(mock, live):

@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from datetime import datetime
-from typing import TYPE_CHECKING, NamedTuple
+from numbers import Integral
+from typing import NamedTuple
 
-from kubelab.api.helpers.origins import find_write_event
 from kubelab.api.objects import Obj, name_of, namespace_of
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.etcd.records import KeyValue
+from kubelab.control_plane.etcd.timeline import Timeline
 from kubelab.explain.records.writers import get_author
+from kubelab.sim.interface import arguments
 from kubelab.sim.interface.results import ResultList, display_briefly
 from kubelab.sim.interface.tables import Table, Tabular
+from kubelab.sim.kernel import Event
 from kubelab.sim.trace import format_time_of_day
-
-if TYPE_CHECKING:
-    from kubelab.cluster.inspection import InspectionMixin
 
 BOOKKEEPING_FIELDS = ("metadata.resourceVersion", "metadata.managedFields")
 NOISY_PREFIXES = ("/registry/leases/", "/registry/masterleases/", "/registry/events/")
@@ -131,23 +131,54 @@ def is_noise(change: Change) -> bool:
 
 
 def read_changes(
-    cluster: InspectionMixin, since: int, until: int, prefix: str = ""
+    cluster: Timeline, since: int | Event | None, until: int | Event | None, prefix: str = ""
 ) -> Iterator[Change]:
-    """Yield the writes under a key prefix after revision `since`, up to and including `until`."""
-    previous = cluster.at(revision=since)
-    for revision in range(since + 1, until + 1):
-        current = cluster.at(revision=revision)
-        for record in current._store.get_changes_at(revision):
+    """Yield the writes under a key prefix after `since`, up to and including `until`."""
+    # A restored etcd uses revisions again, so only an event can name the writes that it lost.
+    if isinstance(until, Event) and (earlier := cluster._find_replaced_timeline(None, until)):
+        if isinstance(since, Event) and since.id > until.id:
+            raise ValueError(f"since must not be after event {until.id}, got event {since.id}")
+        yield from read_changes(earlier, since, until, prefix)
+        return
+    if isinstance(since, Event) and (earlier := cluster._find_replaced_timeline(None, since)):
+        restored = cluster._get_initial_revision()
+        is_over = isinstance(until, Integral) and until <= restored
+        yield from read_changes(earlier, since, until if is_over else None, prefix)
+        if is_over:
+            return
+        since = restored
+    first = _parse_revision(cluster, since, "since", cluster._get_first_revision())
+    last = _parse_revision(
+        cluster, until, "until", int(cluster._get_latest_member().store.revision)
+    )
+    if first > last:
+        raise ValueError(f"since must not be after revision {last}, got {first}")
+    previous, _ = cluster._find_store(first, None)
+    for revision in range(first + 1, last + 1):
+        current, _ = cluster._find_store(revision, None)
+        for record in current.get_changes_at(revision):
             if record.key.startswith(prefix.encode()):
-                yield _build_change(cluster, previous._store.get(record.key, revision - 1), record)
+                yield _build_change(cluster, previous.get(record.key, revision - 1), record)
         previous = current
 
 
-def _build_change(cluster: InspectionMixin, old: KeyValue | None, new: KeyValue) -> Change:
+def _parse_revision(cluster: Timeline, value: int | Event | None, name: str, default: int) -> int:
+    if isinstance(value, Event):
+        return cluster._find_store(None, value)[1]
+    if value is None:
+        return default
+    first = cluster._get_first_revision()
+    if isinstance(value, int) and 1 <= value < first:
+        # This raises an error that explains why the revision is gone.
+        return cluster._find_store(value, None)[1]
+    return arguments.check_integer(value, name, first, cluster._get_latest_member().store.revision)
+
+
+def _build_change(cluster: Timeline, old: KeyValue | None, new: KeyValue) -> Change:
     before = etcd_keys.decode(old) if old else None
     after = etcd_keys.decode(new) if new.version else None
     obj, key = after or before, etcd_keys.decode_key(new.key)
-    event_id = find_write_event(cluster.world, new.mod_revision)
+    event_id = cluster._find_write(new)
     event = cluster.event(event_id) if event_id else None
     return Change(
         revision=new.mod_revision,

@@ -167,8 +167,7 @@ class FaultInjector(LinkFaultInjector):
     def add_member(self, name: str) -> None:
         """Set up a new etcd member, and add it to the API servers' endpoints."""
         self.note(member=name)
-        self.world.remove(name)
-        self.world.add(Member(name, joining=True), start=False)
+        Member(name, joining=True).replace_namesake(self.world)
         for server in [one for one in self.world.components if get_role(one) == "apiserver"]:
             if name not in self.world.components[server].members:
                 self.world.components[server].members += (name,)

@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, Any, cast
 from kubelab.api import references
 from kubelab.api.client.events import BUFFER_COMPONENT as SHARED
 from kubelab.api.errors import not_found, read_only_cluster
-from kubelab.api.helpers.origins import find_write_event
 from kubelab.api.kinds import Kind
 from kubelab.api.moments import warn_about_revisions
 from kubelab.api.references import NameOrObject
@@ -95,8 +94,8 @@ class InspectionMixin(Timeline):
         key = etcd_keys.build_key_path(kind, namespace, name)
         store, raw = self._get_latest_member().store, key.encode()
         past = store.past.get(raw)
-        last = store.latest.get(raw) or (past[-1][-1] if past else None)
-        write_event = find_write_event(self.world, last.mod_revision) if last is not None else None
+        last = store.latest.get(raw) or (past[-1][-1].get_record() if past else None)
+        write_event = self._find_write(last) if last is not None else None
         if write_event is not None:
             return self.world.trace[write_event - 1]
         if last is not None and self.history.begins:
@@ -105,10 +104,12 @@ class InspectionMixin(Timeline):
             # It has not changed since the cluster was opened, which is the first event.
             return self.world.trace[0]
         # An object that was deleted before the last compaction is only in the trace.
-        for _, event_id in reversed(self._get_write_log() if store.compacted > 0 else ()):
-            event = self.world.trace[event_id - 1]
-            if key in (event.detail.get("key"), *event.detail.get("keys", ())):
-                return event
+        logs = self._list_write_logs() if store.compacted > 0 else []
+        for revision in sorted({revision for log in logs for revision, _ in log}, reverse=True):
+            if event_id := self._find_first_apply(revision):
+                event = self.world.trace[event_id - 1]
+                if key in (event.detail.get("key"), *event.detail.get("keys", ())):
+                    return event
         if "/" not in what:
             raise ValueError(
                 f"{what!r} is not a valid object reference; include the kind, as in "
@@ -222,7 +223,7 @@ class InspectionMixin(Timeline):
         if not notices.is_called_by_user():
             # Views read many snapshots for each frame, and never display their lists.
             return Moment(store, revision)
-        when = find_write_event(self.world, revision) if event is None else event
+        when = self._find_write_at(revision) if event is None else event
         return DisplayedMoment(store, revision, self.event(when).ns if when else self.world.epoch)
 
     def changes(
@@ -259,33 +260,18 @@ class InspectionMixin(Timeline):
             >>> [change.what for change in c.changes(since=start) if change.action == "create"]
             ['pod/web-...']
         """
-        first = self._parse_revision(since, "since", self._get_first_revision())
-        last = self._parse_revision(until, "until", self.revision)
-        if first > last:
-            raise ValueError(f"since must not be after revision {last}, got {first}")
         prefix = (
             "" if kind is None else self.row_of(arguments.validate_text(kind, "kind", "Pod")).prefix
         )
         changes = [
             change
-            for change in read_changes(self, first, last, prefix)
+            for change in read_changes(self, since, until, prefix)
             if namespace in (None, change.namespace)
         ]
         if noise or prefix.startswith(NOISY_PREFIXES):
             return Changes(changes)
         relevant = [change for change in changes if not is_noise(change)]
         return Changes(relevant, hidden=len(changes) - len(relevant))
-
-    def _parse_revision(self, value: int | Event | None, name: str, default: int) -> int:
-        if isinstance(value, Event):
-            return self.at(event=value).revision
-        if value is None:
-            return default
-        first = self._get_first_revision()
-        if isinstance(value, int) and 1 <= value < first:
-            # This raises an error that explains why the revision is gone.
-            return self.at(revision=value).revision
-        return arguments.check_integer(value, name, first, self.revision)
 
     @property
     def machines(self) -> list[str]:

@@ -42,8 +42,7 @@ class EtcdFaultInjector(LinkFaultInjector):
         self.note(started=list(names))
         for name in names:
             if name not in self.world.components or is_announced(self.world, name):
-                self.world.remove(name)
-                self.world.add(Member(name, joining=True), start=False)
+                Member(name, joining=True).replace_namesake(self.world)
             self.world.begin(name)
 
     @staticmethod

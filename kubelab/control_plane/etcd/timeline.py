@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import bisect
 from functools import cached_property
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from kubelab.api.moments import resolve_moment
+from kubelab.control_plane.etcd.records import KeyValue, encode
 from kubelab.control_plane.etcd.status import is_election_due
 from kubelab.control_plane.etcd.store.mvcc import Store
 from kubelab.sim.interface import arguments, notices
@@ -15,6 +16,9 @@ from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.running.history import History
 from kubelab.sim.running.simulation import Simulation
 from kubelab.sim.trace import DISCARDED, Events
+
+if TYPE_CHECKING:
+    from kubelab.control_plane.etcd.server.member import Member
 
 MEMBER_NAMES = tuple(f"etcd-{number}" for number in range(1, 8))
 # A cluster counts as starting for this long, and beyond that until the user first acts.
@@ -64,8 +68,11 @@ class Timeline(Simulation):
         if replaced := self._find_replaced_timeline(revision, None):
             return replaced.find_revision_event(revision)
         self._check_revision(revision)
+        restored = self._get_restored_member()
+        if revision <= restored.restored_revision and (write := self._find_write_at(revision)):
+            return write
         last = len(self.trace)
-        first = min(max(1, self.history.begins, self._get_latest_member().replaced_event), last)
+        first = min(max(1, self.history.begins, restored.replaced_event), last)
         if revision < self._get_revision_after(max(first - 1, 0)):
             raise ValueError(f"revision {revision} comes from a backup, so no event stored it")
         return bisect.bisect_left(range(last), revision, first, key=self._get_revision_after)
@@ -139,8 +146,73 @@ class Timeline(Simulation):
         """The revisions that the user has asked for. In an old cluster, they outgrow the boot."""
         return set()
 
-    def _get_write_log(self) -> AppendOnlyLog[tuple[int, int]]:
-        return self._get_latest_member().written  # type: ignore[no-any-return]
+    def _list_members(self) -> list[Member]:
+        """Return the etcd members, including those that are stopped or have been removed."""
+        components, latest = self.world.components, self._get_latest_member()
+        names = dict.fromkeys((*MEMBER_NAMES, latest.name, *latest.raft.members))
+        return [cast("Member", components[name]) for name in names if name in components]
+
+    def _get_restored_member(self) -> Member:
+        """Return the member that was last restored from a backup, or any member if none was."""
+        return max(self._list_members(), key=lambda member: member.replaced_event)
+
+    def _list_write_logs(self) -> list[AppendOnlyLog[tuple[int, int]]]:
+        """Return every member's pairs of a revision and the event in which it applied it."""
+        members = self._list_members()
+        # A restored etcd uses revisions again, so a log that ends before the restore is void.
+        since = max(member.replaced_event for member in members)
+        logs = (log for member in members for log in (member.written, *member.inherited_writes))
+        return [log for log in logs if len(log) and log[-1][1] >= since]
+
+    def _get_initial_revision(self) -> int:
+        """Return the revision that etcd had when it was started, opened or last restored."""
+        return max(max(one.first_revision, one.restored_revision) for one in self._list_members())
+
+    def _find_write(self, record: KeyValue) -> int | None:
+        """Return the ID of the event that first stored a record, if this history has one."""
+        revision = record.mod_revision
+        if event := self._find_first_apply(revision):
+            return event
+        earlier = self._replay_before_restore()
+        while earlier is not None:
+            event = earlier._find_first_apply(revision)
+            # The backup may be of another cluster, or of the data before a still earlier restore.
+            if event and (event <= self.history.begins or earlier._has_written(record)):
+                return event
+            earlier = earlier._replay_before_restore()
+        return None
+
+    def _find_write_at(self, revision: int) -> int | None:
+        """Return the ID of the event that first stored a revision, if this history has one."""
+        if event := self._find_first_apply(revision):
+            return event
+        records = self._list_writes(revision)
+        return self._find_write(records[0]) if records else None
+
+    def _has_written(self, record: KeyValue) -> bool:
+        # A backup holds bytes, whereas a running member holds the objects themselves.
+        writes = self._list_writes(record.mod_revision)
+        return (record.key, encode(record.value)) in [(kv.key, encode(kv.value)) for kv in writes]
+
+    def _list_writes(self, revision: int) -> tuple[KeyValue, ...]:
+        return self._find_store(revision, None)[0].get_changes_at(revision)
+
+    def _find_first_apply(self, revision: int) -> int | None:
+        """Return the ID of the earliest event in which a member applied a revision.
+
+        A member that was stopped or cut off applies it again much later, when it catches up.
+        """
+        if revision <= self._get_initial_revision():
+            return None
+        rows = [
+            log[index]
+            for log in self._list_write_logs()
+            if (index := bisect.bisect_left(log, (revision, 0))) < len(log)
+        ]
+        applied, event = min(rows, key=lambda row: row[1], default=(0, None))
+        # Of the writes in a discarded part of the history, a log keeps only the last.
+        is_discarded = event is not None and event <= self.history.begins
+        return event if applied == revision or is_discarded else None
 
     def _get_latest_member(self) -> Any:
         """Return the etcd member with the highest revision, preferring those that are running."""
@@ -155,19 +227,19 @@ class Timeline(Simulation):
 
     def _get_revision_after(self, event: int) -> int:
         """Return the highest revision that any etcd member had applied just after an event."""
-        newest = self._get_latest_member()
-        revision = max(newest.first_revision, newest.restored_revision)
-        for name in dict.fromkeys(("etcd-1", newest.name, *newest.raft.members)):
-            written = getattr(self.world.components.get(name), "written", ())
+        revision = self._get_initial_revision()
+        for written in self._list_write_logs():
             if count := bisect.bisect_right(written, event, key=lambda row: row[1]):
                 revision = max(revision, written[count - 1][0])
-        return int(min(revision, newest.store.revision))
+        return int(min(revision, self._get_latest_member().store.revision))
 
     def _get_first_revision(self) -> int:
         """Return the oldest revision that can still be inspected."""
         if self.history.begins:
             return self._get_revision_after(self.history.begins)
-        return int(self._get_latest_member().first_revision)
+        # A member that was away when the cluster was saved starts at an older revision.
+        first = max(member.first_revision for member in self._list_members())
+        return min(first, int(self._get_latest_member().store.revision))
 
     def _list_causes(self, event: Event) -> Events:
         if event.verb == DISCARDED:
@@ -179,21 +251,30 @@ class Timeline(Simulation):
         self, revision: int | None, event: int | Event | None
     ) -> Timeline | None:
         """Return the timeline before etcd was restored from a backup, if a point lies in it."""
-        member = self._get_latest_member()
-        if member.replaced_event <= self.history.begins:
+        restored = self._get_restored_member()
+        if restored.replaced_event <= self.history.begins:
             return None
         if event is not None:
-            is_earlier = self.history.resolve_retained_event(event) < member.replaced_event
+            is_earlier = self.history.resolve_retained_event(event) < restored.replaced_event
         else:
-            oldest = min(member.restored_revision, member.store.compacted)
+            store = self._get_latest_member().store
+            oldest = min(restored.restored_revision, store.compacted)
             number = arguments.check_integer(revision, "revision")
-            is_earlier = not oldest <= number <= member.store.revision
-        if not is_earlier:
+            is_earlier = not oldest <= number <= store.revision
+        earlier = self._replay_before_restore() if is_earlier else None
+        if earlier is None:
             return None
-        earlier = Timeline()
-        earlier.history = self.history.replay_shared(member.replaced_event - 1)
         is_unused = revision is not None and revision > max(earlier.revision, self.revision)
         return None if is_unused else earlier
+
+    def _replay_before_restore(self) -> Timeline | None:
+        """Return the timeline up to the last restore of etcd, if this history has one."""
+        replaced_event = self._get_restored_member().replaced_event
+        if replaced_event <= self.history.begins:
+            return None
+        earlier = Timeline()
+        earlier.history = self.history.replay_shared(replaced_event - 1)
+        return earlier
 
     def _find_store(self, revision: int | None, event: int | Event | None) -> tuple[Store, int]:
         """Resolve the arguments of `at` to a revision and a store that still contains it."""

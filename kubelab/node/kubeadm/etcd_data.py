@@ -109,8 +109,7 @@ class DataDirectory:
         if not (text or joins) and DATABASE in runtime.generated_files:
             self.record(EMPTY_DATA, "empty")
         switches = world.switches.get(name, ())
-        world.remove(name)
-        world.add(fresh, start=False)
+        fresh.replace_namesake(world)
         if not joins and len(previous.written):
             fresh.mark_replacement()
         world.switches[name] = switches

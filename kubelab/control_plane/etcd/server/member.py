@@ -34,7 +34,7 @@ from kubelab.control_plane.etcd.server.watch_server import WatchServer
 from kubelab.control_plane.etcd.store import snapshot, txn
 from kubelab.control_plane.etcd.store.archive import Archive
 from kubelab.control_plane.etcd.store.mvcc import Store
-from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.kernel import SECOND, Event, World
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.records.metrics import Family
 from kubelab.sim.records.reasons import Origin, Subject
@@ -61,6 +61,8 @@ class Member(WatchServer):
         super().__init__(name, members=members, joining=joining, quota_bytes=quota_bytes)
         # Pairs of a revision and the event that wrote it, for inspecting the past.
         self.written: AppendOnlyLog[tuple[int, int]] = AppendOnlyLog()
+        # The same pairs from the members that had this name before, and lost their data.
+        self.inherited_writes: tuple[AppendOnlyLog[tuple[int, int]], ...] = ()
         self.archive = Archive()
         # The store's revision before the first event.
         self.first_revision = 1
@@ -375,8 +377,20 @@ class Member(WatchServer):
         self.store.cluster_id, self.store.member_id = ids
         self.is_log_replayable = False
 
+    def replace_namesake(self, world: World) -> None:
+        """Replace any member of the same name in a world, and keep its record of the past."""
+        previous = world.components.get(self.name)
+        if isinstance(previous, Member):
+            self.inherited_writes = (*previous.inherited_writes, previous.written)
+            self.first_revision = max(self.first_revision, previous.first_revision)
+            self.replaced_event = previous.replaced_event
+            self.restored_revision = previous.restored_revision
+        world.remove(self.name)
+        world.add(self, start=False)
+
     def mark_replacement(self) -> None:
         """Record that the store's history starts over in the current event."""
+        self.first_revision = min(self.first_revision, self.store.revision)
         self.restored_revision, self.replaced_event = self.store.revision, self.world.current or 0
         self.note(restored_revision=self.store.revision)
 

@@ -126,7 +126,7 @@ def open_dns_view(cluster: Any) -> View:
 
 # The view behind each tab that the playground used to have.
 SCENES: dict[str, Any] = {
-    "map": lambda c: views.architecture(c),
+    "map": lambda c: views.architecture(c, by="decision"),
     "cluster": lambda c: views.cluster(c, by="decision"),
     "scheduler": lambda c: views.scheduler(c, by="message"),
     "etcd": lambda c: views.etcd(c, "/registry/pods/", by="decision"),

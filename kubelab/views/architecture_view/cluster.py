@@ -35,13 +35,14 @@ NODE_COLUMNS = (
 
 
 def cluster(
-    cluster: ClusterLike, *, by: str = "decision", play: bool = False, projector: bool = False
+    cluster: ClusterLike, *, by: str | None = None, play: bool = False, projector: bool = False
 ) -> View:
     """Show which pods run on which nodes, and which component changes them.
 
     Args:
         cluster: The cluster.
-        by: The size of a step: `message`, `decision`, `chapter` or `outcome`.
+        by: The size of a step: `message`, `decision`, `chapter` or `outcome`. By default, the
+            buttons step by chapter, and `step` by decision.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 
@@ -54,7 +55,7 @@ def cluster(
     Example:
         >>> view = views.cluster(c).back()
     """
-    return View(cluster, KIND, {}, by=by, play=play, projector=projector)
+    return View(cluster, KIND, {}, by=by, python_by="decision", play=play, projector=projector)
 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> Frame:

@@ -27,7 +27,7 @@ from kubelab.views.core.view import Kind, View
 
 
 def architecture(
-    cluster: ClusterLike, *, by: str = "decision", play: bool = False, projector: bool = False
+    cluster: ClusterLike, *, by: str | None = None, play: bool = False, projector: bool = False
 ) -> View:
     """Show every component of the cluster on one map, with the messages between them.
 
@@ -37,7 +37,8 @@ def architecture(
         cluster: The cluster.
         by: The size of a step. `decision` stops at each decision and at the write that follows
             it. `message` also stops at each request and watch event. `outcome` runs the cluster
-            until it has settled. `chapter` goes to the next named part of the story.
+            until it has settled. `chapter` goes to the next named part of the story. By
+            default, the buttons step by chapter, and `step` by decision.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 
@@ -50,7 +51,7 @@ def architecture(
     Example:
         >>> view = views.architecture(c).mine().step(3)
     """
-    return View(cluster, KIND, {}, by=by, play=play, projector=projector)
+    return View(cluster, KIND, {}, by=by, python_by="decision", play=play, projector=projector)
 
 
 def describe_frame(data: Frame) -> Words:

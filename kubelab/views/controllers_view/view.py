@@ -61,7 +61,7 @@ def controllers(
     cluster: ClusterLike,
     controller: str | None = None,
     *,
-    by: str = "decision",
+    by: str | None = None,
     play: bool = False,
     projector: bool = False,
 ) -> View:
@@ -70,7 +70,8 @@ def controllers(
     Args:
         cluster: The cluster.
         controller: Show only this controller.
-        by: The size of a step: `message`, `decision`, `chapter` or `outcome`.
+        by: The size of a step: `message`, `decision`, `chapter` or `outcome`. By default, the
+            buttons step by chapter, and `step` by decision.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 
@@ -88,7 +89,15 @@ def controllers(
     known = sorted([*ACTORS, *own])
     if controller is not None and controller not in known:
         raise Misuse(f"unknown controller {controller!r}; expected one of {', '.join(known)}")
-    return View(cluster, KIND, {"controller": controller}, by=by, play=play, projector=projector)
+    return View(
+        cluster,
+        KIND,
+        {"controller": controller},
+        by=by,
+        python_by="decision",
+        play=play,
+        projector=projector,
+    )
 
 
 def is_reconciliation(event: Event, options: dict[str, Any]) -> bool:

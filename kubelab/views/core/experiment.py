@@ -81,7 +81,7 @@ def add_experiment(head: dict[str, Any], view: View, words: Words) -> None:
         head["headline"] = [[(what, "")], [(why, "")]]
         if head["console"]:
             head["console"]["preview"] = state["commands"]
-    elif "answer" in state and head["summary"] and head["by"] != BY_CHAPTER and head["focus"]:
+    elif "answer" in state and head["summary"] and view.by != BY_CHAPTER and head["focus"]:
         # In a view that goes write by write, the last step is the answer.
         step = head["sentence"] = header.describe_step(view, words)
         head["headline"] = headline.color_sentence(step)

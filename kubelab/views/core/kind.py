@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor
@@ -38,6 +38,13 @@ BY_CHAPTER = "chapter"
 
 # A function that reports which side of a line drawn across the picture a point is on.
 Side = Callable[[float, float], bool]
+
+
+class Size(NamedTuple):
+    """The size of a step. Without `by`, the buttons are *plain*: they keep to the story."""
+
+    by: str
+    is_plain: bool = False
 
 
 @dataclass(frozen=True)

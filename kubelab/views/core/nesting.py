@@ -34,6 +34,7 @@ class Nesting:
         "is_tab",
         "list_shared_controls",
         "note_display",
+        "open_tab",
         "outer",
         "outermost",
         "owner",
@@ -59,6 +60,11 @@ class Nesting:
     @property
     def outermost(self) -> View:
         return self.outer.outermost if self.outer else cast("View", self)
+
+    @property
+    def open_tab(self) -> View:
+        """The tab that a workbench displays, or else the view itself."""
+        return self.inner if self.inner is not None and self.inner.is_tab else cast("View", self)
 
     @property
     def owner(self) -> View:

@@ -1,7 +1,11 @@
 """`View`: one kind of picture of one cluster, with a cursor that you can move.
 
-Every button calls one of its methods. The `stepping` package moves the cursor, the view's `Kind`
-provides the picture, rendering.py adds the text around it, and widget.py displays it in a notebook.
+The `stepping` package moves the cursor, the view's `Kind` provides the picture, rendering.py adds
+the text around it, and widget.py displays it in a notebook.
+
+Without `by`, the buttons step by chapter, whereas `step` and the other methods that choose a stop
+take smaller steps, because a program may wait for a particular message. Each passes its size to the
+player. `end`, `replay` and the methods that run the clock keep the size of the latest move.
 """
 
 from __future__ import annotations
@@ -49,11 +53,12 @@ from kubelab.views.core.kind import (
     DETAIL_LEVELS,
     SWEEP,
     Kind,
+    Size,
     get_detail_levels,
 )
 from kubelab.views.core.nesting import Nesting
 from kubelab.views.core.quiz import CHOOSE, NEXT_ACTOR_QUIZ, QuizSession
-from kubelab.views.core.stepping import cursors, moves, plain, playback
+from kubelab.views.core.stepping import cursors, moves, playback
 from kubelab.views.core.stepping.player import Player
 from kubelab.views.core.stepping.position import Position
 from kubelab.views.core.stepping.results import Arrival
@@ -89,6 +94,7 @@ class View(Nesting, PublicApi):
         "follows_story",
         "forget_trace",
         "game",
+        "go_to",
         "go_to_chapter",
         "guess",
         "has_acted",
@@ -104,13 +110,16 @@ class View(Nesting, PublicApi):
         "parts",
         "picture",
         "pinned",
+        "play_once",
         "player",
         "position",
         "preview",
         "projector",
         "refresh",
         "scrub",
+        "set_button_size",
         "state",
+        "step_once",
         "step_size",
         "stops",
         "tables",
@@ -127,18 +136,19 @@ class View(Nesting, PublicApi):
         options: dict[str, Any],
         *,
         by: str | None = "message",
+        python_by: str = "message",
         play: bool = False,
         projector: bool = False,
     ) -> None:
-        # Without `by`, a view opens on the story and steps by chapter, until Python moves it.
-        self.is_plain = by is None and not play
-        if by is None:
-            by = BY_CHAPTER if self.is_plain else DETAIL_LEVELS[0]
-        check_detail_level(kind, by)
+        if by is not None:
+            button_size, python_by = Size(by), BY_CHAPTER
+        else:
+            # A quiz asks about the small steps.
+            button_size = Size(python_by) if play else Size(BY_CHAPTER, is_plain=True)
+        check_detail_level(kind, button_size.by)
         self.cluster: Any = require_cluster(cluster, kind.name)
         self.kind = kind
         self.options = options
-        self.by = by
         self.alert = ""
         self.drawn_controls: dict[str, Control] = {}
         # Once a control has run a command, the command line stays, and with it Undo.
@@ -156,7 +166,7 @@ class View(Nesting, PublicApi):
         # The options with which the stops of each step size were selected.
         self._stop_options: dict[str, object] = {}
         self._renderer = Renderer(self)
-        self.player = Player(self)
+        self.player = Player(self, button_size, python_by)
         with lock_of(cluster):
             self.desk = get_desk(cluster)
             self.desk.join(self)
@@ -172,6 +182,20 @@ class View(Nesting, PublicApi):
                 self.game.begin(self)
 
     # Where the view is.
+
+    @property
+    def by(self) -> str:
+        """The size of the latest move. Setting it has the effect of the argument `by`."""
+        return self.player.size.by
+
+    @by.setter
+    def by(self, by: str) -> None:
+        self.player.size = self.player.button_size = Size(by)
+        self.player.python_by = BY_CHAPTER
+
+    @property
+    def is_plain(self) -> bool:
+        return self.player.size.is_plain
 
     @property
     def position(self) -> Position:
@@ -268,13 +292,24 @@ class View(Nesting, PublicApi):
         Example:
             >>> result = views.cluster(c).step(2)
         """
-        plain.prepare_step(self)
+        return self._advance(View.step_once, require_integer(n))
+
+    def _advance(self, move: Callable[[View], None], count: int) -> View:
+        """Repeat a forward move for Python."""
         with self.player.moving(keeps_quiz=True):
-            for _ in range(require_integer(n)):
-                self._step_once()
+            self.player.prepare_step(self.player.python_size)
+            for _ in range(count):
+                move(self)
         return self
 
-    def _step_once(self) -> None:
+    def _move(self, move: Callable[[View], object]) -> View:
+        """Make any other move for Python."""
+        with self.player.moving():
+            self.player.set_size(self.player.python_size)
+            move(self)
+        return self
+
+    def step_once(self) -> None:
         if experiment := get_open_experiment(self):
             experiment.run(self)
         elif self.game is not None and self.game.is_open():
@@ -296,11 +331,13 @@ class View(Nesting, PublicApi):
         Example:
             >>> result = views.cluster(c).back(2)
         """
-        plain.leave_chapters(self)
-        with self.player.moving():
-            for _ in range(require_integer(n)):
-                self.player.back()
-        return self
+        count = require_integer(n)
+
+        def go_back(view: View) -> None:
+            for _ in range(count):
+                view.player.back()
+
+        return self._move(go_back)
 
     def end(self) -> View:
         """Skip to the end of the story, advancing the cluster as far as that takes.
@@ -314,7 +351,9 @@ class View(Nesting, PublicApi):
             >>> result = views.architecture(c, by="chapter").end()
         """
         if self.by == SWEEP or self.game is not None:
-            return self.step()
+            with self.player.moving(keeps_quiz=True):
+                self.step_once()
+            return self
         with self.player.moving():
             if experiment := get_open_experiment(self):
                 experiment.run(self)
@@ -337,11 +376,11 @@ class View(Nesting, PublicApi):
             >>> result = views.architecture(c, by="chapter").play(2)
         """
         validate_number(seconds, "seconds")
-        plain.prepare_step(self)
-        with self.player.moving(keeps_quiz=True):
-            if self.player.pending or not playback.play_for(self, seconds):
-                self._step_once()
-        return self
+        return self._advance(lambda view: view.play_once(seconds), 1)
+
+    def play_once(self, seconds: float) -> None:
+        if self.player.pending or not playback.play_for(self, seconds):
+            self.step_once()
 
     def first(self) -> View:
         """Go to the beginning of the history.
@@ -352,7 +391,6 @@ class View(Nesting, PublicApi):
         Example:
             >>> result = views.cluster(c).first()
         """
-        plain.leave_chapters(self)
         return self._go(moves.go_to_first)
 
     def mine(self) -> View:
@@ -364,7 +402,6 @@ class View(Nesting, PublicApi):
         Example:
             >>> result = views.cluster(c).mine()
         """
-        plain.leave_chapters(self)
         return self._go(moves.go_to_last_action)
 
     def replay(self) -> View:
@@ -376,7 +413,7 @@ class View(Nesting, PublicApi):
         Example:
             >>> result = views.architecture(c, by="chapter").replay().step()
         """
-        return self._go(moves.replay)
+        return self.go_to(moves.replay)
 
     def open_chapter(self, index: int) -> View:
         """Go to the first step of a chapter. From there, `step` moves through its decisions.
@@ -393,20 +430,30 @@ class View(Nesting, PublicApi):
         Example:
             >>> result = views.architecture(c, by="chapter").open_chapter(0)
         """
-        self.go_to_chapter(index)
-        # Smaller steps have no tour, so they number only the chapters of one subject or story.
-        chapters, index = self.player.stepper.locate()
-        is_write = self.cursor.is_brief and not self.kind.stages
-        if self.by == BY_CHAPTER:
-            self.by = DETAIL_LEVELS[0] if plain.needs_messages(self) else self.step_size
+        player = self.player
+        with player.moving():
+            player.set_size(player.button_size)
+            player.open_step(moves.go_to_chapter(self, index, moves.list_seen_steps(self)))
+            if self.by != BY_CHAPTER:
+                return self
+            # Smaller steps have no tour, so they number only the chapters of one subject or story.
+            chapters, index = player.stepper.locate()
+            is_write = self.cursor.is_brief and not self.kind.stages
+            if player.python_by == BY_CHAPTER:
+                player.python_by = self.step_size
+            player.size = player.python_size
             # A single write has no smaller steps, and the story may count it as its ending.
             if index < len(chapters) and not is_write:
-                self.go_to_chapter(index)
+                player.open_step(moves.go_to_chapter(self, index))
         return self
 
     def go_to_chapter(self, index: int) -> View:
-        """Go to a chapter without changing the size of a step."""
-        return self._go(lambda view: moves.go_to_chapter(view, index))
+        """Go to a chapter on the track, which may be that of Python's steps, as a click does."""
+        with self.player.moving():
+            track = moves.list_track(self)
+            self.player.size = self.player.button_size
+            self.player.open_step(moves.go_to_chapter(self, index, track))
+        return self
 
     def now(self) -> View:
         """Return to the present.
@@ -436,12 +483,10 @@ class View(Nesting, PublicApi):
             >>> result = views.cluster(c).jump(revision=100)
         """
         number = require_moment(self.cluster, event, revision, "revision")
-        plain.leave_chapters(self)
         return self._go(lambda view: moves.go_to_event(view, number))
 
     def scrub(self, event: int) -> View:
         """Go to one of the view's stops."""
-        plain.leave_chapters(self)
         return self._go(lambda view: Arrival(cursors.at_stop(view, event)))
 
     def run(self, seconds: float) -> View:
@@ -490,13 +535,13 @@ class View(Nesting, PublicApi):
 
     def act(self) -> View:
         """Run the action of the view's own button."""
-        plain.leave_chapters(self)
-        with self.player.moving():
-            self.player.go(moves.act(self), is_news=True)
-            self.player.is_fresh = True
-        return self
+        return self._move(lambda view: view.player.act())
 
     def _go(self, find: Callable[[View], Arrival]) -> View:
+        return self._move(lambda view: view.player.open_step(find(view)))
+
+    def go_to(self, find: Callable[[View], Arrival]) -> View:
+        """Go to the step that a function finds, in the size of the latest move."""
         with self.player.moving():
             self.player.open_step(find(self))
         return self
@@ -530,9 +575,12 @@ class View(Nesting, PublicApi):
 
     def copy_for(self, cluster: ClusterLike) -> View:
         """Create the same kind of view for a cluster."""
-        by = DETAIL_LEVELS[0] if self.by == SWEEP else self.by
-        is_plain = self.is_plain and by == BY_CHAPTER
-        return View(cluster, self.kind, dict(self.options), by=None if is_plain else by)
+        size = self.player.button_size
+        by = DETAIL_LEVELS[0] if size.by == SWEEP else size.by
+        is_plain = size.is_plain and by == BY_CHAPTER
+        twin = View(cluster, self.kind, dict(self.options), by=None if is_plain else by)
+        twin.player.python_by = self.player.python_by
+        return twin
 
     def duplicate(self, cluster: ClusterLike) -> View:
         """Copy this view at its current step, for a cluster that has the same past."""
@@ -594,13 +642,17 @@ class View(Nesting, PublicApi):
         return self.now()
 
     def climb(self, by: str) -> View:
-        """Change the level of detail to `message`, `decision`, `outcome` or, if supported,
-        `chapter` or `sweep`.
-        """
+        """Change the size of a step for the buttons and for Python, as the argument `by` does."""
         check_detail_level(self.kind, by)
-        plain.leave_chapters(self)
         self.by = by
-        self.player.forget_steps()
+        return self.set_button_size(by)
+
+    def set_button_size(self, by: str) -> View:
+        """Carry out the choice in the menu Step size."""
+        check_detail_level(self.kind, by)
+        player = self.player
+        player.size = player.button_size = player.button_size._replace(by=by)
+        player.forget_steps()
         if self.game is not None:
             self.game.begin(self)
         self.desk.refresh()
@@ -741,17 +793,10 @@ class View(Nesting, PublicApi):
         return self
 
     def use(self, name: str, value: Value = "") -> View:
-        """Use a control, and return the view in which it took effect: in the past, a fork."""
-        plain.leave_chapters(self)
+        """Use a control from Python, and return the view in which it took effect."""
         with lock_of(self.cluster):
-            control = dispatch.find_control(self, name) or Control(name, "")
-            if control.run is None:
-                where = dispatch.apply_setting(self, control, value)
-            else:
-                needs_fork = self.is_past or getattr(self.cluster, "followed", False)
-                target = dispatch.COPY if needs_fork else dispatch.NOW
-                where, _ = dispatch.run_control(self, control, value, target)
-            where.refresh()
+            self.player.set_size(self.player.python_size)
+            where = dispatch.use_control(self, name, value)
         self.bring_output()
         return where
 
@@ -797,12 +842,14 @@ class View(Nesting, PublicApi):
             >>> views.architecture(c, by="chapter").step(2).chapters[-1].title
             'The ReplicaSet controller creates 3 new pods of web'
         """
-        with lock_of(self.cluster):
-            self.player.catch_up()
-            chapters = Chapters(moves.locate(self)[0])
-            has_own_steps = moves.shows_stage(self) or self.player.tour.find_index() is not None
+        if self.open_tab is not self and self.open_tab.kind.has_chapters:
+            return self.open_tab.chapters
+        with self.player.reading(self.player.button_size):
+            steps = moves.list_seen_steps(self)
+            chapters = Chapters(steps.chapters)
+            has_own_steps = moves.shows_stage(self) or self.player.tour.covers_view()
             for index, chapter in enumerate(chapters if has_own_steps else ()):
-                cursor = moves.find_chapter(self, index).cursor
+                cursor = steps.find(index).cursor
                 if cursor.shows != STEP:
                     continue
                 text = self._describe_step(cursor, BY_CHAPTER)
@@ -855,11 +902,13 @@ class View(Nesting, PublicApi):
             >>> result = views.cluster(c).story()
         """
         with lock_of(self.cluster):
-            return Text(causes.format_causes(self.cluster, self.cursor.focus))
+            return Text(causes.format_causes(self.cluster, self.get_content().cursor.focus))
 
     @property
     def told(self) -> str:
         """The sentence that describes the current step, preceded by its time."""
+        if self.open_tab is not self:
+            return self.open_tab.told
         self.player.catch_up()
         cursor = self.cursor
         if self.by in (BY_CHAPTER, SWEEP):
@@ -923,7 +972,7 @@ class View(Nesting, PublicApi):
     def __repr__(self) -> str:
         if guesses.is_rejected_by_container(sys._getframe(1)):
             return f"of kubelab; {guesses.WIDGET_ADVICE}"
-        return still.render_text(self.get_content().state())
+        return still.render_text(self.open_tab.state())
 
 
 def check_detail_level(kind: Kind, by: str) -> None:

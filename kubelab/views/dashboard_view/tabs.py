@@ -13,7 +13,7 @@ from kubelab.explain.past import find_object
 from kubelab.views.core.controls.traffic import get_service_url
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
-from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.kind import BY_CHAPTER, Size
 from kubelab.views.core.view import View
 
 MAP = "map"
@@ -25,6 +25,8 @@ OTHER_TABS = ("traffic", "request", "owners", "controllers", "timeline", "why")
 TABS = (*MAIN_TABS, *HOMES, *OTHER_TABS)
 # These views turn to the subject of each new action.
 SUBJECT_TABS = ("scheduler", "etcd", "kubelet", "node")
+# In a question, these views go write by write or decision by decision.
+DECISION_TABS = ("etcd", "owners", "controllers")
 
 
 def list_tabs(
@@ -72,15 +74,12 @@ def _create_view(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
     if tab == "why":
         return answers.open_explanation(cluster, cursor) or views.timeline(cluster)
     openers: dict[str, Callable[[ClusterLike], View]] = {
-        "scheduler": partial(views.scheduler, by=BY_CHAPTER),
-        "etcd": partial(views.etcd, by="decision"),
-        "raft": partial(views.raft, by=BY_CHAPTER),
-        "dns": partial(views.dns, by=BY_CHAPTER),
         "traffic": views.load,
         "request": partial(_open_request, kind=kind, name=name),
-        **dict.fromkeys(("node", "kubelet"), partial(views.kubelet, by=BY_CHAPTER)),
+        "node": views.kubelet,
     }
     view = (openers.get(tab) or getattr(views, tab))(cluster)
+    _choose_sizes(view, tab)
     if tab in SUBJECT_TABS:
         view.player.narrow = partial(_choose_options, tab)
     if asked := _get_question_options(view, tab):
@@ -89,6 +88,19 @@ def _create_view(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
         view.player.follow_subject()
     narrowed = answers.choose_tab_view(cluster, tab, cursor)
     return view.change(**narrowed) if narrowed else view
+
+
+def _choose_sizes(view: View, tab: str) -> None:
+    """Let a tab step by chapter. It is not plain, because the workbench chooses its subject."""
+    player = view.player
+    if not view.kind.has_chapters:
+        return
+    if view.desk.experiment:
+        # Links, slides and recordings number the steps of a question, so all of them agree.
+        view.by = "decision" if tab in DECISION_TABS else BY_CHAPTER
+    else:
+        player.size = player.button_size = Size(BY_CHAPTER)
+    player.follow()
 
 
 def _get_question_options(view: View, tab: str) -> Mapping[str, object]:
@@ -117,6 +129,6 @@ def _open_request(cluster: ClusterLike, kind: str, name: str) -> View:
     running = [key for key in ("default/client", *apps) if key in clients]
     client = max(running, key=lambda key: is_ready(clients[key]), default="client")
     client = name if kind == "Pod" and name in clients else client
-    view = views.traffic(cluster, client, by=BY_CHAPTER)
+    view = views.traffic(cluster, client)
     service = find_object(cluster.moment(), kind, name) if kind == "Service" else None
     return view.change(url=get_service_url(service)) if service else view

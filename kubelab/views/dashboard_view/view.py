@@ -1,12 +1,13 @@
 """The workbench: the map and the other views in one widget, with Add, Undo and Save.
 
 Each tab is an ordinary view of the same cluster, so the tabs share its selection and its position.
-The workbench itself is a view of the map, whose methods move all of them.
+The workbench's methods move the tab that is open. It is itself a view of the map, which supplies
+its `frame`, and the stops that Python takes on the Map tab or where a tab has nothing to show.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -21,13 +22,15 @@ from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.views.architecture_view.picture.drawing import draw
 from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter
 from kubelab.views.architecture_view.view import KIND as ARCHITECTURE
-from kubelab.views.core.arguments import require_one_of
-from kubelab.views.core.controls import additions
+from kubelab.views.core.arguments import Misuse, require_one_of
+from kubelab.views.core.controls import additions, dispatch
 from kubelab.views.core.controls.control import Control, Value
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk, lock_of
 from kubelab.views.core.drawing.picture import Picture
+from kubelab.views.core.kind import get_detail_levels
+from kubelab.views.core.stepping import by_stop
 from kubelab.views.core.stepping.landing import are_alike
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view import questions
@@ -56,7 +59,8 @@ def dashboard(
     Args:
         cluster: The cluster.
         by: The size of a step: `message`, `decision`, `chapter` or `outcome`. By default, the
-            buttons step by chapter and the `step` method by decision.
+            buttons step by chapter. The `step` method moves the tab that is open: the map by
+            decision, and any other view as it does on its own.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 
@@ -148,16 +152,13 @@ class Workbench(View):
     def _ask(self, question: View) -> None:
         """Show a question's view as a fork is shown, inside the tab that it belongs to."""
         assert question.desk.experiment is not None
-        self._get_tab_view().show_inside(None)
+        self.open_tab.show_inside(None)
         self.select("tab", question.desk.experiment.tab)
         question.has_acted = True
-        self._get_tab_view().show_inside(question)
-
-    def _get_tab_view(self) -> View:
-        return self.inner if self.inner is not None and self.inner.is_tab else self
+        self.open_tab.show_inside(question)
 
     def _switch_to(self, tab: str) -> None:
-        previous = self._get_tab_view()
+        previous = self.open_tab
         previous.player.catch_up()
         shown = self.innermost.owner
         if self._views is None and previous is not self:
@@ -195,11 +196,57 @@ class Workbench(View):
             # A new view would otherwise bring a running cluster's views back from the past.
             self.desk.position.move(self.desk.position.cursor)
             self._views[tab] = open_tab(self.cluster, tab, cursor), subject
-            self._views[tab][0].has_acted = True
+            view = self._views[tab][0]
+            view.has_acted = True
+            is_given = not (self.steps_by_chapter or self.game or view.desk.experiment)
+            if is_given and self.by in get_detail_levels(view.kind):
+                # The size that was asked for also holds for Python in the other tabs.
+                view.player.python_by = self.by
         return self._views[tab][0]
 
     def end(self) -> View:
-        View.end(self._get_tab_view())
+        View.end(self.open_tab)
+        return self
+
+    def replay(self) -> View:
+        mover = self._get_mover()
+        View.replay(mover)
+        return self._show_own_step() if mover is self else self
+
+    def open_chapter(self, index: int) -> View:
+        tab = self.open_tab
+        mover = self._get_mover() if tab.kind.has_chapters else self
+        View.open_chapter(mover, index)
+        return self._show_own_step() if mover is self else self
+
+    def _get_mover(self) -> View:
+        # A quiz belongs to the map, whichever tab is open.
+        return self if self.game is not None else self.get_content()
+
+    def _move(self, move: Callable[[View], object]) -> View:
+        mover = self._get_mover()
+        View._move(mover, move)
+        return self._show_own_step() if mover is self else self
+
+    def _advance(self, move: Callable[[View], None], count: int) -> View:
+        tab = self._get_mover()
+        with lock_of(self.cluster):
+            while count > 0 and tab is not self and _try_advance(tab, move):
+                count -= 1
+            if tab is not self and count <= 0:
+                return self
+            super()._advance(move, count)
+            return self._show_own_step()
+
+    def _show_own_step(self) -> View:
+        """Show a step that the workbench has taken in the Map tab, which has the same picture."""
+        tab = self.open_tab
+        if self.tab == MAP and tab is not self:
+            tab.player.size, tab.player.arrival = self.player.size, self.player.arrival
+            tab.player.is_fresh, tab.alert = self.player.is_fresh, self.alert
+            tab.player.is_between_steps = self.player.is_between_steps
+            tab.refresh()
+            self.bring_output()
         return self
 
     def get_content(self) -> View:
@@ -210,7 +257,9 @@ class Workbench(View):
 
     def use(self, name: str, value: Value = "") -> View:
         content = self.get_content()
-        result = View.use(content, name, value)
+        with lock_of(self.cluster):
+            result = dispatch.use_control(content, name, value)
+        self.bring_output()
         return self if result is content else result
 
     def copy_for(self, cluster: ClusterLike) -> View:
@@ -256,6 +305,26 @@ class Workbench(View):
         links = list_links(shown, self.tab, partial(self.select, "tab"))
         links += [questions.DEPLOY_WEB] if self._shows_start(shown) else []
         return [add, *links, additions.WAIT, build_save_form(shown)]
+
+
+def _try_advance(tab: View, move: Callable[[View], None]) -> bool:
+    """Move a tab forward for Python. Return False if it has nothing to step through."""
+    player, size = tab.player, len(tab.cluster.trace)
+    with player.reading(player.python_size):
+        # The search for a lookup that may never come would run the whole story in one step.
+        is_idle = tab.kind.action and tab.follows_story and not by_stop.has_next(tab)
+        origin = tab.cursor
+    if is_idle and not tab.desk.experiment:
+        return False
+    try:
+        tab._advance(move, 1)
+    except Misuse:
+        if tab.desk.experiment:
+            raise
+        # The tab has no request that it could send.
+        return False
+    is_stuck = player.arrival.notice and tab.cursor.order == origin.order
+    return not is_stuck or len(tab.cluster.trace) > size or tab.desk.experiment is not None
 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:

@@ -21,7 +21,7 @@ from kubelab.views.core.controls.control import (
     parse_count,
     parse_word,
 )
-from kubelab.views.core.controls.dispatch import show_action
+from kubelab.views.core.controls.dispatch import show_action, use_control
 from kubelab.views.core.controls.objects import add_prefix, list_repairs
 from kubelab.views.core.drawing.fonts import measure_text
 from kubelab.views.core.drawing.picture import STACK_BELOW
@@ -264,14 +264,14 @@ def list_filters(frame: dict[str, Any], options: dict[str, Any]) -> list[Control
 
 
 def _open(view: View, folder: str) -> None:
-    view.use("prefix", folder)
+    use_control(view, "prefix", folder)
 
 
 def _apply_filters(view: View, **values: str) -> None:
     # The revisions on offer belong to the current prefix, so the comparison comes first.
     for field in reversed(list_filters(view.frame, view.options)):
         if values[field.name] != field.value:
-            view.use(field.name, values[field.name])
+            use_control(view, field.name, values[field.name])
 
 
 def _has_members(view: View) -> bool:

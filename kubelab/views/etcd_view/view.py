@@ -8,6 +8,7 @@ a fault from the Members menu. That menu cannot add a member to a kubeadm cluste
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
@@ -21,6 +22,7 @@ from kubelab.views.core.drawing.palette import get_actor
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection import health
 from kubelab.views.core.inspection.etcd_journal import get_journal, is_visible
+from kubelab.views.core.stepping import moves
 from kubelab.views.core.view import Kind, View
 from kubelab.views.entries import describe_key
 from kubelab.views.etcd_view import controls, drawing, model
@@ -295,7 +297,7 @@ def on_pick(view: View, kind: str, name: str) -> bool:
     entries = get_journal(view.cluster).iter_entries_before(view.cursor.event, {"noise": True})
     if entry := next((one for one in entries if one.name == name), None):
         view.options = {**view.options, "browsing": None}
-        view.jump(entry.event)
+        view.go_to(partial(moves.go_to_event, event=entry.event))
     return entry is not None
 
 

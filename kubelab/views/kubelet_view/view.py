@@ -80,7 +80,7 @@ def kubelet(
     pod: NameOrObject | None = None,
     *,
     namespace: str | None = None,
-    by: str = "message",
+    by: str | None = None,
     play: bool = False,
     projector: bool = False,
 ) -> View:
@@ -91,7 +91,8 @@ def kubelet(
         pod: The pod, as `web`, `shop/web` or `deploy/web`. By default, the view opens on a pod
             that is in trouble, or else on the newest. Each step shows the pod that it is about.
         namespace: The namespace of the pod, if its name does not include one.
-        by: The size of a step: `message`, `decision`, `chapter` or `outcome`.
+        by: The size of a step: `message`, `decision`, `chapter` or `outcome`. By default, the
+            buttons step by chapter, and `step` by message.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 

@@ -88,7 +88,7 @@ def owners(
     cluster: ClusterLike,
     namespace: str | None = None,
     *,
-    by: str = "decision",
+    by: str | None = None,
     play: bool = False,
     projector: bool = False,
 ) -> View:
@@ -97,7 +97,8 @@ def owners(
     Args:
         cluster: The cluster.
         namespace: The namespace. The default is all except the system namespaces.
-        by: The size of a step: `message`, `decision`, `chapter` or `outcome`.
+        by: The size of a step: `message`, `decision`, `chapter` or `outcome`. By default, the
+            buttons step by chapter, and `step` by decision.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 
@@ -115,6 +116,7 @@ def owners(
         KIND,
         {"namespace": namespace and require_string(namespace, "a namespace")},
         by=by,
+        python_by="decision",
         play=play,
         projector=projector,
     )

@@ -67,7 +67,7 @@ def raft(
     cluster: ClusterLike,
     *,
     beats: bool = False,
-    by: str = "message",
+    by: str | None = None,
     play: bool = False,
     projector: bool = False,
 ) -> View:
@@ -77,7 +77,8 @@ def raft(
         cluster: The cluster, or a standalone `EtcdCluster`.
         beats: Whether steps by message include heartbeats, and the cluster's own writes.
         by: The size of a step: `message`, `decision`, `chapter` or `outcome`, or `sweep` to
-            compare alternatives.
+            compare alternatives. By default, the buttons step by chapter, and `step` by message.
+            With `beats`, both step by message.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 
@@ -90,6 +91,9 @@ def raft(
     Example:
         >>> view = views.raft(c).back()
     """
+    if beats and by is None:
+        # No chapter tells a heartbeat.
+        by = "message"
     return View(cluster, KIND, {"beats": beats}, by=by, play=play, projector=projector)
 
 

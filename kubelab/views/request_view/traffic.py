@@ -84,7 +84,7 @@ def traffic(
     protocol: str = "TCP",
     *,
     namespace: str | None = None,
-    by: str = "message",
+    by: str | None = None,
     play: bool = False,
     projector: bool = False,
 ) -> View:
@@ -96,8 +96,8 @@ def traffic(
         url: The URL to request. By default, the view follows the requests that the pod sends.
         protocol: `TCP`, `UDP` or `SCTP`.
         namespace: The namespace of the pod, if its name does not include one.
-        by: The size of a step: `message`, `decision` or `outcome`, or `sweep` to compare
-            alternatives.
+        by: The size of a step: `message`, `decision`, `chapter` or `outcome`, or `sweep` to compare
+            alternatives. By default, the buttons step by chapter, and `step` by message.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 

@@ -145,6 +145,18 @@ def find_control(view: View, name: str) -> Control | None:
     return next((one for one in iter_controls(controls) if one.name == name), None)
 
 
+def use_control(view: View, name: str, value: Value) -> View:
+    """Use a control, and return the view in which it took effect: in the past, a fork."""
+    control = find_control(view, name) or Control(name, "")
+    if control.run is None:
+        where = apply_setting(view, control, value)
+    else:
+        needs_fork = view.is_past or getattr(view.cluster, "followed", False)
+        where, _ = run_control(view, control, value, COPY if needs_fork else NOW)
+    where.refresh()
+    return where
+
+
 def apply_setting(view: View, control: Control, value: Value) -> View:
     """Use a control that runs no command, and return the view that shows the result."""
     view.alert = ""

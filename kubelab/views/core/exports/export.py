@@ -27,7 +27,7 @@ from kubelab.views.core.experiment import get_open_experiment
 from kubelab.views.core.exports import still
 from kubelab.views.core.inspection.causes import NO_CAUSES
 from kubelab.views.core.kind import BY_CHAPTER
-from kubelab.views.core.stepping import cursors, moves, plain
+from kubelab.views.core.stepping import cursors, moves
 from kubelab.views.core.stepping.results import Arrival
 from kubelab.views.core.view import View
 from kubelab.views.core.widgets import page as files
@@ -79,39 +79,16 @@ def choosing_steps(
     view: View, count: int | None, limit: int, count_recent: Callable[[View], int] | None = None
 ) -> Iterator[tuple[View, int | None]]:
     """Provide the arguments of `iter_states`. Without a count, the steps are the buttons'."""
-    # The buttons of a workbench move the tab that is open in it.
-    shown = view.inner if view.inner is not None and view.inner.is_tab else view
-    with lock_of(view.cluster):
-        shown.player.catch_up()
+    shown = view.open_tab
+    with shown.player.reading(shown.player.button_size):
         # Without an action there is no story, and the messages are all there is to step through.
         if count is None and shown.by == BY_CHAPTER and has_actions(view.cluster, 0):
             yield shown, None
-        elif count is None and (decisions := _count_story_decisions(shown)):
-            by = shown.by
-            try:
-                # Chapters fold the decisions, whereas the latest few would lack the beginning.
-                shown.by = BY_CHAPTER if decisions > limit else by
-                yield shown, None if decisions > limit else decisions
-            finally:
-                shown.by = by
-        else:
-            with plain.reading_messages(view):
-                if count is None:
-                    count = count_recent(view) if count_recent else limit
-                yield view, count
-
-
-def _count_story_decisions(view: View) -> int:
-    """Count the steps from Replay's on, if a view such as the map tells a story by decision."""
-    # The other views step by decision only if `by` asks for it, and then keep their history.
-    if view.by != "decision" or view.kind.list_episodes or view.is_tab:
-        return 0
-    if not (view.player.stepper.tells_story and moves.can_start_over(view)):
-        return 0
-    chapters = moves.list_steps(view).chapters
-    if not chapters:
-        return 0
-    return len(view.stops.ids) - view.stops.count_stops_until(chapters[0].start - 1)
+            return
+    with view.player.reading(view.player.python_size):
+        if count is None:
+            count = count_recent(view) if count_recent else limit
+        yield view, count
 
 
 def _list_states(view: View, steps: int | None, width: float) -> list[dict[str, Any]]:
@@ -230,6 +207,7 @@ def record_states(states: list[dict[str, Any]], by: str) -> list[list[Any]]:
             "selected": None,
             "strokes": False,
             "question": None,
+            "by": by,
             "rungs": [by],
             "between": 0,
             "pinned": False,

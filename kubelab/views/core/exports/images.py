@@ -129,7 +129,7 @@ def save_animation(
 
 def render_frame_svg(view: View, *, caption: bool = True, theme: str = "light") -> str:
     """Return the current step as an SVG document."""
-    return _compose([view.state()], caption)[0].svg(THEMES[theme])
+    return _compose([view.innermost.state()], caption)[0].svg(THEMES[theme])
 
 
 def render_animation_svg(

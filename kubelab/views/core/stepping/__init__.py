@@ -7,5 +7,4 @@
 - by_stop.py, by_stage.py and by_story.py: the next and the previous step, for each size of step.
 - search.py: runs the cluster until there is something new to show.
 - playback.py: runs the clock between steps.
-- plain.py: decides whether a view without `by` steps by chapter or by message.
 """

@@ -31,6 +31,13 @@ def step(view: View, cursor: Cursor) -> Stepping:
     return (yield from step_into_future(view))
 
 
+def has_next(view: View) -> bool:
+    """Check whether a further part or stop has already happened."""
+    cursor = view.cursor
+    has_part = cursor.part + 1 < view.parts(cursor.focus)
+    return has_part or find_next(view, find_last_shown(view, cursor)) is not None
+
+
 def _ends_with_story(view: View) -> bool:
     if not view.follows_story or view.step_size == "outcome":
         return False

@@ -175,7 +175,7 @@ def opens_on_answer(view: View) -> bool:
 
 def can_continue(view: View) -> bool:
     """Check whether Step runs the cluster even after the story's ending."""
-    ends_with_story = view.by == BY_CHAPTER or view.follows_story
+    ends_with_story = view.player.button_size.by == BY_CHAPTER or view.follows_story
     return view.position.has_unfinished_work or not ends_with_story
 
 
@@ -196,22 +196,28 @@ def locate(view: View) -> tuple[list[Chapter], int]:
     return view.player.stepper.locate() if index is None else (list_steps(view).chapters, index)
 
 
-def find_chapter(view: View, index: int) -> Arrival:
-    """Return the picture of one of the chapters that `locate` lists."""
+def list_seen_steps(view: View) -> Steps:
+    """List `view.chapters`. They are those of the tour even where a smaller step has left it."""
+    is_known = not view.position.hides_chapters or search.has_ended(view.cluster)
+    return list_steps(view) if is_known and view.player.tour.covers_view() else list_track(view)
+
+
+def list_track(view: View) -> Steps:
+    """List the steps that the time track shows."""
     if view.player.tour.find_index() is None:
-        return view.player.stepper.find_chapter(index)
-    return list_steps(view).find(index)
+        return Steps(view.player.stepper.locate()[0], view.player.stepper.find_chapter)
+    return list_steps(view)
 
 
-def go_to_chapter(view: View, index: int) -> Arrival:
+def go_to_chapter(view: View, index: int, steps: Steps | None = None) -> Arrival:
     """Go to a chapter or, if the view takes smaller steps, to the first step in it."""
-    chapters, _ = locate(view)
+    chapters, find = steps or list_track(view)
     if not -len(chapters) <= require_integer(index) < len(chapters):
         raise Misuse(f"there is no chapter at index {index}; view.chapters has {len(chapters)}")
     chapter = chapters[index]
     stop = by_stop.find_next(view, chapter.start - 1)
     if view.by == BY_CHAPTER or chapter.kind in (WAIT, ENDING) or not stop or stop > chapter.end:
-        return find_chapter(view, index % len(chapters))
+        return find(index % len(chapters))
     cursor = cursors.at_first_part(view, stop)
     if shows_stage(view) and view.step_size == "message":
         earlier = [one.part + 1 for one in chapters[:index] if one.end == stop]
@@ -241,6 +247,14 @@ def replay(view: View) -> Arrival:
         return go_to_last_action(view)
     has_small_steps = view.by != BY_CHAPTER and not view.player.stepper.is_bystander
     return go_to_chapter(view, 0) if has_small_steps else steps.find(0)
+
+
+def is_at_replay(view: View) -> bool:
+    """Check whether a view has gone back to the chapter with which Replay begins."""
+    if not view.is_past:
+        return False
+    chapters, index = locate(view)
+    return bool(chapters) and index == 0 and view.cursor.order == replay(view).cursor.order
 
 
 def go_to_first(view: View) -> Arrival:

@@ -15,7 +15,7 @@ from kubelab.sim.running.budget import Budget, BudgetSpent
 from kubelab.sim.running.history import History
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.desk import lock_of
-from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.kind import BY_CHAPTER, Size
 from kubelab.views.core.stepping import budgets, cursors, moves, notices, projection, search
 from kubelab.views.core.stepping.position import Position
 from kubelab.views.core.stepping.results import Arrival, Stepping, halt
@@ -43,6 +43,9 @@ class Player:
     """The state of a view's player.
 
     Attributes:
+        button_size: The size that the page passes for its moves.
+        python_by: The size that Python takes while the buttons step by chapter.
+        size: The size of the latest move, in which the view is drawn.
         arrival: What the view shows, and the position that this stands for.
         opening: The cursor at which the view was opened as a tab.
         pending: A long move that has paused, so that the page can show its progress.
@@ -54,8 +57,10 @@ class Player:
         narrow: For a tab, returns the options with which it shows the subject.
     """
 
-    def __init__(self, view: View) -> None:
+    def __init__(self, view: View, button_size: Size, python_by: str) -> None:
         self.view = view
+        self.size = self.button_size = button_size
+        self.python_by = python_by
         self.stepper = choose_stepper(view)
         self.tour = Tour(view)
         self.arrival = Arrival(Cursor(0, 0))
@@ -111,6 +116,48 @@ class Player:
         self.catch_up()
         seen = None if self.position.is_outdated else self.position.furthest
         return seen if seen and seen.chapter and not seen.is_ending else None
+
+    # Sizes.
+
+    @property
+    def python_size(self) -> Size:
+        """The size that the view's methods pass."""
+        by = self.button_size.by
+        return Size(self.python_by if by == BY_CHAPTER else by)
+
+    def set_size(self, size: Size) -> None:
+        """Take the following steps in a size. This does not move the position."""
+        before, self.size = self.size, size
+        if size.by == before.by:
+            return
+        cursor = self.arrival.cursor
+        if size.by == BY_CHAPTER and (
+            cursor.chapter or (self.stepper.shows_stage and cursor.focus)
+        ):
+            # The position has neither a view's own chapters nor the parts of its stages.
+            self.forget_steps()
+        else:
+            self.follow()
+
+    def prepare_step(self, size: Size) -> None:
+        """Like `set_size`, but a replay starts over, because a chapter covers several steps."""
+        if self.size.by == BY_CHAPTER != size.by and moves.is_at_replay(self.view):
+            self.size = size
+            self.open_step(moves.replay(self.view))
+        self.set_size(size)
+
+    @contextmanager
+    def reading(self, size: Size) -> Iterator[None]:
+        """Let a block read the steps of a size, and then put the view back as it was."""
+        with lock_of(self.view.cluster):
+            self.catch_up()
+            state, chosen = dict(vars(self)), self.tour.chosen
+            try:
+                self.set_size(size)
+                yield
+            finally:
+                vars(self).update(state)
+                self.tour.chosen = chosen
 
     # Moves.
 
@@ -217,6 +264,10 @@ class Player:
                 search.complete(search.run_story(cluster, lambda: False))
             self.go_to_present()
             self.run(moves.skip_to_end)
+
+    def act(self) -> None:
+        self.go(moves.act(self.view), is_news=True)
+        self.is_fresh = True
 
     def begin_after(self, event: int) -> None:
         """Take the first step after an event, although commands have run the cluster further."""

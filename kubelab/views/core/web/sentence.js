@@ -34,7 +34,7 @@ function buildDetails(text) {
 
 export function showSentence(box, head) {
   const [what, why] = head.headline;
-  const part = head.parts > 1 && head.by !== "chapter" ? ` (${head.part} of ${head.parts})` : "";
+  const part = head.parts > 1 ? ` (${head.part} of ${head.parts})` : "";
   box.replaceChildren(
     make("p", { class: "kl-what" }, ...colorSpans(what), make("small", { text: part })),
     make("p", { class: "kl-because" }, ...colorSpans(why)),

@@ -1,21 +1,24 @@
 """Handle the commands that the page sends when a button or key is pressed.
 
-Simple moves call the view's method of the same name, and every other command has a function here.
+A command that moves the view or changes the cluster first gives the player the buttons' size.
 The page then receives one reply, with the new picture and whatever was put into `live.reply`.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from kubelab.explain.chapters.chapter import STATE
+from kubelab.sim.interface.arguments import validate_number
 from kubelab.views.core.arguments import Misuse
-from kubelab.views.core.controls import messages
+from kubelab.views.core.controls import dispatch, messages
 from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.exports import images
 from kubelab.views.core.kind import BY_CHAPTER
-from kubelab.views.core.stepping import moves
+from kubelab.views.core.stepping import cursors, moves
+from kubelab.views.core.stepping.results import Arrival
 from kubelab.views.core.widgets import actions
 
 if TYPE_CHECKING:
@@ -24,13 +27,21 @@ if TYPE_CHECKING:
 Content = dict[str, Any]
 
 MAX_TICK_SECONDS = 10
-MOVES = ("step", "back", "replay", "first", "mine", "now", "settle", "act", "pin", "rewind")
+# These call the view's method of the same name, which does not depend on the size of a step.
+METHODS = ("replay", "now", "settle", "pin", "rewind")
+# The other commands only look, so they leave the picture of a step that Python has taken.
+MOVES = (
+    *("step", "back", "tick", "finish", "replay", "first", "mine", "jump", "zoom", "now"),
+    *("act", "run", "settle", "until", "control", "type", "use", "stroke", "undo", "redo"),
+)
 
 
 def handle_command(live: LiveView, content: Content) -> None:
     """Dispatch a command from the page to its handler."""
-    command = str(content.get("command"))
-    if command in MOVES:
+    command, player = str(content.get("command")), live.view.owner.player
+    if command in MOVES and not content.get("phase"):
+        player.set_size(player.button_size)
+    if command in METHODS:
         getattr(live.view, command)()
     elif command in COMMANDS:
         COMMANDS[command](live, content)
@@ -48,8 +59,26 @@ def _on_task(live: LiveView, content: Content) -> None:
     live.reply |= fields
 
 
+def _on_step(live: LiveView, content: Content) -> None:
+    with live.view.player.moving(keeps_quiz=True):
+        live.view.step_once()
+
+
+def _on_back(live: LiveView, content: Content) -> None:
+    with live.view.player.moving():
+        live.view.player.back()
+
+
+def _on_act(live: LiveView, content: Content) -> None:
+    with live.view.player.moving():
+        live.view.player.act()
+
+
 def _on_tick(live: LiveView, content: Content) -> None:
-    live.view.play(min(max(float(content["seconds"]), 0), MAX_TICK_SECONDS))
+    seconds = min(max(float(content["seconds"]), 0), MAX_TICK_SECONDS)
+    validate_number(seconds, "seconds")
+    with live.view.player.moving(keeps_quiz=True):
+        live.view.play_once(seconds)
 
 
 def _on_chapter(live: LiveView, content: Content) -> None:
@@ -59,7 +88,7 @@ def _on_chapter(live: LiveView, content: Content) -> None:
 def _on_zoom(live: LiveView, content: Content) -> None:
     """Open the current chapter into its steps, or return from them to the chapters."""
     view = live.view
-    view.climb(view.step_size if view.by == BY_CHAPTER else BY_CHAPTER)
+    view.set_button_size(view.step_size if view.by == BY_CHAPTER else BY_CHAPTER)
     chapters, index = moves.locate(view)
     if index < len(chapters) and view.cursor.shows != STATE:
         view.go_to_chapter(index)
@@ -74,18 +103,18 @@ def _on_until(live: LiveView, content: Content) -> None:
 
 
 def _on_jump(live: LiveView, content: Content) -> None:
-    live.view.jump(int(content["event"]))
+    live.view.go_to(partial(moves.go_to_event, event=int(content["event"])))
 
 
 def _on_climb(live: LiveView, content: Content) -> None:
-    live.view.climb(str(content["by"]))
+    live.view.set_button_size(str(content["by"]))
 
 
 def _on_scrub(live: LiveView, content: Content) -> None:
     ids = live.view.stops.ids
     at = int(content["position"])
     if 1 <= at <= len(ids):
-        live.view.scrub(ids[at - 1])
+        live.view.go_to(lambda view: Arrival(cursors.at_stop(view, ids[at - 1])))
 
 
 def _on_fork(live: LiveView, content: Content) -> None:
@@ -108,7 +137,7 @@ def _on_guess(live: LiveView, content: Content) -> None:
 
 def _on_use(live: LiveView, content: Content) -> None:
     name, value = str(content.get("name", "")), str(content.get("value", ""))
-    live.show_result(live.view.use(name, value))
+    live.show_result(dispatch.use_control(live.view, name, value))
 
 
 def _on_select(live: LiveView, content: Content) -> None:
@@ -196,7 +225,7 @@ def _on_story(live: LiveView, content: Content) -> None:
     live.reply["story"] = live.view.story()
 
 
-COMMANDS: dict[str, Callable[[LiveView, Content], None]] = {
+COMMANDS: dict[str, Callable[[LiveView, Content], object]] = {
     "control": messages.on_control,
     "type": messages.on_type,
     "task": _on_task,
@@ -209,6 +238,11 @@ COMMANDS: dict[str, Callable[[LiveView, Content], None]] = {
     "copy": messages.on_copy,
     "leave": _on_leave,
     "finish": _on_finish,
+    "step": _on_step,
+    "back": _on_back,
+    "act": _on_act,
+    "first": lambda live, _: live.view.go_to(moves.go_to_first),
+    "mine": lambda live, _: live.view.go_to(moves.go_to_last_action),
     "tick": _on_tick,
     "chapter": _on_chapter,
     "zoom": _on_zoom,

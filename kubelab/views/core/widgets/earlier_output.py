@@ -65,7 +65,7 @@ def _go_to_present(live: LiveView, *, keeps_subject: bool = False) -> None:
     earlier, root = live.view.owner, live.following
     tab = live.root.describe_tabs().get("tab")
     live.display(root)
-    shown = root.inner if root.inner and root.inner.is_tab else root
+    shown = root.open_tab
     shown.show_inside(None)
     shown.pin(False)
     with shown.player.moving():

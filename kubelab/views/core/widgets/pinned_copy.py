@@ -41,8 +41,7 @@ def pin_copy(view: View, fork: ClusterLike | None = None) -> View:
 def _copy_surroundings(view: View, fork: ClusterLike) -> None:
     """Give a fork the view's position and selection, and the text of its command line."""
     desk, journal, original = get_desk(fork), get_journal(fork), get_journal(view.cluster)
-    shown = view.inner if view.inner and view.inner.is_tab else view
-    desk.position = shown.position.copy_for(fork)
+    desk.position = view.open_tab.position.copy_for(fork)
     desk.click, desk.since = view.desk.click, view.desk.since
     desk.has_read_hidden_file = view.desk.has_read_hidden_file
     original.prepare_fork(fork)

@@ -81,6 +81,7 @@ def show(view: View) -> dict[str, str]:
     """Return the display data for a view's widget, or for its static form without anywidget."""
     if get_widget_class() is None:
         return still.render_bundle(view.follow_terminal().innermost.state())
+    _forget_closed_widget(view)
     _leave_earlier_outputs(view)
     is_new = view.live is None
     live = _connect(view)
@@ -97,6 +98,7 @@ def show(view: View) -> dict[str, str]:
 def embed(view: View) -> Any:
     """Return a view's widget for a container. Raises RuntimeError without anywidget."""
     optional.require("anywidget", "view.widget", RuntimeError)
+    _forget_closed_widget(view)
     if view.live is None or not view.live.is_embedded:
         _leave_earlier_outputs(view)
     live = _connect(view)
@@ -105,6 +107,12 @@ def embed(view: View) -> Any:
         view.note_display()
         reruns.track_output(live)
     return live.widget
+
+
+def _forget_closed_widget(view: View) -> None:
+    """Let a view have a new widget if the user has closed its own."""
+    if view.live is not None and getattr(view.live.widget, "comm", True) is None:
+        view.live.close()
 
 
 def _leave_earlier_outputs(view: View) -> None:

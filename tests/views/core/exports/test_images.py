@@ -37,7 +37,7 @@ def test_a_story_begins_with_the_last_action_and_moves_nothing(cluster, tmp_path
     view = views.architecture(cluster).back(3)
     before = view.cursor, len(cluster.trace)
     story = texts(views.save_animation(view, tmp_path / "story.svg"))
-    assert "create Deployment shop" in story and "starts container nginx" in story
+    assert "create Deployment shop" in story and "shop is running" in story
     assert "create Deployment web" not in story
     assert (view.cursor, len(cluster.trace)) == before
 

@@ -1,4 +1,4 @@
-"""Without `by`, three views open on the story, and only Python moves them by message."""
+"""Without `by`, these views open on the story, and only Python moves them by message."""
 
 import pytest
 
@@ -100,7 +100,10 @@ def test_python_moves_a_view_by_message(c, kind, move):
     plain = MOVES[move](kind(c.fork(), **options))
     explicit = MOVES[move](kind(c.fork(), **options, by="message"))
     assert (plain.by, plain.cursor, plain.told) == ("message", explicit.cursor, explicit.told)
-    assert Page(plain).head["by"] == "message"
+    page = Page(plain)
+    assert page.head["by"] == "chapter"
+    page.ask("step")
+    assert plain.by == "chapter"
 
 
 @pytest.mark.parametrize("kind", KINDS)

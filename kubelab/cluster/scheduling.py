@@ -198,7 +198,8 @@ class SchedulerClient(PublicApi):
 
         `cycle.pod` has the attributes `name`, `namespace`, `labels` and `requests`. `node` has
         `name`, `labels`, `pods`, `allocatable` and `requested`. Both provide their manifest as
-        `obj`.
+        `obj`. The requests and the allocatable amounts have the attributes `cpu`, in millicores,
+        and `memory`, in bytes, as in `node.requested.cpu / node.allocatable.cpu`.
 
         Args:
             plugin: The plugin class. Its name appears in the scheduler's decisions.
@@ -220,7 +221,7 @@ class SchedulerClient(PublicApi):
         """
         if not isinstance(plugin, type):
             raise TypeError(f"plugin must be a class with a filter or score method, got {plugin!r}")
-        arguments.check_integer(weight, "weight", 1)
+        weight = arguments.check_integer(weight, "weight", 1)
         self._cluster.act(self._name, "add_plugin", plugin, weight)
 
     def add(

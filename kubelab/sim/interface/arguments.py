@@ -8,7 +8,7 @@ TypeError.
 from __future__ import annotations
 
 import math
-from numbers import Real
+from numbers import Integral, Real
 from operator import index
 from reprlib import repr as short
 
@@ -60,9 +60,9 @@ def validate_flag(value: object, name: str) -> bool:
 
 def validate_seed(value: object) -> int | str:
     """Validate a random seed."""
-    if isinstance(value, bool) or not isinstance(value, (int, str)):
+    if isinstance(value, bool) or not isinstance(value, (Integral, str)):
         raise WrongType(f"seed must be an integer or a string, got {short(value)}")
-    return value
+    return value if isinstance(value, str) else int(value)
 
 
 def _describe_range(least: float | None, most: float | None) -> str:

@@ -7,7 +7,7 @@ with these protocols. The type checker verifies that `Cluster` implements them.
 from __future__ import annotations
 
 import builtins
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
 from datetime import datetime
 from typing import Any, NamedTuple, Protocol, TypeVar
@@ -174,6 +174,18 @@ class ChangeLike(Protocol):
     def after(self) -> Obj | None: ...
 
 
+class Instant(NamedTuple):
+    """The objects that changed at one simulated time.
+
+    Attributes:
+        ns: The time, in nanoseconds since 1970.
+        objects: Each object after its last write at that time, by etcd key, or None if it is gone.
+    """
+
+    ns: int
+    objects: dict[str, Obj | None]
+
+
 class ClusterLike(SimulationLike, Protocol):
     """A whole cluster. `Cluster` documents the members.
 
@@ -207,6 +219,7 @@ class ClusterLike(SimulationLike, Protocol):
     ) -> SnapshotLike: ...
     def row_of(self, kind: str) -> Kind: ...
     def changes(self, since: int, *, kind: str) -> Sequence[ChangeLike]: ...
+    def follow_objects(self, prefixes: Sequence[str], event: int) -> Iterator[Instant]: ...
     def what_if(self, change: Callable[[Any], object], seconds: float = ...) -> Any: ...
     def whereabouts(
         self, pod: str | Mapping[str, object], namespace: str | None = ...

@@ -1428,7 +1428,7 @@ class Cluster(InspectionMixin):
         system: bool = False,
         ax: Axes | None = None,
     ) -> Figure:
-        """Plot the cluster's history over simulated time.
+        """Plot the cluster's history over simulated time, with every change to its pods.
 
         Args:
             what: `pods` for the number of pods, `requests` for their CPU and memory requests, or
@@ -1512,7 +1512,8 @@ class Cluster(InspectionMixin):
         """Run an experiment once for each of several values, each time on a new fork.
 
         Args:
-            change: A function that takes a fork and a value, and modifies the fork.
+            change: A function that takes a fork and a value, and modifies the fork. If it returns
+                a dictionary of numbers, they become further columns.
             values: The values to try.
             seconds: How long to simulate each fork, including the time that `change` takes.
             measure: A function that takes a fork at the end of its run. It returns a value, a
@@ -1531,6 +1532,7 @@ class Cluster(InspectionMixin):
         Raises:
             TypeError: `change` or `measure` is not callable.
             ValueError: `seeds` is empty or repeats a seed.
+            KeyboardInterrupt: You interrupted it. `get_interrupted_sweep` has the finished runs.
 
         Example:
             >>> def scale(c, replicas):
@@ -1553,6 +1555,29 @@ class Cluster(InspectionMixin):
             namespace=namespace,
             system=system,
         )
+
+    @staticmethod
+    def get_interrupted_sweep() -> Futures:
+        """Return the finished runs of the sweep that was last interrupted, on any cluster.
+
+        Returns:
+            A result like that of `sweep`. It is empty if no sweep has been interrupted.
+
+        Example:
+            >>> def scale(c, replicas):
+            ...     if replicas == 3:
+            ...         raise KeyboardInterrupt  # As if you had pressed the Stop button.
+            ...     c.kubectl(f"scale deployment web --replicas={replicas}")
+            >>> try:
+            ...     runs = c.sweep(scale, [1, 2, 3], 5)
+            ... except KeyboardInterrupt:
+            ...     runs = Cluster.get_interrupted_sweep()
+            >>> [row.value for row in runs]
+            [1, 2]
+        """
+        from kubelab.views.futures import get_interrupted_sweep
+
+        return get_interrupted_sweep()
 
     # Saving and opening.
 

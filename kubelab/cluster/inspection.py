@@ -5,17 +5,19 @@ Nothing in this module sends a message or advances the simulation.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, cast
 
 from kubelab.api import references
 from kubelab.api.client.events import BUFFER_COMPONENT as SHARED
+from kubelab.api.clusterlike import Instant
 from kubelab.api.errors import not_found, read_only_cluster
 from kubelab.api.kinds import Kind
 from kubelab.api.moments import warn_about_revisions
 from kubelab.api.references import NameOrObject
 from kubelab.cluster.changes import NOISY_PREFIXES, Changes, is_noise, read_changes
 from kubelab.cluster.listing import DisplayedMoment
+from kubelab.cluster.object_history import follow_objects
 from kubelab.cluster.startup import track_user_calls
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.apiserver.storage.snapshot import Moment
@@ -40,6 +42,7 @@ class InspectionMixin(Timeline):
     """The methods of `Cluster` that only read its state and history."""
 
     _internal: tuple[str, ...] = (
+        "follow_objects",
         "kubeconfig",
         "machines",
         "moment",
@@ -272,6 +275,10 @@ class InspectionMixin(Timeline):
             return Changes(changes)
         relevant = [change for change in changes if not is_noise(change)]
         return Changes(relevant, hidden=len(changes) - len(relevant))
+
+    def follow_objects(self, prefixes: Sequence[str], event: int) -> Iterator[Instant]:
+        """Yield the objects under some key prefixes just after an event, and then their changes."""
+        return follow_objects(self, prefixes, event)
 
     @property
     def machines(self) -> list[str]:

@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 
 from kubelab.api import quantity
 from kubelab.api.helpers.podresources import get_pod_requests, parse_amounts, to_node_units
-from kubelab.api.objects import get
+from kubelab.api.objects import Obj, get
 from kubelab.node.kubelet import usage
 from kubelab.node.kubelet.kubelet import Kubelet
 from kubelab.sim.kernel import World
@@ -45,14 +45,21 @@ class Allocation(NamedTuple):
         return self.asked / self.total if self.total else 0.0
 
 
+def get_charged_node(pod: Obj) -> str:
+    """Return the node that a pod's requests count toward, or an empty string."""
+    if get(pod, "status", "phase") in ("Succeeded", "Failed"):
+        return ""
+    return str(get(pod, "spec", "nodeName", default=""))
+
+
 def get_node_allocations(
     nodes: Iterable[Any], pods: Iterable[Any]
 ) -> dict[str, dict[str, Allocation]]:
     """Return each node's allocation by resource."""
     asked: dict[str, dict[str, int]] = {}
     for pod in pods:
-        node = get(pod, "spec", "nodeName")
-        if not node or get(pod, "status", "phase") in ("Succeeded", "Failed"):
+        node = get_charged_node(pod)
+        if not node:
             continue
         sums = asked.setdefault(node, {})
         sums["pods"] = sums.get("pods", 0) + 1

@@ -1,8 +1,8 @@
 """Charts over simulated time: pod counts, resource requests and pending work.
 
-The numbers are sampled from the cluster's own history. Lines differ in their dashes as well as
-their color, and the legend follows the order in which they end. matplotlib is imported only when a
-chart is drawn.
+The numbers come from the cluster's own history: either from every recorded write, or from samples
+at regular intervals. Lines differ in their dashes as well as their color, and the legend follows
+the order in which they end. matplotlib is imported only when a chart is drawn.
 
 Upstream: comparable to a dashboard of kube-state-metrics.
 """
@@ -10,7 +10,7 @@ Upstream: comparable to a dashboard of kube-state-metrics.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache, partial
 from io import BytesIO
 from textwrap import fill
@@ -27,6 +27,8 @@ from kubelab.views.architecture_view.facts.pod_rows import get_pod_state
 from kubelab.views.capacity import get_node_allocations
 from kubelab.views.core.arguments import Misuse, require_cluster
 from kubelab.views.core.drawing.palette import LIGHT, WORKLOAD_TONES
+from kubelab.views.plotting.steps import ChangeRows, Steps, merge_times
+from kubelab.views.plotting.tallies import PodTally, RequestTally, find_beginning, follow_tally
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -40,6 +42,7 @@ FIGURE_INCHES = 9
 # The pixels of an image for each pixel of the page, which keeps it sharp on dense screens.
 PIXEL_RATIO = 1.5
 TITLE_WIDTH = 68
+NOTE_WIDTH = 115
 MAX_LEGEND_ENTRIES = 12
 SYSTEM_NAMESPACE = "kube-system"
 GROUPINGS = ("node", "owner", "namespace")
@@ -47,6 +50,7 @@ DASHES = ("-", "--", "-.", ":", (0, (5, 1)), (0, (1, 1)), (0, (3, 1, 1, 1)))
 # The state names of earlier releases, which are still accepted.
 STATES = ("waiting", "working", "ready", "failed", "leaving", "unknown", "stopped")
 NOT_READY = "Running, not ready"
+UNSCHEDULED, RECONCILIATIONS = "pods without a node", "reconciliations"
 LINE_COLORS = {
     "Pending": "muted",
     "ContainerCreating": "kubelet",
@@ -58,8 +62,8 @@ LINE_COLORS = {
     "Completed": "ink",
     "cpu": "api",
     "memory": "proxy",
-    "pods without a node": "scheduler",
-    "reconciliations": "controllers",
+    UNSCHEDULED: "scheduler",
+    RECONCILIATIONS: "controllers",
 }
 # Light colors that need an outline.
 OUTLINED = ("kubelet", "scheduler", "etcd", "dns")
@@ -80,7 +84,7 @@ class Series(Tabular, _SeriesFields):
     Attributes:
         title: The title of the chart.
         unit: The unit of the values.
-        seconds: The time of each sample, in simulated seconds since the start.
+        seconds: The time of each row, in simulated seconds since the start.
         lines: The values of each line, by name.
 
     Example:
@@ -88,17 +92,37 @@ class Series(Tabular, _SeriesFields):
         3.0
     """
 
+    # These are not fields, so that a series still unpacks into four values.
+    _has_every_change = False
+    _notes: Sequence[str] = ()
+
     def to_records(self) -> list[dict[str, object]]:
-        """Return one dictionary per sample, with `seconds` and the value of each line."""
+        """Return one dictionary per row, with `seconds` and the value of each line."""
         return [
             {"seconds": seconds, **{name: values[i] for name, values in self.lines.items()}}
             for i, seconds in enumerate(self.seconds)
         ]
 
     def _build_table(self) -> Table:
-        rows = list(zip(self.seconds, *self.lines.values(), strict=True))
-        changed = [row for i, row in enumerate(rows) if not i or row[1:] != rows[i - 1][1:]]
-        return Table(("seconds", *self.lines), changed, (f"{self.title} (a row for each change)",))
+        lines = {name: Steps(self.seconds, values) for name, values in self.lines.items()}
+        return _History(
+            self.title, self.unit, lines, self._has_every_change, self._notes
+        ).tabulate()
+
+
+class _History(NamedTuple):
+    """What a chart shows. Unlike in a `Series`, each line has its own times."""
+
+    title: str
+    unit: str
+    lines: dict[str, Steps]
+    has_every_change: bool
+    notes: Sequence[str]
+
+    def tabulate(self) -> Table:
+        rule = "a row for each change" if self.has_every_change else "repeated rows are omitted"
+        rows = ChangeRows(list(self.lines.values()))
+        return Table(("seconds", *self.lines), rows, (f"{self.title} ({rule})",), self.notes)
 
 
 class WithFallback(dict[str, T]):
@@ -122,16 +146,19 @@ def has_state(pod: Obj, state: str) -> bool:
     """Return whether a pod has a status such as `Running`, or the `Ready` condition."""
     if state == "Ready":
         return is_true(pod.get("status") or {}, "Ready")
+    if state == NOT_READY:
+        return get_pod_group(pod, None) == NOT_READY
     return state == (get_pod_state(pod)[0] if state in STATES else PodSummary(pod).word)
 
 
+def could_be_state(name: str) -> bool:
+    """Check the form of a name, because Kubernetes has no closed list of pod statuses."""
+    return name in STATES or arguments.validate_text(name, "state")[0].isupper()
+
+
 def check_state(state: str | None, alternatives: tuple[str, ...] = ()) -> None:
-    """Reject a name that cannot be a pod status. Kubernetes has no closed list of them."""
-    if (
-        state is not None
-        and state not in STATES
-        and not arguments.validate_text(state, "state")[0].isupper()
-    ):
+    """Reject a name that cannot be a pod status."""
+    if state is not None and not could_be_state(state):
         expected = "Ready or a pod status such as Running"
         if alternatives:
             choices = ", ".join(map(repr, alternatives))
@@ -148,12 +175,39 @@ class PodFilter(NamedTuple):
 
     def select(self, cluster: ClusterLike, event: int) -> list[Obj]:
         """Return the matching pods as they were just after an event."""
-        return [
-            pod
-            for pod in cluster.at(event=event).list("Pod", self.namespace)
-            if (self.system or self.namespace or namespace_of(pod) != SYSTEM_NAMESPACE)
-            and (self.state is None or has_state(pod, self.state))
-        ]
+        return list(filter(self.accepts, cluster.at(event=event).list("Pod", self.namespace)))
+
+    def accepts(self, pod: Obj) -> bool:
+        """Check whether a pod of the selected namespace counts."""
+        if not (self.system or self.namespace) and namespace_of(pod) == SYSTEM_NAMESPACE:
+            return False
+        return self.state is None or has_state(pod, self.state)
+
+    def follow(
+        self, cluster: ClusterLike, get_line: Callable[[Obj], str], event: int, start: int
+    ) -> dict[str, Steps]:
+        """Count the matching pods of each line at every change since an event."""
+        tally = PodTally(lambda pod: get_line(pod) if self.accepts(pod) else None)
+        return follow_tally(cluster, tally, self.namespace, event, start)
+
+    def follow_count(self, cluster: ClusterLike, event: int, start: int) -> Steps:
+        """Count all matching pods at every change since an event."""
+        if lines := self.follow(cluster, lambda _: "", event, start):
+            return lines[""]
+        begin = find_beginning(cluster, event, start)[1]
+        return Steps([begin], [0.0]).end_at(max((cluster.world.now - start) / SECOND, begin))
+
+    def describe_absence(self, clusters: Sequence[ClusterLike], event: int, start: int) -> str:
+        """Say that no pod had the filter's status, and which statuses there were instead."""
+        where = "" if self.system else f" outside {SYSTEM_NAMESPACE}"
+        where = f" in the namespace {self.namespace}" if self.namespace else where
+        what = "was ever Ready" if self.state == "Ready" else f"ever had the status {self.state!r}"
+        follow = partial(self._replace(state=None).follow, event=event, start=start)
+        statuses = dict.fromkeys(
+            status for one in clusters for status in follow(one, partial(get_pod_group, by=None))
+        )
+        others = f" The statuses were {', '.join(map(repr, statuses))}." if statuses else ""
+        return f"No pod{where} {what} in this period.{others}"
 
 
 def get_pod_group(pod: Obj, by: str | None) -> str:
@@ -231,11 +285,13 @@ def count_pending_work(
     cluster: ClusterLike, event: int, by: str | None = None, only: PodFilter = PodFilter()
 ) -> dict[str, float]:
     """Count the unscheduled pods, and the reconciliations in the last 200 events."""
-    if by is not None:
-        raise Misuse("the queue chart cannot be grouped; omit by=")
     waiting = sum(not get(pod, "spec", "nodeName") for pod in only.select(cluster, event))
+    return {UNSCHEDULED: float(waiting), **_count_reconciliations(cluster, event)}
+
+
+def _count_reconciliations(cluster: ClusterLike, event: int) -> dict[str, float]:
     syncs = sum(cluster.trace[at].verb == "sync" for at in range(max(event - 200, 0), event))
-    return {"pods without a node": float(waiting), "reconciliations": float(syncs)}
+    return {RECONCILIATIONS: float(syncs)}
 
 
 Count = Callable[[ClusterLike, int], dict[str, float]]
@@ -262,9 +318,9 @@ def series(
     state: str | None = None,
     namespace: str | None = None,
     system: bool = False,
-    moments: int = MOMENTS,
+    moments: int | None = MOMENTS,
 ) -> Series:
-    """Sample the cluster's history and return the numbers that `chart` would plot.
+    """Return the cluster's history as numbers, at regular intervals or at every change.
 
     Args:
         cluster: The cluster.
@@ -275,10 +331,11 @@ def series(
         state: Count only pods with this status, such as `Running`, or with the `Ready` condition.
         namespace: Count only the pods in this namespace.
         system: Whether to count the pods in `kube-system`.
-        moments: The number of intervals into which the history is divided.
+        moments: The number of equal intervals at which to sample the history. Samples can miss a
+            short change. None gives a row for each change, and a last one for the present.
 
     Returns:
-        The samples, which display as a table and have a `to_pandas` method.
+        The numbers, which display as a table and have a `to_pandas` method.
 
     Raises:
         ValueError: `what` or `by` is unknown.
@@ -287,69 +344,128 @@ def series(
         >>> views.series(c, by="namespace").lines["default"][-1]
         3.0
     """
+    only = PodFilter(namespace, system, state)
+    history = _read_history(cluster, what, by, only, moments)
+    if not len(cluster.trace):
+        return Series(history.title, history.unit, [], {})
+    start, has_statuses = _get_start(cluster), what == "pods" and by in (None, "status")
+    if moments is not None:
+        seconds = [ns / SECOND for ns in _divide_history(cluster, start, moments)]
+    else:
+        others = [Steps([0.0], [0.0]).end_at((cluster.world.now - start) / SECOND)]
+        if has_statuses:
+            # `lines["Ready"]` needs a row even where a pod's readiness changes but not its status.
+            others.append(only._replace(state="Ready").follow_count(cluster, 0, start))
+        seconds = merge_times([*history.lines.values(), *others])
+
+    def line_for(name: str) -> list[float]:
+        if not has_statuses or name not in ("Ready", *STATES):
+            raise KeyError(name)
+        line = only._replace(state=name).follow_count(cluster, 0, start)
+        return list(map(line.get_value, seconds))
+
+    lines = {name: list(map(line.get_value, seconds)) for name, line in history.lines.items()}
+    lines = WithFallback(lines, line_for) if by in (None, "status") else lines
+    result = Series(history.title, history.unit, seconds, lines)
+    result._has_every_change, result._notes = history.has_every_change, history.notes
+    return result
+
+
+def _read_history(
+    cluster: ClusterLike, what: str, by: str | None, only: PodFilter, moments: int | None
+) -> _History:
+    """Check the arguments of `series` or `chart`, and compute the lines."""
     require_cluster(cluster)
     what = "requests" if what == "usage" else what
     if what not in CHARTS:
         raise Misuse(f"unknown chart {what!r}; expected one of {', '.join(CHARTS)}")
     if by not in (None, "status", *GROUPINGS):
         raise Misuse(f"by must be one of status, {', '.join(GROUPINGS)}, got {by!r}")
-    check_state(state)
-    arguments.check_integer(moments, "moments", 1)
-    title, unit, count = CHARTS[what]
     by = None if by == "status" else by
+    if by and what == "queue":
+        raise Misuse("the queue chart cannot be grouped; omit by=")
+    check_state(only.state)
+    title, unit, count = CHARTS[what]
     if by or what == "pods":
         title = f"{title} by {by or 'status'}"
-    if state:
-        title += f" ({state} only)"
+    if only.state:
+        title += f" ({only.state} only)"
+    if moments is not None:
+        moments = arguments.check_integer(moments, "moments", 1)
     if not len(cluster.trace):
-        return Series(title, unit, [], {})
-    only, start = PodFilter(namespace, system, state), cluster.trace[cluster.trace.begins].ns
-    seconds, lines = sample_history(cluster, partial(count, by=by, only=only), 0, start, moments)
-    if by:
-        return Series(title, unit, seconds, dict(sorted(lines.items())))
+        return _History(title, unit, {}, False, ())
+    start, notes = _get_start(cluster), []
+    if moments is None:
+        lines = _follow_writes(cluster, what, by, only, start)
+    else:
+        lines = sample_history(cluster, partial(count, by=by, only=only), start, moments)
+        interval = _format_interval(cluster, start, moments)
+        notes.append(f"Sampled every {interval}. To see shorter changes, pass moments=None.")
+    if moments is None and what == "queue":
+        # Reconciliations are not writes, and their count changes with nearly every event.
+        lines |= sample_history(cluster, _count_reconciliations, start, MOMENTS)
+        interval = _format_interval(cluster, start, MOMENTS)
+        notes.append(f"The reconciliations are sampled every {interval}.")
+    has_every_change = not notes
+    nonzero = {name: line for name, line in lines.items() if any(line.values)}
+    # Lines can also be flat because the samples missed the pods, or the pods request nothing.
+    if only.state and not nonzero.keys() - {RECONCILIATIONS}:
+        if not any(only.follow_count(cluster, 0, start).values):
+            notes.append(only.describe_absence([cluster], 0, start))
+    lines = dict(sorted(lines.items())) if by else nonzero
+    return _History(title, unit, lines, has_every_change, notes)
 
-    def line_for(name: str) -> list[float]:
-        if what != "pods" or name not in ("Ready", *STATES):
-            raise KeyError(name)
-        return sample_pod_count(cluster, only._replace(state=name), 0, start, moments)[1]
 
-    nonzero = {name: values for name, values in lines.items() if any(values)}
-    return Series(title, unit, seconds, WithFallback(nonzero, line_for))
+def _follow_writes(
+    cluster: ClusterLike, what: str, by: str | None, only: PodFilter, start: int
+) -> dict[str, Steps]:
+    """Compute the lines of a chart that follow from the stored pods and nodes."""
+
+    def get_group(pod: Obj) -> str | None:
+        if not only.accepts(pod):
+            return None
+        if what == "queue":
+            return None if get(pod, "spec", "nodeName") else UNSCHEDULED
+        return get_pod_group(pod, by) if by or what == "pods" else ""
+
+    tally = (RequestTally if what == "requests" else PodTally)(get_group, by == "node")
+    return follow_tally(cluster, tally, only.namespace, 0, start)
 
 
-def sample_pod_count(
-    cluster: ClusterLike, only: PodFilter, event: int, start: int, moments: int, span: int = 0
-) -> tuple[list[float], list[float]]:
-    """Sample the number of pods that match a filter. See `sample_history`."""
-    seconds, lines = sample_history(
-        cluster, lambda c, at: {"": len(only.select(c, at))}, event, start, moments, span
-    )
-    return seconds, lines[""]
+def _get_start(cluster: ClusterLike) -> int:
+    return cluster.trace[cluster.trace.begins].ns
+
+
+def _divide_history(cluster: ClusterLike, start: int, moments: int) -> list[int]:
+    """Return the nanoseconds from `start` to each sample."""
+    span = max(cluster.world.now - start, 1)
+    return [span * number // moments for number in range(moments + 1)]
+
+
+def _format_interval(cluster: ClusterLike, start: int, moments: int) -> str:
+    seconds = (cluster.world.now - start) / SECOND / moments
+    return f"{float(f'{seconds:.3g}'):g} s"
 
 
 def sample_history(
-    cluster: ClusterLike, count: Count, event: int, start: int, moments: int, span: int = 0
-) -> tuple[list[float], dict[str, list[float]]]:
-    """Sample `count` at regular intervals from `start`, and return the times and the lines.
-
-    The samples cover `span` nanoseconds, or by default the time until now.
-    """
-    trace = cluster.trace
-    size, span = len(trace), span or max(cluster.world.now - start, 1)
-    seconds: list[float] = []
-    lines: dict[str, list[float]] = {}
-    at, counted_at = max(event, trace.begins), -1
+    cluster: ClusterLike, count: Count, start: int, moments: int
+) -> dict[str, Steps]:
+    """Sample `count` at regular intervals from `start` until now."""
+    trace, offsets = cluster.trace, _divide_history(cluster, start, moments)
+    size, seconds = len(trace), [ns / SECOND for ns in offsets]
+    lines: dict[str, Steps] = {}
+    at, counted_at = trace.begins, -1
     counts: dict[str, float] = {}
-    for number in range(moments + 1):
-        ns = start + span * number // moments
-        while at < size and trace[at].ns <= ns:
+    for number, ns in enumerate(offsets):
+        while at < size and trace[at].ns <= start + ns:
             at += 1
-        seconds.append((ns - start) / SECOND)
         if at != counted_at:
             counted_at, counts = at, count(cluster, at)
         for name, value in counts.items():
-            lines.setdefault(name, [0.0] * (moments + 1))[number] = value
-    return seconds, lines
+            if name not in lines:
+                lines[name] = Steps(seconds, [0.0] * len(seconds))
+            lines[name].values[number] = value
+    return lines
 
 
 def chart(
@@ -360,7 +476,7 @@ def chart(
     state: str | None = None,
     namespace: str | None = None,
     system: bool = False,
-    moments: int = MOMENTS,
+    moments: int | None = None,
     ax: Axes | None = None,
 ) -> MatplotlibFigure:
     """Plot the cluster's history over simulated time.
@@ -374,7 +490,8 @@ def chart(
         state: Count only pods with this status, such as `Running`, or with the `Ready` condition.
         namespace: Count only the pods in this namespace.
         system: Whether to count the pods in `kube-system`.
-        moments: The number of intervals into which the history is divided.
+        moments: The number of equal intervals at which to sample the history. By default, the
+            chart shows every change.
         ax: The matplotlib axes to draw on. The default is a new figure.
 
     Returns:
@@ -387,11 +504,12 @@ def chart(
     Example:
         >>> figure = views.chart(c, "pods", by="owner")
     """
-    data = series(
-        cluster, what, by=by, state=state, namespace=namespace, system=system, moments=moments
-    )
-    axes = prepare_axes(ax, data._build_table().text())
-    draw_series(data, "since the start", axes=axes)
+    history = _read_history(cluster, what, by, PodFilter(namespace, system, state), moments)
+    axes = prepare_axes(ax, history.tabulate().text())
+    draw_lines(axes, history.lines, history.title, history.unit, "since the start")
+    if not axes.has_data() and len(cluster.trace):
+        axes.set_xlim(0, max((cluster.world.now - _get_start(cluster)) / SECOND, 1), auto=None)
+    add_notes(axes, history.notes)
     return get_figure(axes)
 
 
@@ -443,35 +561,39 @@ def fit_length(axes: Axes, characters: int) -> int:
     return max(int(characters * axes.bbox.width / axes.figure.dpi / FIGURE_INCHES), 12)
 
 
-def draw_series(data: Series, since: str, legend_title: str = "", *, axes: Axes) -> list[Line2D]:
-    """Draw a series, and return its lines."""
+def draw_lines(
+    axes: Axes, data: Mapping[str, Steps], title: str, unit: str, since: str, legend_title: str = ""
+) -> list[Line2D]:
+    """Draw values over time, and return their lines."""
     from matplotlib.patheffects import withStroke
 
     ink = LIGHT["ink"]
     earlier = axes.get_legend_handles_labels()[0]
     lines: list[Line2D] = []
     # A second chart on the same axes continues with other styles.
-    styles = _choose_styles([*map(str, range(len(earlier))), *data.lines])[len(earlier) :]
-    for (name, row), (role, dash) in zip(data.lines.items(), styles, strict=True):
+    styles = _choose_styles([*map(str, range(len(earlier))), *data])[len(earlier) :]
+    for (name, row), (role, dash) in zip(data.items(), styles, strict=True):
         # Light colors get an outline for contrast.
         edge = [withStroke(linewidth=4, foreground=ink)] if role in OUTLINED else []
         lines += axes.step(
-            data.seconds,
-            row,
+            row.seconds,
+            row.values,
             where="post",
             color=LIGHT[role],
             label=escape_label(name),
             linewidth=2.2,
             linestyle="-" if edge else DASHES[dash],
             path_effects=edge or None,
+            # A short outage must not hide behind the axis, or behind the statuses that replace it.
+            zorder=4 if name == "Running" else 3,
         )
-    style_axes(axes, data.title, f"simulated seconds {since}", data.unit)
-    if data.unit == "pods":
+    style_axes(axes, title, f"simulated seconds {since}", unit)
+    if unit == "pods":
         axes.locator_params(axis="y", integer=True)
     axes.margins(x=0)
-    axes.set_ylim(bottom=0, top=None if axes.has_data() else 1, auto=None)
-    if data.lines:
-        ends = [values[-1] for values in data.lines.values()]
+    axes.set_ylim(bottom=0, top=None if axes.dataLim.y1 > 0 else 1, auto=None)
+    if data:
+        ends = [row.values[-1] for row in data.values()]
         order = [lines[i] for i in sorted(range(len(ends)), key=lambda i: -ends[i])]
         if len(order) > MAX_LEGEND_ENTRIES:
             legend_title += f" (highest {MAX_LEGEND_ENTRIES} of {len(order)})"
@@ -487,6 +609,16 @@ def draw_series(data: Series, since: str, legend_title: str = "", *, axes: Axes)
         )
         legend.get_title().set_color(LIGHT["muted"])
     return lines
+
+
+def add_notes(axes: Axes, notes: Sequence[str]) -> None:
+    """Put notes below a chart that already has its labels."""
+    length = fit_length(axes, NOTE_WIDTH)
+    text = "\n".join(fill(escape_label(note), length) for note in notes)
+    if notes and has_own_figure(axes):
+        axes.figure.supxlabel(text, x=0.01, ha="left", color=LIGHT["muted"], fontsize=10)
+    elif notes:
+        axes.set_xlabel(f"{axes.get_xlabel()}\n{text}")
 
 
 def style_axes(axes: Axes, title: str, x: str, y: str) -> None:
@@ -520,9 +652,18 @@ def get_figure_class() -> Any:
         def __repr__(self) -> str:
             return str(self.get_label())
 
+        def __reduce__(self) -> tuple[object, ...]:
+            # pickle cannot look up a class that is defined inside a function.
+            return _create_blank_chart, (), self.__getstate__()
+
         def _repr_png_(self) -> tuple[bytes, dict[str, int]]:
             out = BytesIO()
             self.savefig(out, format="png", dpi=PIXEL_RATIO * self.dpi, metadata={"Software": None})
             return out.getvalue(), {"width": round(self.bbox.width)}
 
     return Chart
+
+
+def _create_blank_chart() -> object:
+    """Create the object that pickle then fills with a chart's state."""
+    return object.__new__(get_figure_class())

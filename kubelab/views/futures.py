@@ -6,9 +6,10 @@ import inspect
 import math
 import re
 import sys
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
+from functools import cache
 from itertools import islice, product
 from numbers import Integral, Real
 from statistics import fmean, stdev
@@ -17,27 +18,33 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 from kubelab.addons.load.client import get_loads
 from kubelab.addons.load.statistics import LoadStats
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.control_plane.scheduler.framework.plugin_errors import collect_first_plugin_error
 from kubelab.node.runtime.work import STAND_IN_NOTE, describe_sampling
 from kubelab.sim.interface import arguments
 from kubelab.sim.interface.results import ResultList
 from kubelab.sim.interface.tables import Table, Tabular, format_printable
 from kubelab.sim.kernel import SECOND
 from kubelab.views import charts
+from kubelab.views.comparing.sweep_progress import SweepProgress
 from kubelab.views.plotting import sweep_charts
+from kubelab.views.plotting.steps import Steps
+from kubelab.views.plotting.sweep_charts import Histories
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
 
 C = TypeVar("C", bound=ClusterLike)
-# The number of pods at each moment of each run, by value.
-Histories = dict[str, list[list[float]]]
 
 MAX_SEEDS = 1000
 # Runs under load get a note if their durations differ by more than this share.
 MAX_DURATION_SPREAD = 0.1
 SETTLED = "settled after"
 AXIS_LABELS = {SETTLED: "time to settle (simulated seconds)", "events": "number of events"}
+FAULT_ADVICE = (
+    "A seed does not shift the moment of a fault. To vary it, wait first, as in "
+    "fork.run(random.uniform(0, 10))."
+)
 
 
 class _Fields(NamedTuple):
@@ -74,6 +81,10 @@ class Future(_Fields):
     _has_changed_later = False
     # How long the fork ran after the change had returned.
     _seconds_left = 0.0
+    # The numbers that the change returned, by name.
+    _returned: Mapping[str, object] = {}
+    # The first error of a user's scheduler plugin.
+    _plugin_error = ""
 
 
 class Futures(Tabular, ResultList[Future]):
@@ -103,7 +114,7 @@ class Futures(Tabular, ResultList[Future]):
 
     def to_records(self) -> list[dict[str, object]]:
         states = dict.fromkeys(state for row in self for state in row.pods)
-        measures = dict.fromkeys(name for row in self for name in row.measures)
+        measures, returned = self._list_measures(), self._list_returned()
         return [
             {
                 "value": row.value,
@@ -112,9 +123,20 @@ class Futures(Tabular, ResultList[Future]):
                 **{f"pods {state}": row.pods[state] for state in states},
                 "events": row.events,
                 **{name: row.measures.get(name) for name in measures},
+                **{name: row._returned.get(name) for name in returned},
             }
             for row in self
         ]
+
+    def _list_measures(self) -> list[str]:
+        return list(dict.fromkeys(name for row in self for name in row.measures))
+
+    def _list_returned(self) -> list[str]:
+        """Return the names of the change's own numbers, except those that another column has."""
+        taken = {"value", "seed", SETTLED, "events", *self._list_measures()}
+        taken.update(f"pods {state}" for row in self for state in row.pods)
+        names = dict.fromkeys(name for row in self for name in row._returned)
+        return [name for name in names if name not in taken]
 
     def _group_runs(self) -> list[list[int]]:
         """Return the indexes of each value's runs."""
@@ -125,8 +147,12 @@ class Futures(Tabular, ResultList[Future]):
 
     def _list_notes(self, spread: str) -> list[str]:
         """Explain how the runs were combined, and what limits the comparison of their loads."""
-        count = max(map(len, self._group_runs()), default=0)
-        notes = [f"{spread} of {count} runs with different seeds."] if count > 1 else []
+        sizes = sorted({len(group) for group in self._group_runs()})
+        notes = []
+        if sizes and sizes[-1] > 1:
+            # The last value of an interrupted sweep has fewer runs.
+            count = f"{sizes[0]} to {sizes[-1]}" if len(sizes) > 1 else sizes[0]
+            notes.append(f"{spread} of {count} runs with different seeds.")
         seconds = [
             second
             for row in self
@@ -145,7 +171,37 @@ class Futures(Tabular, ResultList[Future]):
                 f"The runs continued for {min(left):.0f} to {max(left):.0f} s after the change, "
                 "because the change itself used a different share of seconds= in each."
             )
+        if broken := [row for row in self if row._plugin_error]:
+            values = ", ".join(dict.fromkeys(str(row.value) for row in broken))
+            notes.append(f"A scheduler plugin failed ({self._label}: {values}).")
+            notes.append(f"Its first error: {broken[0]._plugin_error}")
         return notes
+
+    def _describe_equal_seeds(self) -> list[str]:
+        """Warn that repeated runs had the same results, which says little about their spread."""
+        records, groups = self.to_records(), self._group_runs()
+        if all(len(group) == 1 for group in groups):
+            return []
+        results = [name for name in records[0] if name not in ("value", "seed")]
+        varying = [
+            name
+            for name in results
+            if any(len({format_printable(records[at][name]) for at in one}) > 1 for one in groups)
+        ]
+        measures = self._list_measures() + self._list_returned()
+        # The number of events is a cost of the simulation, and often differs by one or two.
+        if set(varying).intersection(measures or set(results) - {"events"}):
+            return []
+        others = f", only {', '.join(map(repr, varying))}" if varying else ""
+        return [f"The seeds changed no measure{others}.", FAULT_ADVICE]
+
+    def _describe_dropped_numbers(self) -> list[str]:
+        kept = self._list_returned()
+        dropped = dict.fromkeys(name for row in self for name in row._returned if name not in kept)
+        return [
+            f"The change returned {name!r}, which is left out because that name is taken."
+            for name in dropped
+        ]
 
     def _build_table(self) -> Table:
         records = self.to_records()
@@ -159,7 +215,8 @@ class Futures(Tabular, ResultList[Future]):
             if SETTLED not in self[group[0]].measures:
                 cells[SETTLED] = _format_settled([self[at].settled for at in group])
             rows.append(list(cells.values()))
-        notes = self._list_notes("Mean ± standard deviation") + self._describe_late_changes()
+        notes = self._list_notes("Mean ± standard deviation") + self._describe_equal_seeds()
+        notes += self._describe_late_changes() + self._describe_dropped_numbers()
         return Table([self._label, *columns[1:]], rows, below=notes)
 
     def _describe_late_changes(self) -> list[str]:
@@ -189,11 +246,11 @@ class Futures(Tabular, ResultList[Future]):
 
         Args:
             state: `Ready` or a pod status draws the number of such pods over time, with a line
-                for each value. The name of a measure (with or without its unit), `settled` or
-                `events` draws a curve over numeric values, or a bar for each value. The default is
-                the first numeric measure. Without one, it is the first of `Ready`, the other
-                statuses and `settled` in which the values differ, and the chart ends shortly after
-                the last change.
+                for each value, until shortly after the last change. The name of a measure (with
+                or without its unit, and in any letter case), `settled` or `events` draws a curve
+                over numeric values, or a bar for each value. The default is the first number that
+                `measure` returned. Without one, it is the first of `Ready`, the other statuses and
+                `settled` in which the values differ.
             title: The title. The default names what was measured and what was varied.
             xlabel: The label of the horizontal axis.
             ylabel: The label of the vertical axis, such as `"latency (s)"`.
@@ -216,24 +273,22 @@ class Futures(Tabular, ResultList[Future]):
         numeric = (
             name for row in self for name, value in row.measures.items() if isinstance(value, Real)
         )
-        is_default = not state
-        state = state or next(numeric, None) or self._choose_default_chart()
+        follow_pods = cache(self._follow_pods)
+        state = state or next(numeric, None) or self._choose_default_chart(follow_pods)
         notes = self._list_notes("Mean and range")
         axes = charts.prepare_axes(ax, self._build_table().text())
-        if column := self._find_column(state):
+        if column := self._find_column(state, follow_pods):
             groups, results = self._group_runs(), self._collect_numbers(column)
             sweep_charts.draw_results(axes, [self[group[0]].value for group in groups], results)
-            notes += self._describe_gaps(column, results)
+            notes += self._describe_equal_seeds() + self._describe_gaps(column, results)
             notes += self._describe_late_changes() if column == SETTLED else []
-            is_own = any(column in row.measures for row in self)
+            is_own = column not in AXIS_LABELS or column in self._list_measures()
             ylabel = ylabel or (column.replace("_", " ") if is_own else AXIS_LABELS[column])
             varied = xlabel = xlabel or self._label
         else:
-            seconds, histories = self._sample_pods(state)
-            if is_default:
-                span = _find_active_period(seconds, histories)
-                seconds, histories = self._sample_pods(state, span)
-            sweep_charts.draw_histories(axes, seconds, histories, self._label)
+            sweep_charts.draw_histories(axes, follow_pods(state), self._label)
+            if not _has_pods(follow_pods(state)):
+                notes += self._describe_absence(state)
             xlabel, ylabel = xlabel or axes.get_xlabel(), ylabel or f"{state} pods"
             varied = self._label
         if title is None:
@@ -241,41 +296,50 @@ class Futures(Tabular, ResultList[Future]):
         sweep_charts.add_labels(axes, title, xlabel, ylabel, notes)
         return charts.get_figure(axes)
 
-    def _find_column(self, name: str) -> str | None:
+    def _find_column(self, name: str, follow_pods: Callable[[str], Histories]) -> str | None:
         """Return the column that a name selects, or None for a pod status."""
-        measures = {measure: measure for row in self for measure in row.measures}
-        columns = {_remove_unit(measure): measure for measure in measures}
-        columns |= {"settled": SETTLED, SETTLED: SETTLED, "events": "events", **measures}
-        # A load's statistics have short names for its latencies, such as `p95`.
-        if name not in columns and f"{name} latency" in columns:
-            name = f"{name} latency"
-        if name not in columns:
-            charts.check_state(name, (*measures, "settled", "events"))
-        return columns.get(name)
+        measures, returned = self._list_measures(), self._list_returned()
+        columns = _index_columns(
+            measures, {"settled": SETTLED, SETTLED: SETTLED, "events": "events"}
+        )
+        if name in columns:
+            return columns[name]
+        others = _index_columns(returned, {})
+        folded = {short.casefold(): column for short, column in (others | columns).items()}
+        column = others.get(name) or folded.get(name.casefold())
+        if column is None:
+            charts.check_state(name, (*measures, *returned, "settled", "events"))
+        # "Ready" must keep drawing the pods, even if a measure is called "ready".
+        elif name == "Ready" or (charts.could_be_state(name) and _has_pods(follow_pods(name))):
+            return None
+        return column
 
-    def _choose_default_chart(self) -> str:
+    def _choose_default_chart(self, follow_pods: Callable[[str], Histories]) -> str:
         """Return a chart that tells the values apart, because identical lines hide each other."""
         for state in dict.fromkeys(("Ready", *(state for row in self for state in row.pods))):
-            histories = list(self._sample_pods(state)[1].values())
-            if any(runs != histories[0] for runs in histories):
+            # Runs that differ only in their length draw the same line.
+            shapes = [list(map(Steps.list_changes, runs)) for runs in follow_pods(state).values()]
+            if any(shape != shapes[0] for shape in shapes):
                 return state
         return "settled" if len({row.settled for row in self}) > 1 else "Ready"
 
-    def _sample_pods(self, state: str, span: int = 0) -> tuple[list[float], Histories]:
-        """Count the pods with a status during the first `span` nanoseconds, or the whole run."""
+    def _follow_pods(self, state: str) -> Histories:
+        """Count the pods with a status at every change in each run."""
         if not (self.event or self.start_ns):
             raise ValueError("this copy has no starting time; chart the result of c.sweep() itself")
         only = self._only._replace(state=state)
-        # A change that outlasts `seconds` makes its run longer, but the lines share one axis.
-        span = span or min((row.cluster.world.now - self.start_ns for row in self), default=0)
-        seconds: list[float] = []
-        histories: Histories = {}
+        histories: dict[str, list[Steps]] = {}
         for row in self:
-            seconds, counts = charts.sample_pod_count(
-                row.cluster, only, self.event, self.start_ns, charts.MOMENTS, span
-            )
-            histories.setdefault(str(row.value), []).append(counts)
-        return seconds, histories
+            run = only.follow_count(row.cluster, self.event, self.start_ns)
+            histories.setdefault(str(row.value), []).append(run)
+        return histories
+
+    def _describe_absence(self, state: str) -> list[str]:
+        only, forks = self._only._replace(state=state), [row.cluster for row in self]
+        notes = [only.describe_absence(forks, self.event, self.start_ns)]
+        if measures := self._list_measures() + self._list_returned():
+            notes.append(f"The measures are {', '.join(map(repr, measures))}.")
+        return notes
 
     def _collect_numbers(self, column: str) -> list[list[float]]:
         """Return the results in a column for each value, without the missing ones."""
@@ -297,6 +361,28 @@ class Futures(Tabular, ResultList[Future]):
         ]
         reason = "The cluster did not settle" if column == SETTLED else "There is no result"
         return [f"{reason} for {', '.join(gaps)}."] if gaps else []
+
+
+# The finished runs of the sweep that was last interrupted. Its cluster cannot keep them, because it
+# may be a local variable of a function that the interrupt has ended. No simulation reads this.
+_interrupted: deque[Futures] = deque(maxlen=1)
+
+
+def get_interrupted_sweep() -> Futures:
+    """Return the runs that an interrupt has left. See `Cluster.get_interrupted_sweep`."""
+    return _interrupted[0] if _interrupted else Futures(())
+
+
+def _index_columns(measures: list[str], built_in: dict[str, str]) -> dict[str, str]:
+    """Return the column for each name that selects one."""
+    columns = {_remove_unit(measure): measure for measure in measures}
+    columns |= built_in | {measure: measure for measure in measures}
+    # A load's statistics have short names for its latencies, such as `p95`.
+    return {name.removesuffix(" latency"): column for name, column in columns.items()} | columns
+
+
+def _has_pods(histories: Histories) -> bool:
+    return any(any(run.values) for runs in histories.values() for run in runs)
 
 
 def _remove_unit(label: str) -> str:
@@ -336,19 +422,6 @@ def _format_settled(cells: list[float | None]) -> str:
     return text if len(times) == len(cells) else f"{text} ({len(times)} of {len(cells)})"
 
 
-def _find_active_period(times: list[float], histories: Histories) -> int:
-    """Return the nanoseconds until shortly after the last change in any run, or 0 for all."""
-    changes = (
-        times[at]
-        for runs in histories.values()
-        for line in runs
-        for at in range(1, len(line))
-        if line[at] != line[at - 1]
-    )
-    seconds = 1.25 * max(changes, default=0)
-    return int(seconds * SECOND) if seconds < max(times, default=0) else 0
-
-
 def _count_pods(cluster: ClusterLike, only: charts.PodFilter) -> dict[str, int]:
     pods = only.select(cluster, len(cluster.trace))
 
@@ -356,7 +429,19 @@ def _count_pods(cluster: ClusterLike, only: charts.PodFilter) -> dict[str, int]:
         return sum(charts.has_state(pod, state) for pod in pods)
 
     statuses = Counter(charts.get_pod_group(pod, None) for pod in pods)
-    return charts.WithFallback({"Ready": count("Ready"), **statuses}, count)
+    # An unlisted status counts as zero, so that "Running" never includes pods that are not ready.
+    return charts.WithFallback(
+        {"Ready": count("Ready"), **statuses},
+        lambda state: count(state) if state in charts.STATES else 0,
+    )
+
+
+def _select_returned_numbers(result: object) -> dict[str, object]:
+    """Return the columns that a change has asked for by returning a dictionary of numbers."""
+    # A lambda also returns what it happens to call, and kubelab's objects are dictionaries too.
+    if type(result) is not dict or not all(isinstance(value, Real) for value in result.values()):
+        return {}
+    return {str(name): value for name, value in result.items()}
 
 
 def _collect_measurements(cluster: C, measure: Callable[[C], object]) -> dict[str, object]:
@@ -400,11 +485,14 @@ def _name_values(change: Callable[..., object]) -> str:
 
 
 @contextmanager
-def _report_failed_run(label: str, value: object, seed: int | str | None) -> Iterator[None]:
+def _report_failed_run(
+    label: str, value: object, seed: int | str | None, progress: SweepProgress
+) -> Iterator[None]:
     """Say which run raised an exception, without changing the exception."""
     try:
         yield
     except Exception:
+        progress.clear()
         run = f"{label} = {value!r}" + ("" if seed is None else f", seed {seed}")
         sys.stderr.write(f"kubelab: the sweep stopped at {run}.\n")
         raise
@@ -434,16 +522,21 @@ def run_sweep(
     arguments.validate_number(seconds, "seconds")
     label = _name_values(change) if label is None else arguments.validate_text(label, "label")
     only = charts.PodFilter(namespace, system)
-    rows = []
-    for (position, value), seed in product(enumerate(values), _list_seeds(seeds)):
+    plan = list(product(enumerate(values), _list_seeds(seeds)))
+    runs = Futures((), len(cluster.trace), cluster.world.now, only, label)
+    progress = SweepProgress(len(plan))
+
+    def run_one(value: object, seed: int | str | None) -> Future:
         fork = cluster.fork()
         if seed is not None:
             fork.act("you", "reseed", seed)
         start_ns, first_event = fork.world.now, len(fork.trace)
-        with _report_failed_run(label, value, seed):
-            change(fork, value)
+        with _report_failed_run(label, value, seed, progress):
+            returned = _select_returned_numbers(change(fork, value))
+        progress.update(len(runs))
         seconds_left = max(seconds - (fork.world.now - start_ns) / SECOND, 0)
         settled = fork.settle(seconds_left)
+        progress.update(len(runs))
         elapsed = (fork.world.now - start_ns) / SECOND
         settled_pods = _count_pods(fork, only)
         fork.run(max(seconds - elapsed, 0))
@@ -454,9 +547,35 @@ def run_sweep(
             len(fork.trace) - first_event,
             fork,
         )
-        with _report_failed_run(label, value, seed):
+        with _report_failed_run(label, value, seed, progress):
             row.measures = _collect_measurements(fork, measure) if measure else {}
-        row.seed, row._position, row._seconds_left = seed, position, seconds_left
+        row.seed, row._returned, row._seconds_left = seed, returned, seconds_left
         row._has_changed_later = settled and row.pods != settled_pods
-        rows.append(row)
-    return Futures(rows, len(cluster.trace), cluster.world.now, only, label)
+        return row
+
+    try:
+        for (position, value), seed in plan:
+            progress.update(len(runs))
+            with collect_first_plugin_error() as errors:
+                row = run_one(value, seed)
+            row._position, row._plugin_error = position, "".join(errors)
+            runs.append(row)
+    except KeyboardInterrupt as interrupt:
+        _keep_finished_runs(runs, len(plan), interrupt)
+        raise
+    finally:
+        progress.clear()
+    return runs
+
+
+def _keep_finished_runs(runs: Futures, total: int, interrupt: KeyboardInterrupt) -> None:
+    """Keep an interrupted sweep's results, and say in the exception how to get them."""
+    _interrupted.append(runs)
+    # An interrupt that has a message of its own comes from a time limit, not from the user.
+    if runs and not interrupt.args:
+        interrupt.args = (
+            f"{len(runs)} of {total} runs had finished. "
+            "To get them, write runs = Cluster.get_interrupted_sweep()",
+        )
+        # The place in the simulation that the interrupt happened to reach would bury the message.
+        interrupt.__traceback__ = None

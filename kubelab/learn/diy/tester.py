@@ -8,7 +8,6 @@ from functools import cache
 from typing import cast
 
 from kubelab.learn.diy.catalog import check_program, find_lab
-from kubelab.learn.diy.progress import ProgressLine
 from kubelab.learn.diy.result import Result, StageResult
 from kubelab.learn.diy.search import (
     Failure,
@@ -19,6 +18,7 @@ from kubelab.learn.diy.search import (
     play_story,
     shrink_failure,
 )
+from kubelab.sim.host.progress import ProgressLine
 from kubelab.sim.interface import arguments
 from kubelab.sim.user_code.mistakes import Mistake, explain_misspelled_method, reports_mistakes
 

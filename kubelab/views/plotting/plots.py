@@ -23,6 +23,7 @@ from kubelab.views.charts import (
 )
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.drawing.palette import LIGHT
+from kubelab.views.plotting.labels import label_categories
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -114,7 +115,7 @@ def plot(
             drawstyle="steps-post" if steps else "default",
         )
     if has_categories:
-        axes.set_xticks(range(len(places)), [escape_label(str(place)) for place in places])
+        label_categories(axes, places)
     values = [value for points in lines.values() for value in points.values()]
     axes.margins(y=0.12)
     axes.locator_params(axis="y", integer=all(value % 1 == 0 for value in values))

@@ -7,21 +7,26 @@ from collections.abc import Mapping, Sequence
 from itertools import pairwise
 from numbers import Real
 from statistics import fmean
-from textwrap import fill
 from typing import TYPE_CHECKING
 
 from kubelab.views import charts
 from kubelab.views.core.drawing.palette import LIGHT
+from kubelab.views.plotting.labels import label_categories
+from kubelab.views.plotting.steps import Steps, list_change_times, merge_times
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 BAND_OPACITY = 0.16
-NOTE_WIDTH = 115
 # An axis is logarithmic if most values would otherwise lie within this share of its length.
 CROWDED_SHARE = 0.05
 # Each value gets a tick if its neighbors are at least this share of the axis away.
 MIN_TICK_SHARE = 0.06
+# A chart over time is this much longer than the time until its last change.
+END_MARGIN = 1.25
+
+# The number of pods over time in each run, by value.
+Histories = Mapping[str, Sequence[Steps]]
 
 
 def draw_results(axes: Axes, values: Sequence[object], results: Sequence[Sequence[float]]) -> None:
@@ -35,9 +40,9 @@ def draw_results(axes: Axes, values: Sequence[object], results: Sequence[Sequenc
         _scale_axis(axes, xs)
     else:
         places = list(range(len(values)))
-        labels = [charts.escape_label(str(value)) for value in values]
         means = list(map(fmean, results))
-        axes.bar(places, means, 0.6, tick_label=labels, color=color, alpha=0.7)
+        axes.bar(places, means, 0.6, color=color, alpha=0.7)
+        label_categories(axes, values)
         for x, mean in zip(places, means, strict=True):
             # A bar without height would look like a missing result.
             if mean == 0:
@@ -70,30 +75,40 @@ def _scale_axis(axes: Axes, values: Sequence[float]) -> None:
     axes.xaxis.set_major_formatter("{x:g}")
 
 
-def draw_histories(
-    axes: Axes, seconds: list[float], histories: Mapping[str, Sequence[Sequence[float]]], label: str
-) -> None:
-    """Draw the number of pods over time, with a line for the runs of each value."""
-    moments = {name: list(zip(*runs, strict=True)) for name, runs in histories.items()}
-    means = {name: list(map(fmean, counts)) for name, counts in moments.items()}
-    data = charts.Series("", "pods", seconds, means)
-    lines = charts.draw_series(data, "since the change", label, axes=axes)
-    for line, counts in zip(lines, moments.values(), strict=True):
-        low, high = list(map(min, counts)), list(map(max, counts))
+def draw_histories(axes: Axes, histories: Histories, label: str) -> None:
+    """Draw a line for the runs of each value, until shortly after the last change in any run."""
+    changes = list_change_times(run for runs in histories.values() for run in runs)
+    end = END_MARGIN * changes[-1] if len(changes) > 1 else math.inf
+    counts = {name: _align_runs(runs, end) for name, runs in histories.items()}
+    means = {name: Steps([*row], list(map(fmean, row.values()))) for name, row in counts.items()}
+    lines = charts.draw_lines(axes, means, "", "pods", "since the change", label)
+    for line, row in zip(lines, counts.values(), strict=True):
+        low, high = list(map(min, row.values())), list(map(max, row.values()))
         if low != high:
             axes.fill_between(
-                seconds, low, high, step="post", facecolor=line.get_color(), alpha=BAND_OPACITY
+                [*row], low, high, step="post", facecolor=line.get_color(), alpha=BAND_OPACITY
             )
     axes.set_ylim(bottom=0, auto=None)
+
+
+def _align_runs(runs: Sequence[Steps], end: float) -> dict[float, list[float]]:
+    """Return the runs' counts at each time until `end` at which one of them changes.
+
+    A change that outlasts `seconds` makes its run longer, so each time has only the runs that
+    lasted until then.
+    """
+    runs = [run.end_at(min(end, run.seconds[-1])) for run in runs]
+    counts = {}
+    for time in merge_times(runs):
+        lasting = [run for run in runs if run.seconds[0] <= time <= run.seconds[-1]]
+        # A count is drawn until the next time, so a run that ends here must not contribute to it.
+        continuing = [run for run in lasting if time < run.seconds[-1]]
+        counts[time] = [run.get_value(time) for run in continuing or lasting]
+    return counts
 
 
 def add_labels(axes: Axes, title: str, xlabel: str, ylabel: str, notes: Sequence[str]) -> None:
     """Set a chart's title and axis labels, and put notes below it."""
     scale = ", logarithmic scale" if axes.get_xscale() == "log" else ""
     charts.style_axes(axes, title, xlabel + scale, ylabel)
-    length = charts.fit_length(axes, NOTE_WIDTH)
-    text = "\n".join(fill(charts.escape_label(note), length) for note in notes)
-    if notes and charts.has_own_figure(axes):
-        axes.figure.supxlabel(text, x=0.01, ha="left", color=LIGHT["muted"], fontsize=10)
-    elif notes:
-        axes.set_xlabel(f"{axes.get_xlabel()}\n{text}")
+    charts.add_notes(axes, notes)

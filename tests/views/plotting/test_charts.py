@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import pickle
 from typing import Any
 
 import pytest
 
 from kubelab import views
 from kubelab.views.charts import _choose_styles
+from tests.support.tiers import mark_others
 from tests.views.owners_view.test_owners import web
 
 MANIFEST: Any = [
@@ -87,7 +89,7 @@ def test_a_figure_has_a_line_for_each_row(cluster: Any) -> None:
     pytest.importorskip("matplotlib", reason="no matplotlib: pip install matplotlib")
     axes = cluster.chart("pods").axes[0]
     names = [line.get_label() for line in axes.lines]
-    assert names == list(views.series(cluster, "pods").lines)
+    assert names == list(views.series(cluster, "pods", moments=None).lines)
     assert len({str(line.get_linestyle()) + str(line.get_color()) for line in axes.lines}) == len(
         names
     )
@@ -102,6 +104,15 @@ def test_a_figure_is_stored_as_an_image_and_its_data(cluster: Any, name: str) ->
     first, second = (DisplayFormatter().format(FIGURES[name](cluster))[0] for _ in range(2))
     assert first == second and set(first) == {"image/png", "text/plain"}
     assert len(first["text/plain"].splitlines()) > 1
+
+
+@pytest.mark.native
+@pytest.mark.slow
+@pytest.mark.parametrize("name", mark_others(FIGURES, "sweep", keep=1))
+def test_a_figure_can_be_pickled(cluster: Any, name: str) -> None:
+    figure = FIGURES[name](cluster)
+    twin = pickle.loads(pickle.dumps(figure))
+    assert repr(twin) == repr(figure) and twin._repr_png_() == figure._repr_png_()
 
 
 @pytest.mark.native

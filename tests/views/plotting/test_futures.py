@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import json
+from collections import Counter
 from statistics import fmean
 from typing import Any
 
 import pytest
 
-from kubelab import Cluster
+from kubelab import Cluster, editable
 from tests.addons.load import apps
+from tests.support.boots import fork_settled
 from tests.views.browser.cast import pod
 from tests.views.owners_view.test_owners import web
 
@@ -54,9 +57,9 @@ def test_futures_are_a_table_and_a_chart(c: Cluster) -> None:
     lines = found.chart().axes[0].lines
     assert [line.get_label() for line in lines] == ["<b>", "four"]
     assert [line.get_ydata()[-1] for line in lines] == [3, 4]
-    # The default chart omits the long period in which nothing changes.
+    # A chart omits the long period in which nothing changes.
     assert lines[0].get_xdata()[-1] < 5
-    assert [round(line.get_xdata()[-1]) for line in found.chart("Ready").axes[0].lines] == [60, 60]
+    assert all(line.get_xdata()[-1] < 5 for line in found.chart("Ready").axes[0].lines)
     with pytest.raises(ValueError, match=r"cannot chart 'cats'; choose one of .*'settled'"):
         found.chart("cats")
 
@@ -149,7 +152,8 @@ def test_a_chart_over_time_shades_the_range_between_seeds() -> None:
     ready = [row.pods["Ready"] for row in runs]
     axes = runs.chart("Ready").axes[0]
     assert 0 < axes.lines[0].get_ydata()[-1] == fmean(ready) < 1
-    assert {y for x, y in axes.collections[0].get_paths()[0].vertices if x > 14} == {0, 1}
+    end = axes.lines[0].get_xdata()[-1]
+    assert {y for x, y in axes.collections[0].get_paths()[0].vertices if x == end} == {0, 1}
 
 
 @pytest.fixture(scope="module")
@@ -185,3 +189,144 @@ def test_a_failed_sweep_names_the_value(c: Cluster, capsys: pytest.CaptureFixtur
 
 def test_equal_settling_times_have_no_deviation(c: Cluster) -> None:
     assert c.sweep(lambda *_: None, [1], 0, seeds=2).table()[1][1] == "0.0 s"
+
+
+@pytest.mark.slow
+def test_the_chart_of_a_rollout_has_its_true_lowest_points() -> None:
+    pytest.importorskip("matplotlib")
+    cluster = fork_settled(2, dns=False)
+    cluster.kubectl("create deployment web --image=nginx --replicas=10")
+    cluster.settle()
+
+    def roll_out(fork: Cluster, unavailable: int) -> None:
+        strategy = {"rollingUpdate": {"maxSurge": 0, "maxUnavailable": unavailable}}
+        fork.kubectl(["patch", "deploy/web", "-p", json.dumps({"spec": {"strategy": strategy}})])
+        fork.kubectl("set image deployment/web nginx=nginx:1.27")
+
+    lines = cluster.sweep(roll_out, [2, 5, 10], 600).chart("Ready").axes[0].lines
+    assert [min(line.get_ydata()) for line in lines] == [8, 5, 0]
+    assert all(line.get_ydata()[-1] == 10 and line.get_xdata()[-1] < 30 for line in lines)
+
+
+def test_a_run_that_outlasts_the_others_is_drawn_to_its_end(c: Cluster) -> None:
+    pytest.importorskip("matplotlib")
+
+    def stop_late(fork: Cluster, delay: int) -> None:
+        fork.run(delay)
+        scaled(fork, 0)
+        fork.run(3)
+
+    runs = c.sweep(stop_late, [1, 20], 2)
+    early, late = runs.chart("Ready").axes[0].lines
+    assert early.get_xdata()[-1] < 5 < 20 < late.get_xdata()[-1]
+    assert late.get_ydata()[-1] == runs[1].pods["Ready"] < late.get_ydata()[0]
+
+
+def test_returned_numbers_become_the_last_columns(c: Cluster) -> None:
+    def change(fork: Cluster, size: int) -> dict[str, float]:
+        scaled(fork, size)
+        return {"wait (s)": size / 2, "events": -1, "cost": -1, "Ready": -1}
+
+    runs = c.sweep(change, [1, 4], 5, measure=lambda _: {"cost": 7})
+    plain = c.sweep(scaled, [1, 4], 5, measure=lambda _: {"cost": 7})
+    for record, old, wait in zip(runs.to_records(), plain.to_records(), (0.5, 2), strict=True):
+        assert list(record.items()) == [*old.items(), ("wait (s)", wait), ("Ready", -1)]
+    assert runs[0].measures == {"cost": 7} and "returned 'events', which is left out" in str(runs)
+    pytest.importorskip("matplotlib")
+    assert list(runs.chart("wait").axes[0].lines[0].get_ydata()) == [0.5, 2]
+    assert runs.chart("Ready").axes[0].get_ylabel() == "Ready pods"
+    assert c.sweep(change, [1, 4], 5).chart().axes[0].get_ylabel() == "Ready pods"
+
+
+def test_other_returned_values_are_ignored(c: Cluster) -> None:
+    values = [
+        None,
+        3,
+        "text",
+        [1],
+        {"a": "b"},
+        {"a": 1, "b": None},
+        Counter(a=1),
+        c.get("deploy/web"),
+    ]
+    records = c.sweep(lambda _, value: value, values, 0).to_records()
+    assert {list(record)[-1] for record in records} == {"events"}
+
+
+@pytest.fixture(scope="module")
+def measured(c: Cluster) -> Any:
+    measures = {"cost": 1, "Rate (1/s)": 2, "rate": 3, "running": 4, "p95 latency (ms)": 5}
+    return c.sweep(scaled, [1], 1, measure=lambda _: measures)
+
+
+@pytest.mark.parametrize(
+    ("name", "label"),
+    [
+        ("Cost", "cost"),
+        ("Rate", "Rate (1/s)"),
+        ("rate", "rate"),
+        ("P95", "p95 latency (ms)"),
+        ("Events", "number of events"),
+        ("SETTLED", "time to settle (simulated seconds)"),
+        ("Running", "Running pods"),
+    ],
+)
+def test_a_measure_matches_in_any_letter_case(measured: Any, name: str, label: str) -> None:
+    pytest.importorskip("matplotlib")
+    assert measured.chart(name).axes[0].get_ylabel() == label
+
+
+def test_a_status_that_no_pod_had_gets_a_note(measured: Any) -> None:
+    pytest.importorskip("matplotlib")
+    note = measured.chart("Cots").texts[0].get_text()
+    assert "ever had the status 'Cots'" in note and "The measures are 'cost'" in note
+
+
+def test_seeds_that_change_no_measure_get_a_note(c: Cluster) -> None:
+    numbers = iter(range(9))
+    same = c.sweep(lambda _, value: {"x": value}, [1, 2], 0, seeds=2)
+    assert "The seeds changed no measure." in str(same) and "fork.run(" in str(same)
+    assert "no measure" not in str(c.sweep(lambda *_: {"x": next(numbers)}, [1], 0, seeds=2))
+    assert "no measure" not in str(c.sweep(lambda *_: {"x": 1}, [1, 2], 0))
+
+
+def test_pods_that_are_not_ready_count_in_one_column_only() -> None:
+    cluster = fork_settled(2, dns=False)
+    cluster.kubectl("run one --image=nginx")
+    cluster.settle()
+    runs = cluster.sweep(lambda fork, node: fork.faults.stop_node(node), ["node-1", "node-2"], 60)
+    counts = {(row["pods Running"], row["pods Running, not ready"]) for row in runs.to_records()}
+    assert counts == {(1, 0), (0, 1)}
+
+
+def test_the_table_names_the_runs_in_which_a_plugin_failed(c: Cluster) -> None:
+    class Broken:
+        def filter(self, cycle: Any, node: Any) -> None:
+            node.requested["cpu"]
+
+    def change(fork: Cluster, weight: int) -> None:
+        if weight:
+            fork.add_plugin(Broken, weight)
+        fork.kubectl("run extra --image=nginx")
+
+    with pytest.warns(UserWarning, match="Broken"):
+        text = str(c.sweep(change, [1, 0, 2], 1))
+    assert "A scheduler plugin failed (weight: 1, 2)." in text and '"Broken" filter plugin' in text
+
+
+def test_numpy_values_work_as_numbers(c: Cluster) -> None:
+    numpy = pytest.importorskip("numpy")
+
+    class Flat:
+        def score(self, cycle: Any, node: Any) -> int:
+            return 0
+
+    def change(fork: Cluster, size: Any) -> dict[str, object]:
+        fork.add_plugin(Flat, size)
+        manifest = editable(fork.get("deployment/web"))
+        manifest["spec"] |= {"replicas": size, "paused": size < 0}
+        assert type(fork.apply(manifest)[0]["spec"]["replicas"]) is int
+        return {"half": size / 2}
+
+    records = c.sweep(change, numpy.arange(1, 3), 0, seeds=numpy.arange(1)).to_records()
+    assert [(record["seed"], record["half"]) for record in records] == [(0, 0.5), (0, 1)]

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import sys
-from itertools import combinations
+from itertools import combinations, pairwise
 
 import pytest
 
 from kubelab.views.plotting import plots
+from tests.support.tiers import mark_others
 
 networkx = pytest.importorskip("networkx")
 
@@ -37,3 +38,20 @@ def test_a_graph_has_every_arrow_and_no_overlapping_boxes(edges):
     boxes = [text.get_window_extent() for text in texts if text.get_text()]
     assert (len(boxes), len(texts) - len(boxes)) == (len(graph), len(graph.edges))
     assert not any(a.overlaps(b) for a, b in combinations(boxes, 2))
+
+
+LABELS = [(count, length) for length in (1, 4, 30) for count in (2, 5, 12, 70)]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("count", "length"), mark_others(LABELS, "sweep", [(5, 4), (12, 30)]))
+def test_the_labels_of_bars_never_overlap(count, length):
+    pytest.importorskip("matplotlib")
+    bars = {f"{'web/7d-' * length}{number}": number for number in range(count)}
+    figure = plots.plot({"a": bars, "b": bars}, bars=True)
+    figure.draw_without_rendering()
+    labels = figure.axes[0].get_xticklabels()
+    boxes = [label.get_window_extent() for label in labels]
+    assert all(left.x1 < right.x0 for left, right in pairwise(boxes))
+    assert all(box.y0 >= 0 for box in boxes) and figure.axes[0].bbox.height > 200
+    assert len({label.get_text() for label in labels}) == len(labels) >= min(count, 20)

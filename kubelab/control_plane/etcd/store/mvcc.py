@@ -354,6 +354,15 @@ class Store:
         """Return the changes in a revision, in the order in which they were made."""
         return tuple([version.get_record() for version in self._get_versions_at(revision)])
 
+    def list_changed_keys(self, since: int, until: int, prefixes: tuple[bytes, ...]) -> list[bytes]:
+        """Return the keys under some prefixes that changed after `since`, without unpacking."""
+        return [
+            version.key
+            for revision in range(since + 1, until + 1)
+            for version in self._get_versions_at(revision)
+            if version.key.startswith(prefixes)
+        ]
+
     def build_event(self, kv: KeyValue, prev_kv: bool = False) -> Event:
         """Build the watch event for a change, including the previous record if requested."""
         before = None

@@ -12,7 +12,9 @@ from __future__ import annotations
 
 import linecache
 import warnings
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from typing import Any, cast
 
 from kubelab.control_plane.scheduler.framework.interface import Plugin
@@ -33,6 +35,8 @@ ERROR_PREFIXES = {
     "bind": 'running Bind plugin "{}"',
     "post_bind": 'running PostBind plugin "{}"',
 }
+
+_collected: ContextVar[list[str] | None] = ContextVar("plugin_errors", default=None)
 
 
 class PluginError(Exception):
@@ -67,12 +71,29 @@ def warn_plugin_error(error: PluginError) -> None:
     """Warn about an error in a user's plugin, including the line that failed."""
     if error.ours:
         return
+    collected = _collected.get()
+    if collected is not None and not collected:
+        collected.append(str(error))
     cause = error.__cause__
     location = ""
     if isinstance(cause, Mistake) and cause.location is not None:
         filename, line = cause.location[0].co_filename, cause.location[1]
         location = f" (line {line} of {filename}: {linecache.getline(filename, line).strip()})"
     warnings.warn(f"{error}{location}", PluginWarning, stacklevel=2)
+
+
+@contextmanager
+def collect_first_plugin_error() -> Iterator[list[str]]:
+    """Yield a list that receives the first error of a user's plugin inside the block.
+
+    Python shows a warning only once, so the warnings do not tell which of several runs had one.
+    """
+    collected: list[str] = []
+    token = _collected.set(collected)
+    try:
+        yield collected
+    finally:
+        _collected.reset(token)
 
 
 def is_built_in(plugin: Plugin) -> bool:

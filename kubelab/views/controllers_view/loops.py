@@ -1,4 +1,4 @@
-"""Read a controller's work queue, delayed requeues and recent reconciliations.
+"""Read whether a controller runs, and its work queue, requeues and recent reconciliations.
 
 Adding a key to a queue schedules a `sync` event. The queue at any point therefore consists of the
 `sync` events that have been caused but not yet handled. For a point in the past they are later in
@@ -11,13 +11,14 @@ log.
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 from kubelab.api.client.reasons import IDLE
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.explain.index import index_of
 from kubelab.explain.past import find_object
+from kubelab.explain.records.outages import list_stopped_components
 from kubelab.sim.kernel import Event
 from kubelab.views.core.inspection.causes import format_elapsed
 
@@ -51,25 +52,58 @@ def get_acting_controller(event: Event) -> str:
     return get_reconciling_controller(event) if event.detail.get("act", IDLE) != IDLE else ""
 
 
+class Outage(NamedTuple):
+    """What keeps controllers from working. `operators` are the stopped ones of the user's."""
+
+    is_stopped: bool
+    is_leaderless: bool
+    is_api_stopped: bool
+    operators: frozenset[str]
+
+    def affects(self, actor: str) -> bool:
+        if actor.startswith(OPERATOR):
+            return actor in self.operators
+        return self.is_stopped or self.is_leaderless
+
+
+def get_outage(cluster: ClusterLike, event: int) -> Outage:
+    down, names = list_stopped_components(cluster, event), cluster.world.components
+    servers = [name for name in names if name.startswith("apiserver-")]
+    is_stopped = MANAGER in down and all(name in down for name in names if name.startswith(MANAGER))
+    return Outage(
+        is_stopped,
+        not is_stopped and _has_lost_lease(cluster, event),
+        bool(servers) and down.issuperset(servers),
+        frozenset(name for name in down if name.startswith(OPERATOR)),
+    )
+
+
+def _get_leadership_act(event: Event) -> str:
+    is_change = event.target.startswith(MANAGER) and "leader" in event.detail
+    return str(event.detail.get("act", "")) if is_change else ""
+
+
+def _has_lost_lease(cluster: ClusterLike, event: int) -> bool:
+    """Check whether the controller manager that was elected last has stopped leading."""
+    index, trace = index_of(cluster, "manager leadership", _get_leadership_act), cluster.trace
+    won, lost = index.find_last("lead", event), index.find_last("stop leading", event)
+    return lost > won and (not won or trace[won - 1].target == trace[lost - 1].target)
+
+
 def read_queues(cluster: ClusterLike, event: int) -> dict[str, list[str]]:
     """Return the keys in each controller's queue after an event, in processing order."""
-    return {name: list(keys) for name, keys in read_queue_causes(cluster, event).items()}
-
-
-def read_queue_causes(cluster: ClusterLike, event: int) -> dict[str, dict[str, int]]:
-    """Map the keys in each controller's queue after an event to the events that added them."""
-    out: dict[str, dict[str, int]] = {}
+    queues: dict[str, dict[str, None]] = {}
     trace = cluster.trace
     for index in range(event, min(event + MAX_LOOKAHEAD_EVENTS, len(trace))):
         item = trace[index]
         if item.verb == "sync" and runs_controllers(item.target) and (item.cause or 0) <= event:
-            queue = out.setdefault(str(item.detail.get("controller")), {})
-            queue[str(item.detail.get("key"))] = item.cause or event
+            queue = queues.setdefault(str(item.detail.get("controller")), {})
+            queue[str(item.detail.get("key"))] = None
     if event + MAX_LOOKAHEAD_EVENTS >= len(trace):
         for args, cause, _ in list_pending_timers(cluster, "sync"):
             if cause <= event:
-                out.setdefault(args[0], {})[args[1]] = cause or event
-    return out
+                queues.setdefault(args[0], {})[args[1]] = None
+    return {name: list(keys) for name, keys in queues.items()}
 
 
 def list_pending_timers(cluster: ClusterLike, verb: str) -> list[tuple[tuple[Any, ...], int, int]]:

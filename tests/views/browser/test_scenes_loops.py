@@ -50,7 +50,7 @@ def test_a_deleted_pod_is_replaced_and_none_moves(notebook: Notebook) -> None:
         if "ReplicaSet controller" in notebook.said(loops):
             break
     loop = notebook.thing(loops, kind="loop", name="replicaset").get_attribute("aria-label")
-    assert "desired 3, current 2, create 1" in (loop or "")
+    assert "pods wanted 3, pods it has 2, create 1 pod" in (loop or "")
     assert loops.locator(".kl-because").inner_text()
     seen = {name: set(nodes) for name, nodes in before.items()}
     for _ in range(12):
@@ -75,7 +75,8 @@ def test_a_stopped_manager_leaves_the_gap(notebook: Notebook) -> None:
     notebook.cell('c.kubectl("scale deployment web --replicas=5")')
     notebook.press(view, "Run until it settles")
     assert notebook.thing(view, kind="loop", state="stopped").count() >= 1
-    assert "Deployment web: desired 5, current 3" in notebook.drawn(view)
+    gap = notebook.thing(view, kind="loop", name="deployment")
+    assert "replicas wanted 5, in its ReplicaSets 3" in gap.get_attribute("aria-label")
     size = int(notebook.python("len(c.trace)"))
     notebook.click(view, kind="component", name="controller-manager")
     notebook.press(view, "Start")
@@ -87,7 +88,7 @@ def test_a_stopped_manager_leaves_the_gap(notebook: Notebook) -> None:
     )
     # It lists all pods first.
     assert acts == "['GET', 'POST', 'POST']"
-    assert "desired 5, current 3" not in notebook.drawn(view)
+    assert "≠" not in notebook.drawn(view)
 
 
 def test_a_click_on_a_revision_shows_the_store_as_it_was(notebook: Notebook) -> None:

@@ -22,15 +22,16 @@ def get_head(view):
 
 
 def get_lane(view, name):
-    return next(row for row in view.frame["lanes"] if row["name"] == name)
+    return next(row for row in view.frame["rows"] if row["name"] == name)
 
 
 @pytest.mark.slow
 def test_a_card_does_not_repeat_a_comparison_that_is_out_of_date():
     view = views.controllers(build_cluster("create deployment web --image=nginx --replicas=3"))
-    assert (get_lane(view, "replicaset")["current"], view.frame["sends"]) == ("3", [])
+    assert get_lane(view, "replicaset")["comparison"]["current"] == "3"
+    assert view.frame["request"] is None
     assert "create 3" not in repr(view)
-    assert get_lane(view.replay().step(2), "replicaset")["act"] == "create 3"
+    assert get_lane(view.replay().step(2), "replicaset")["action"].endswith("3 pods")
 
 
 @pytest.mark.slow
@@ -154,9 +155,9 @@ def test_a_controller_only_tries_to_create_pods_that_are_refused():
 @pytest.mark.slow
 def test_a_later_chapter_does_not_show_the_comparison_of_an_earlier_one():
     c = build_cluster("create deployment web --image=nginx")
-    view = views.controllers(c, by="chapter").replay().step(4)
-    assert "node-1 pulls" in view.told
-    assert get_lane(view, "replicaset")["current"] == "1"
+    view = views.controllers(c, by="chapter").replay().step(2)
+    assert get_lane(view, "replicaset")["comparison"]["current"] == "0"
+    assert get_lane(view.step(), "replicaset")["comparison"]["current"] == "1"
 
 
 def test_one_idle_controller_does_not_speak_for_the_others():
@@ -319,7 +320,7 @@ def test_a_long_outage_is_not_blamed_on_a_lease():
     with replaying(before=(0, 9)):
         c.terminal("partition apiserver-1")
         c.run(110)
-        titles = " ".join(one.title for one in views.controllers(c).chapters)
+        titles = " ".join(one.title for one in views.architecture(c).chapters)
     assert "The scheduler acquires" in titles and "Lease to expire" not in titles
 
 
@@ -331,7 +332,7 @@ def test_a_second_init_container_does_not_finish_again():
     ]
     c.apply(manifest)
     c.run(20)
-    assert not any("again" in one.title for one in views.controllers(c).chapters)
+    assert not any("again" in one.title for one in views.architecture(c).chapters)
 
 
 @pytest.mark.slow

@@ -64,7 +64,7 @@ def test_pods_that_a_shutdown_ended_are_neither_faults_nor_replicas():
     c.faults.start_node("node-2")
     c.run(5)
     assert not list_faults(c)
-    assert not any(key.startswith("gap/") for key in views.controllers(c).picture().keys)
+    assert "≠" not in views.controllers(c).picture().svg()
     c.faults.stop("coredns")
     assert "CoreDNS" in list_faults(c)[0]
 
@@ -155,9 +155,9 @@ def test_a_liveness_loop_is_not_done_between_restarts():
 
 @pytest.mark.slow
 def test_an_old_reconciliation_is_marked():
-    view = views.controllers(break_cluster(""))
-    assert "earlier: " in view.state()["picture"].svg()
-    assert "Earlier: " not in view.back().state()["picture"].svg()
+    view = views.controllers(break_cluster("stop_node node-2", 60))
+    assert "earlier: " in view.state()["picture"].piece("loop/node-lifecycle").label
+    assert "earlier: " not in view.replay().step(2).picture().piece("loop/node-lifecycle").label
 
 
 @pytest.mark.slow
@@ -183,13 +183,13 @@ def test_old_results_and_samples_of_a_load_are_not_presented_as_current_totals()
     assert "ago" in views.load(c).state()["head"]["sentence"]["why"]
 
 
-def test_old_actions_in_small_rows_are_marked():
+def test_only_the_controllers_that_take_part_have_rows():
     c = break_cluster("")
     c.kubectl("scale deployment shop --replicas=3")
     c.run(0.1)
     picture = views.controllers(c).state()["picture"]
-    assert "earlier: " in picture.piece("loop/endpointslice").body
-    assert "earlier: " not in picture.piece("loop/deployment").body
+    assert picture.piece("loop/endpointslice") is None
+    assert "replicas wanted 3, in its ReplicaSets 3" in picture.piece("loop/deployment").label
 
 
 @pytest.mark.slow

@@ -276,7 +276,7 @@ def test_controllers_do_not_run_without_the_leader_lease():
     c = break_cluster("stop etcd-1", 20)
     view = views.controllers(c)
     assert "has lost its leader Lease" in repr(view)
-    assert {row["stopped"] for row in view.frame["lanes"]} == {True}
+    assert {row["state"] for row in view.frame["rows"]} == {"stopped"}
     c.faults.start("etcd-1")
     c.run(40)
     assert not views.controllers(c).frame["stopped"]
@@ -398,7 +398,7 @@ def test_removing_one_taint_is_not_told_as_setting_the_other():
     c = break_cluster("stop_node node-2", 60)
     c.faults.start_node("node-2")
     c.run(0.1)
-    assert "remove taints: node.kubernetes.io/unreachable:NoSchedule" in repr(views.controllers(c))
+    assert "remove the taint unreachable:NoSchedule" in repr(views.controllers(c))
 
 
 @pytest.mark.slow
@@ -408,8 +408,8 @@ def test_a_chapter_shows_the_reconciliation_behind_it():
     view = step_until(views.controllers(c, by="chapter"))
     while "controller creates" not in get_sentence(view):
         assert not view.back().alert
-    lane = next(row for row in view.frame["lanes"] if row["name"] == "replicaset")
-    assert lane["key"].startswith("default/shop") and lane["act"].startswith("create")
+    (row,) = (row for row in view.frame["rows"] if row["is_lit"])
+    assert row["subject"].startswith("ReplicaSet shop") and row["action"].startswith("create")
 
 
 def test_a_client_on_a_node_that_is_off_cannot_ask():

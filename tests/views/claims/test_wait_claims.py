@@ -102,7 +102,7 @@ def test_deleted_objects_are_neither_evicted_nor_short_of_replicas():
     c.kubectl("delete deployment,pod --all --cascade=foreground --wait=false")
     c.run(70)
     assert "Terminating but still running, because the kubelet on node-" in list_problems(c)
-    assert "Replica mismatches" not in repr(views.controllers(c))
+    assert "≠" not in views.controllers(c).picture().svg()
 
 
 @pytest.mark.slow

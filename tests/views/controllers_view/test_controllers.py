@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from kubelab import views
+from tests.views.controllers_view.stories import Mirror
 
 MANIFEST = """
 apiVersion: apps/v1
@@ -22,19 +23,19 @@ spec:
 
 
 def lane(view: Any, name: str) -> dict[str, Any]:
-    """Return the lane of the named controller."""
-    found: dict[str, Any] = next(row for row in view.frame["lanes"] if row["name"] == name)
-    return found
+    """Return the first row of the named controller, together with its comparison."""
+    row = next(row for row in view.frame["rows"] if row["name"] == name)
+    return {**row, **row["comparison"]}
 
 
 def test_a_deleted_pod_is_a_gap_of_one(cluster: Any, check_picture) -> None:
-    """The ReplicaSet controller's next sync computes 3 − 2 = 1 and creates one pod."""
+    """The ReplicaSet controller's next sync wants 3 pods, has 2, and creates one pod."""
     pod = next(p for p in cluster.moment().list("Pod", "default"))
     view = views.controllers(cluster, "replicaset")
     cluster.delete("Pod", pod["metadata"]["name"])
     view.now().step()
     row = lane(view, "replicaset")
-    assert (row["sum"], row["act"]) == ("3 − 2 = 1", "create 1")
+    assert (row["desired"], row["current"], row["action"]) == ("3", "2", "create 1 pod")
     assert row["event"] == view.cursor.focus
     assert "ReplicaSet controller tries to create" in view.state()["head"]["sentence"]["text"]
     check_picture(view)
@@ -51,14 +52,16 @@ def test_a_stopped_manager_leaves_the_gap_open(cluster: Any) -> None:
         {"Content-Type": "application/merge-patch+json"},
     )
     view = views.controllers(cluster)
-    gaps = [(row["desired"], row["current"]) for row in view.frame["gaps"]]
-    assert view.frame["stopped"] and gaps == [(5, 3)]
+    row = lane(view, "replicaset")
+    assert view.frame["stopped"] and (row["desired"], row["current"]) == ("5", "3")
     assert "The controller manager is stopped." in view.state()["words"].alt
     states = {p.state for p in view.picture().pieces if p.kind == "loop"}
     assert states == {"stopped"}
     cluster.faults.start("controller-manager")
     cluster.settle()
-    assert view.now().frame["gaps"] == [] and not view.frame["stopped"]
+    cluster.run(2)
+    assert "≠" not in view.now().picture().svg()
+    assert not view.frame["stopped"]
 
 
 def test_by_message_shows_turns_that_find_nothing_to_do(cluster: Any) -> None:
@@ -84,34 +87,27 @@ def test_a_loop_tells_its_queue_and_its_last_turns(cluster: Any) -> None:
     view = views.controllers(cluster, by="message")
     view.select("loop", "replicaset")
     name = cluster.moment().list("ReplicaSet", "default")[0]["metadata"]["name"]
-    queues = []
+
+    def read_queue() -> str:
+        return str(dict(view.state()["head"]["selected"]["rows"])["queue"])
+
+    queues: list[str] = []
     while not queues or (not view.step().alert and len(queues) < 12):
-        queues.append(view.frame["queues"])
-    assert any(f"default/{name}" in queue.get("replicaset", ()) for queue in queues)
+        queues.append(read_queue())
+    assert f"default/{name}" in queues
     rows = view.state()["head"]["selected"]["rows"]
     assert ["watches", "ReplicaSet, Pod"] in rows and ["queue", "empty"] in rows
     assert any(said == f"default/{name}: create 2" for _, said in rows)
-    there = view.frame["queues"]
-    assert view.back().step().frame["queues"] == there
-
-
-class Mirror:
-    kinds = ("ConfigMap", "Secret")
-
-    def reconcile(self, api, key):
-        if key == "default/a":
-            source = api.get("ConfigMap", key)
-            copies = api.list("Secret", owner=source)
-            api.note(desired=1, current=len(copies))
-            if not copies:
-                api.create({"apiVersion": "v1", "kind": "Secret"}, owner=source)
+    there = read_queue()
+    view.back().step()
+    assert read_queue() == there
 
 
 def test_step_after_the_last_action_shows_that_it_worked(cluster: Any) -> None:
     cluster.kubectl("create configmap a")
     cluster.add_operator("mirror", Mirror)
     cluster.run(0.05)
-    view = views.controllers(cluster)
+    view = views.controllers(cluster, by="decision")
     action = view.cursor.focus
     assert lane(view, "mirror")["current"] == "0"
     for _ in range(2):

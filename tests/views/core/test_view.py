@@ -150,9 +150,9 @@ def test_a_step_is_told_with_its_own_time() -> None:
     """A step keeps its own timestamp, even after the cluster has been idle for a while."""
     cluster = Cluster(1, dns=False)
     cluster.settle()
-    before = views.controllers(cluster).told
+    before = views.controllers(cluster, by="decision").told
     cluster.run(30)
-    assert views.controllers(cluster).told == before
+    assert views.controllers(cluster, by="decision").told == before
 
 
 def test_a_new_view_shows_what_a_cell_has_done() -> None:

@@ -62,7 +62,8 @@ class Renderer:
         cursor, chapter = self.view.cursor, self.view.cursor.chapter
         if cursor.shows != CHAPTER or chapter is None:
             return cursor.shows == STEP
-        if self.view.kind.summarizes or cursor.focus in chapter.events:
+        kind = self.view.kind
+        if kind.summarizes or kind.draws_chapters or cursor.focus in chapter.events:
             return bool(chapter.events)
         return cursors.find_step_end(self.view, cursor.focus) >= chapter.start
 

@@ -1,0 +1,122 @@
+"""Follow the controllers through a story, without the chapters that change nothing for them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import NamedTuple
+from weakref import WeakKeyDictionary
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.chapters.chapter import ACTION, CHANGE, ENDING, WAIT, Chapter
+from kubelab.explain.cut import Cut, find_cut
+from kubelab.explain.story import Story
+from kubelab.sim.records.reasons import Hold
+from kubelab.views.controllers_view.gauges import AUTOSCALER, Gauges, Slot, measure_all
+from kubelab.views.controllers_view.loops import OPERATOR, get_outage
+from kubelab.views.controllers_view.work import Work, get_holder, get_slot, read_chapter
+
+# Enough for every chapter of a story, and for some of its smaller steps.
+MAX_MEASUREMENTS = 40
+
+
+class Scene(NamedTuple):
+    """A chapter with the gauges after it, and with the work and the holds that it tells."""
+
+    chapter: Chapter
+    gauges: Gauges
+    work: list[Work]
+    holds: list[Hold]
+
+    def list_slots(self) -> list[Slot]:
+        """Return the rows that take part: those that act or wait, and then those with a gap."""
+        held = [get_slot(get_holder(one), one.subject) for one in self.holds]
+        return [*(one.slot for one in self.work), *held, *list_gaps(self.gauges)]
+
+
+class Measurements:
+    """The gauges of each story that is still in use, by the versions that they were read from."""
+
+    def __init__(self) -> None:
+        self.stories: WeakKeyDictionary[Story, dict[object, Gauges]] = WeakKeyDictionary()
+        self.scenes: WeakKeyDictionary[Story, tuple[object, list[Scene]]] = WeakKeyDictionary()
+
+
+def list_gaps(gauges: Gauges) -> list[Slot]:
+    # An autoscaler's status is its last result, so only the controller itself can open that gap.
+    return [slot for slot, gauge in gauges.items() if gauge.has_gap and slot.actor != AUTOSCALER]
+
+
+def measure(cluster: ClusterLike, story: Story, cut: Cut, *, has_system: bool = False) -> Gauges:
+    """Return the gauges at a cut. Those of kube-system need a story that is about it."""
+    told = (one for chapter in story.outline.chapters for one in chapter.milestones)
+    has_system = has_system or any(one.is_system for one in told)
+    snapshot = cut.read_store(cluster)
+    known = cluster.caches.of(Measurements).stories.setdefault(story, {})
+    key = snapshot.revision, tuple(cut.versions.items()), has_system
+    if key not in known:
+        if len(known) >= MAX_MEASUREMENTS:
+            del known[next(iter(known))]
+        known[key] = measure_all(snapshot, has_system=has_system)
+    return known[key]
+
+
+def list_scenes(cluster: ClusterLike, story: Story) -> list[Scene]:
+    """Return a scene for each of a story's chapters so far, without a running wait or an ending."""
+    outline, known = story.outline, cluster.caches.of(Measurements).scenes
+    if story not in known or known[story][0] is not outline:
+        count = len(outline.chapters)
+        known[story] = outline, [_build_scene(cluster, story, index) for index in range(count)]
+    return known[story][1]
+
+
+def _build_scene(cluster: ClusterLike, story: Story, index: int) -> Scene:
+    chapters = story.outline.chapters
+    chapter, cut = chapters[index], find_cut(cluster.trace, story, chapters, index)
+    work = read_chapter(cluster.trace, chapter)
+    return Scene(chapter, measure(cluster, story, cut), work, list_told_holds(chapter))
+
+
+def list_told_holds(chapter: Chapter) -> list[Hold]:
+    """Return the controllers' holds that a chapter's title tells."""
+    if chapter.kind == WAIT:
+        holds = [chapter.wait.hold] if chapter.wait else []
+    else:
+        holds = [one.hold for one in chapter.milestones] if chapter.kind == CHANGE else []
+    return [one for one in holds if one and get_holder(one)]
+
+
+def list_lit_work(scene: Scene) -> list[Work]:
+    """Return the work of the controller that a chapter's title names. A repeat names none."""
+    if scene.chapter.kind != CHANGE:
+        return []
+    return [one for one in scene.work if scene.chapter.actor in (one.actor, one.event.target)]
+
+
+def is_shown(slot: Slot, options: Mapping[str, object]) -> bool:
+    return options.get("controller") in (None, slot.actor.removeprefix(OPERATOR))
+
+
+def retell(cluster: ClusterLike, story: Story, options: Mapping[str, object]) -> list[Chapter]:
+    """Return the user's actions, the chapters that light or change a row, and the ending."""
+    scenes, kept = list_scenes(cluster, story), list[Chapter]()
+    slots: set[Slot] = set()
+    before: object = None
+    was_lit = False
+    for scene in scenes:
+        slots.update(one for one in scene.list_slots() if is_shown(one, options))
+        readings = {one: one in scene.gauges and scene.gauges[one].reading for one in slots}
+        after = readings, get_outage(cluster, scene.chapter.end)
+        is_lit = any(is_shown(one.slot, options) for one in list_lit_work(scene))
+        has_changed = after != before and scene.chapter.kind != WAIT
+        # A round that ends where it began still shows that the lit controller has gone on.
+        has_changed |= was_lit and any(is_shown(one.slot, options) for one in scene.work)
+        if is_lit or has_changed or _is_always_told(scene.chapter, options):
+            kept.append(scene.chapter)
+            before, was_lit = after, is_lit or scene.chapter.kind == WAIT
+    tails = story.list_chapters(cluster)[len(scenes) :]
+    return [*kept, *(one for one in tails if _is_always_told(one, options))]
+
+
+def _is_always_told(chapter: Chapter, options: Mapping[str, object]) -> bool:
+    holders = (Slot(get_holder(one)) for one in list_told_holds(chapter))
+    return chapter.kind in (ACTION, ENDING) or any(is_shown(one, options) for one in holders)

@@ -1,0 +1,52 @@
+"""Put a frame into words, for readers who cannot see the picture."""
+
+from __future__ import annotations
+
+from kubelab.sim.interface.plurals import format_count
+from kubelab.views.controllers_view.frame import Frame
+from kubelab.views.controllers_view.rows import Comparison, Row
+from kubelab.views.core.frames.words import Table, Words
+
+
+def format_current(comparison: Comparison) -> str:
+    current, old = comparison["current"], comparison["old"]
+    return f"{current} new, {old} old" if old else current
+
+
+def describe_row(row: Row) -> str:
+    """Put a row into one line."""
+    state = row["saw"]
+    if comparison := row["comparison"]:
+        desired, current = comparison["captions"]
+        state = f"{desired} {comparison['desired']}, {current} {format_current(comparison)}"
+    clauses = filter(None, (row["subject"], state, row["action"], row["refusal"]))
+    return f"{row['label']}: {', '.join(clauses)}"
+
+
+def describe_frame(frame: Frame) -> Words:
+    """Return the alt text and the table."""
+    rows = frame["rows"]
+    count = format_count(len({row["name"] for row in rows}), "controller")
+    sentences = [
+        f"The desired and the current state of {count}." if rows else "No controller has acted.",
+        "The API server is stopped." if frame["api_stopped"] else "",
+        frame["outage"],
+        *(f"{describe_row(row)}." for row in rows if _is_news(row)),
+    ]
+    cells = tuple(
+        (
+            row["label"],
+            row["subject"],
+            row["comparison"]["desired"] if row["comparison"] else "",
+            format_current(row["comparison"]) if row["comparison"] else row["saw"],
+            row["action"],
+        )
+        for row in rows
+    )
+    table = Table("Controllers", ("controller", "object", "desired", "current", "action"), cells)
+    return Words(alt=" ".join(filter(None, sentences)), tables=(table,) if rows else ())
+
+
+def _is_news(row: Row) -> bool:
+    differs = bool(row["comparison"] and row["comparison"]["differs"])
+    return differs or row["state"] not in ("idle", "stopped")

@@ -1378,12 +1378,16 @@ class Cluster(InspectionMixin):
     def what_if(self, change: Callable[[Cluster], object], seconds: float = 600) -> Outcome:
         """Try a change on a fork and report its effects. This cluster is not modified.
 
+        Whatever also happens in an unchanged fork is left out. Requests are not tested.
+
         Args:
             change: A function that modifies the fork that it receives.
             seconds: How long to simulate, including the time that `change` takes.
 
         Returns:
-            A report of the pods that move, wait or are blocked, and of what is uncertain.
+            A report of the pods that move, wait or are blocked, of what becomes unhealthy, is
+            deleted or is scaled down, and of what is uncertain. Its `has_effect` is true if there
+            is anything to report.
 
         Raises:
             TypeError: `change` is not callable.

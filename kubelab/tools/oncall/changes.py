@@ -30,9 +30,12 @@ class ApplyResult(NamedTuple):
     def text(self) -> str:
         """Format the result for a terminal."""
         known = [one.text() for one in self.workloads]
-        # The workloads' own pods are already covered by their diagnoses.
-        rest = self.outcome.exclude_owners({one.about.partition("/")[2] for one in self.workloads})
+        rest = self._exclude_workloads()
         return "\n\n".join([*known, *([rest.text()] if rest.has_effect or not known else [])])
+
+    def _exclude_workloads(self) -> Outcome:
+        """Return the outcome without what the workloads' own diagnoses cover."""
+        return self.outcome.exclude_owners({one.about.partition("/")[2] for one in self.workloads})
 
     def __repr__(self) -> str:
         return self.text()
@@ -40,7 +43,8 @@ class ApplyResult(NamedTuple):
     def to_dict(self) -> dict[str, Any]:
         """Return the result as a JSON-serializable dict."""
         workloads = [one.to_dict() for one in self.workloads]
-        return {**self.outcome.to_dict(), "workloads": workloads}
+        others = self.outcome._replace(unhealthy=self._exclude_workloads().unhealthy)
+        return {**others.to_dict(), "workloads": workloads}
 
 
 def simulate_change(

@@ -91,6 +91,11 @@ def _resolve_prefix(moment: Any, word: str, namespace: str) -> Any:
         raise
 
 
+def open_case(cluster: ClusterLike) -> Case:
+    """Start a diagnosis, which can cover several objects."""
+    return Case(cluster, _diagnose_object)
+
+
 def diagnose(cluster: ClusterLike, what: str, namespace: str = "") -> Answer:
     """Explain the state of an object without advancing the cluster."""
     if cluster.followed:
@@ -98,7 +103,7 @@ def diagnose(cluster: ClusterLike, what: str, namespace: str = "") -> Answer:
     with cluster.lock:
         if reason := explain_why_not_read(cluster, what, namespace):
             return coverage.build_no_answer(what, reason)
-        case = Case(cluster, _diagnose_object)
+        case = open_case(cluster)
         if unregistered := _diagnose_unregistered_node(case, what, namespace):
             return _add_faults(case, unregistered)
         kind, obj = find_object(cluster, what, namespace)

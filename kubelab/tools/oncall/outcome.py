@@ -1,6 +1,7 @@
-"""The outcome of a what-if change: rescheduled, pending and blocked pods, and lost Services.
+"""The outcome of a what-if change: the pods that it moves or holds up, and what it breaks.
 
-The change is made on a copy, which then keeps running. Its pods are compared with the original's.
+The change is made on a fork, which then keeps running. Whatever also happens in an unchanged fork
+during the same time is left out.
 """
 
 from __future__ import annotations
@@ -10,20 +11,30 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import Any, NamedTuple
 
 from kubelab.api import selectors
-from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.clusterlike import ChangeLike, ClusterLike, SnapshotLike
 from kubelab.api.helpers.podstatus import TERMINAL_PHASES, PodSummary, is_true
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of, uid_of
 from kubelab.control_plane.controllers.util.pods import is_terminating
+from kubelab.control_plane.scheduler.preemption.select_victims import BY_SCHEDULER
 from kubelab.control_plane.scheduler.whatif.decide import is_running, preview_decision
 from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.sim.host.gc_pause import pause_gc
+from kubelab.sim.interface.extended_tuple import ExtendedTuple
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.sim.running import time_skip
 from kubelab.tools.kubectl.errors import KubectlError
 from kubelab.tools.oncall import coverage, unknowns
-from kubelab.tools.oncall.answer import NO_ANSWER, format_count, format_duration
-from kubelab.tools.oncall.replacements import ReplacementAnalyzer, UnreplacedPods
+from kubelab.tools.oncall.answer import NO_ANSWER, Answer, format_count, format_duration
+from kubelab.tools.oncall.regressions import EndState, ScaleDown
+from kubelab.tools.oncall.replacements import PendingPods as PendingPods
+from kubelab.tools.oncall.replacements import (
+    ReplacementAnalyzer,
+    UnreplacedPods,
+    subtract_groups,
+    subtract_names,
+)
 from kubelab.tools.oncall.waiting import summarize_rejections
 
 # The API server's message when a PodDisruptionBudget blocks an eviction.
@@ -32,16 +43,10 @@ WOULD_VIOLATE = "would violate the pod's disruption budget"
 DRAIN_TIMEOUTS = ("global timeout reached", "to terminate: context deadline exceeded")
 # The maximum number of owners whose reasons are printed.
 MAX_OWNERS_SHOWN = 10
+# The maximum number of diagnoses that are printed.
+MAX_DIAGNOSES = 3
 # A pod with one of these statuses is only starting, unless it is older than this many seconds.
 STARTING, MAX_START_SECONDS = ("Pending", "ContainerCreating", "PodInitializing", "Running"), 30
-
-
-class PendingPods(NamedTuple):
-    """The pending pods of one owner, and the reasons for the first of them."""
-
-    owner: str
-    pods: tuple[str, ...]
-    reasons: tuple[str, ...]
 
 
 class BlockedEviction(NamedTuple):
@@ -53,9 +58,7 @@ class BlockedEviction(NamedTuple):
     has: int
 
 
-class Outcome(NamedTuple):
-    """The result of a change. `cluster` is the copy on which it was simulated."""
-
+class _OutcomeItems(NamedTuple):
     seconds: float
     # The number of rescheduled pods, by owner.
     moved: dict[str, int]
@@ -84,20 +87,38 @@ class Outcome(NamedTuple):
     # Services that lost their last ready endpoint, but have one again.
     interrupted: tuple[str, ...] = ()
 
+
+class Outcome(ExtendedTuple, _OutcomeItems):
+    """The result of a change. `cluster` is the copy on which it was simulated."""
+
+    # A diagnosis of each workload, or pod without one, that has more failing pods.
+    unhealthy: tuple[Answer, ...] = ()
+    # What is newly wrong with the nodes and the control plane, such as `etcd is stopped`.
+    faults: tuple[str, ...] = ()
+    # The objects that are deleted or terminating, such as `service/shop/web`.
+    gone: tuple[str, ...] = ()
+    scaled_down: tuple[ScaleDown, ...] = ()
+
     @property
     def has_effect(self) -> bool:
         """Whether the change had any effect."""
-        effects = self.moved, self.started, self.waiting, self.blocked, self.unreplaced
-        return any(
-            (*effects, self.unready, self.lost, self.unserved, self.interrupted, self.unsure)
-        )
+        pods = self.moved, self.started, self.waiting, self.blocked, self.unreplaced, self.unready
+        losses = self.lost, self.preempted, self.unserved, self.interrupted, self.gone
+        return any((*pods, *losses, self.unhealthy, self.faults, self.scaled_down, self.unsure))
 
     def exclude_owners(self, owners: Collection[str]) -> Outcome:
-        """Return a copy without the pending and unreplaced pods of the given owners."""
+        """Return a copy without what a diagnosis of the given owners would repeat."""
         return self._replace(
             waiting=tuple([one for one in self.waiting if one.owner not in owners]),
             unreplaced=tuple([one for one in self.unreplaced if one.owner not in owners]),
+            unhealthy=tuple([one for one in self.unhealthy if _get_owner(one) not in owners]),
+            scaled_down=tuple([one for one in self.scaled_down if one.owner not in owners]),
         )
+
+    def _list_explained_owners(self) -> set[str]:
+        """Return the owners whose trouble the lines about pods already describe."""
+        groups = (*self.waiting, *self.unreplaced, *self.unready)
+        return {*(one.owner for one in groups), *self.lost}
 
     def text(self) -> str:
         """Format the outcome for a terminal."""
@@ -128,8 +149,12 @@ class Outcome(NamedTuple):
         if self.interrupted:
             names = join_names(self.interrupted, 10)
             lines.append(f"Services that temporarily have no ready endpoints: {names}.")
-        if not lines and not self.unsure:
-            lines.append("No pods are rescheduled, and no new pods are left Pending.")
+        lines += self._iter_removal_lines()
+        diagnoses = self._list_diagnoses()
+        if not (lines or diagnoses or self.unsure):
+            lines += self._iter_all_clear_lines()
+        if self.faults:
+            lines.insert(0, f"After the change, {'; '.join(self.faults)}.")
         if self.blocked:
             lines.append("Confidence in the blocked evictions: certain.")
         if self.moved:
@@ -137,7 +162,36 @@ class Outcome(NamedTuple):
         elif self.waiting:
             lines.append("Confidence in the number of pods that cannot be scheduled: likely.")
         lines += [f"Unknown: {one}." for one in self.unsure]
-        return "\n".join(lines)
+        return "\n\n".join(filter(None, ["\n".join(lines), *diagnoses]))
+
+    def _iter_all_clear_lines(self) -> Iterable[str]:
+        is_imported = coverage.get_import_facts(self.cluster) is not None
+        untested = f"{'Readiness and requests' if is_imported else 'Requests'} were not tested."
+        if self.faults:
+            yield f"No pod is rescheduled or stops working. {untested}"
+        else:
+            yield (
+                "No pods are rescheduled, and no new pods are left Pending, compared with an "
+                "unchanged fork."
+            )
+            yield f"Nothing becomes unhealthy or is deleted. {untested}"
+
+    def _iter_removal_lines(self) -> Iterable[str]:
+        """Yield the lines about what is deleted or scaled down, which may well be intended."""
+        lost = {f"pod/{pod}" for pod in self.lost}
+        if gone := [one for one in self.gone if one not in lost]:
+            yield f"Objects that are deleted: {join_names(gone, 10)}."
+        if self.scaled_down:
+            rows = (f"{one.owner} (from {one.before} to {one.after})" for one in self.scaled_down)
+            yield f"Workloads that are scaled down: {join_names(rows, 10)}."
+
+    def _list_diagnoses(self) -> list[str]:
+        explained = self._list_explained_owners()
+        answers = [one for one in self.unhealthy if _get_owner(one) not in explained]
+        texts = [one.text() for one in answers[:MAX_DIAGNOSES]]
+        if rest := [one.about for one in answers[MAX_DIAGNOSES:]]:
+            texts.append(f"Also unhealthy: {join_names(rest, 10)}.")
+        return texts
 
     def _iter_blocked_lines(self) -> Iterable[str]:
         """Yield the lines about evictions that budgets block."""
@@ -199,10 +253,18 @@ class Outcome(NamedTuple):
             "lost": list(self.lost),
             "unserved": list(self.unserved),
             "interrupted": list(self.interrupted),
+            "unhealthy": [one.to_dict() for one in self.unhealthy],
+            "faults": list(self.faults),
+            "gone": list(self.gone),
+            "scaledDown": [one._asdict() for one in self.scaled_down],
             "unsure": list(self.unsure),
             "lastSeconds": self.last_seconds,
             "state": NO_ANSWER if self.missing else "Simulated",
         }
+
+
+def _get_owner(answer: Answer) -> str:
+    return answer.about.partition("/")[2]
 
 
 def _format_by_owner(
@@ -239,49 +301,103 @@ def what_if(cluster: ClusterLike, change: Callable[[Any], object], seconds: floa
     return compare_clusters(cluster, twin, start_ns, first)
 
 
+class _Future:
+    """What has happened in a fork of a cluster, in which the user has made some calls."""
+
+    def __init__(self, cluster: ClusterLike, twin: ClusterLike, first_input: int) -> None:
+        self.calls = twin.history.inputs[first_input:]
+        self.silent = _get_lost_nodes(cluster.moment(), twin.moment(), self.calls)
+        self.pods = ReplacementAnalyzer(cluster, twin, self.silent)
+        # The images of an imported cluster do not run, so their readiness says nothing.
+        is_imported = coverage.get_import_facts(cluster) is not None
+        self.unready = () if is_imported else _list_unready(twin, self.pods.placed)
+        self.preempted = _list_preempted(cluster, twin, self.pods)
+        self.unserved = _get_services_without_endpoints(cluster.moment(), twin.moment())
+        self.interrupted = _list_interrupted_services(cluster, twin)
+        self.end = EndState(cluster, twin)
+
+    @property
+    def is_clear(self) -> bool:
+        """Whether there is nothing that an unchanged fork could account for."""
+        findings = self.unready, self.preempted, self.unserved, self.interrupted
+        return not any(findings) and self.pods.is_clear and self.end.is_clear
+
+
+def _run_unchanged(cluster: ClusterLike, until_ns: int) -> _Future:
+    twin = cluster.fork()
+    twin.history.stop_snapshots()
+    first = len(twin.history.inputs)
+    with time_skip.without_heartbeats(twin.history):
+        twin.run(max(0, until_ns - twin.world.now) / SECOND)
+    return _Future(cluster, twin, first)
+
+
 def compare_clusters(cluster: ClusterLike, twin: ClusterLike, begun: int, first: int) -> Outcome:
-    """Compare a cluster with a copy that was changed from time `begun` and input `first`."""
-    calls = twin.history.inputs[first:]
-    silent = _get_lost_nodes(cluster.moment(), twin.moment(), calls)
-    analyzer = ReplacementAnalyzer(cluster, twin, silent)
-    evicted = _get_evicted_pods(analyzer.before.values(), calls)
-    after = [analyzer.after.get(uid_of(pod)) for pod in evicted]
+    """Compare an unchanged fork with one that was changed from time `begun` and input `first`."""
+    with pause_gc():
+        changed = _Future(cluster, twin, first)
+        baseline = changed if changed.is_clear else _run_unchanged(cluster, twin.world.now)
+    pods = changed.pods.subtract(baseline.pods)
+    evicted = _get_evicted_pods(changed.pods.before.values(), changed.calls)
+    after = [changed.pods.after.get(uid_of(pod)) for pod in evicted]
     remaining = [pod for pod in after if pod is not None and not is_terminating(pod)]
     stay = {uid_of(pod) for pod in remaining}
     emptied = [key_of(pod) for pod in evicted if uid_of(pod) not in stay and _has_empty_dir(pod)]
-    waiting, undecided = _explain_pending(twin, analyzer.waiting)
-    change = unknowns.ChangeEffects(bool(analyzer.moved), bool(waiting), bool(evicted), silent)
-    unsure = (*analyzer.unsure, *undecided, *unknowns.list_unknowns(cluster, twin, change))
-    return Outcome(
+    waiting, undecided = _explain_pending(twin, pods.waiting)
+    change = unknowns.ChangeEffects(bool(pods.moved), bool(waiting), bool(evicted), changed.silent)
+    last_ns = max((ns for times in pods.moved.values() for ns in times), default=begun)
+    outcome = Outcome(
         (twin.world.now - begun) / SECOND,
-        analyzer.moved,
-        tuple(analyzer.started),
+        {owner: len(times) for owner, times in pods.moved.items()},
+        pods.started,
         tuple(waiting),
         tuple(_blocking_budgets(twin, remaining)),
-        tuple(analyzer.unreplaced),
+        pods.unreplaced,
         tuple(emptied),
-        tuple(analyzer.lost),
-        tuple(_get_services_without_endpoints(cluster.moment(), twin.moment())),
-        unsure,
-        max(analyzer.last_ns - begun, 0) / SECOND,
+        pods.lost,
+        subtract_names(changed.unserved, baseline.unserved),
+        (*pods.unsure, *undecided, *unknowns.list_unknowns(cluster, twin, change)),
+        max(last_ns - begun, 0) / SECOND,
         twin,
-        # The images of an imported cluster do not run, so their readiness says nothing.
-        unready=() if coverage.get_import_facts(cluster) else _list_unready(twin, analyzer.placed),
-        preempted=_list_preempted(twin, analyzer.before),
-        interrupted=_list_interrupted_services(cluster, twin),
+        unready=subtract_groups(changed.unready, baseline.unready),
+        preempted=subtract_names(changed.preempted, baseline.preempted),
+        interrupted=subtract_names(changed.interrupted, baseline.interrupted),
+    )
+    end, explained = changed.end, outcome._list_explained_owners()
+    return outcome._replace(
+        unhealthy=end.diagnose_worse(baseline.end, explained, MAX_DIAGNOSES),
+        faults=end.list_new_faults(baseline.end),
+        gone=end.list_deleted(baseline.end),
+        scaled_down=end.list_scaled_down(baseline.end),
     )
 
 
-def _list_preempted(twin: ClusterLike, before: dict[str, Obj]) -> tuple[str, ...]:
+def _list_changes(cluster: ClusterLike, twin: ClusterLike, kind: str) -> Sequence[ChangeLike]:
+    """Return the writes to a kind in a copy since it was made."""
+    try:
+        return twin.changes(since=cluster.moment().revision, kind=kind)
+    except ValueError:
+        # The copy has discarded that part of its history, or its etcd was restored.
+        return ()
+
+
+def _list_preempted(
+    cluster: ClusterLike, twin: ClusterLike, pods: ReplacementAnalyzer
+) -> tuple[str, ...]:
     """Return the pods from before the change that the scheduler has since preempted."""
-    victims = {
-        get(event, "involvedObject", "uid")
-        for event in twin.moment().list("Event")
-        if event.get("reason") == "Preempted"
+    removed = {
+        uid: pod
+        for uid, pod in pods.before.items()
+        if not is_terminating(pod) and (uid not in pods.after or is_terminating(pods.after[uid]))
     }
-    return tuple(
-        key_of(pod) for uid, pod in before.items() if uid in victims and not is_terminating(pod)
-    )
+    # The writes are read instead of the Events, which expire after an hour.
+    victims = {
+        uid_of(change.after)
+        for change in (_list_changes(cluster, twin, "Pod") if removed else ())
+        if change.after
+        and get_condition(change.after, "DisruptionTarget").get("reason") == BY_SCHEDULER
+    }
+    return tuple(key_of(pod) for uid, pod in removed.items() if uid in victims)
 
 
 def _list_unready(twin: ClusterLike, placed: dict[str, list[Obj]]) -> tuple[PendingPods, ...]:
@@ -386,15 +502,10 @@ def _get_services_without_endpoints(before: Any, after: Any) -> list[str]:
 
 def _list_interrupted_services(cluster: ClusterLike, twin: ClusterLike) -> tuple[str, ...]:
     """Return the Services that lost their last ready endpoint in the copy, and then recovered."""
-    try:
-        changes = twin.changes(since=cluster.moment().revision, kind="EndpointSlice")
-    except ValueError:
-        # The copy has discarded that part of its history, or its etcd was restored.
-        return ()
     # For each Service, the number of its EndpointSlices that have a ready endpoint.
     serving = Counter(map(_get_served_service, cluster.moment().list("EndpointSlice")))
     interrupted = set()
-    for change in changes:
+    for change in _list_changes(cluster, twin, "EndpointSlice"):
         old, new = _get_served_service(change.before), _get_served_service(change.after)
         serving[old] -= 1
         serving[new] += 1

@@ -6,8 +6,9 @@ count as replacements. Every affected pod is accounted for, unless its owner was
 
 from __future__ import annotations
 
-from collections.abc import Collection
-from typing import NamedTuple
+from collections import Counter
+from collections.abc import Collection, Iterable, Sequence
+from typing import NamedTuple, TypeVar
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.podstatus import TERMINAL_PHASES, is_true
@@ -38,6 +39,50 @@ class UnreplacedPods(NamedTuple):
     owner: str
     pods: tuple[str, ...]
     reason: str
+
+
+class PodEffects(NamedTuple):
+    """The findings of a `ReplacementAnalyzer` that are due to the change."""
+
+    moved: dict[str, list[int]]
+    waiting: dict[str, list[Obj]]
+    unreplaced: tuple[UnreplacedPods, ...]
+    started: tuple[str, ...]
+    lost: tuple[str, ...]
+    # What could not be determined.
+    unsure: tuple[str, ...]
+
+
+class PendingPods(NamedTuple):
+    """The pending pods of one owner, and the reasons for the first of them."""
+
+    owner: str
+    pods: tuple[str, ...]
+    reasons: tuple[str, ...]
+
+
+_Group = TypeVar("_Group", UnreplacedPods, PendingPods)
+
+
+def subtract_names(names: Iterable[str], baseline: Iterable[str]) -> tuple[str, ...]:
+    known = frozenset(baseline)
+    return tuple(name for name in names if name not in known)
+
+
+def subtract_groups(groups: Sequence[_Group], baseline: Sequence[_Group]) -> tuple[_Group, ...]:
+    """Remove as many of each owner's pods as the baseline has, preferring the same pods."""
+    known = {pod for one in baseline for pod in one.pods}
+    counts = Counter(one.owner for one in baseline for _ in one.pods)
+    candidates = [(one.owner, pod) for one in groups for pod in one.pods]
+    removed = set()
+    for owner, pod in sorted(candidates, key=lambda row: row[1] not in known):
+        if counts[owner]:
+            counts[owner] -= 1
+            removed.add(pod)
+    rest = (
+        one._replace(pods=tuple(pod for pod in one.pods if pod not in removed)) for one in groups
+    )
+    return tuple(one for one in rest if one.pods)
 
 
 class Workload:
@@ -71,8 +116,8 @@ class ReplacementAnalyzer:
         # Workloads by the UID of the template's owner, and by the UID of the pod's controller.
         self._workloads: dict[str, Workload] = {}
         self._controlled: dict[str, Workload] = {}
-        # The number of rescheduled pods and the pending pods, by owner name.
-        self.moved: dict[str, int] = {}
+        # When each replacement pod was created, and the pending pods, by owner name.
+        self.moved: dict[str, list[int]] = {}
         self.waiting: dict[str, list[Obj]] = {}
         # All new pods that are scheduled, by owner name.
         self.placed: dict[str, list[Obj]] = {}
@@ -82,19 +127,45 @@ class ReplacementAnalyzer:
         self.lost: list[str] = []
         # Pods whose controller is not simulated, by owner kind.
         self._foreign: dict[str, list[str]] = {}
-        # When the last replacement pod was created.
-        self.last_ns = 0
         self._classify_old_pods()
         self._classify_new_pods()
         for workload in self._workloads.values():
             self._account_for(workload)
         self.unreplaced.sort(key=lambda one: -len(one.pods))
 
+    def subtract(self, baseline: ReplacementAnalyzer) -> PodEffects:
+        """Return what does not also happen in a baseline, in which new pods have other names."""
+        moved = {}
+        for owner, times in self.moved.items():
+            own = list(times)
+            for ns in baseline.moved.get(owner, ())[: len(own)]:
+                own.remove(min(own, key=lambda one: abs(one - ns)))
+            if own:
+                moved[owner] = own
+        waiting = {
+            owner: pods[count:]
+            for owner, pods in self.waiting.items()
+            if (count := len(baseline.waiting.get(owner, ()))) < len(pods)
+        }
+        unsure = [
+            f"whether the {kind} controller replaces {join_names(names)}"
+            for kind, pods in self._foreign.items()
+            if (names := subtract_names(pods, baseline._foreign.get(kind, ())))
+        ]
+        return PodEffects(
+            moved,
+            waiting,
+            subtract_groups(self.unreplaced, baseline.unreplaced),
+            subtract_names(self.started, baseline.started),
+            subtract_names(self.lost, baseline.lost),
+            tuple(unsure),
+        )
+
     @property
-    def unsure(self) -> list[str]:
-        """What could not be determined."""
-        rows = self._foreign.items()
-        return [f"whether the {kind} controller replaces {join_names(pods)}" for kind, pods in rows]
+    def is_clear(self) -> bool:
+        """Whether no pod is affected or pending."""
+        found = self.moved, self.waiting, self.unreplaced, self.started, self.lost, self._foreign
+        return not any(found)
 
     def _get_workload(self, pod: Obj) -> Workload:
         key = get_owner_uid(pod) or uid_of(pod)
@@ -155,9 +226,8 @@ class ReplacementAnalyzer:
             )
         moved = [pod for pod in workload.placed if pod not in back][: len(gone)]
         if moved:
-            self.moved[name] = self.moved.get(name, 0) + len(moved)
             times = (parse_timestamp(pod["metadata"]["creationTimestamp"]) for pod in moved)
-            self.last_ns = max(self.last_ns, *times)
+            self.moved.setdefault(name, []).extend(times)
         left = len(gone) - len(moved) - len(back) - len(workload.waiting)
         if left > 0:
             self._record_missing(workload, left)

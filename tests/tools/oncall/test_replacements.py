@@ -164,7 +164,12 @@ def test_replacement_rejected_by_a_quota_is_reported() -> None:
 
 def test_scale_down_is_not_reported_as_a_loss(shop: Cluster) -> None:
     found = changes.simulate_change(shop, "scale", ["deploy/web=1", "sts/db=1"])
-    assert not found.outcome.has_effect
+    assert (found.outcome.moved, found.outcome.lost, found.outcome.unreplaced) == ({}, (), ())
+    assert {one.owner: one.after for one in found.outcome.scaled_down} == {
+        "default/web": 1,
+        "default/db": 1,
+    }
+    assert not found.outcome.exclude_owners({"default/web", "default/db"}).has_effect
 
 
 def test_cron_job_pods_are_not_reported_as_moved() -> None:

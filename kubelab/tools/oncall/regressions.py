@@ -1,0 +1,261 @@
+"""Find what a change has made unhealthy, deleted or scaled down, compared with an unchanged fork.
+
+New pods and Jobs have other names in each fork, so they are compared by owner and count.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterator
+from functools import cached_property
+from typing import NamedTuple
+
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.errors import ApiError
+from kubelab.api.objects import Obj, controller_of, get, key_of, name_of, namespace_of, uid_of
+from kubelab.explain.health import inference, summary
+from kubelab.explain.health.faults import COMPONENT
+from kubelab.explain.health.problems import WORKLOADS, Problem
+from kubelab.sim.records.reasons import Subject
+from kubelab.tools.oncall.answer import Answer
+from kubelab.tools.oncall.case import format_about
+from kubelab.tools.oncall.diagnosis import open_case
+from kubelab.tools.oncall.templates import belongs_to_node, get_desired_pod_count
+
+# These are among the faults of a cluster, but need not do any harm.
+HARMLESS_FAULTS = ("cordoned", "paused", "suspend", "impaired", "requests fail")
+# These come and go by themselves.
+IGNORED_PREFIXES = ("/registry/events/", "/registry/leases/", "/registry/masterleases/")
+# These have no owner reference, but only follow a Service.
+SERVICE_PARTS = ("Endpoints", "IPAddress")
+# Deleted objects of these kinds are named first, and even if their whole namespace is deleted.
+MAIN_KINDS = ("Namespace", *WORKLOADS, "CronJob", "Service", "PersistentVolumeClaim")
+TEST_WRITE_PATH = "/api/v1/namespaces/kube-public/configmaps"
+TEST_WRITE = Obj(apiVersion="v1", kind="ConfigMap", metadata=Obj(generateName="kubelab-what-if-"))
+
+
+class ScaleDown(NamedTuple):
+    """A workload that wants fewer pods than it would without the change."""
+
+    owner: str
+    before: int
+    after: int
+
+
+class Shortfall(NamedTuple):
+    """How many of an owner's pods are missing or do not work, and the object to diagnose."""
+
+    pods: int
+    obj: Obj
+    problem: Problem
+
+
+class EndState:
+    """The health and the objects of a fork that has run, and of the cluster that it came from."""
+
+    def __init__(self, start: ClusterLike, fork: ClusterLike) -> None:
+        self._start, self._end, self._fork = start.moment(), fork.moment(), fork
+        self._case = open_case(fork)
+        self._problems = self._case.problems
+
+    @property
+    def is_clear(self) -> bool:
+        """Whether there is nothing that an unchanged fork could account for."""
+        findings = self._shortfalls, self._faults, self._deleted, self._scaled_down
+        return not any(findings) and not self._refusal
+
+    # Workloads and pods.
+
+    @cached_property
+    def _shortfalls(self) -> dict[Subject, Shortfall]:
+        shortfalls: dict[Subject, Shortfall] = {}
+        for obj in self._iter_topmost((*WORKLOADS, "Pod")):
+            problem = self._problems.find_for(obj)
+            if problem and (count := self._count_failing_pods(obj, problem)):
+                owner = inference.get_subject(obj)
+                if obj["kind"] in ("Job", "Pod") and (ref := controller_of(obj)):
+                    owner = Subject(ref["kind"], f"{namespace_of(obj)}/{ref['name']}")
+                count += shortfalls[owner].pods if owner in shortfalls else 0
+                shortfalls[owner] = Shortfall(count, obj, problem)
+        return shortfalls
+
+    def _iter_topmost(self, kinds: Collection[str]) -> Iterator[Obj]:
+        """Yield the objects of some kinds that belong to no workload or node."""
+        for kind in kinds:
+            for obj in self._case.stored.list_kind(kind):
+                is_owned = get(controller_of(obj), "kind") in WORKLOADS
+                if not (is_owned or inference.is_deleted(obj) or belongs_to_node(obj)):
+                    yield obj
+
+    def _count_failing_pods(self, obj: Obj, problem: Problem) -> int:
+        if self._case.facts is not None and problem.root.reason != "refused":
+            # The images of an imported cluster do not run, so their readiness says nothing.
+            return 0
+        if obj["kind"] in ("Job", "Pod"):
+            return int(problem.is_lasting)
+        pods = list(filter(inference.is_active, self._case.stored.list_pods(obj)))
+        working = len(pods) if self._case.facts is not None else sum(map(self._is_working, pods))
+        missing = inference.count_wanted_pods(obj) - working
+        # A rollout can be stuck although all the old pods still work.
+        return max(missing, 1, len(pods) - working) if problem.is_lasting else max(missing, 0)
+
+    def _is_working(self, pod: Obj) -> bool:
+        problem = self._problems.find_for(pod)
+        return inference.is_ready(pod) and not (problem and problem.is_lasting)
+
+    def diagnose_worse(
+        self, baseline: EndState, explained: Collection[str], most: int
+    ) -> tuple[Answer, ...]:
+        """Diagnose each workload that has more failing pods than in the baseline.
+
+        A full diagnosis experiments on forks, so there are at most `most` of them. The others, and
+        those of the owners that are already `explained`, only follow the recorded causes.
+        """
+        answers: list[Answer] = []
+        for owner, (count, obj, problem) in self._shortfalls.items():
+            if owner in baseline._shortfalls and count <= baseline._shortfalls[owner].pods:
+                continue
+            about = f"{owner.kind.lower()}/{owner.key}"
+            full = self._case.follow(obj) if most and owner.key not in explained else ()
+            most -= len(full)
+            answer = full[0] if full else self._case.explain(about, "Degraded", problem)
+            answers.append(answer._replace(about=about))
+        return tuple(answers)
+
+    @cached_property
+    def _scaled_down(self) -> dict[Subject, ScaleDown]:
+        scaled = {}
+        for obj in self._iter_topmost(WORKLOADS):
+            kind = self._start.row_of(obj["kind"])
+            if old := self._start.find(kind, name_of(obj), namespace_of(obj)):
+                before, after = get_desired_pod_count(old), get_desired_pod_count(obj)
+                if after < before:
+                    scaled[inference.get_subject(obj)] = ScaleDown(key_of(obj), before, after)
+        return scaled
+
+    def list_scaled_down(self, baseline: EndState) -> tuple[ScaleDown, ...]:
+        """List the workloads that want fewer pods than at the start, and than in the baseline."""
+        rows = (
+            one._replace(before=other.after) if (other := baseline._scaled_down.get(owner)) else one
+            for owner, one in self._scaled_down.items()
+        )
+        return tuple(one for one in rows if one.after < one.before)
+
+    # Nodes and the control plane.
+
+    @cached_property
+    def _faults(self) -> list[Problem]:
+        problems = self._problems
+        faults = [one for one in problems.faults if one.reason not in HARMLESS_FAULTS]
+        # A component can also fail without being stopped, as it does after a bad setting.
+        outages = map(problems.find_outage, ("apiserver", "controller-manager", "scheduler"))
+        for outage in (*outages, *problems.static_pod_problems.values()):
+            if outage and outage.is_lasting and not any(_is_part(outage, one) for one in faults):
+                faults.append(outage)
+        return faults
+
+    @cached_property
+    def _refusal(self) -> str:
+        """Why the cluster does not store a write, or an empty string if it does."""
+        if outage := self._problems.find_outage():
+            return summary.explain(outage)
+        if self._case.facts is not None:
+            return ""  # The webhooks and the etcd of an imported cluster are not simulated.
+        # No fault names a full database or a webhook that is down.
+        try:
+            response = self._fork.fork().request("POST", TEST_WRITE_PATH, TEST_WRITE)
+        except (TimeoutError, ApiError) as error:
+            return str(error)
+        # A quota or a policy that forbids this one object says nothing about other writes.
+        return str(get(response.body, "message") or "") if response.status >= 500 else ""
+
+    def list_new_faults(self, baseline: EndState) -> tuple[str, ...]:
+        """Describe the faults of nodes and components that the baseline does not have."""
+        not_ready = {name for one in self._faults if one.reason == "NotReady" for name in one.names}
+
+        def is_new(part: Problem) -> bool:
+            # That a node is NotReady says enough about its own components.
+            if part.subject.kind == COMPONENT and part.subject.key.partition("/")[2] in not_ready:
+                return False
+            return not any(_is_part(part, one) for one in baseline._faults)
+
+        texts = []
+        for fault in self._faults:
+            new = list(filter(is_new, fault.parts or (fault,)))
+            if new and len(new) < len(fault.parts):
+                fault = self._problems.narrow_fault(fault, [part.names[0] for part in new])
+            if new:
+                texts.append(summary.explain(fault))
+        if self._refusal and not baseline._refusal:
+            texts = [text for text in texts if text != self._refusal]
+            texts.insert(0, f"the cluster refuses writes: {self._refusal.rstrip('.')}")
+        return tuple(texts)
+
+    # Deleted objects.
+
+    @cached_property
+    def _deleted(self) -> dict[str, Obj]:
+        """The objects of the start that are gone or terminating, by their keys in etcd."""
+        revisions = {record.key: record.mod_revision for record in self._end.keys()}  # noqa: SIM118
+        deleted = {}
+        for record in self._start.keys():  # noqa: SIM118
+            key = record.key.decode(errors="replace")
+            if revisions.get(record.key) == record.mod_revision or key.startswith(IGNORED_PREFIXES):
+                continue
+            old, new = self._start.decode_key(key), self._end.decode_key(key)
+            if not old or "kind" not in old or inference.is_deleted(old):
+                continue
+            if old["kind"] == "Pod" and controller_of(old):
+                continue  # Its workload has replaced it, wants fewer pods, or is unhealthy.
+            if record.key not in revisions or (new and inference.is_deleted(new)):
+                deleted[key] = old
+        return deleted
+
+    def list_deleted(self, baseline: EndState) -> tuple[str, ...]:
+        """Name the objects that the baseline keeps, without those that only follow their owner."""
+        objects = [obj for key, obj in self._deleted.items() if key not in baseline._deleted]
+        uids = set(map(uid_of, objects))
+        namespaces = {name_of(obj) for obj in objects if obj["kind"] == "Namespace"}
+        counts: dict[str, Counter[str]] = {}
+
+        def is_reported(obj: Obj) -> bool:
+            kind, owners = obj["kind"], _list_owner_uids(obj)
+            if kind in SERVICE_PARTS or uids.intersection(owners):
+                return False
+            if namespace_of(obj) in namespaces and kind not in MAIN_KINDS:
+                return False
+            if not controller_of(obj):
+                return True
+            if kind not in counts:
+                counts[kind] = _count_by_owner(baseline._end, obj) - _count_by_owner(self._end, obj)
+            return any(counts[kind][owner] for owner in owners)
+
+        order = {kind: place for place, kind in enumerate(MAIN_KINDS)}
+        reported = sorted(filter(is_reported, objects), key=lambda obj: order.get(obj["kind"], 99))
+        return tuple(map(format_about, reported))
+
+
+def _is_part(part: Problem, fault: Problem) -> bool:
+    """Check whether a fault, which can cover several nodes or components, includes another."""
+    return _identify(part) in map(_identify, fault.parts or (fault,))
+
+
+def _identify(fault: Problem) -> tuple[Subject, str]:
+    """Return what is the same about a fault in both forks, although its stage can differ."""
+    is_down = fault.reason in ("powered off", "NotReady", "stopped", "no quorum")
+    return fault.subject, "down" if is_down else fault.reason
+
+
+def _list_owner_uids(obj: Obj) -> list[str]:
+    return [ref.get("uid") for ref in get(obj, "metadata", "ownerReferences", default=())]
+
+
+def _count_by_owner(moment: SnapshotLike, like: Obj) -> Counter[str]:
+    """Count the objects that have the kind of another, by the UIDs of their owners."""
+    try:
+        objects = moment.list(f"{like['apiVersion']}/{like['kind']}")
+    except ApiError:
+        return Counter()  # Its CustomResourceDefinition has been deleted too.
+    return Counter(
+        uid for obj in objects if not inference.is_deleted(obj) for uid in _list_owner_uids(obj)
+    )

@@ -18,11 +18,13 @@ import shutil
 import signal
 import subprocess
 import sys
-from importlib.util import find_spec
+from contextlib import suppress
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 VENV = ROOT / ".venv"
+# This exists only while a rebuild is unfinished.
+OLD_VENV = ROOT / ".venv-old"
 PYTHON = VENV / ("Scripts/python.exe" if os.name == "nt" else "bin/python")
 MIN_PYTHON = (3, 10)
 UV_PAGE = "https://docs.astral.sh/uv/getting-started/installation/"
@@ -35,34 +37,52 @@ COMMANDS = {
     "test": "pytest --tier=default -n auto --maxprocesses=4 --dist=loadgroup "
     "--no-loadscope-reorder --disable-plugin-autoload -p xdist -p hypothesispytest",
 }
-# A command such as `jupyter` is a small launcher that names its environment's Python.
-LAUNCHER = re.compile(rb"""(?:#!|'''exec' )["']?([^\r\n\0]*\.venv)[/\\]\w+[/\\]python""")
-MAX_LAUNCHER_BYTES = 500_000
-# Unlike `python -m venv`, this leaves the environment's Python and its settings alone.
-WRITE_ACTIVATE = """
-import sys, venv
-builder = venv.EnvBuilder()
-builder.setup_scripts(builder.ensure_directories(sys.argv[1]))
+# An environment that cannot be rebuilt is still worth starting if it has these modules.
+NEEDED_MODULES = {"lab": "yaml, jupyterlab", "test": "yaml, pytest, xdist"}
+# After an upgrade of the system's Python, the link to it works, but finds none of the packages.
+CHECK_PYTHON = """
+import os, sys, sysconfig
+is_inside = os.path.samefile(sys.prefix, sys.argv[1])
+sys.exit(not (is_inside and os.path.isdir(sysconfig.get_path("purelib"))))
 """
+# The line of `activate` that says where the environment was created.
+RECORDED_PLACE = re.compile(rb"""^\s*(?:export )?VIRTUAL_ENV=["']?(.*\.venv)["']?\s*$""", re.M)
 
 
-def can_run(*arguments: str) -> bool:
-    """Return whether the environment's Python exists and succeeds with these arguments."""
-    if not PYTHON.exists():
+def report(message: str) -> None:
+    sys.stderr.write(f"{message}\n")
+
+
+def can_run(*command: str | Path) -> bool:
+    """Return whether a program exists and succeeds."""
+    try:
+        return subprocess.run(command, capture_output=True, check=False).returncode == 0
+    except OSError:
         return False
-    return subprocess.run([PYTHON, *arguments], capture_output=True, check=False).returncode == 0
+
+
+def find_base_python() -> str:
+    """Return a Python outside any environment, because this script may be running in `.venv`."""
+    if sys.prefix == sys.base_prefix:
+        return sys.executable
+    if os.name == "nt":
+        return getattr(sys, "_base_executable", sys.executable)
+    # In Python 3.10, `_base_executable` is the environment's own link, except on Windows.
+    return "{}/bin/python{}.{}".format(sys.base_exec_prefix, *sys.version_info)
 
 
 def find_pip() -> list[str]:
     """Return a command that runs pip on the environment."""
-    if can_run("-m", "pip", "install", "--help") or can_run("-m", "ensurepip", "--default-pip"):
+    has_pip = can_run(PYTHON, "-m", "pip", "install", "--help")
+    if has_pip or can_run(PYTHON, "-m", "ensurepip", "--default-pip"):
         return [str(PYTHON), "-m", "pip"]
     # Debian and Ubuntu ship ensurepip in a separate package, which only root can install.
-    if find_spec("pip"):
-        return [sys.executable, "-m", "pip", "--python", str(PYTHON)]
-    sys.exit(
+    for python in (sys.executable, find_base_python()):
+        if can_run(python, "-m", "pip", "--version"):
+            return [python, "-m", "pip", "--python", str(PYTHON)]
+    raise FileNotFoundError(
         f"This Python has neither pip nor ensurepip. Install uv ({UV_PAGE}), "
-        "which needs no root, or your system's python3-venv package. Then run this command again."
+        "which needs no root, or your system's python3-venv package."
     )
 
 
@@ -75,102 +95,117 @@ def install_packages(extra: str) -> None:
         if subprocess.run(wheels_only, cwd=ROOT, check=False).returncode == 0:
             return
         # uv can only require wheels, whereas pip can prefer them.
-        sys.stderr.write("Trying again with pip, which can build a package that has no wheel.\n")
+        report("Trying again with pip, which can build a package that has no wheel.")
         subprocess.run([*uv_install, "--quiet", "pip"], cwd=ROOT, check=True)
     subprocess.run([*find_pip(), "install", *PIP_OPTIONS, *packages], cwd=ROOT, check=True)
-
-
-def list_packages() -> list[Path]:
-    """Return the metadata folder of each package in the environment."""
-    library = "Lib" if os.name == "nt" else "lib/*"
-    # An interrupted upgrade leaves pip's backup behind, under a name that begins with a tilde.
-    return sorted(VENV.glob(f"{library}/site-packages/[!~]*-*.dist-info"))
-
-
-def read_record(package: Path) -> bytes:
-    """Return the list of a package's installed files, with forward slashes."""
-    record = package / "RECORD"
-    return record.read_bytes().replace(b"\\", b"/") if record.exists() else b""
-
-
-def is_finished(package: Path) -> bool:
-    """Return whether a package is complete. pip and uv count it as installed before that."""
-    # Both end by writing INSTALLER and recording it. An interrupted repair leaves the old one.
-    return (package / "INSTALLER").exists() and b"/INSTALLER," in read_record(package)
-
-
-def is_stale_launcher(path: Path) -> bool:
-    """Return whether a command starts the Python of an environment in another place."""
-    if not path.is_file() or path.stat().st_size > MAX_LAUNCHER_BYTES:
-        return False
-    match = LAUNCHER.search(path.read_bytes())
-    if match is None:
-        return False
-    # uv quotes an apostrophe in the path for the shell.
-    folder = os.fsdecode(match[1]).replace("'\"'\"'", "'")
-    return not (os.path.exists(folder) and VENV.samefile(folder))
-
-
-def list_moved_packages() -> list[Path]:
-    """Return the packages whose commands were installed before the clone moved."""
-    stale = [path for path in PYTHON.parent.iterdir() if is_stale_launcher(path)]
-    if not stale:
-        return []
-    rows = [os.fsencode(f"../{path.parent.name}/{path.name},") for path in stale]
-    moved = []
-    for package in list_packages():
-        files = read_record(package)
-        # A package from a folder or a URL must not be replaced by its namesake on PyPI.
-        if any(row in files for row in rows) and not (package / "direct_url.json").exists():
-            moved.append(package)
-    return moved
-
-
-def reinstall(packages: list[Path]) -> None:
-    """Install the same versions again. Nothing is replaced until all of them are downloaded."""
-    arguments = ["--quiet", "--no-deps"]
-    for package in packages:
-        name, _, version = package.stem.rpartition("-")
-        arguments += ["-e", "."] if name == "kubelab" else [f"{name}=={version}"]
-    if uv := shutil.which("uv"):
-        command = [uv, "pip", "install", "--python", str(PYTHON), "--reinstall"]
-    else:
-        command = [*find_pip(), "install", *PIP_OPTIONS, "--ignore-installed"]
-    subprocess.run([*command, *arguments], cwd=ROOT, check=True)
-
-
-def repair() -> None:
-    """Repair what an interrupted installation or a move of the clone has broken."""
-    unfinished = [package for package in list_packages() if not is_finished(package)]
-    moved = list_moved_packages()
-    if not unfinished and not moved:
-        return
-    reason = "the clone has moved" if moved else "an installation was interrupted"
-    sys.stderr.write(f"Repairing {VENV}, because {reason}.\n")
-    has_old_path = any(map(is_stale_launcher, PYTHON.parent.iterdir()))
-    try:
-        reinstall(sorted({*unfinished, *moved}))
-        # This comes last, so that the clone can move back after a failed repair.
-        if has_old_path:
-            subprocess.run([PYTHON, "-c", WRITE_ACTIVATE, VENV], check=True)
-    except subprocess.CalledProcessError:
-        # The parts that still work may be all that the user needs today.
-        sys.stderr.write("The repair failed. The next start will try again, and needs a network.\n")
 
 
 def install(extra: str) -> None:
     """Create the environment and install an extra, unless it is already up to date."""
     if not PYTHON.exists():
-        subprocess.run([sys.executable, "-m", "venv", "--without-pip", VENV], check=True)
-    repair()
+        subprocess.run([find_base_python(), "-m", "venv", "--without-pip", VENV], check=True)
     stamp = VENV / f"kubelab-{extra}.stamp"
     # An editable installation records the clone's path, so a moved clone is installed again.
     digest = hashlib.sha256(bytes(ROOT) + (ROOT / "pyproject.toml").read_bytes()).digest()
-    if stamp.exists() and stamp.read_bytes() == digest and can_run("-c", "import yaml"):
+    if stamp.exists() and stamp.read_bytes() == digest and can_run(PYTHON, "-c", "import yaml"):
         return
-    sys.stderr.write(f"Installing kubelab[{extra}] into {VENV}. This can take a few minutes.\n")
+    report(f"Installing kubelab[{extra}] into {VENV}. This can take a few minutes.")
     install_packages(extra)
     stamp.write_bytes(digest)
+
+
+def has_moved() -> bool:
+    """Return whether the environment was created in another place, which its commands name."""
+    activate = PYTHON.with_name("activate")
+    match = RECORDED_PLACE.search(activate.read_bytes()) if activate.exists() else None
+    if match is None:
+        return False
+    # An apostrophe in the path is quoted for the shell.
+    place = os.fsdecode(match[1]).replace("'\"'\"'", "'")
+    return not (os.path.exists(place) and VENV.samefile(place))
+
+
+def is_finished(package: Path) -> bool:
+    """Return whether a package is complete. pip and uv count it as installed before that."""
+    # Both end by writing INSTALLER and recording it.
+    record = package / "RECORD"
+    is_recorded = record.exists() and b"INSTALLER," in record.read_bytes()
+    return is_recorded and (package / "INSTALLER").exists()
+
+
+def find_damage() -> str:
+    """Return the reason to rebuild an existing environment, or an empty string."""
+    if has_moved():
+        return "the clone has moved"
+    if not can_run(PYTHON, "-c", CHECK_PYTHON, VENV):
+        return "its Python is gone"
+    library = "Lib" if os.name == "nt" else "lib/*"
+    # An interrupted upgrade leaves pip's backup behind, under a name that begins with a tilde.
+    packages = VENV.glob(f"{library}/site-packages/[!~]*-*.dist-info")
+    return "" if all(map(is_finished, packages)) else "an installation was interrupted"
+
+
+def undo_unfinished_rebuild() -> None:
+    if OLD_VENV.exists():
+        if VENV.exists():
+            shutil.rmtree(VENV)
+        OLD_VENV.rename(VENV)
+
+
+def rebuild(extra: str) -> None:
+    """Replace the environment with a new one, or else leave the old one in place."""
+    try:
+        VENV.rename(OLD_VENV)
+    except OSError as error:
+        raise OSError(
+            f"{VENV} cannot be renamed ({error.strerror}). Close JupyterLab and any editor or "
+            "terminal that uses it, and run this command in a new terminal, without activating it."
+        ) from error
+    discarded = VENV / "discarded"
+    try:
+        install(extra)
+        # Deleting takes a while, and a half-deleted environment must never be put back.
+        OLD_VENV.rename(discarded)
+    finally:
+        undo_unfinished_rebuild()
+    shutil.rmtree(discarded, ignore_errors=True)
+    report(f"Rebuilt {VENV}. If you had added packages to it, install them again.")
+
+
+def wait_for_other_starts() -> None:
+    """Lock the clone until the command starts, because an installation under way looks damaged."""
+    # Windows needs no lock, because it refuses to rename a folder that is in use.
+    if sys.platform != "win32":
+        import fcntl
+
+        # Some network file systems have no locks.
+        with suppress(OSError):
+            folder = os.open(ROOT, os.O_RDONLY)
+            try:
+                fcntl.flock(folder, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError:
+                report("Waiting for the setup that is running in another terminal.")
+                fcntl.flock(folder, fcntl.LOCK_EX)
+
+
+def set_up(extra: str) -> None:
+    """Install what is missing, in a new environment if the old one is damaged."""
+    undo_unfinished_rebuild()
+    damage = find_damage() if any(VENV.glob("*")) else ""
+    if not damage:
+        install(extra)
+        return
+    report(f"Rebuilding {VENV}, because {damage}.")
+    try:
+        rebuild(extra)
+    except (OSError, subprocess.CalledProcessError) as error:
+        if not can_run(PYTHON, "-c", f"import {NEEDED_MODULES[extra]}"):
+            raise
+        report(f"The rebuild failed: {error}")
+        report("Starting the old environment. The next start tries again, and needs a network.")
+        # After a move, the environment still looks for kubelab in the clone's former place.
+        paths = [str(ROOT), os.environ.get("PYTHONPATH", "")]
+        os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, paths))
 
 
 def main(arguments: list[str]) -> int:
@@ -186,9 +221,13 @@ def main(arguments: list[str]) -> int:
         )
     name, *options = arguments
     try:
-        install(name)
+        wait_for_other_starts()
+        set_up(name)
     except (OSError, subprocess.CalledProcessError) as error:
-        sys.exit(f"Setup failed: {error}\nFix the cause, or delete {VENV}, and try again.")
+        sys.exit(
+            f"Setup failed: {error}\n"
+            f"Installing needs a network. Fix the cause, or delete {VENV}, and try again."
+        )
     except KeyboardInterrupt:
         sys.exit("Setup was interrupted. Run the same command to continue.")
     os.chdir(ROOT)

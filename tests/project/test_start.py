@@ -1,8 +1,10 @@
-"""`scripts/start.py` prefers wheels, repairs its environment, and explains an old Python."""
+"""`scripts/start.py` prefers wheels, rebuilds a damaged `.venv`, and explains an old Python."""
 
+import os
 import shutil
 import subprocess
 import sys
+from pathlib import Path
 from zipfile import ZipFile
 
 import pytest
@@ -58,100 +60,223 @@ def test_the_script_tells_uv_which_python_it_needs():
     assert requirement in (start.ROOT / "pyproject.toml").read_text("utf-8")
 
 
+LIBRARY = "lib/python{}.{}/site-packages".format(*sys.version_info)
+OFFLINE = subprocess.CalledProcessError(1, "pip")
+
+
+class Clone:
+    """A folder with a real environment, into which a stand-in for pip writes a few files."""
+
+    def __init__(self, root, monkeypatch):
+        self.monkeypatch, self.error, self.installs = monkeypatch, None, 0
+        root.mkdir()
+        (root / "pyproject.toml").touch()
+        self.enter(root)
+        monkeypatch.setattr(start, "install_packages", self.install_packages)
+        monkeypatch.setenv("PYTHONPATH", "")
+
+    def enter(self, root):
+        paths = {"VENV": ".venv", "OLD_VENV": ".venv-old", "PYTHON": ".venv/bin/python", "ROOT": ""}
+        for name, path in paths.items():
+            self.monkeypatch.setattr(start, name, root / path)
+
+    def install_packages(self, extra):
+        self.installs += 1
+        package = start.VENV / LIBRARY / "tool-1.0.dist-info"
+        package.mkdir(exist_ok=True)
+        if self.error:
+            raise self.error
+        (package / "INSTALLER").write_text("pip")
+        (package / "RECORD").write_text(f"{package.name}/INSTALLER,,")
+        for module in ("yaml", "jupyterlab"):
+            package.with_name(f"{module}.py").touch()
+
+    def move(self):
+        self.enter(start.ROOT.rename(start.ROOT.with_name("Zoë's clone")))
+
+    def copy(self):
+        self.enter(shutil.copytree(start.ROOT, start.ROOT.with_name("copy"), symlinks=True))
+
+    def remove_python(self):
+        start.PYTHON.unlink()
+        start.PYTHON.symlink_to(start.ROOT / "removed")
+
+    def upgrade_python(self):
+        library = (start.VENV / LIBRARY).parent
+        library.rename(library.with_name("python3.9"))
+
+    def interrupt_installation(self):
+        (start.VENV / LIBRARY / "tool-1.0.dist-info/RECORD").write_text("tool.py,,")
+
+
+DAMAGES = {
+    Clone.move: "the clone has moved",
+    Clone.copy: "the clone has moved",
+    Clone.remove_python: "its Python is gone",
+    Clone.upgrade_python: "its Python is gone",
+    Clone.interrupt_installation: "an installation was interrupted",
+}
+
+
+@pytest.fixture
+def empty_clone(tmp_path, monkeypatch):
+    if sys.platform == "win32":
+        pytest.skip("needs the layout of a POSIX environment")
+    return Clone(tmp_path / "clone", monkeypatch)
+
+
+@pytest.fixture
+def clone(empty_clone):
+    """An installed clone, to whose environment the user has added something."""
+    start.set_up("lab")
+    (start.VENV / "mine").touch()
+    return empty_clone
+
+
+def list_files():
+    paths = [path for path in start.ROOT.rglob("*") if "__pycache__" not in path.parts]
+    return {path: path.is_file() and not path.is_symlink() and path.read_bytes() for path in paths}
+
+
+@pytest.mark.parametrize("damage", DAMAGES)
+def test_a_damaged_environment_is_rebuilt_once(clone, damage, capsys):
+    damage(clone)
+    start.set_up("lab")
+    assert sorted(os.listdir(start.ROOT)) == [".venv", "pyproject.toml"]
+    assert not list(start.ROOT.rglob("mine"))
+    text = capsys.readouterr().err
+    assert f"because {DAMAGES[damage]}" in text and "install them again" in text
+    start.set_up("lab")
+    assert clone.installs == 2 and not capsys.readouterr().err
+
+
+@pytest.mark.parametrize("damage", [Clone.move, Clone.interrupt_installation])
+def test_the_old_environment_starts_if_the_rebuild_fails(clone, damage, capsys):
+    damage(clone)
+    before, clone.error = list_files(), OFFLINE
+    start.set_up("lab")
+    assert list_files() == before
+    assert "Starting the old environment" in capsys.readouterr().err
+    assert os.environ["PYTHONPATH"] == str(start.ROOT)
+
+
+@pytest.mark.parametrize(
+    ("damage", "error"), [(Clone.remove_python, OFFLINE), (Clone.move, KeyboardInterrupt())]
+)
+def test_the_old_environment_is_put_back_even_if_nothing_starts(clone, damage, error):
+    damage(clone)
+    before, clone.error = list_files(), error
+    with pytest.raises(type(error)):
+        start.set_up("lab")
+    assert list_files() == before
+
+
+def test_the_next_start_undoes_a_rebuild_that_was_killed(clone, monkeypatch):
+    home = start.ROOT
+    before, clone.error = list_files(), KeyboardInterrupt()
+    clone.move()
+    with monkeypatch.context() as killed, pytest.raises(KeyboardInterrupt):
+        killed.setattr(start, "undo_unfinished_rebuild", lambda: None)
+        start.set_up("lab")
+    assert (start.OLD_VENV / "mine").exists()
+    clone.enter(start.ROOT.rename(home))
+    start.set_up("lab")
+    assert list_files() == before
+
+
+def test_a_half_deleted_environment_is_not_put_back(clone, monkeypatch):
+    clone.move()
+    with monkeypatch.context() as killed:
+        killed.setattr(start.shutil, "rmtree", lambda *_, **__: None)
+        start.set_up("lab")
+    start.set_up("lab")
+    assert clone.installs == 2 and not (start.VENV / "mine").exists()
+
+
+def test_a_folder_that_is_in_use_is_left_alone(clone, monkeypatch, capsys):
+    def refuse(*_):
+        raise PermissionError(13, "Access is denied")
+
+    clone.move()
+    before = list_files()
+    monkeypatch.setattr(Path, "rename", refuse)
+    start.set_up("lab")
+    assert "Close JupyterLab" in capsys.readouterr().err
+    assert list_files() == before
+
+
+def test_a_missing_or_changed_stamp_is_no_reason_to_rebuild(clone):
+    (start.VENV / "kubelab-lab.stamp").unlink()
+    start.set_up("lab")
+    (start.ROOT / "pyproject.toml").write_text("# upgraded")
+    (start.VENV / LIBRARY / "~ool-0.9.dist-info").mkdir()
+    start.set_up("lab")
+    assert clone.installs == 3 and (start.VENV / "mine").exists()
+
+
+def test_another_path_to_the_same_clone_is_no_move(clone):
+    link = start.ROOT.with_name("link")
+    link.symlink_to(start.ROOT)
+    clone.enter(link)
+    assert not start.find_damage()
+
+
+def test_the_base_python_is_outside_the_environment(clone):
+    program = "from scripts import start; print(start.find_base_python())"
+    root = Path(start.__file__).parents[1]
+    python = subprocess.check_output([start.PYTHON, "-c", program], cwd=root, text=True).strip()
+    shutil.rmtree(start.VENV)
+    assert start.can_run(python, "-c", "import sys; assert sys.prefix == sys.base_prefix")
+
+
+def test_a_second_start_waits_for_the_first(empty_clone):
+    import fcntl
+
+    program = (
+        "import sys; from scripts import start; start.ROOT = sys.argv[1]; "
+        "start.wait_for_other_starts()"
+    )
+    command, root = [sys.executable, "-c", program, start.ROOT], Path(start.__file__).parents[1]
+    folder = os.open(start.ROOT, os.O_RDONLY)
+    fcntl.flock(folder, fcntl.LOCK_EX)
+    with subprocess.Popen(command, cwd=root, stderr=subprocess.PIPE, text=True) as second:
+        line, status = second.stderr.readline(), second.poll()
+        os.close(folder)
+    assert line.startswith("Waiting") and status is None and second.returncode == 0
+
+
 def write_wheel(folder):
-    """Write a package that has a command and a data file, as JupyterLab does."""
     files = {
-        "tool.py": "import sys\ndef main(): print(sys.prefix)\n",
-        "tool-1.0.data/data/share/page.html": "page",
+        "tool.py": "",
         "tool-1.0.dist-info/METADATA": "Metadata-Version: 2.1\nName: tool\nVersion: 1.0\n",
         "tool-1.0.dist-info/WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any",
-        "tool-1.0.dist-info/entry_points.txt": "[console_scripts]\ntool = tool:main\n",
     }
-    record = "tool-1.0.dist-info/RECORD"
+    record, path = "tool-1.0.dist-info/RECORD", folder / "tool-1.0-py3-none-any.whl"
     files[record] = "".join(f"{name},,\n" for name in (*files, record))
-    with ZipFile(folder / "tool-1.0-py3-none-any.whl", "w") as wheel:
+    with ZipFile(path, "w") as wheel:
         for name, text in files.items():
             wheel.writestr(name, text)
-
-
-def enter_clone(monkeypatch, root):
-    monkeypatch.setattr(start, "ROOT", root)
-    monkeypatch.setattr(start, "VENV", root / ".venv")
-    monkeypatch.setattr(start, "PYTHON", root / ".venv/bin/python")
-
-
-@pytest.fixture(params=["pip", "uv"])
-def clone(request, tmp_path, monkeypatch):
-    """A clone whose real environment has one package, from a folder instead of an index."""
-    uv = shutil.which("uv") if request.param == "uv" else None
-    if sys.platform == "win32" or (request.param == "uv" and not uv):
-        pytest.skip("needs a POSIX shell and the installer")
-    monkeypatch.setattr(start.shutil, "which", lambda _: uv)
-    pip = [sys.executable, "-m", "pip", "--python"]
-    monkeypatch.setattr(start, "find_pip", lambda: [*pip, start.PYTHON])
-    for name in ("PIP_FIND_LINKS", "UV_FIND_LINKS"):
-        monkeypatch.setenv(name, str(tmp_path))
-    for name in ("PIP_NO_INDEX", "UV_OFFLINE", "UV_NO_CACHE"):
-        monkeypatch.setenv(name, "1")
-    write_wheel(tmp_path)
-    enter_clone(monkeypatch, tmp_path / "clone")
-    subprocess.run([sys.executable, "-m", "venv", "--without-pip", start.VENV], check=True)
-    start.reinstall([tmp_path / "tool-1.0.dist-info"])
-    return start.ROOT
-
-
-def run_tool():
-    command = ["sh", "-c", ". .venv/bin/activate && tool"]
-    return subprocess.run(command, cwd=start.ROOT, capture_output=True, check=False).stdout.strip()
+    return path
 
 
 @pytest.mark.slow
-def test_a_moved_clone_gets_its_commands_back(clone, monkeypatch, capsys):
-    (package,) = start.list_packages()
-    shutil.copytree(package, package.with_name("~ool-0.9.dist-info"))
-    enter_clone(monkeypatch, clone.rename(clone.with_name("Ada's clone")))
-    assert not run_tool()
-    start.repair()
-    assert "the clone has moved" in capsys.readouterr().err
-    assert run_tool() == bytes(start.VENV)
-    start.repair()
-    assert not capsys.readouterr().err
-
-
-@pytest.mark.slow
-def test_a_clone_can_move_back_after_a_failed_repair(clone, monkeypatch, capsys):
-    next(clone.parent.glob("*.whl")).unlink()
-    enter_clone(monkeypatch, clone.rename(clone.with_name("moved")))
-    start.repair()
-    assert "The repair failed" in capsys.readouterr().err
-    enter_clone(monkeypatch, start.ROOT.rename(clone))
-    assert run_tool() == bytes(start.VENV)
-
-
-@pytest.mark.slow
-def test_an_interrupted_repair_is_finished(clone, monkeypatch):
-    enter_clone(monkeypatch, clone.rename(clone.with_name("moved")))
-    (package,) = start.list_packages()
-    # pip has unpacked the wheel over the old files, but has not yet written the commands.
-    with ZipFile(next(clone.parent.glob("*.whl"))) as wheel:
-        wheel.extract(f"{package.name}/RECORD", package.parent)
-    start.repair()
-    assert run_tool() == bytes(start.VENV)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("lost", [["INSTALLER"], ["INSTALLER", "RECORD", "METADATA"]])
-def test_an_interrupted_installation_is_finished_once_the_network_is_back(clone, lost, capsys):
-    (package,), page = start.list_packages(), start.VENV / "share/page.html"
-    for path in (page, *clone.parent.glob("*.whl"), *(package / name for name in lost)):
-        path.unlink()
-    start.repair()
-    assert "The repair failed" in capsys.readouterr().err
-    assert run_tool() == bytes(start.VENV)
-
-    write_wheel(clone.parent)
-    start.repair()
-    assert "was interrupted" in capsys.readouterr().err
-    assert page.read_text() == "page"
-    start.repair()
-    assert not capsys.readouterr().err
+@pytest.mark.parametrize("tool", ["pip", "uv"])
+def test_damage_is_recognized_in_what_the_real_tools_write(empty_clone, tool, tmp_path):
+    wheel, uv = write_wheel(tmp_path), shutil.which("uv")
+    if tool == "pip":
+        create = [sys.executable, "-m", "venv", "--without-pip"]
+        install = [sys.executable, "-m", "pip", "--python", start.PYTHON, "install"]
+    elif uv:
+        create = [uv, "venv", "--no-cache", "--python", sys.executable]
+        install = [uv, "pip", "install", "--no-cache", "--python", start.PYTHON]
+    else:
+        pytest.skip("needs uv")
+    subprocess.run([*create, start.VENV], check=True)
+    subprocess.run([*install, "--no-index", wheel], check=True)
+    assert not start.find_damage()
+    # An installer begins by unpacking the wheel.
+    with ZipFile(wheel) as files:
+        files.extractall(start.VENV / LIBRARY)
+    assert start.find_damage() == DAMAGES[Clone.interrupt_installation]
+    empty_clone.move()
+    assert start.find_damage() == DAMAGES[Clone.move]

@@ -53,12 +53,17 @@ class MuslResolverMixin:
         seconds = resolvconf.get_option(job.conf, "timeout", 5) / rounds
         self.after(seconds, "next_round", number, job.place, job.retry)
 
+    def is_round_over(self, number: int, place: int, retry: int) -> bool:
+        """Check whether a round's timer has nothing left to do. It is never canceled."""
+        job = self.jobs.get(number)
+        return job is None or (job.place, job.retry) != (place, retry) or not job.open
+
     def next_round(self, number: int, place: int, retry: int) -> None:
         """Resend the unanswered queries when a round times out, or give up after the last round."""
-        job = self.jobs.get(number)
-        if job is None or (job.place, job.retry) != (place, retry) or not job.open:
+        if self.is_round_over(number, place, retry):
             self.note(late=True)
             return
+        job = self.jobs[number]
         if retry + 1 < resolvconf.get_option(job.conf, "attempts", 2):
             job = self.jobs[number] = job._replace(retry=retry + 1)
             self.note(again="all servers", name=job.candidates[place], rcode="TIMEOUT")

@@ -76,9 +76,19 @@ def has_work_before(world: World, ns: int) -> bool:
     if due is None or due >= ns:
         return False
     return not hasattr(world, "work") or any(
-        time < ns and verb not in POLLS and seq not in world.cancelled
-        for time, seq, _, _, verb, *_ in world.work
+        time < ns
+        and verb not in POLLS
+        and seq not in world.cancelled
+        and not _is_spare_timer(world, target, verb, args)
+        for time, seq, _, target, verb, args, *_ in world.work
     )
+
+
+def _is_spare_timer(world: World, target: str, verb: str, args: tuple[object, ...]) -> bool:
+    """Check for the timeout of a DNS query that the musl resolver already has a response to."""
+    resolver = world.components.get(target) if verb == "next_round" else None
+    is_round_over = getattr(resolver, "is_round_over", None)
+    return bool(is_round_over and is_round_over(*args))
 
 
 def is_disturbed(world: World) -> bool:

@@ -163,10 +163,14 @@ class Kernel(Interfaces, Component):
             return None
         return listener
 
-    def _list_open_ports(self, ip: str, protocol: str) -> list[int]:
+    def _note_open_ports(self, ip: str, protocol: str) -> None:
+        """Record the ports on which a pod listens, with those of other protocols apart."""
         addresses = (ip, self.twins.get(ip))
-        ports = {port for address, _, port in self.listeners if address in addresses}
-        return [port for port in sorted(ports) if self.find_listener(ip, protocol, port)]
+        bound = {(port, own) for address, own, port in self.listeners if address in addresses}
+        ports = [(port, own) for port, own in sorted(bound) if self.find_listener(ip, own, port)]
+        self.note(listening=[port for port, own in ports if own == protocol])
+        if others := [f"{port}/{own}" for port, own in ports if own != protocol]:
+            self.note(other_protocols=others)
 
     def open(
         self,
@@ -388,7 +392,7 @@ class Kernel(Interfaces, Component):
             self.note(verdict="refused", why=why)
             pod = self.pods.get(packet.destination, "")
             if pod:
-                self.note(listening=self._list_open_ports(packet.destination, packet.protocol))
+                self._note_open_ports(packet.destination, packet.protocol)
             self._process_packet(
                 packet.build_reply("refused", None, pod, self.node), local=True, since=since
             )

@@ -146,7 +146,7 @@ class Failure:
         if self.service and (cause := self._explain_service(detail.get("verdict", ""), why)):
             return cause
         if "listening" in detail:
-            return self._explain_closed_port(detail["listening"])
+            return self._explain_closed_port(detail["listening"], detail.get("other_protocols", ()))
         other = build_problem(Subject("Node", self.node), "not delivered", why) if why else None
         return self._explain_loss(noun) or other
 
@@ -263,8 +263,16 @@ class Failure:
         state, _ = problems.outages.correct_pod(key_of(pod), node, "working", phase)
         return problems.find_outage(f"kubelet/{node}") if state == "failed" else None
 
-    def _explain_closed_port(self, open_ports: Sequence[int]) -> Problem:
-        address, port = self.target or (self.address, self.port)
+    def _explain_closed_port(self, numbers: Sequence[int], others: Sequence[str]) -> Problem:
+        """Explain a refusal. `others` are the pod's ports of other protocols, such as `80/TCP`."""
+        address, number = self.target or (self.address, self.port)
+        port: int | str = number
+        open_ports: Sequence[int | str] = numbers
+        if others and (not numbers or any(one.startswith(f"{number}/") for one in others)):
+            # The numbers alone would hide that the protocol is what differs.
+            protocol = self.events[0].detail.get("protocol")
+            port = f"{number}/{protocol}"
+            open_ports = [*(f"{one}/{protocol}" for one in numbers), *others]
         pods = (one for one in self.moment.list("Pod") if get(one, "status", "podIP") == address)
         pod = next(pods, None)
         name = f"pod {shorten(key_of(pod))}" if pod else address
@@ -284,7 +292,7 @@ class Failure:
             title = f"the targetPort of {self.name} is {port}, where nothing is listening"
             why = f"P{name[1:]} listens on {ports}." if pod else ""
         elif pod and not self.problems.hides_causes:
-            why = self._explain_headless(pod, port) or why
+            why = self._explain_headless(pod, number) or why
         problem = build_problem(subject, "closed port", title, why)
         return problem._replace(values={"port": port, "open_ports": list(open_ports), "pod": pod})
 

@@ -9,6 +9,7 @@ Upstream: pkg/proxy/serviceport.go, servicechangetracker.go and endpointslicecac
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import NamedTuple
 
 from kubelab.api.objects import Obj, get, key_of, labels_of
@@ -93,6 +94,25 @@ def get_slice_ports(slice_: Obj) -> SlicePorts:
         ports = _parse_slice(slice_)
         _last[0] = (slice_, ports)
     return ports
+
+
+def collect_endpoints(
+    port: ServicePort, slices: Iterable[SlicePorts], node: str, *, always_local: bool = False
+) -> tuple[Endpoint, ...]:
+    """Return a port's endpoints, marking the local ones only if that affects the rules."""
+    _, _, port_name = port.name.partition(":")
+    # An endpoint can briefly appear in two slices while it moves from one to the other.
+    unique: dict[tuple[str, int], Endpoint] = {}
+    for slice_ in slices:
+        for item in slice_:
+            expected = (port_name, port.protocol, port.family)
+            if (item.name, item.protocol, item.family) != expected:
+                continue
+            for endpoint, own_node in zip(item.endpoints, item.nodes, strict=True):
+                if always_local or port.uses_local:
+                    endpoint = endpoint._replace(local=own_node == node)
+                unique[endpoint.address, endpoint.port] = endpoint
+    return tuple(unique.values())
 
 
 def _parse_slice(slice_: Obj) -> SlicePorts:

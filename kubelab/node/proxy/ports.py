@@ -58,6 +58,12 @@ class ServicePort(NamedTuple):
         return self.name if self.family == 4 else f"{self.name} (IPv6)"
 
     @property
+    def match(self) -> str:
+        """The packets that the port's rules apply to, such as `10.96.0.80:80/TCP`."""
+        text = f"{join_host_port(self.cluster_ip, self.port)}/{self.protocol}"
+        return f"{text}, node port {self.node_port}" if self.node_port else text
+
+    @property
     def external(self) -> bool:
         """Whether the port is reachable from outside the cluster."""
         return bool(self.node_port or self.external_ips or self.balancer_ips)

@@ -257,8 +257,14 @@ class KubeProxy(OnDemand):
             self._install_mode(kernel, mode)
         marked, self.marked = self.marked, {}
         changed: dict[str, dict[str, list[str]]] = {}
+        # For each port that is listed, what its rules matched before and match now, if it has any.
+        matches: dict[str, list[str]] = {}
         for key, cause in marked.items():
+            before = self.written.get(key, {})
             changes = self._sync_service(kernel, mode, key)
+            for part in list(changes)[: MAX_LISTED_SERVICES - len(matches)]:
+                versions = before, self.written.get(key, {})
+                matches[part] = [one[part][0].match if part in one else "" for one in versions]
             if changes and not changed:
                 # The cause is not always the change that set the timer.
                 self.follows(cause)
@@ -268,7 +274,7 @@ class KubeProxy(OnDemand):
                 ipvs.write_rules(kernel, version, self._get_rule_context(kernel, version))
             self.after(DRAIN_SECONDS, "drain", background=True)
         self.note(full=full, services=len(changed), mode=self.config.mode)
-        self.note(changed=dict(list(changed.items())[:MAX_LISTED_SERVICES]))
+        self.note(changed=dict(list(changed.items())[:MAX_LISTED_SERVICES]), matches=matches)
 
     def _install_mode(self, kernel: Kernel, mode: Any) -> None:
         """Install the mode's base rules, and remove the rules of all other modes."""
@@ -349,20 +355,8 @@ class KubeProxy(OnDemand):
     def _get_endpoints(
         self, key: str, port: ServicePort, always_local: bool = False
     ) -> tuple[Endpoint, ...]:
-        """Return a port's endpoints, marking the local ones only if that affects the rules."""
-        _, _, port_name = port.name.partition(":")
-        # An endpoint can briefly appear in two slices while it moves from one to the other.
-        unique: dict[tuple[str, int], Endpoint] = {}
-        for slice_ in self.slices.get(key, {}).values():
-            for item in slice_:
-                expected = (port_name, port.protocol, port.family)
-                if (item.name, item.protocol, item.family) != expected:
-                    continue
-                for endpoint, node in zip(item.endpoints, item.nodes, strict=True):
-                    if always_local or port.uses_local:
-                        endpoint = endpoint._replace(local=node == self.node)
-                    unique[endpoint.address, endpoint.port] = endpoint
-        return tuple(unique.values())
+        slices = self.slices.get(key, {}).values()
+        return endpoints.collect_endpoints(port, slices, self.node, always_local=always_local)
 
     def _clear_stale_conntrack(self, kernel: Kernel, old: Any, new: Any) -> None:
         """Clear the conntrack entries of removed endpoints, since UDP flows never close on their

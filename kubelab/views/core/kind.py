@@ -10,7 +10,7 @@ while a step's messages are still traveling.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -132,7 +132,7 @@ class Kind:
     # Draws a frame in the little room beside a task's file.
     draw_small: Callable[[dict[str, object], float], Picture] | None = None
     # Lists what an output's steps cover, given its last picture and whether to include its chips.
-    list_episodes: Callable[[View, Cursor, bool], list[Episode]] | None = None
+    list_episodes: Callable[[View, Cursor, bool], Sequence[Episode | Story]] | None = None
 
 
 def get_detail_levels(kind: Kind) -> tuple[str, ...]:

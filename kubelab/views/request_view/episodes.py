@@ -1,26 +1,100 @@
-"""List the lookups that the steps of a DNS output cover."""
+"""List the lookups, the requests and the changes that the steps of an output cover."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import takewhile
+from itertools import islice, takewhile
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import STEP
+from kubelab.explain.records.actions import get_action_log
+from kubelab.explain.story import Story, find_previous_display, find_story_span, get_story
 from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.chips import MAX_CHIPS
-from kubelab.views.core.stepping import by_stage
+from kubelab.views.core.stepping import by_stage, search
 from kubelab.views.core.stepping.episodes import Episode
 from kubelab.views.core.view import View
+from kubelab.views.request_view.chapters import PROGRAMS
 from kubelab.views.request_view.lookup_stages import StageKind, read_stages
 from kubelab.views.request_view.lookups import find_client
 from kubelab.views.request_view.other_lookups import list_own_lookups
+from kubelab.views.request_view.rule_chapters import changes_rules
 
 NOUN = "lookup"
+# An output has no room for the steps of more changes than this.
+MAX_STORIES = 3
+# A request's first stop is among this many after its start.
+MAX_OVERTAKING_STOPS = 10
 
 
-def list_episodes(view: View, last: Cursor, with_others: bool) -> list[Episode]:
+def list_episodes(view: View, last: Cursor, with_others: bool) -> list[Episode | Story]:
+    """List the user's lookups, and the changes to Services that come between them."""
+    if view.options.get("name"):
+        # Such a view is there to look the name up.
+        return []
+    episodes = _list_lookups(view, last, with_others)
+    span = (episodes[0].stops[0], episodes[-1].stops[0]) if episodes else (0, 0)
+    stories = _list_changes(view.cluster, *span)
+    return [*episodes, *(one for one in stories if _changes_service(one, span[1]))]
+
+
+def list_requests_and_changes(view: View, last: Cursor, with_others: bool) -> list[Episode | Story]:
+    """List the requests that the user has sent, and the changes that led to the rules."""
+    cluster = view.cluster
+    since = find_previous_display(cluster, last.event)
+    episodes = _list_requests(view, since, last)
+    stories = [
+        story
+        for story in _list_changes(cluster, since, last.event)
+        if changes_rules(cluster, story, view.options)
+    ]
+    if not (episodes or view.follows_story or search.has_ended(cluster)):
+        # Step then sends the request at once, which lets the user see it meet the old rules.
+        return []
+    return [*episodes, *stories]
+
+
+def _list_changes(cluster: ClusterLike, after: int, until: int) -> list[Story]:
+    """Return the latest stories in which the user changed something between two events."""
+    changes = [one for one in get_action_log(cluster).changes if after < one <= until]
+    starts = list(dict.fromkeys(find_story_span(cluster, one)[0] for one in changes))
+    return [get_story(cluster, start) for start in starts[-MAX_STORIES:] if start > after]
+
+
+def _changes_service(story: Story, until: int) -> bool:
+    """Check whether a story has changed a Service or its endpoints before an event."""
+    return any(one.subject.kind == "Service" and one.event < until for one in story.milestones)
+
+
+def _list_requests(view: View, since: int, last: Cursor) -> list[Episode]:
+    """List the user's requests after an event. One that repeats a result takes a single step."""
+    log, trace = get_action_log(view.cluster), view.cluster.trace
+    starts = [one for one in log.actions if since < one <= last.event]
+    starts = [one for one in starts if log.events[one].verb in PROGRAMS]
+    if last.shows == STEP and last.focus in view.stops:
+        # The picture may have a request that a program has sent on its own.
+        drawn = by_stage.read_stages(view, last.focus).subject
+        starts += [drawn] if isinstance(drawn, int) and drawn > max(starts, default=since) else []
+    requests = [stops for start in starts if (stops := _find_request(view, start))]
+    episodes, known = [], set[object]()
+    for stops in requests:
+        result = trace[stops[-1] - 1].detail
+        outcome = result.get("host"), result.get("status"), bool(result.get("error"))
+        is_repeat = outcome in known and stops is not requests[-1]
+        episodes.append(Episode(stops, "request", is_brief=is_repeat, is_repeat=is_repeat))
+        known.add(outcome)
+    return episodes
+
+
+def _find_request(view: View, start: int) -> list[int]:
+    """Return the stops of the request that begins with an event, if the view shows it."""
+    stops = islice(view.stops.iter_forward(start - 1), MAX_OVERTAKING_STOPS)
+    first = next((one for one in stops if by_stage.read_stages(view, one).subject == start), 0)
+    return _list_stops(view, first) if first else []
+
+
+def _list_lookups(view: View, last: Cursor, with_others: bool) -> list[Episode]:
     """List the lookup or request that a picture draws, and the user's other lookups."""
     cluster = view.cluster
     lookups = list_own_lookups(cluster, last.event) if with_others else []

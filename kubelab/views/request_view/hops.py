@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import glob
 from typing import TypedDict
+from urllib.parse import urlsplit
 
 from kubelab.api.objects import Obj
 from kubelab.sim.kernel import Event
@@ -76,6 +77,14 @@ class Arrow(TypedDict):
 def parse_host(endpoint: str) -> str:
     """Return the IP address in `address:port`."""
     return endpoint.rpartition(":")[0].strip("[]")
+
+
+def parse_host_port(url: str) -> tuple[str, int]:
+    """Return the host and port of a URL or of `host:port`."""
+    parts = urlsplit(url if "://" in url else f"http://{url}")
+    port = parts.netloc.rpartition("@")[2].rpartition("]")[2].partition(":")[2]
+    default_port = 443 if parts.scheme == "https" else 80
+    return parts.hostname or "", int(port) if port.isdecimal() else default_port
 
 
 def parse_packet_hosts(packet: str) -> tuple[str, str]:

@@ -7,7 +7,7 @@ from itertools import islice, pairwise
 from typing import TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import EMPTY, Obj, get, key_of
+from kubelab.api.objects import EMPTY, Obj, get
 from kubelab.explain.captions import Caption
 from kubelab.explain.chapters.chapter import CHAPTER
 from kubelab.explain.past import find_object
@@ -22,8 +22,8 @@ from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.cursor import Cursor, get_time_ns
-from kubelab.views.core.drawing.evidence import Fact, cite
-from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
+from kubelab.views.core.drawing.evidence import cite
+from kubelab.views.core.drawing.marks import GONE, NEW
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection.topic import Topic
 from kubelab.views.request_view.lookups import find_client, find_root
@@ -35,27 +35,24 @@ from kubelab.views.request_view.records import (
     get_short_name,
     list_servers,
 )
-from kubelab.views.request_view.scene import Backend, describe_unready, list_endpoints
+from kubelab.views.request_view.scene import Backend, list_endpoints
+from kubelab.views.request_view.stored_service import (
+    Row,
+    StoredService,
+    Watch,
+    choose_mark,
+    read_stored_service,
+)
 from kubelab.views.request_view.zones import get_dns_index, list_zone_events, read_zone
 
 # This many of the latest answers about a Service are searched for one that a pod asked for.
 MAX_SEARCHED_ANSWERS = 8
 
 
-class Row(TypedDict):
-    """A record, an endpoint or a Service. `key` begins with the object that a click selects."""
-
-    text: str
-    note: str
-    mark: str
-    key: str
-
-
-class Replica(TypedDict):
+class Replica(Watch):
     """The CoreDNS pods that have the same records for the Service, and the same state of watch."""
 
     pods: list[CoreDnsPod]
-    is_cut_off: bool
     is_stale: bool
     name: str
     target: str
@@ -64,8 +61,6 @@ class Replica(TypedDict):
     ttl: int
     total: int
     records: list[Row]
-    # The sender and the receiver of the watch event that this step tells, if any.
-    message: list[Fact]
 
 
 class LastAnswer(TypedDict):
@@ -79,15 +74,9 @@ class LastAnswer(TypedDict):
     is_stale: bool
 
 
-class Origin(TypedDict):
-    """All that the picture shows. `target` is that of the Service's last stored version."""
+class Origin(StoredService):
+    """All that the picture shows."""
 
-    key: str
-    exists: bool
-    target: str
-    mark: str
-    slices: list[str]
-    endpoints: list[Row]
     replicas: list[Replica]
     others: list[Row]
     answer: LastAnswer | None
@@ -155,7 +144,7 @@ def read_origin(
     key, cut, since = subjects[0], cursor.get_cut(), _find_baseline(cluster, cursor)
     now, then = topic.moment, cluster.at(event=since)
     events = [one for one in list_zone_events(cluster, since, cut.end) if cut.includes(one.id)]
-    old, new = (find_object(moment, "Service", key) for moment in (then, now))
+    new = find_object(now, "Service", key)
     before, after = (list_endpoints(moment, key)[0] for moment in (then, now))
     # A CoreDNS pod that starts during the story finds these in its first list, not in its watch.
     created = [one for one in subjects if find_object(then, "Service", one) is None]
@@ -186,15 +175,8 @@ def read_origin(
     pods = {format_record(one["address"]): one["name"].partition("/")[2] for one in before + after}
     for row in (row for replica in ordered for row in replica["records"]):
         row["note"] = row["note"] or pods.get(row["text"], "")
-    service = new or old
-    slices = now.list("EndpointSlice", key.partition("/")[0])
     return Origin(
-        key=key,
-        exists=new is not None,
-        target=describe_target(service) if service else "",
-        mark=_choose_mark(get(old, "spec"), get(new, "spec")),
-        slices=[key_of(one) for one in slices if index_by_service(one) == key],
-        endpoints=_compare_endpoints(before, after),
+        **read_stored_service(then, now, key),
         replicas=ordered,
         others=others,
         answer=None
@@ -205,14 +187,6 @@ def read_origin(
 
 def list_current(replica: Replica) -> list[str]:
     return [row["text"] for row in replica["records"] if row["mark"] != GONE]
-
-
-def _choose_mark(old: object, new: object) -> str:
-    if old == new:
-        return ""
-    if old is None:
-        return NEW
-    return GONE if new is None else CHANGED
 
 
 def _list_expected(service: Obj | None, endpoints: list[Backend]) -> set[str]:
@@ -270,24 +244,8 @@ def _list_others(
     for key in sorted(before, key=lambda key: (ranks.get(key, len(ranks)), "/kube" in key, key)):
         entry = zone.get(key) or before[key]
         if entry and key != subjects[0]:
-            mark = _choose_mark(before[key], zone.get(key))
+            mark = choose_mark(before[key], zone.get(key))
             rows.append(Row(text=get_short_name(key), note=entry["target"], mark=mark, key=key))
-    return rows
-
-
-def _compare_endpoints(then: list[Backend], now: list[Backend]) -> list[Row]:
-    old, new = (
-        {(one["name"], one["address"]): describe_unready(one) or "ready" for one in endpoints}
-        for endpoints in (then, now)
-    )
-    rows = []
-    for pod, address in sorted(old | new, key=lambda one: (len(one[0]), one)):
-        before, after = old.get((pod, address)), new.get((pod, address))
-        mark, name = _choose_mark(before, after), pod.partition("/")[2]
-        note = f"{before} → {after}" if mark == CHANGED else after or ""
-        rows.append(
-            Row(text=name or address, note=note, mark=mark, key=pod if name and after else "")
-        )
     return rows
 
 

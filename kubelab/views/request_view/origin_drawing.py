@@ -3,56 +3,37 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
 
-from kubelab.network.addresses import is_address
-from kubelab.network.dns.zone import HEADLESS
 from kubelab.views.core.drawing.diagram import (
-    Point,
-    add_arrow,
-    build_route_path,
-    draw_arrowhead,
     draw_card,
     draw_heptagon,
     draw_label,
-    draw_panel,
     draw_paragraph,
-    draw_verdict,
 )
 from kubelab.views.core.drawing.evidence import compute, constant
 from kubelab.views.core.drawing.fonts import count_columns, measure_text, shorten_name, wrap_code
-from kubelab.views.core.drawing.marks import (
-    CHANGED,
-    GONE,
-    MARK_INKS,
-    draw_badge,
-    draw_marked_box,
-    measure_badge,
-)
 from kubelab.views.core.drawing.picture import (
     GROUND,
-    LINES,
     STACK_BELOW,
     Picture,
-    draw_line,
-    draw_path,
     draw_rect,
 )
-from kubelab.views.core.drawing.scrolling import FOOTER_HEIGHT, add_scrolling_list
+from kubelab.views.core.drawing.scrolling import FOOTER_HEIGHT
 from kubelab.views.core.frames.words import plural
-from kubelab.views.request_view.origin import Origin, Replica, Row, name_nodes
+from kubelab.views.request_view.origin import Origin, Replica, name_nodes
 from kubelab.views.request_view.records import CoreDnsPod, get_short_name
 from kubelab.views.request_view.shapes import get_top
+from kubelab.views.request_view.stored_drawing import (
+    LINE,
+    PAD,
+    TITLE,
+    Box,
+    add_objects,
+    add_rows,
+    add_watch,
+)
 
-LINE, TITLE, PAD = 20, 28, 8
 MAX_POD_ICONS = 3
-
-
-class Box(NamedTuple):
-    x: float
-    y: float
-    w: float
-    h: float
 
 
 def add_origin(
@@ -76,7 +57,7 @@ def add_origin(
         dns = Box(answer.w + 12, top, api.x - answer.w - 70, bottom - top)
     _add_answer(picture, origin, answer)
     boxes = _add_coredns(picture, origin, replicas, servers, dns)
-    _add_objects(picture, origin, api)
+    add_objects(picture, origin, api)
     for index, (replica, box) in enumerate(zip(replicas, boxes, strict=True)):
         if width < STACK_BELOW:
             x = width * (index + 1) / (len(replicas) + 1)
@@ -84,97 +65,7 @@ def add_origin(
         else:
             y = box.y + 34
             points, at = [(api.x, y), (dns.x + dns.w, y)], (api.x - 29, y - 11)
-        _add_watch(picture, index, replica, points, at)
-
-
-def _add_watch(
-    picture: Picture, index: int, replica: Replica, points: list[Point], at: Point
-) -> None:
-    words, ink = ("cut off", "deep-alarm") if replica["is_cut_off"] else ("watch", "muted")
-    ink = "deep-api" if replica["message"] else ink
-    body = draw_label(*at, words, 54, size=12, fill=ink, anchor="middle")
-    body += draw_path(build_route_path(points), stroke=ink, dash="4 3")
-    (x1, y1), (x2, y2) = points
-    if replica["is_cut_off"]:
-        body += draw_verdict((x1 + x2) / 2, (y1 + y2) / 2, passed=False, r=9)
-    else:
-        body += draw_arrowhead(points[0], points[1], ink)
-    picture.add(f"watch/{index}", 0, 0, body, layer=LINES, state="failed" * replica["is_cut_off"])
-    if replica["message"]:
-        sender, receiver = replica["message"]
-        add_arrow(
-            picture,
-            "api",
-            "server",
-            points,
-            sender=sender,
-            receiver=receiver,
-            tone="api",
-            dashed=True,
-            beat=index + 1,
-        )
-
-
-def _add_rows(
-    picture: Picture,
-    key: str,
-    rows: Sequence[Row],
-    box: Box,
-    kind: str,
-    *,
-    mono: bool = False,
-    fill: str = "paper",
-) -> None:
-    """Draw a list. If it has to scroll, the marked records or endpoints come first."""
-    if kind != "Service" and len(rows) * LINE > box.h:
-        rows = sorted(rows, key=lambda row: not row["mark"])
-
-    def add_row(index: int, y: float) -> None:
-        row = rows[index]
-        # The background makes the whole row respond to a click.
-        body = draw_rect(0, 0, box.w, LINE - 1, fill=fill) + _draw_row(row, box.w, kind, mono=mono)
-        label = " ".join(filter(None, (row["text"], row["note"], row["mark"])))
-        picture.put(
-            f"{key}/{index}",
-            box.x,
-            y,
-            box.w,
-            LINE - 1,
-            body,
-            kind=kind if row["key"] else "",
-            name=row["key"],
-            state=row["mark"],
-            label=label,
-        )
-
-    add_scrolling_list(picture, key, box, count=len(rows), row_height=LINE, add_row=add_row)
-
-
-def _draw_row(row: Row, w: float, kind: str, *, mono: bool) -> str:
-    text, note, mark = row["text"], row["note"], row["mark"]
-    # An endpoint's note already says how it has changed.
-    is_transition = kind == "Pod" and mark == CHANGED
-    badge = "" if is_transition or not kind else mark
-    right = w - 6 - measure_badge(badge) - 6 * bool(badge)
-    needed = measure_text(text, 13, mono=mono)
-    if needed + measure_text(note, 12) + 14 > right:
-        if is_transition:
-            note = note[note.index("→") :]
-        elif kind == "Service":
-            note = ""
-    taken = min(measure_text(note, 12), max(right - 14 - needed, right * 0.45))
-    note = shorten_name(note, taken, 12) if mono and note else note
-    room = right - taken - 6 - 8 * bool(note)
-    text = shorten_name(text, room, 12) if kind == "Pod" else text
-    body = draw_label(6, 14, text, room, mono=mono, fill="muted" if mark == GONE else "ink")
-    if mark == GONE:
-        body += draw_line(
-            4, 10, 8 + min(measure_text(text, 13, mono=mono), room), 10, stroke="muted", width=1
-        )
-    if note:
-        ink = MARK_INKS[CHANGED] if is_transition else "muted"
-        body += draw_label(right, 14, note, taken, size=12, fill=ink, anchor="end")
-    return body + draw_badge(w - 4, 9.5, badge)
+        add_watch(picture, index, "server", replica, points, at)
 
 
 def _wrap_name(replica: Replica, w: float) -> list[str]:
@@ -227,7 +118,7 @@ def _add_coredns(
         words = f"and {plural(len(origin['others']), 'more Service')}"
         body = draw_label(10, 12, words, w, size=12, fill="muted")
         picture.add("records/more", x, y, body, facts=(constant(words),))
-        _add_rows(
+        add_rows(
             picture,
             "services",
             origin["others"],
@@ -274,7 +165,7 @@ def _add_replica(picture: Picture, key: str, origin: Origin, replica: Replica, b
         state="failed" * is_stale,
         facts=(constant(note), constant(nodes)),
     )
-    _add_rows(
+    add_rows(
         picture,
         f"{key}/records",
         replica["records"],
@@ -297,73 +188,6 @@ def _add_replica(picture: Picture, key: str, origin: Origin, replica: Replica, b
             name=f"kube-system/{pod['name']}",
             label=f"Pod {pod['name']} on {pod['node']}",
         )
-
-
-def _draw_title(kind: str, name: str, room: float) -> str:
-    left = 15 + measure_text(kind, 13)
-    return draw_label(10, 17, kind, room, fill="muted") + draw_label(
-        left, 17, name, room - left, bold=True
-    )
-
-
-def _add_objects(picture: Picture, origin: Origin, box: Box) -> None:
-    """Draw the stored objects. The one that holds the records' data is level with the watch."""
-    body = draw_panel(box.w, box.h, tone="api")
-    body += draw_label(14, 19, "API server", 100, size=14, bold=True, fill="deep-api")
-    namespace = f"in {origin['key'].partition('/')[0]}"
-    body += draw_label(box.w - 12, 19, namespace, box.w - 120, size=12, fill="muted", anchor="end")
-    picture.put("api", *box, body, layer=GROUND, stands_for=("apiserver-*",))
-    is_narrow = picture.width < STACK_BELOW
-    service = Box(box.x + PAD, box.y + TITLE, box.w - 2 * PAD, 25 if is_narrow else 46)
-    room = box.h - TITLE - service.h - 12
-    slices = service._replace(h=min(27 + LINE * max(len(origin["endpoints"]), 1), room))
-    if origin["slices"] or origin["endpoints"]:
-        if origin["target"] == HEADLESS and not is_narrow:
-            service = service._replace(y=slices.y + slices.h + 6)
-        else:
-            slices = slices._replace(y=service.y + service.h + 6)
-        _add_slices(picture, origin, slices)
-    _add_service(picture, origin, service)
-
-
-def _add_service(picture: Picture, origin: Origin, box: Box) -> None:
-    key, target, mark = origin["key"], origin["target"], origin["mark"]
-    words = {HEADLESS: "headless", "": "does not exist"}.get(target)
-    words = words or (f"ClusterIP {target}" if is_address(target) else f"alias for {target}")
-    right = box.w - 12 - measure_badge(mark)
-    body = draw_marked_box(0, 0, box.w, box.h, mark if origin["exists"] else GONE, radius=8)
-    name = key.partition("/")[2]
-    if picture.width < STACK_BELOW:
-        taken = min(measure_text(target or words, 12), right / 2)
-        body += draw_label(right, 17, target or words, taken, size=12, anchor="end")
-        body += _draw_title("Service", name, right - taken - 8) + draw_badge(box.w - 8, 12.5, mark)
-    else:
-        body += draw_label(10, 37, words, right - 10, fill="ink" if origin["exists"] else "muted")
-        body += _draw_title("Service", name, box.w - 8) + draw_badge(box.w - 8, 32.5, mark)
-    label = f"Service {key}, {words} {mark}".strip()
-    picture.put("service", *box, body, kind="Service", name=key, state=mark, label=label)
-
-
-def _add_slices(picture: Picture, origin: Origin, box: Box) -> None:
-    keys, rows = origin["slices"], origin["endpoints"]
-    mark = CHANGED * any(row["mark"] for row in rows) if keys else GONE
-    title = "EndpointSlices of" if keys[1:] else "EndpointSlice of"
-    body = draw_marked_box(0, 0, box.w, box.h, mark, radius=8)
-    body += _draw_title(title, origin["key"].partition("/")[2], box.w - 8)
-    if not rows and box.h > 2 * LINE:
-        body += draw_label(10, 37, "no endpoints", box.w - 20, fill="muted")
-    picture.put(
-        "slices",
-        *box,
-        body,
-        layer=GROUND,
-        kind="EndpointSlice" if keys else "",
-        name=keys[0] if keys else "",
-        state=mark,
-        label=", ".join([f"{title} {origin['key']}", *keys[:1]]),
-    )
-    area = Box(box.x + 4, box.y + 23, box.w - 8, box.h - 26)
-    _add_rows(picture, "endpoints", rows, area, "Pod", fill="paper" if keys else "soft")
 
 
 def _add_answer(picture: Picture, origin: Origin, box: Box) -> None:
@@ -400,7 +224,7 @@ def _add_answer(picture: Picture, origin: Origin, box: Box) -> None:
         state="failed" * answer["is_stale"],
         facts=(constant(answer["age"]),),
     )
-    _add_rows(
+    add_rows(
         picture,
         "answers",
         answer["records"],

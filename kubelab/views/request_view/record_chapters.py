@@ -2,21 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import NamedTuple
+from collections.abc import Mapping
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapters.chapter import CHANGE, ENDING, WAIT, Chapter
+from kubelab.explain.chapters.chapter import Chapter
 from kubelab.explain.story import Story
 from kubelab.network.addresses import is_address
 from kubelab.network.dns.zone import HEADLESS
 from kubelab.sim.interface.plurals import join_names
-from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.records.reasons import Subject
+from kubelab.sim.kernel import SECOND
 from kubelab.views.core.frames.words import plural
 from kubelab.views.request_view.records import get_hostname, get_short_name
+from kubelab.views.request_view.watch_chapters import Update, Watcher, insert_updates
 from kubelab.views.request_view.zones import list_zone_events
 
 ACTOR = "coredns"
@@ -24,39 +23,11 @@ ACTOR = "coredns"
 TOGETHER_NS = SECOND // 10
 
 
-class Update(NamedTuple):
-    """A change to a Service's entry, and the event in which each pod made it."""
-
-    key: str
-    before: Obj
-    after: Obj
-    events: list[Event]
-
-
 def retell(cluster: ClusterLike, story: Story, options: Mapping[str, object]) -> list[Chapter]:
     """Return the story's chapters, each followed by what it does to the records."""
     chapters = story.list_chapters(cluster)
-    slots: dict[int, list[Update]] = {}
-    for update in _list_updates(cluster, story) if chapters else ():
-        slots.setdefault(_find_slot(chapters, update), []).append(update)
-    if not slots:
-        return chapters
-    result: list[Chapter] = []
-    waiting: list[Update] = []
-    for index, chapter in enumerate(chapters):
-        if result and chapter.end < result[-1].end:
-            # A wait begins with the last write, just before CoreDNS hears of that.
-            chapter = chapter._replace(end=result[-1].end)
-        result.append(chapter)
-        waiting += slots.get(index, ())
-        if not waiting:
-            continue
-        end = max(chapter.end + 1, *(one.events[-1].id for one in waiting))
-        later = (one.end for one in chapters[index + 1 :] if one.kind not in (WAIT, ENDING))
-        if end < next(later, story.seen + 1):
-            result.append(_build_chapter(cluster, waiting, end))
-            waiting = []
-    return result
+    updates = _list_updates(cluster, story) if chapters else []
+    return insert_updates(cluster, story, chapters, updates, Watcher(ACTOR, _describe_updates))
 
 
 def _list_updates(cluster: ClusterLike, story: Story) -> list[Update]:
@@ -76,33 +47,12 @@ def _list_updates(cluster: ClusterLike, story: Story) -> list[Update]:
     return updates
 
 
-def _find_slot(chapters: Sequence[Chapter], update: Update) -> int:
-    """Return the index of the last chapter that precedes an update, or that tells its cause."""
-    event, subject = update.events[0], Subject("Service", update.key)
-    for index, chapter in reversed(list(enumerate(chapters))):
-        if chapter.kind == ENDING or (chapter.wait and event.ns - chapter.wait.since_ns < SECOND):
-            continue
-        if chapter.end < event.id:
-            return index
-        if any(one.subject == subject and one.event < event.id for one in chapter.milestones):
-            return index
-    return 0
-
-
-def _build_chapter(cluster: ClusterLike, updates: list[Update], end: int) -> Chapter:
-    merged: dict[str, Update] = {}
-    for update in updates:
-        merged[update.key] = merged.get(update.key, update)._replace(after=update.after)
-    first, *others = merged.values()
-    title, why, _ = _describe_many([first, *others]) if others else _describe(first)
+def _describe_updates(updates: list[Update]) -> tuple[Caption, str]:
+    first, *others = updates
+    caption = _describe_many(updates) if others else _describe(first)
     if "reloaded" in first.events[0].detail:
-        why = "It has reloaded its Corefile."
-    events = tuple(sorted({end, *(event.id for one in updates for event in one.events)}))
-    label = "Records" if others else "Record"
-    chapter = Chapter(
-        title, label, CHANGE, events[0], end, cluster.trace[end - 1].ns, why, events=events
-    )
-    return chapter._replace(subject=Subject("Service", first.key), actor=ACTOR)
+        caption = caption._replace(why="It has reloaded its Corefile.")
+    return caption, "Records" if others else "Record"
 
 
 def _describe_many(updates: list[Update]) -> Caption:

@@ -7,11 +7,11 @@ picture. If either end is not in the picture, there is no arrow.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, TypedDict
+from typing import Any, NamedTuple, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.status_conditions import is_ready
-from kubelab.api.objects import EMPTY, Obj, get, key_of, labels_of
+from kubelab.api.objects import EMPTY, Obj, get, key_of, labels_of, name_of
 from kubelab.explain.past import find_object
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.traffic.packets import find_service
@@ -56,13 +56,23 @@ class Backend(_OptionalConditions):
     count: int
 
 
+class Client(NamedTuple):
+    """The pod or the outside host that sends requests."""
+
+    pod: str
+    address: str
+    tone: str
+    is_ready: bool
+
+
 class Scene(TypedDict):
     """Everything that `traffic_drawing.draw_scene` needs."""
 
     pod: str
     client: str
-    # The node whose rules the request meets first.
+    # The node whose rules decide, and that of the client. They differ for another node's port.
     node: str
+    client_node: str
     service: str
     address: str
     # Whether `address` belongs to a node rather than to the Service.
@@ -153,6 +163,13 @@ def find_host(moment: Moment, address: str) -> Backend:
     return Backend(name="", address=address, node="", ready=False, count=0)
 
 
+def _find_node(moment: Moment, address: str) -> str:
+    for node in moment.list("Node"):
+        if any(row.get("address") == address for row in get(node, "status", "addresses") or ()):
+            return name_of(node)
+    return ""
+
+
 def select_visible(rows: list[Backend], address: str, limit: int = MAX_PODS) -> list[Backend]:
     """Return the first rows, replacing the last one if the row with an address is not included."""
     hidden = [row for row in rows[limit:] if row["address"] == address][:1]
@@ -192,11 +209,15 @@ def build_scene(
         last_part = part if event.id == focus else None
         hops += read_hops(event, last_part)
         gates += read_gates(event, last_part)
+    client_node = node
+    service, is_node_port = find_service(moment, address, port)
+    if node and is_node_port:
+        # A node has rules only for its own node ports, and just routes a packet for another's.
+        node = _find_node(moment, address) or node
     if not node:
         node = next((hop["where"] for hop in hops if hop["rule"]), "")
         arrivals = (str(event.detail.get("to", "")) for event in events)
         node = node or next((to[7:] for to in arrivals if to.startswith("kernel/")), "")
-    service, is_node_port = find_service(moment, address, port)
     endpoints, endpoint_count = list_endpoints(moment, service, focus if address else 0, address)
     choice = next((hop for hop in hops if hop["leads"] and not hop["reply"]), None)
     # A known connection is translated by conntrack, without consulting the rules.
@@ -209,6 +230,7 @@ def build_scene(
         pod=pod,
         client=parse_packet_hosts(first["before"])[0] if first else "",
         node=node,
+        client_node=client_node,
         service=service,
         address=address,
         is_node_port=is_node_port,
@@ -344,7 +366,7 @@ def _find_arrow(scene: Scene, hop: Hop, event: Event, request: str) -> Arrow | N
         sender, receiver = client or backend, here
         if hop["does"] == "allowed" or (backend and is_request):
             return None
-    elif is_request and event.target == f"kernel/{OUTSIDE}" and client:
+    elif client and event.target == f"kernel/{scene['client_node'] or OUTSIDE}" != home:
         sender, receiver = client, goes_to
     elif is_request:
         sender = backend or here or came_from

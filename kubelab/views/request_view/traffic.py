@@ -2,7 +2,8 @@
 
 A request consists of the event in which a program starts and all of its consequences: the DNS
 lookup, the node's rules and the server's reply. Each rule that matched is a separate step.
-kube-proxy is drawn beside the path, because it only writes the rules.
+kube-proxy is drawn beside the path, because it only writes the rules. While the subject is a change
+to a Service or its pods, the view shows where the rules come from (see rule_origin.py).
 
 Upstream: comparable to `iptables-save`, `conntrack -L` and `tcpdump` on a node.
 """
@@ -18,6 +19,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, get, key_of
 from kubelab.api.references import NameOrObject
 from kubelab.explain.captions import Caption
+from kubelab.explain.chapters.chapter import STEP
 from kubelab.explain.index import index_of
 from kubelab.explain.past import find_object
 from kubelab.explain.records.actions import has_changes
@@ -38,6 +40,7 @@ from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.evidence import Fact, cite, compute
 from kubelab.views.core.drawing.palette import get_label
+from kubelab.views.core.drawing.picture import Picture
 from kubelab.views.core.frames.words import Narration, Table, Words, plural
 from kubelab.views.core.inspection.causes import format_elapsed
 from kubelab.views.core.inspection.rule_tables import build_policy_table
@@ -45,11 +48,13 @@ from kubelab.views.core.stepping.stop_filter import CopyableFilter
 from kubelab.views.core.view import Kind, View
 from kubelab.views.entries import describe_hop, get_last_rule_change
 from kubelab.views.request_view import play
-from kubelab.views.request_view.chapters import PROGRAMS, get_request_stages, open_at
+from kubelab.views.request_view.chapters import PROGRAMS, get_request_stages
+from kubelab.views.request_view.episodes import list_requests_and_changes
 from kubelab.views.request_view.hops import (
     OUTSIDE,
     describe_drop,
     describe_refusal,
+    parse_host_port,
     parse_packet_hosts,
     read_gates,
 )
@@ -58,6 +63,13 @@ from kubelab.views.request_view.lookups import (
     describe_rcode,
     find_root,
     is_side_effect,
+)
+from kubelab.views.request_view.rule_chapters import retell
+from kubelab.views.request_view.rule_drawing import draw_rule_origin
+from kubelab.views.request_view.rule_origin import (
+    describe_rule_origin,
+    open_on_rules,
+    read_rule_origin,
 )
 from kubelab.views.request_view.scene import (
     STALE_REMARKS,
@@ -126,14 +138,6 @@ def traffic(
 def normalize_client(pod: str) -> str:
     """Add the namespace to a pod's name. The host outside the cluster has none."""
     return pod if pod == OUTSIDE else parse_pod_name(pod)
-
-
-def parse_host_port(url: str) -> tuple[str, int]:
-    """Return the host and port of a URL or of `host:port`."""
-    parts = urlsplit(url if "://" in url else f"http://{url}")
-    port = parts.netloc.rpartition("@")[2].rpartition("]")[2].partition(":")[2]
-    default_port = 443 if parts.scheme == "https" else 80
-    return parts.hostname or "", int(port) if port.isdecimal() else default_port
 
 
 class NestedCalls:
@@ -214,6 +218,27 @@ def start_request(cluster: ClusterLike, options: dict[str, Any]) -> None:
         cluster.history.inject(head[0], "curl", *head[1:], url)
     else:
         cluster.history.inject(head[0], "connect", *head[1:], *parse_host_port(url), protocol)
+
+
+def build_subject_frame(
+    cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]
+) -> dict[str, Any]:
+    """Return the latest request and, if a change to a Service is the subject, its rules."""
+    data = build_frame(cluster, cursor, options)
+    origin = read_rule_origin(cluster, cursor, options)
+    if origin is None:
+        return data
+    explains = cursor.shows == STEP
+    if cursor.chapter and cursor.is_ending:
+        # An ending that has found a failure says more than the rules do, unless they are at fault.
+        explains = origin["is_stale"] or not cursor.chapter.is_failure
+    return data | {"origin": origin, "explains": explains}
+
+
+def draw(data: dict[str, Any], width: float) -> Picture:
+    if "origin" in data:
+        return draw_rule_origin(data["origin"], data["pod"], width)
+    return draw_scene(data["scene"], width)
 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
@@ -496,6 +521,11 @@ def _describe_readiness(scene: Scene, row: Backend) -> str:
 
 def describe_frame(data: dict[str, Any]) -> Words:
     """Return the sentence, the alt text and the tables of a frame."""
+    if "origin" in data:
+        hint = "Enter a URL to send a request."
+        if data["url"]:
+            hint = "The request is still to come. Press Step to send it."
+        return describe_rule_origin(data["origin"], "" if data["sent"] else hint)
     pod, url = data["pod"], data["url"] or "anything"
     if not data["sent"]:
         alt = f"{pod} has not requested {url} yet."
@@ -539,7 +569,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
 def build_frame_before(data: dict[str, Any]) -> dict[str, Any] | None:
     """Return the frame to show while the step's packet travels, or None if nothing travels."""
     scene = data["scene"]
-    if scene["arrow"] is None:
+    if scene["arrow"] is None or data.get("origin"):
         return None
     earlier = {"arrow": None, "hops": scene["hops"][:-1], "trail": scene["trail"][:-1]}
     return {**data, "scene": scene | earlier}
@@ -574,8 +604,8 @@ def apply_input(view: View, name: str, value: str) -> View:
 KIND = Kind(
     "traffic",
     get_title,
-    build_frame,
-    lambda data, width: draw_scene(data["scene"], width),
+    build_subject_frame,
+    draw,
     describe_frame,
     RequestStepFilter,
     count_parts,
@@ -585,7 +615,10 @@ KIND = Kind(
     play=play.PROXY,
     sweep=sweeps.REQUEST_COUNT,
     before=build_frame_before,
-    open_at=open_at,
+    list_episodes=list_requests_and_changes,
+    is_general=lambda options: not options.get("url"),
+    retell=retell,
+    open_at=open_on_rules,
     stages=lambda cluster, event, options: get_request_stages(
         cluster, event, count_parts(cluster, event, options)
     ),

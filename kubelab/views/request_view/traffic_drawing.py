@@ -25,7 +25,7 @@ from kubelab.views.request_view.hops import (
     parse_host,
     shorten_policy_names,
 )
-from kubelab.views.request_view.scene import STALE_REMARKS, Backend, Scene, describe_unready
+from kubelab.views.request_view.scene import STALE_REMARKS, Backend, Client, Scene, describe_unready
 from kubelab.views.request_view.shapes import (
     GATE_WIDTH,
     GUTTER,
@@ -48,28 +48,26 @@ def draw_scene(scene: Scene, width: float, *, has_last_line: bool = True) -> Pic
     """Draw a request for a page of the given width."""
     picture = start_picture(scene["pod"], scene["tones"][scene["pod"]], width)
     top, is_outside = get_top(width), scene["pod"] == OUTSIDE
+    is_on_other_node = scene["client_node"] not in ("", scene["node"])
+    is_apart = is_outside or is_on_other_node
     if width < STACK_BELOW:
-        node = (0, top + 130 * is_outside, width, 366 - 130 * is_outside)
+        node = (0, top + 130 * is_apart, width, 366 - 130 * is_apart)
+        origin = (0, top, width, 128)
         rules, client = (GUTTER, top + 158, width - GUTTER - 8), (GUTTER, top + 26)
         pods = GUTTER, top + 420, width - GUTTER
         gates = {"client": (width - 136, top + 58), "server": (width - 136, top + 372)}
     else:
         edge = round((width - 140) * 0.68)
-        node = (184 * is_outside, top, edge - 184 * is_outside, 236)
+        node = (184 * is_apart, top, edge - 184 * is_apart, 236)
+        origin = (0, top, CLIENT_WIDTH + 16, 236)
         rules, client = (196, top + 28, edge - 208), (8, top + 40)
         pods = edge + 140, top, width - edge - 140
         gates = {"client": (6, top + 166)}
-    name = shorten_name(scene["node"], 170, 14, True)
-    picture.put(
-        "home",
-        *node,
-        draw_node_frame(*node[2:], name or ("a node" if is_outside else "not scheduled")),
-        layer=GROUND,
-        kind="Node" if name else "",
-        name=scene["node"],
-        label=f"Node {scene['node']}",
-    )
-    _add_client(picture, scene, *client)
+    add_node(picture, "home", scene["node"], node, "a node" if is_outside else "not scheduled")
+    if is_on_other_node:
+        add_node(picture, "client-node", scene["client_node"], origin)
+    look = scene["tones"][scene["pod"]], scene["is_client_ready"]
+    add_client(picture, Client(scene["pod"], scene["client"], *look), *client, scene["lookup"])
     _add_rules(picture, scene, *rules)
     _add_proxy(picture, scene, node[0] + 12, node[1] + node[3] - 25, node[2] - 24)
     left = 0 if width < STACK_BELOW else node[0] + node[2] + 8
@@ -88,17 +86,33 @@ def draw_scene(scene: Scene, width: float, *, has_last_line: bool = True) -> Pic
     return picture
 
 
-def _add_client(picture: Picture, scene: Scene, x: float, y: float) -> None:
-    name, middle = scene["pod"].rpartition("/")[2], CLIENT_WIDTH / 2
-    is_outside = scene["pod"] == OUTSIDE
-    style = "solid" if scene["is_client_ready"] else "outline"
-    body = draw_heptagon(middle, 28, r=26, tone=scene["tones"][scene["pod"]], style=style)
+def add_node(
+    picture: Picture, key: str, node: str, box: tuple[float, float, float, float], hint: str = ""
+) -> None:
+    """Add a node's frame. The `hint` stands in for the name of one that is not known."""
+    name = shorten_name(node, min(170, box[2] - 24), 14, True)
+    picture.put(
+        key,
+        *box,
+        draw_node_frame(*box[2:], name or hint),
+        layer=GROUND,
+        kind="Node" if name else "",
+        name=node,
+        label=f"Node {node}",
+    )
+
+
+def add_client(picture: Picture, client: Client, x: float, y: float, lookup: str = "") -> None:
+    name, middle = client.pod.rpartition("/")[2], CLIENT_WIDTH / 2
+    is_outside = client.pod == OUTSIDE
+    style = "solid" if client.is_ready else "outline"
+    body = draw_heptagon(middle, 28, r=26, tone=client.tone, style=style)
     if is_outside:
         body = draw_card(0, 0, CLIENT_WIDTH, CLIENT_HEIGHT)
         body += draw_label(middle, 34, "outside", CLIENT_WIDTH, fill="muted", anchor="middle")
     short = shorten_name(name, CLIENT_WIDTH, 13, True)
     body += draw_label(middle, 70, short, CLIENT_WIDTH, bold=True, anchor="middle")
-    for baseline, words in ((86, scene["client"]), (101, scene["lookup"])):
+    for baseline, words in ((86, client.address), (101, lookup)):
         body += draw_label(
             middle, baseline, words, CLIENT_WIDTH + 12, size=12, fill="muted", anchor="middle"
         )
@@ -110,9 +124,9 @@ def _add_client(picture: Picture, scene: Scene, x: float, y: float) -> None:
         CLIENT_HEIGHT,
         body,
         kind="" if is_outside else "Pod",
-        name="" if is_outside else scene["pod"],
+        name="" if is_outside else client.pod,
         label=f"Client {name}",
-        stands_for=get_packet_patterns(scene["client"]),
+        stands_for=get_packet_patterns(client.address),
     )
 
 

@@ -106,8 +106,12 @@ def is_last(view: View, cursor: Cursor) -> bool:
 
 def is_over(view: View, cursor: Cursor) -> bool:
     """Check whether a cursor is at a stage that no other can follow."""
-    if not (cursor.focus and _ends_with_story(view) and is_last(view, cursor)):
+    if not (cursor.focus and is_last(view, cursor)):
         return False
+    if not _ends_with_story(view):
+        # Step sends one request, so its response is the end.
+        is_answer = cursor.focus in view.stops and read_stages(view, cursor.focus).is_answer
+        return is_answer and not by_stop.starts_request(view)
     return bool(_explain_end(view)) or search.has_ended(view.cluster)
 
 

@@ -55,11 +55,20 @@ def _step_within_story(view: View, cursor: Cursor) -> Stepping:
     return by_story.arrive_at_ending(view, cursor)
 
 
+def starts_request(view: View) -> bool:
+    """Check whether the step after a view's last stop runs its action, such as a new lookup."""
+    kind = view.kind
+    if kind.action is None or (kind.is_general and kind.is_general(view.options)):
+        return False
+    # In a new view, the user wants to follow a new request, rather than old history.
+    return not (view.stops.ids and view.player.has_moved) or view.player.tour.lacks_request
+
+
 def step_into_future(view: View) -> Stepping:
     """Advance the cluster to the view's next stop, whether or not it belongs to a story."""
     cluster, kind = view.cluster, view.kind
-    if kind.action is not None and not (view.stops.ids and view.player.has_moved):
-        # The user wants to follow a new request, rather than old history.
+    # With nothing to show and nothing to send, the action says what is missing.
+    if kind.action is not None and (starts_request(view) or not view.stops.ids):
         kind.action[1](cluster, view.options)
     if view.by != SWEEP and kind.explain_end and (end := kind.explain_end(cluster, view.options)):
         return stay_at_end(cursors.at_present(view), notice=end)

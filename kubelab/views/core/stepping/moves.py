@@ -68,7 +68,8 @@ def shows_stage(view: View) -> bool:
 def step(view: View) -> Stepping:
     if view.by != BY_CHAPTER:
         return (yield from by_stop.step(view, view.cursor))
-    if is_at_end_of_tour(view) and not view.position.has_unfinished_work:
+    has_more = view.position.has_unfinished_work or by_stop.starts_request(view)
+    if is_at_end_of_tour(view) and not has_more:
         return stay_at_end(view.cursor, view.player.shared)
     origin, size = view.cursor, len(view.cluster.trace)
     arrival = yield from view.player.stepper.step()
@@ -176,7 +177,8 @@ def opens_on_answer(view: View) -> bool:
 def can_continue(view: View) -> bool:
     """Check whether Step runs the cluster even after the story's ending."""
     ends_with_story = view.player.button_size.by == BY_CHAPTER or view.follows_story
-    return view.position.has_unfinished_work or not ends_with_story
+    has_more = view.position.has_unfinished_work or view.player.tour.lacks_request
+    return has_more or not ends_with_story
 
 
 def can_start_over(view: View) -> bool:

@@ -37,6 +37,9 @@ def explain_no_step(view: View, passed_ns: int) -> str:
         state = "This view has no further step for now."
     if passed_ns >= SECOND:
         state = f"{passed_ns / SECOND:.0f} s passed without another step. {state}"
+    if view.kind.is_general and view.kind.is_general(view.options):
+        # Without a name or a URL, the action has nothing to send.
+        action = None
     remedy = f"Choose ⋯ › {action[0]} again." if action else "Press Back for earlier steps."
     return f"{state} {remedy}"
 

@@ -100,7 +100,7 @@ def project_position(view: View, position: Position) -> Cursor:
     shared, story = position.find_chapter_cursor(), position.story
     cursor, chapters = project(view, shared), story.outline.chapters
     is_older = cursor.shows == STEP and cursor.focus < story.start
-    if view.kind.stages and is_older and chapters and not shared.chapter:
+    if view.kind.stages and is_older and chapters and not shared.chapter and retell(view, story):
         # The story has yet to reach the view, so an earlier decision or lookup would mislead.
         return shared._replace(focus=0, chapter=chapters[-1], shows=CHAPTER)
     return cursor

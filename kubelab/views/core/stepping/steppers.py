@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP, Chapter
 from kubelab.explain.records.actions import is_user_action
-from kubelab.explain.story import get_story
+from kubelab.explain.story import Story, get_story
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.kind import BY_CHAPTER
@@ -200,7 +200,18 @@ class StageStepper(_OwnStepper):
         return (yield from by_stage.finish_stage(self.view, first))
 
     def step_from(self, cursor: Cursor) -> Stepping:
+        if cursor.shows == STATE and self._begins_with_story(cursor):
+            return super().step_from(cursor)
         return by_stage.step(self.view, cursor)
+
+    def _begins_with_story(self, cursor: Cursor) -> bool:
+        """Check whether the view tells a change that comes between a moment and its next stop."""
+        view, list_episodes = self.view, self.view.kind.list_episodes
+        if list_episodes is None or not self.tells_story:
+            return False
+        stop = view.stops.next(cursor.event) or 0
+        listed = list_episodes(view, cursors.at_present(view), False)
+        return any(isinstance(one, Story) and cursor.event < one.start < stop for one in listed)
 
     def skip_to_end(self) -> Stepping:
         view = self.view

@@ -1,20 +1,21 @@
 """The steps of an output whose picture can have several subjects, such as two lookups.
 
-A *tour* goes through the episodes that the view's kind lists, and ends on the picture with which
-the output opened. All of it has already happened, so no step runs the cluster. Anywhere else, such
-as beyond the last step of an unfinished story, the view's stepper decides.
+A *tour* goes through the episodes and stories that the view's kind lists, and ends on the picture
+with which the output opened. All of it has already happened, so no step runs the cluster. Anywhere
+else, such as beyond the last step of an unfinished story, the view's stepper decides.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import partial
+from heapq import merge
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.explain.chapters.chapter import ACTION, CHANGE, ENDING, STATE, STEP, Chapter
-from kubelab.explain.records.actions import get_action_log, has_actions
+from kubelab.explain.records.actions import REQUEST_VERBS, get_action_log, has_actions
 from kubelab.explain.sentences import to_lower
-from kubelab.explain.story import find_previous_display, find_story_span, get_story
+from kubelab.explain.story import Story, find_previous_display, find_story_span, get_story
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.frames.words import plural
@@ -89,6 +90,14 @@ class Tour:
         since = find_previous_display(self.view.cluster, len(self.view.cluster.trace))
         return self.view.cursor.event >= min(since + 1, self.steps[0].chapter.start)
 
+    @property
+    def lacks_request(self) -> bool:
+        """Whether the view has a request of its own, and the tour has none to show in its place."""
+        view = self.view
+        if view.kind.action is None or view.follows_story or not self.steps:
+            return False
+        return not view.stops.next(self.steps[0].chapter.start - 1)
+
     def find_neighbor(self, offset: int) -> Arrival | None:
         index = self.find_index()
         if index is None or not 0 <= index + offset < len(self.steps):
@@ -102,7 +111,8 @@ class Tour:
             return ""
         step = self.steps[index]
         # Without stages, each of the user's changes is a separate step.
-        changes = _describe_changes(self.view, step.gap) if self.view.kind.stages else ""
+        told = {event for one in self.steps for event in one.chapter.events}
+        changes = _describe_changes(self.view, step.gap, told) if self.view.kind.stages else ""
         return f"{changes} {step.summary}".strip()
 
 
@@ -115,9 +125,14 @@ def is_exercise(view: View) -> bool:
 
 def _can_tour(view: View) -> bool:
     kind, cluster = view.kind, view.cluster
-    if kind.list_episodes is None or view.by != BY_CHAPTER or view.is_tab or view.is_preview:
+    if kind.list_episodes is None or view.by != BY_CHAPTER or view.is_preview:
         return False
-    if not (kind.is_general and kind.is_general(view.options)) or is_exercise(view):
+    if view.is_tab and view.follows_story:
+        return False
+    # A view that can send a request of its own still replays those that the user has sent.
+    if not (kind.action or (kind.is_general and kind.is_general(view.options))):
+        return False
+    if is_exercise(view):
         return False
     # A tour ends at the present, which must neither move by itself nor have left the view behind.
     if get_journal(cluster).has_running_clock or (view.pinned and view.position.is_outdated):
@@ -133,21 +148,38 @@ def _build_steps(view: View, chosen: Arrival | None) -> list[Step]:
     assert view.kind.list_episodes is not None
     last = chosen or _find_opening(view)
     listed = view.kind.list_episodes(view, last.cursor, chosen is None)
-    if not listed:
+    steps = _list_steps(view, listed, last.cursor, has_stories=chosen is None) if listed else []
+    if not steps:
         return []
-    story = [] if chosen else _list_story_steps(view, last.cursor)
-    read = partial(_read_chapters, view)
-    steps = _list_episode_steps(view, episodes.fold(listed, read, MAX_STEPS - len(story) - 1))
-    if story:
-        earlier = [one for one in steps if one.chapter.start < story[0].chapter.start]
-        later = sorted([*story, *steps[len(earlier) :]], key=lambda one: one.chapter.end)
-        steps = [*earlier, *later]
     if _is_same_picture(view, steps[-1], last.cursor):
         chapter = last.cursor.chapter or steps[-1].chapter
         return [*steps[:-1], steps[-1]._replace(chapter=chapter, arrival=last)]
     event = last.cursor.event
     result = Chapter("Result", "Result", CHANGE, event, event, view.cluster.trace[event - 1].ns)
     return [*steps, Step(last.cursor.chapter or result, last)]
+
+
+def _list_steps(
+    view: View, listed: Sequence[Episode | Story], last: Cursor, *, has_stories: bool
+) -> list[Step]:
+    """Put the chapters of the stories among the episodes. Without room, the earliest go first."""
+    subjects = [one for one in listed if isinstance(one, Episode)]
+    stories = {one.start: one for one in listed if isinstance(one, Story) and has_stories}
+    latest = get_story(view.cluster, last.event)
+    ends_on_episode = last.shows == STEP and last.focus >= latest.start
+    if has_stories and view.kind.stages and view.follows_story and not ends_on_episode:
+        stories[latest.start] = latest
+    told = [_list_story_steps(view, one, subjects, last) for one in stories.values()]
+    # The story that leads to the last picture cannot be left out.
+    minimum = int(latest.start in stories and not ends_on_episode)
+    while True:
+        chapters = [step for story in told for step in story]
+        limit = MAX_STEPS - len(chapters) - 1
+        folded = episodes.fold(subjects, partial(_read_chapters, view), limit)
+        steps = _list_episode_steps(view, folded) if folded else []
+        if len(steps) <= limit or len(told) <= minimum:
+            return list(merge(steps, chapters, key=lambda one: one.chapter.end))
+        del told[0]
 
 
 def _find_opening(view: View) -> Arrival:
@@ -187,17 +219,18 @@ def _list_episode_steps(view: View, listed: list[Episode]) -> list[Step]:
     return steps
 
 
-def _list_story_steps(view: View, last: Cursor) -> list[Step]:
-    """Return the latest story's chapters, unless the picture shows one of its lookups or pods."""
-    story = get_story(view.cluster, last.event)
-    if not view.kind.stages or not view.follows_story:
-        return []
-    if last.shows == STEP and last.focus >= story.start:
-        return []
+def _list_story_steps(
+    view: View, story: Story, subjects: Sequence[Episode], last: Cursor
+) -> list[Step]:
+    """Return a story's chapters, up to the first of its own episodes that follows its action."""
+    starts = [one.stops[0] for one in subjects if story.start < one.stops[0] <= story.seen]
+    end = story.seen if last.shows != STEP and story.is_latest else min(starts, default=story.seen)
     return [
         Step(chapter, show_chapter(by_story.arrive(view, story, index)))
         for index, chapter in enumerate(projection.retell(view, story))
-        if chapter.kind != ENDING and chapter != last.chapter
+        if chapter.kind != ENDING and chapter != last.chapter and chapter.end <= end
+        # The episode itself shows that the user has sent it.
+        if not (starts and view.cluster.trace[chapter.end - 1].verb in REQUEST_VERBS)
     ]
 
 
@@ -220,7 +253,7 @@ def _is_same_picture(view: View, step: Step, last: Cursor) -> bool:
     return before.subject == after.subject
 
 
-def _describe_changes(view: View, gap: range) -> str:
+def _describe_changes(view: View, gap: range, told: set[int]) -> str:
     cluster = view.cluster
     changes = [one for one in get_action_log(cluster).changes if one in gap]
     starts = dict.fromkeys(find_story_span(cluster, one)[0] for one in changes)
@@ -229,6 +262,7 @@ def _describe_changes(view: View, gap: range) -> str:
         for start in starts
         for chapter in get_story(cluster, start).outline.chapters
         if chapter.kind == ACTION and _tells_change(view, chapter, changes, gap)
+        if told.isdisjoint(chapter.events)
     ]
     if len(titles) > MAX_TOLD_CHANGES:
         titles[:-1] = ["you make several changes"]

@@ -26,7 +26,7 @@ from kubelab.views.controllers_view.work import (
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.evidence import Fact, cite, count_events
 
-MAX_ROWS = 5
+MAX_ROWS, MAX_COMMANDS = 5, 2
 
 
 class Message(TypedDict):
@@ -125,16 +125,19 @@ def _group_by_row(parts: Sequence[Part], counts: Counter[str]) -> dict[str, list
 
 
 def _choose_rows(groups: dict[str, list[Part]]) -> dict[str, list[Part]]:
-    """If there are more controllers than rows, leave out those that have been idle the longest."""
+    """If there are more controllers than rows, leave out idle ones, whose places others take."""
 
-    def rank(key: str) -> tuple[bool, bool, int]:
+    def rank(key: str) -> tuple[bool, bool, bool, int]:
         parts = groups[key]
         latest = max((one.event.id for part in parts for one in part.work), default=0)
         is_open = any(one.has_gap or one.hold for one in parts)
-        return any(one.is_lit for one in parts), is_open, latest
+        return any(one.is_lit for one in parts), is_open, parts[0].is_measured, latest
 
     kept = sorted(groups, key=rank, reverse=True)[:MAX_ROWS]
-    return {key: parts for key, parts in groups.items() if key in kept}
+    first, later = list(groups)[:MAX_ROWS], list(groups)[MAX_ROWS:]
+    successors = (key for key in later if key in kept)
+    order = [key if key in kept else next(successors) for key in first]
+    return {key: groups[key] for key in order}
 
 
 def _describe_command(trace: Trace, cursor: Cursor) -> str:
@@ -142,8 +145,8 @@ def _describe_command(trace: Trace, cursor: Cursor) -> str:
     if chapter is None or chapter.kind != ACTION:
         return ""
     requests = (get_request(trace, trace[one - 1]) for one in chapter.events)
-    names = dict.fromkeys(wording.describe_requests([one]) for one in requests if one)
-    return ", ".join(names)
+    names = list(wording.group_requests([one for one in requests if one]))
+    return ", ".join(names[:MAX_COMMANDS]) + (" and others" if names[MAX_COMMANDS:] else "")
 
 
 def _build_watch(trace: Trace, lit: Mapping[str, Sequence[Work]]) -> Message | None:

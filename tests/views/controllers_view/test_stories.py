@@ -8,6 +8,8 @@ from kubelab import views
 from kubelab.explain.chapters.chapter import ENDING, WAIT
 from kubelab.views.controllers_view import lanes
 from kubelab.views.core.drawing.picture import HEIGHT
+from tests.support import campus
+from tests.support.page import Page
 from tests.support.tiers import mark_others
 from tests.views.controllers_view.stories import (
     CAMPUS_STORIES,
@@ -17,6 +19,7 @@ from tests.views.controllers_view.stories import (
     look,
     play,
     record,
+    replay,
 )
 from tests.views.truth import Audit
 
@@ -173,8 +176,13 @@ def test_a_refusal_is_drawn_and_its_gap_remains():
 
 
 def test_pods_are_created_in_batches():
-    cluster = play(["create deployment ten --image=nginx --replicas=10", 0.5])
-    step = look(views.controllers(cluster, by="chapter").replay().step(2))
+    """The lesson on controllers tells its reader to press Step twice."""
+    cluster = play(["create deployment ten --image=nginx --replicas=10"])
+    view = views.controllers(cluster)
+    page = Page(view)
+    page.ask("step")
+    page.ask("step")
+    step = look(view)
     assert step.frame["request"]["text"] == "create Pod × 10, in batches of 1, 2, 4 and 3"
     step = look(views.controllers(cluster, by="decision").mine().step(2))
     assert step.frame["request"]["text"] == "create Pod, the first batch"
@@ -198,6 +206,19 @@ def test_ten_services_share_three_rows():
     rows = record("campus restart")[1][-1].frame["rows"]
     assert [row["subject"] for row in rows] == ["10 Deployments", "20 ReplicaSets", "10 Services"]
     assert {read_numbers(row) for row in rows} == {(14, 14, 0)}
+
+
+@pytest.mark.sweep
+def test_a_sixth_controller_takes_the_place_of_an_idle_one():
+    cluster = campus.fork_empty()
+    cluster.apply(campus.build_manifests())
+    cluster.settle()
+    steps = replay(views.controllers(cluster, by="chapter"))
+    assert steps[-1].frame["hidden"] == 1
+    names = [[row["name"] for row in one.frame["rows"]] for one in steps]
+    for before, after in pairwise(names):
+        assert all(after.index(one) == at for at, one in enumerate(before) if one in after)
+    assert {"deployment", "replicaset", "statefulset", "endpointslice"} < set(names[-1])
 
 
 def test_the_setup_of_an_incident_leaves_no_rows_behind():

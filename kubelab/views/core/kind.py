@@ -100,7 +100,7 @@ class Kind:
     # Whether the view always opens on a summary of the present, for which `frame` gets no focus.
     summarizes: bool = False
     # Whether `frame` draws a chapter and its messages from the chapter itself, and not from a stop.
-    # A view that steps by chapter then opens on the ending, however recent its last stop is.
+    # Between chapters, it then shows the state or the ending, however recent its last stop is.
     draws_chapters: bool = False
     # A picture with its own time axis has a slider instead of the time track.
     has_chapters: bool = True

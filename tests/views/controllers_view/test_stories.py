@@ -156,6 +156,13 @@ def test_stepping_into_the_future_shows_what_a_replay_shows():
     assert list(map(list_lines, steps)) == list(map(list_lines, expected))
 
 
+def test_settling_leads_to_the_ending():
+    view = views.controllers(play([delete_pod]))
+    assert "has not acted yet" in list_lines(look(view))[0]
+    Page(view).ask("settle")
+    assert list_lines(look(view)) == list_lines(record("deletion")[1][-1])
+
+
 def test_similar_objects_share_a_row():
     step = next(one for one in record("cascade")[1] if "deletes 3 pods" in one.text)
     (row,) = (one for one in step.frame["rows"] if one["is_lit"])

@@ -12,7 +12,6 @@ from kubelab.explain.endings.wording import describe_cause
 from kubelab.explain.records.actions import get_action_log, has_changes
 from kubelab.explain.story import Story, get_story
 from kubelab.views.core.cursor import Cursor, get_time_ns
-from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.stepping import cursors, search
 from kubelab.views.core.stepping.position import Position, build_chapter_cursor, get_subject
 from kubelab.views.core.stepping.verdicts import is_refusal, is_verdict
@@ -74,8 +73,7 @@ def project(view: View, shared: Cursor) -> Cursor:
         return _project_event(view, shared)
     if shared.shows == STATE and not (shared.chapter or shared.pod):
         cursor = cursors.at_event(view, shared.event)
-        sums_up = view.kind.summarizes or (view.kind.draws_chapters and view.by == BY_CHAPTER)
-        if sums_up and cursor.shows == STEP and _has_finished(view, shared.event):
+        if view.kind.summarizes and cursor.shows == STEP and _has_finished(view, shared.event):
             cursor = cursor._replace(shows=STATE)
         return cursor._replace(ns=shared.ns) if cursor.shows == STATE else cursor
     if view.kind.retell:

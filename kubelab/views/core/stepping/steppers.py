@@ -83,6 +83,8 @@ class StoryStepper:
     def is_past_step(self, event: int, focus: int) -> bool:
         """Check whether drawing a stop over the state after a later event would mix two moments."""
         cluster, summarizes = self.view.cluster, self.view.kind.summarizes
+        if self.view.kind.draws_chapters and self.view.by == BY_CHAPTER:
+            return True
         if not focus:
             return summarizes
         trace = cluster.trace

@@ -197,14 +197,19 @@ class PodFilter(NamedTuple):
         begin = find_beginning(cluster, event, start)[1]
         return Steps([begin], [0.0]).end_at(max((cluster.world.now - start) / SECOND, begin))
 
-    def describe_absence(self, clusters: Sequence[ClusterLike], event: int, start: int) -> str:
-        """Say that no pod had the filter's status, and which statuses there were instead."""
+    def describe_absence(self, periods: Sequence[tuple[ClusterLike, int, int]]) -> str:
+        """Say that no pod had the filter's status, and which statuses there were instead.
+
+        Each period is a cluster, and the event and the time from which its pods count.
+        """
         where = "" if self.system else f" outside {SYSTEM_NAMESPACE}"
         where = f" in the namespace {self.namespace}" if self.namespace else where
         what = "was ever Ready" if self.state == "Ready" else f"ever had the status {self.state!r}"
-        follow = partial(self._replace(state=None).follow, event=event, start=start)
+        unfiltered, get_status = self._replace(state=None), partial(get_pod_group, by=None)
         statuses = dict.fromkeys(
-            status for one in clusters for status in follow(one, partial(get_pod_group, by=None))
+            status
+            for cluster, event, start in periods
+            for status in unfiltered.follow(cluster, get_status, event, start)
         )
         others = f" The statuses were {', '.join(map(repr, statuses))}." if statuses else ""
         return f"No pod{where} {what} in this period.{others}"
@@ -411,7 +416,7 @@ def _read_history(
     # Lines can also be flat because the samples missed the pods, or the pods request nothing.
     if only.state and not nonzero.keys() - {RECONCILIATIONS}:
         if not any(only.follow_count(cluster, 0, start).values):
-            notes.append(only.describe_absence([cluster], 0, start))
+            notes.append(only.describe_absence([(cluster, 0, start)]))
     lines = dict(sorted(lines.items())) if by else nonzero
     return _History(title, unit, lines, has_every_change, notes)
 

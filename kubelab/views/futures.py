@@ -83,6 +83,8 @@ class Future(_Fields):
     _seconds_left = 0.0
     # The numbers that the change returned, by name.
     _returned: Mapping[str, object] = {}
+    # The event and the time at which the run began. They differ between a followed cluster's forks.
+    _start = (0, 0)
     # The first error of a user's scheduler plugin.
     _plugin_error = ""
 
@@ -158,7 +160,7 @@ class Futures(Tabular, ResultList[Future]):
             for row in self
             for load in get_loads(row.cluster.world).values()
             for second in load.recorder.get_seconds_since(
-                (self.start_ns - row.cluster.world.epoch) / SECOND
+                (row._start[1] - row.cluster.world.epoch) / SECOND
             )
         ]
         if sampled := sum(second.sampled for second in seconds):
@@ -330,13 +332,13 @@ class Futures(Tabular, ResultList[Future]):
         only = self._only._replace(state=state)
         histories: dict[str, list[Steps]] = {}
         for row in self:
-            run = only.follow_count(row.cluster, self.event, self.start_ns)
+            run = only.follow_count(row.cluster, *row._start)
             histories.setdefault(str(row.value), []).append(run)
         return histories
 
     def _describe_absence(self, state: str) -> list[str]:
-        only, forks = self._only._replace(state=state), [row.cluster for row in self]
-        notes = [only.describe_absence(forks, self.event, self.start_ns)]
+        periods = [(row.cluster, *row._start) for row in self]
+        notes = [self._only._replace(state=state).describe_absence(periods)]
         if measures := self._list_measures() + self._list_returned():
             notes.append(f"The measures are {', '.join(map(repr, measures))}.")
         return notes
@@ -550,6 +552,7 @@ def run_sweep(
         with _report_failed_run(label, value, seed, progress):
             row.measures = _collect_measurements(fork, measure) if measure else {}
         row.seed, row._returned, row._seconds_left = seed, returned, seconds_left
+        row._start = first_event, start_ns
         row._has_changed_later = settled and row.pods != settled_pods
         return row
 

@@ -299,3 +299,20 @@ def test_watch_command_prints_a_sentence_per_change(mock, capsys, monkeypatch):
         "Pod web has failed: \\x1b[2J gone.",
     ]
     assert said.err.startswith("Watching ") and mock.url in said.err
+
+
+def test_a_sweep_charts_each_fork_from_its_own_beginning(mock, live):
+    pytest.importorskip("matplotlib")
+    # A fork starts a new trace, in which the followed cluster's event IDs mean nothing.
+    for change in ("ADDED", "DELETED") * 75:
+        mock.cluster.tell("pods", change, POD)
+    assert live.run_until(lambda c: len(of_cluster(c)) == 150, 10)
+
+    def deploy(fork, replicas):
+        fork.kubectl(f"create deployment new --image=nginx --replicas={replicas}")
+
+    runs = live.sweep(deploy, [2], 10)
+    (line,) = runs.chart("Pending").axes[0].lines
+    whole = views.series(runs[0].cluster, state="Pending", moments=None)
+    assert max(line.get_ydata()) > line.get_ydata()[0] == 1
+    assert list(line.get_ydata()) == whole.lines["Pending"]

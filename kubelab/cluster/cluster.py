@@ -67,6 +67,7 @@ from kubelab.sim.interface.usage import suggest_usage
 from kubelab.sim.kernel import EPOCH_NS, SECOND, Event, World, from_datetime
 from kubelab.sim.links import OUTSIDE
 from kubelab.sim.running.history import History
+from kubelab.sim.tree import convert_numpy
 from kubelab.tools.kubectl import results
 from kubelab.tools.kubectl.cmd.apply import patcher
 
@@ -179,6 +180,7 @@ class Cluster(InspectionMixin):
         ip_families: Sequence[str] = ("IPv4",),
         control_plane: str | None = None,
     ) -> None:
+        nodes, etcd = convert_numpy(nodes), convert_numpy(etcd)
         self.recipe = _format_recipe(locals())
         options = ClusterOptions(
             etcd,

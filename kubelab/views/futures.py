@@ -24,6 +24,7 @@ from kubelab.sim.interface import arguments
 from kubelab.sim.interface.results import ResultList
 from kubelab.sim.interface.tables import Table, Tabular, format_printable
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.tree import convert_numpy
 from kubelab.views import charts
 from kubelab.views.comparing.sweep_progress import SweepProgress
 from kubelab.views.plotting import sweep_charts
@@ -137,8 +138,12 @@ class Futures(Tabular, ResultList[Future]):
         """Return the names of the change's own numbers, except those that another column has."""
         taken = {"value", "seed", SETTLED, "events", *self._list_measures()}
         taken.update(f"pods {state}" for row in self for state in row.pods)
-        names = dict.fromkeys(name for row in self for name in row._returned)
-        return [name for name in names if name not in taken]
+        return [name for name in self._list_requested_columns() if name not in taken]
+
+    def _list_requested_columns(self) -> list[str]:
+        # None, as after a timeout, leaves a gap in the other runs' columns, but asks for no column.
+        whole = [row._returned for row in self if None not in row._returned.values()]
+        return list(dict.fromkeys(name for numbers in whole for name in numbers))
 
     def _group_runs(self) -> list[list[int]]:
         """Return the indexes of each value's runs."""
@@ -199,7 +204,7 @@ class Futures(Tabular, ResultList[Future]):
 
     def _describe_dropped_numbers(self) -> list[str]:
         kept = self._list_returned()
-        dropped = dict.fromkeys(name for row in self for name in row._returned if name not in kept)
+        dropped = [name for name in self._list_requested_columns() if name not in kept]
         return [
             f"The change returned {name!r}, which is left out because that name is taken."
             for name in dropped
@@ -441,9 +446,11 @@ def _count_pods(cluster: ClusterLike, only: charts.PodFilter) -> dict[str, int]:
 def _select_returned_numbers(result: object) -> dict[str, object]:
     """Return the columns that a change has asked for by returning a dictionary of numbers."""
     # A lambda also returns what it happens to call, and kubelab's objects are dictionaries too.
-    if type(result) is not dict or not all(isinstance(value, Real) for value in result.values()):
+    if type(result) is not dict:
         return {}
-    return {str(name): value for name, value in result.items()}
+    numbers = {str(name): convert_numpy(value) for name, value in result.items()}
+    is_numeric = all(value is None or isinstance(value, Real) for value in numbers.values())
+    return numbers if is_numeric else {}
 
 
 def _collect_measurements(cluster: C, measure: Callable[[C], object]) -> dict[str, object]:

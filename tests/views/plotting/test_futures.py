@@ -330,3 +330,19 @@ def test_numpy_values_work_as_numbers(c: Cluster) -> None:
 
     records = c.sweep(change, numpy.arange(1, 3), 0, seeds=numpy.arange(1)).to_records()
     assert [(record["seed"], record["half"]) for record in records] == [(0, 0.5), (0, 1)]
+
+
+def test_a_numpy_comparison_does_not_lose_the_returned_numbers(c: Cluster) -> None:
+    numpy = pytest.importorskip("numpy")
+    runs = c.sweep(lambda _, n: {"is large": n > 1, "third": n / 3}, numpy.float32([1, 2]), 0)
+    assert [row[-2:] for row in runs.table()[1:]] == [("False", "0.3333"), ("True", "0.6667")]
+
+
+def test_a_cluster_takes_numpy_sizes() -> None:
+    one = pytest.importorskip("numpy").int64(1)
+    assert Cluster(one, etcd=one, dns=False).recipe == "Cluster(nodes=1, dns=False)"
+
+
+def test_a_run_without_one_number_keeps_its_others(c: Cluster) -> None:
+    runs = c.sweep(lambda _, wait: {"wait": wait, "cost": 7}, [None, 2], 0)
+    assert [(row["wait"], row["cost"]) for row in runs.to_records()] == [(None, 7), (2, 7)]

@@ -542,10 +542,8 @@ def run_sweep(
         start_ns, first_event = fork.world.now, len(fork.trace)
         with _report_failed_run(label, value, seed, progress):
             returned = _select_returned_numbers(change(fork, value))
-        progress.update(len(runs))
         seconds_left = max(seconds - (fork.world.now - start_ns) / SECOND, 0)
         settled = fork.settle(seconds_left)
-        progress.update(len(runs))
         elapsed = (fork.world.now - start_ns) / SECOND
         settled_pods = _count_pods(fork, only)
         fork.run(max(seconds - elapsed, 0))
@@ -565,8 +563,7 @@ def run_sweep(
 
     try:
         for (position, value), seed in plan:
-            progress.update(len(runs))
-            with collect_first_plugin_error() as errors:
+            with progress.track_run(), collect_first_plugin_error() as errors:
                 row = run_one(value, seed)
             row._position, row._plugin_error = position, "".join(errors)
             runs.append(row)

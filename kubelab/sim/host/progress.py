@@ -3,7 +3,28 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from typing import Any
+
+_on_progress: ContextVar[Callable[[], None] | None] = ContextVar("on_progress", default=None)
+
+
+@contextmanager
+def watch_progress(on_progress: Callable[[], None]) -> Iterator[None]:
+    """Call a function now and then while any simulation advances in the block."""
+    token = _on_progress.set(on_progress)
+    try:
+        yield
+    finally:
+        _on_progress.reset(token)
+
+
+def report_progress() -> None:
+    """Call the function that was passed to `watch_progress`, if there is one."""
+    if on_progress := _on_progress.get():
+        on_progress()
 
 
 class ProgressLine:
@@ -21,14 +42,16 @@ class ProgressLine:
         ipython = sys.modules.get("IPython")
         shell = ipython.get_ipython() if ipython else None
         self._in_notebook = hasattr(shell, "kernel")
+        # The work itself may redirect standard error, and must not capture the line.
+        self._stream = sys.stderr
         self._on_terminal = not self._in_notebook and bool(sys.stderr and sys.stderr.isatty())
         self._handle: Any = None
 
     def update(self, text: str) -> None:
         """Replace the text."""
         if self._on_terminal:
-            sys.stderr.write(f"\r\x1b[K{text}")
-            sys.stderr.flush()
+            self._stream.write(f"\r\x1b[K{text}")
+            self._stream.flush()
         elif self._in_notebook:
             if self._handle is None:
                 display = sys.modules["IPython"].display.display

@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 
 from kubelab.sim.host import memory, reruns
 from kubelab.sim.host.gc_pause import pause_gc
+from kubelab.sim.host.progress import report_progress
 from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import SECOND, Event, World
 from kubelab.sim.log import AppendOnlyLog
@@ -436,6 +437,7 @@ class History:
         """Take a snapshot, or postpone it if the previous one caused too much copying."""
         world, position = self.world, len(self.world.trace)
         raise_if_canceled()
+        report_progress()
         if position >= self.end:
             raise EventLimitReached(f"this took more than {self.end:,.0f} events")
         if self.snapshots and not is_urgent:

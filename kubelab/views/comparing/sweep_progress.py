@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager, nullcontext
 from time import monotonic
 
-from kubelab.sim.host.progress import ProgressLine
+from kubelab.sim.host.progress import ProgressLine, watch_progress
 from kubelab.sim.interface import notices
 
 QUIET_SECONDS = 2
@@ -17,27 +20,35 @@ class SweepProgress:
 
     def __init__(self, total: int) -> None:
         self._line, self._total = ProgressLine(is_occasional=True), total
-        # The grader's output, or the line of an outer sweep, must stay as it is.
-        self._is_silent = notices.is_called_back()
+        # Stored lessons and the grader's output must not depend on the speed of the machine, and
+        # the line of an outer sweep must stay.
+        self._is_silent = bool(os.environ.get("KUBELAB_STILL")) or notices.is_called_back()
         self._started = monotonic()
         self._next_update = self._started + QUIET_SECONDS
         self._finished, self._seconds_per_run = 0, 0.0
         self._is_shown = False
 
-    def update(self, finished: int) -> None:
-        """Show that some runs have finished, and that the next one is under way."""
+    @contextmanager
+    def track_run(self) -> Iterator[None]:
+        """Keep the line current during a run, which can itself take minutes."""
+        self._update()
+        with nullcontext() if self._is_silent else watch_progress(self._update):
+            yield
+        self._finished += 1
+        self._seconds_per_run = (monotonic() - self._started) / self._finished
+
+    def _update(self) -> None:
         now = monotonic()
-        elapsed = now - self._started
-        if finished > self._finished:
-            self._finished, self._seconds_per_run = finished, elapsed / finished
         if self._is_silent or now < self._next_update:
             return
         self._next_update, self._is_shown = now + UPDATE_SECONDS, True
-        text = f"Sweep: run {finished + 1} of {self._total}"
+        text = f"Sweep: run {self._finished + 1} of {self._total}"
         # Until a run has finished, there is nothing to estimate from.
-        if finished:
-            left = self._seconds_per_run * self._total - elapsed
-            text += f", about {_format_duration(left)} left"
+        if self._finished:
+            left = self._seconds_per_run * self._total - (now - self._started)
+            # A run that takes longer than the average does not shorten those after it.
+            later = self._seconds_per_run * (self._total - self._finished - 1)
+            text += f", about {_format_duration(max(left, later))} left"
         self._line.update(text)
 
     def clear(self) -> None:

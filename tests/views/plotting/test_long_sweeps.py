@@ -5,6 +5,7 @@ from __future__ import annotations
 import io
 import subprocess
 import sys
+from unittest.mock import Mock
 
 import pytest
 
@@ -20,6 +21,7 @@ from tests.support.tidy import ROOT
 def wait(monkeypatch):
     """A change that takes its value in real seconds, without waiting for them."""
     waits = []
+    monkeypatch.delenv("KUBELAB_STILL", raising=False)
     monkeypatch.setattr(sweep_progress, "monotonic", lambda: sum(waits))
     return lambda _, seconds: waits.append(seconds)
 
@@ -38,12 +40,44 @@ def test_a_terminal_shows_the_run_and_the_time_left_after_two_seconds(wait, monk
     c.sweep(wait, [1] * 5, 0)
     assert terminal.getvalue().split("\r\x1b[K") == [
         "",
-        "Sweep: run 2 of 5, about 3 s left",
-        "Sweep: run 3 of 5, about 2 s left",
-        "Sweep: run 4 of 5, about 1 s left",
+        "Sweep: run 3 of 5, about 3 s left",
+        "Sweep: run 4 of 5, about 2 s left",
         "Sweep: run 5 of 5, about 1 s left",
         "",
     ]
+
+
+def test_the_line_appears_and_stays_true_during_a_long_run(wait, monkeypatch):
+    terminal, shown = use_terminal(monkeypatch), []
+
+    def change(fork, seconds):
+        wait(fork, seconds)
+        fork.kubectl("create deployment web --image=nginx --replicas=20")
+        fork.settle()
+        shown.append(terminal.getvalue().split("\r\x1b[K")[-1])
+
+    with pytest.raises(ZeroDivisionError):
+        fork_settled(1, dns=False).sweep(
+            change, [10, 100, 1, 1], 0, measure=lambda _: 1 / (2 - len(shown))
+        )
+    assert shown == ["Sweep: run 1 of 4", "Sweep: run 2 of 4, about 20 s left"]
+    assert terminal.getvalue().endswith("\x1b[Kkubelab: the sweep stopped at seconds = 100.\n")
+
+
+@pytest.mark.parametrize("is_stored", [False, True])
+def test_a_stored_lesson_gets_no_output_however_slow_the_machine_is(wait, monkeypatch, is_stored):
+    ipython, c = Mock(), fork_settled(1, dns=False)
+    if is_stored:
+        monkeypatch.setenv("KUBELAB_STILL", "1")
+    monkeypatch.setitem(sys.modules, "IPython", ipython)
+    c.sweep(wait, [5, 5], 0)
+    display = ipython.display.display
+    assert display.called != is_stored
+    if not is_stored:
+        # nbval compares the first version of an output, and a saved notebook has the last.
+        updates = [call.args[0] for call in display.return_value.update.call_args_list]
+        assert updates == [{"text/plain": "Sweep: run 2 of 2, about 5 s left"}, {}]
+        assert display.call_args.args == ({},)
 
 
 def test_piped_output_has_no_progress(wait, capsys):

@@ -6,7 +6,7 @@ import inspect
 import math
 import re
 import sys
-from collections import Counter, deque
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from functools import cache
@@ -26,6 +26,7 @@ from kubelab.sim.interface.tables import Table, Tabular, format_printable
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.tree import convert_numpy
 from kubelab.views import charts
+from kubelab.views.comparing import interrupted_sweep
 from kubelab.views.comparing.sweep_progress import SweepProgress
 from kubelab.views.plotting import sweep_charts
 from kubelab.views.plotting.steps import Steps
@@ -370,16 +371,6 @@ class Futures(Tabular, ResultList[Future]):
         return [f"{reason} for {', '.join(gaps)}."] if gaps else []
 
 
-# The finished runs of the sweep that was last interrupted. Its cluster cannot keep them, because it
-# may be a local variable of a function that the interrupt has ended. No simulation reads this.
-_interrupted: deque[Futures] = deque(maxlen=1)
-
-
-def get_interrupted_sweep() -> Futures:
-    """Return the runs that an interrupt has left. See `Cluster.get_interrupted_sweep`."""
-    return _interrupted[0] if _interrupted else Futures(())
-
-
 def _index_columns(measures: list[str], built_in: dict[str, str]) -> dict[str, str]:
     """Return the column for each name that selects one."""
     columns = {_remove_unit(measure): measure for measure in measures}
@@ -568,21 +559,14 @@ def run_sweep(
             row._position, row._plugin_error = position, "".join(errors)
             runs.append(row)
     except KeyboardInterrupt as interrupt:
-        _keep_finished_runs(runs, len(plan), interrupt)
+        interrupted_sweep.keep_runs(runs, len(plan), interrupt)
         raise
     finally:
         progress.clear()
     return runs
 
 
-def _keep_finished_runs(runs: Futures, total: int, interrupt: KeyboardInterrupt) -> None:
-    """Keep an interrupted sweep's results, and say in the exception how to get them."""
-    _interrupted.append(runs)
-    # An interrupt that has a message of its own comes from a time limit, not from the user.
-    if runs and not interrupt.args:
-        interrupt.args = (
-            f"{len(runs)} of {total} runs had finished. "
-            "To get them, write runs = Cluster.get_interrupted_sweep()",
-        )
-        # The place in the simulation that the interrupt happened to reach would bury the message.
-        interrupt.__traceback__ = None
+def get_interrupted_sweep() -> Futures:
+    """Return the runs that an interrupt has left. See `Cluster.get_interrupted_sweep`."""
+    runs = interrupted_sweep.get_runs()
+    return runs if isinstance(runs, Futures) else Futures(())

@@ -146,6 +146,8 @@ STARTERS = "kubelab/learn/diy/starters/"
 MAY_PRINT = ("kubelab/cli/main.py", "kubelab/cli/magics.py", STARTERS)
 # A student's class may hold any Python object, which `sim/fork.py` cannot copy.
 COPIES_STUDENT_STATE = "kubelab/sim/user_code/guard.py"
+# An interrupted sweep's results must outlive its cluster and its exception.
+KEEPS_PROCESS_STATE = "kubelab/views/comparing/interrupted_sweep.py"
 
 CLOCKS = {"now", "utcnow", "today"}
 LEFTOVERS = re.compile(r"\b(" + "FIX" + "ME|TO" + "DO|XX" + r"X)\b")
@@ -268,7 +270,10 @@ def state(file: File) -> Found:
     """Check that all state belongs to a world and can be copied with it."""
     classes = {node.name for node in file.of(ast.ClassDef)} | {"cls"}
     for node in file.of(ast.Global):
-        yield file.found(node, "a global that is rebound", "keep state in a component or the world")
+        if file.path != KEEPS_PROCESS_STATE:
+            yield file.found(
+                node, "a global that is rebound", "keep state in a component or the world"
+            )
     for node in file.of(ast.AugAssign):
         if isinstance(node.target, ast.Attribute):
             owner = node.target.value

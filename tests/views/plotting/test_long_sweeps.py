@@ -117,6 +117,23 @@ def test_an_interrupt_leaves_the_finished_runs(place):
     assert [line.get_ydata()[-1] for line in runs.chart("Ready").axes[0].lines] == [1, 2]
 
 
+@pytest.mark.parametrize(
+    ("values", "message"), [([2, 3], "1 of 2 runs had finished"), ([3, 2], "")]
+)
+def test_after_an_interrupt_of_nested_sweeps_the_message_is_about_the_outer_one(values, message):
+    def stop_at_three(_, number):
+        if number == 3:
+            raise KeyboardInterrupt
+
+    def change(fork, last):
+        fork.sweep(stop_at_three, range(last + 1), 0)
+
+    with pytest.raises(KeyboardInterrupt) as raised:
+        fork_settled(1, dns=False).sweep(change, values, 0)
+    assert str(raised.value).partition(".")[0] == message
+    assert [row.value for row in Cluster.get_interrupted_sweep()] == values[: values.index(3)]
+
+
 @pytest.mark.slow
 @pytest.mark.native
 def test_the_recipe_for_several_cores_gives_the_records_of_one_sweep(tmp_path):

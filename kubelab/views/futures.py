@@ -86,7 +86,7 @@ class Future(_Fields):
     # The numbers that the change returned, by name.
     _returned: Mapping[str, object] = {}
     # The event and the time at which the run began. They differ between a followed cluster's forks.
-    _start = (0, 0)
+    _start: tuple[int, int] | None = None
     # The first error of a user's scheduler plugin.
     _plugin_error = ""
 
@@ -146,6 +146,10 @@ class Futures(Tabular, ResultList[Future]):
         whole = [row._returned for row in self if None not in row._returned.values()]
         return list(dict.fromkeys(name for numbers in whole for name in numbers))
 
+    def _get_start(self, row: Future) -> tuple[int, int]:
+        # A row that was rebuilt, as by `_replace`, has only its fields.
+        return row._start or (self.event, self.start_ns)
+
     def _group_runs(self) -> list[list[int]]:
         """Return the indexes of each value's runs."""
         groups: dict[int, list[int]] = {}
@@ -166,7 +170,7 @@ class Futures(Tabular, ResultList[Future]):
             for row in self
             for load in get_loads(row.cluster.world).values()
             for second in load.recorder.get_seconds_since(
-                (row._start[1] - row.cluster.world.epoch) / SECOND
+                (self._get_start(row)[1] - row.cluster.world.epoch) / SECOND
             )
         ]
         if sampled := sum(second.sampled for second in seconds):
@@ -338,12 +342,12 @@ class Futures(Tabular, ResultList[Future]):
         only = self._only._replace(state=state)
         histories: dict[str, list[Steps]] = {}
         for row in self:
-            run = only.follow_count(row.cluster, *row._start)
+            run = only.follow_count(row.cluster, *self._get_start(row))
             histories.setdefault(str(row.value), []).append(run)
         return histories
 
     def _describe_absence(self, state: str) -> list[str]:
-        periods = [(row.cluster, *row._start) for row in self]
+        periods = [(row.cluster, *self._get_start(row)) for row in self]
         notes = [self._only._replace(state=state).describe_absence(periods)]
         if measures := self._list_measures() + self._list_returned():
             notes.append(f"The measures are {', '.join(map(repr, measures))}.")

@@ -346,3 +346,11 @@ def test_a_cluster_takes_numpy_sizes() -> None:
 def test_a_run_without_one_number_keeps_its_others(c: Cluster) -> None:
     runs = c.sweep(lambda _, wait: {"wait": wait, "cost": 7}, [None, 2], 0)
     assert [(row["wait"], row["cost"]) for row in runs.to_records()] == [(None, 7), (2, 7)]
+
+
+def test_a_relabeled_run_keeps_its_line(c: Cluster) -> None:
+    pytest.importorskip("matplotlib")
+    runs = c.sweep(scaled, [1], 1)
+    runs.append(runs[0]._replace(value="one"))
+    first, second = runs.chart("Ready").axes[0].lines
+    assert first.get_xydata().tolist() == second.get_xydata().tolist()

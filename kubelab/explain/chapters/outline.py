@@ -136,8 +136,11 @@ class Outline:
         if draft.is_repeat:
             rounds = [one for one in self.chapters if one.kind == REPEAT]
             begun = {one.subject for told in rounds[-1:] for one in told.milestones}
-            title, why = describe_repeats(draft.milestones, self._grouping.known, begun)
+            title, why, lead = describe_repeats(draft.milestones, self._grouping.known, begun)
             chapter = chapter._replace(label="Repeats", kind=REPEAT, importance=REPEATS)
+            # A picture marks the actor of the first milestone, so the words must tell that one.
+            milestones = sorted(chapter.milestones, key=lambda one: one.key != lead[0].key)
+            chapter = chapter._replace(milestones=tuple(milestones), actor=lead[0].actor)
         else:
             title, why = _describe_change(draft)
         self.chapters.append(chapter._replace(title=title, why=why))

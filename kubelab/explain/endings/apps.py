@@ -22,6 +22,7 @@ from kubelab.explain.readers.transitions import describe_memory_limit, get_conta
 from kubelab.explain.records.logs import read_errors
 from kubelab.explain.records.settings import get_pod_component
 from kubelab.explain.sentences import shorten_note
+from kubelab.explain.wording.naming import name_containers
 from kubelab.sim.interface.plurals import get_natural_sort_key
 
 MAX_NAMED_NODES = 2
@@ -128,7 +129,9 @@ def find_restart(milestones: Sequence[Milestone]) -> tuple[Fact, ...]:
     if restart.values.get("is_unreported"):
         cause = restart
     causes = [Fact("cause", {"reason": cause})] if cause else []
-    return Fact("restarted", {"pod": restart.name}), *causes, Fact("same pod")
+    containers = name_containers([one.container for one in milestones if one.kind is restart.kind])
+    values = {"pod": restart.name, "containers": containers}
+    return Fact("restarted", values), *causes, Fact("same pod")
 
 
 def list_failure_facts(story: Comparison, problem: Problem) -> tuple[Fact, ...]:

@@ -251,6 +251,9 @@ def _iter_undoer(story: Comparison, write: Milestone) -> Iterator[Fact]:
         if one.subject == write.subject and one.event > write.event and one.decision
         if one.kind not in (MilestoneKind.SCHEDULED, MilestoneKind.ENDPOINTS)
     ]
+    if write.kind is MilestoneKind.USER_CREATED:
+        # An adoption only comes before the deletion that undoes the creation.
+        steps = [one for one in steps if one.kind is not MilestoneKind.ADOPTED]
     if steps:
         # An autoscaler can take several steps back to the old size.
         first = steps[0]

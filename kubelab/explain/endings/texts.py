@@ -197,7 +197,7 @@ TEXTS = {
     "pod ready again": "{app} is Ready again on {node}{after}",
     "pod complete": "{app} has completed on {node}{after}",
     "released": "{owner} has released {app}, which keeps running",
-    "restarted": "the kubelet has restarted the container in pod {pod}",
+    "restarted": "the kubelet has restarted {containers} in pod {pod}",
     "same pod": "The pod keeps its name and its node",
     "restarts": "A container restarted in pod {pods}",
     "replaced": TURNOVER,

@@ -170,7 +170,8 @@ def _read_manifest_change(cluster: ClusterLike, event: Event) -> Milestone:
 
 
 def _read_unreported_restart(cluster: ClusterLike, event: Event) -> Milestone | None:
-    milestone = _build(event, MilestoneKind.RESTARTED, _get_pod(event), is_unreported=True)
+    pod, container = _get_pod(event), event.detail.get("container", "")
+    milestone = _build(event, MilestoneKind.RESTARTED, pod, is_unreported=True, container=container)
     if milestone.is_system or not event.detail.get("attempt"):
         return None
     outages = Outages(cluster, event.id)
@@ -178,9 +179,14 @@ def _read_unreported_restart(cluster: ClusterLike, event: Event) -> Milestone | 
 
 
 def _read_sigkill(cluster: ClusterLike, event: Event) -> Milestone | None:
-    return (
-        _build(event, MilestoneKind.SIGKILL, _get_pod(event)) if "signal" in event.detail else None
-    )
+    if "signal" not in event.detail:
+        return None
+    subject = _get_pod(event)
+    pod = find_subject(cluster.at(event=event.id), subject)
+    if pod is None or get(pod, "metadata", "deletionTimestamp"):
+        return _build(event, MilestoneKind.SIGKILL, subject)
+    container = event.detail["container"]
+    return _build(event, MilestoneKind.SIGKILL, subject, pod_stays=True, container=container)
 
 
 def _read_probe(cluster: ClusterLike, event: Event) -> Milestone | None:
@@ -312,6 +318,8 @@ def _read_decision(cluster: ClusterLike, event: Event) -> Milestone | None:
     if kind is MilestoneKind.DECIDED:
         note = repr([decision.reason, decision.subject, decision.values])
         milestone = _build(event, kind, decision.subject, note)._replace(actor=decision.actor)
+    elif kind is MilestoneKind.KILLED:
+        milestone = _build(event, kind, decision.subject, container=decision.values["container"])
     elif decision.subject.kind == "Pod":
         milestone = _build(event, kind, decision.subject)
     else:

@@ -3,7 +3,8 @@
 The texts are templates (see `sim/templates.py`) for a milestone's values and its `{note}`.
 `{actor}` names who acts, and `{v}` ends that verb. `{who}` names the subjects, and `{s}` ends their
 verb. `{notes}` lists the notes of a chapter, `{nodes}` counts them if they are many, and `{total}`
-adds them up. `{noun}` is the subject's kind.
+adds them up. `{noun}` is the subject's kind. `{the_container}` names a container if its pod has
+several.
 
 A text can have cases. The first case that names a true value applies, and "" always does.
 The plural cases are `several_subjects` and `several_notes`.
@@ -403,7 +404,7 @@ class MilestoneKind(Enum):
         uses_decision=False,
     )
     KILLED = Row(
-        "Killed", "{actor} kill{v} the container in {who}", sums_up_round=True, is_ageless=True
+        "Killed", "{actor} kill{v} {the_container} in {who}", sums_up_round=True, is_ageless=True
     )
     EXITED = Row(
         "Exit",
@@ -411,7 +412,7 @@ class MilestoneKind(Enum):
             "is_found": "{actor} find{v} {who} dead, with {note}",
             "is_sidecar": "The sidecar exits with {note} in {who}",
             "is_init": "The init container exits with {note} in {who}",
-            "": "The container exits with {note} in {who}",
+            "": "{the_container} exits with {note} in {who}",
         },
         {
             "is_found": "The container ended while the kubelet could not report it",
@@ -435,7 +436,7 @@ class MilestoneKind(Enum):
     )
     RESTARTED = Row(
         {"is_unreported": "Restarted", "": "Restart"},
-        "{actor} restart{v} the container in {who}",
+        "{actor} restart{v} {the_container} in {who}",
         {
             "is_unreported": "It needs no control plane for that, but it cannot report the "
             "restart yet",
@@ -491,7 +492,10 @@ class MilestoneKind(Enum):
     )
     SIGKILL = Row(
         "SIGKILL",
-        "{actor} kill{v} {who} with SIGKILL",
+        {
+            "pod_stays": "{actor} kill{v} {the_container} in {who} with SIGKILL",
+            "": "{actor} kill{v} {who} with SIGKILL",
+        },
         "Its grace period is over, and it is still running",
     )
     POD_REMOVED = Row(

@@ -10,7 +10,15 @@ from kubelab.api.objects import Obj, get
 from kubelab.explain.past import find_object, split_name
 from kubelab.explain.readers.event_reader import WRITING_VERBS, read_action, read_event
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
-from kubelab.explain.readers.milestones import MAX_WAVE_NS, NEW, SYSTEM, Milestone, get_workload
+from kubelab.explain.readers.milestones import (
+    MAX_WAVE_NS,
+    NEW,
+    SYSTEM,
+    Milestone,
+    distinguish_container,
+    get_workload,
+    has_own_name,
+)
 from kubelab.explain.readers.write_reader import HEARTBEAT_KEYS, WriteReader
 from kubelab.explain.records.actions import get_action_log, is_action
 from kubelab.explain.records.hold_reasons import Telling
@@ -202,12 +210,17 @@ class MilestoneReader:
         return row.telling is not Telling.NEVER
 
     def _identify_pod(self, cluster: ClusterLike, milestone: Milestone) -> Milestone:
-        """Add a pod's workload and age, for a milestone that has not read the pod."""
+        """Add what a pod says about its name and age, for a milestone that has not read the pod."""
         if not milestone.is_pod or "apiserver-1" not in cluster.world.components:
             return milestone
         pod = find_object(cluster.at(event=milestone.event), "Pod", milestone.subject.key) or EMPTY
         is_new = get(pod, "metadata", "uid") in self._write_reader.new_pods
-        return milestone._replace(workload=get_workload(pod), age=NEW if is_new else "")
+        return milestone._replace(
+            workload=get_workload(pod),
+            age=NEW if is_new else "",
+            container=distinguish_container(pod, milestone.values.get("container", "")),
+            has_own_name=has_own_name(pod),
+        )
 
 
 def _find_stand_in(cluster: ClusterLike, milestone: Milestone) -> str:

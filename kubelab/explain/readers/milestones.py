@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get
 from kubelab.explain.past import split_name
 from kubelab.explain.readers.milestone_kinds import USER, MilestoneKind, Row, choose_case
+from kubelab.node.kubelet.pod.container_actions import is_sidecar
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Decision, Hold, Subject
 from kubelab.sim.tree import EMPTY
@@ -58,6 +60,8 @@ class Milestone(NamedTuple):
         qualifier: The namespace and a slash, if the subject's app has a namesake in another one.
         narration: What `c.tell` says about the event, for a row that has no text of its own.
         stand_in: The name of the user's class, if one has replaced the actor.
+        container: The container that it is about, if its pod has others.
+        has_own_name: Whether the subject is a pod that the user named, and a workload has adopted.
     """
 
     event: int
@@ -79,6 +83,8 @@ class Milestone(NamedTuple):
     narration: str = ""
     qualifier: str = ""
     stand_in: str = ""
+    container: str = ""
+    has_own_name: bool = False
 
     @property
     def row(self) -> Row:
@@ -117,6 +123,20 @@ class Milestone(NamedTuple):
         return self.actor.startswith("outside/kube-") or not self.actor.startswith(OWN_CONTROLLERS)
 
     @property
+    def names_actor(self) -> bool:
+        """Whether its title says who acts. That of a container's exit, for example, does not."""
+        text = self.row.text
+        template = text if isinstance(text, str) else text[choose_case(text, self.values)]
+        has_name = "{actor}" in template or "{request}" in template
+        return has_name or self.is_user or self.kind is MilestoneKind.RULES
+
+    @property
+    def is_passive(self) -> bool:
+        """Whether it is about a wait or a container, of which a component only keeps a record."""
+        kinds = (MilestoneKind.HOLD, MilestoneKind.EXITED, MilestoneKind.INIT_DONE)
+        return self.kind in kinds and not self.names_actor
+
+    @property
     def is_pod(self) -> bool:
         return self.subject.kind == "Pod"
 
@@ -146,7 +166,8 @@ class Milestone(NamedTuple):
         """What milestones must have in common to be told in one clause."""
         # The same verb can take objects of several kinds, but pods have chapters of their own.
         actor = get(self.values, "access", "user") or self.stand_in or self.role
-        return actor, self.case, self.is_pod, "" if self.row.lists_notes else self.note
+        note = "" if self.row.lists_notes else self.note
+        return actor, self.case, self.is_pod, self.container, note
 
     @property
     def step(self) -> tuple[object, ...]:
@@ -157,9 +178,16 @@ class Milestone(NamedTuple):
             self.role,
             self.case,
             self.subject.kind,
+            self.container,
             note,
             self.qualifier + (self.workload or name),
         )
+
+
+def list_leading(milestones: Sequence[Milestone]) -> list[Milestone]:
+    """Return those of a chapter's milestones that its words begin with."""
+    key = milestones[0].key if milestones else None
+    return [one for one in milestones if one.key == key]
 
 
 def get_workload(pod: Obj) -> str:
@@ -172,6 +200,22 @@ def get_workload(pod: Obj) -> str:
         return strip_schedule_time(name)
     stem, _, suffix = name.rpartition("-")
     return stem if suffix == get(pod, "metadata", "labels", "pod-template-hash") else name
+
+
+def has_own_name(obj: Obj) -> bool:
+    """Check for a pod whose name does not come from the workload that owns it."""
+    if obj.get("kind") != "Pod" or get(obj, "metadata", "generateName") or not get_workload(obj):
+        return False
+    owner = obj["metadata"]["ownerReferences"][0]
+    is_derived = obj["metadata"]["name"].startswith(f"{owner.get('name')}-")
+    return owner.get("kind") in WORKLOAD_KINDS and not is_derived
+
+
+def distinguish_container(pod: Obj, name: str) -> str:
+    """Return a container's name, unless it is the only one that its pod keeps running."""
+    sidecars = filter(is_sidecar, get(pod, "spec", "initContainers") or ())
+    names = [one.get("name") for one in (*(get(pod, "spec", "containers") or ()), *sidecars)]
+    return "" if names in ([], [name]) else name
 
 
 def strip_schedule_time(job: str) -> str:

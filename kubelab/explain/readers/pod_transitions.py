@@ -112,8 +112,8 @@ def _iter_container_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
         if _get_end(status) not in (EMPTY, _get_end(before)):
             steps.append(_read_exit(old, new, status))
         if status.get("restartCount", 0) > before.get("restartCount", 0):
-            policy = get(new, "spec", "restartPolicy")
-            steps.append(Transition(MilestoneKind.RESTARTED, values=Obj(policy=policy)))
+            values = Obj(policy=get(new, "spec", "restartPolicy"), container=status["name"])
+            steps.append(Transition(MilestoneKind.RESTARTED, values=values))
         if _get_end(before) and not get(before, "state", "running"):
             # The container had already ended, so an exit in this report follows the restart.
             steps.reverse()

@@ -22,7 +22,9 @@ from kubelab.explain.readers.milestones import (
     SYSTEM,
     Milestone,
     Transition,
+    distinguish_container,
     get_workload,
+    has_own_name,
     read_object,
 )
 from kubelab.explain.readers.pod_transitions import explain_exit, iter_pod_transitions
@@ -121,6 +123,8 @@ class WriteReader:
             is_system=namespace_of(obj) == SYSTEM,
             decision=decision,
             effects=_get_effects(write),
+            container=distinguish_container(obj, transition.values.get("container", "")),
+            has_own_name=has_own_name(obj),
         )
 
     def _read_records(self, cluster: ClusterLike, write: Write, transition: Transition) -> Obj:

@@ -57,7 +57,8 @@ def name_leader(group: Sequence[Milestone]) -> tuple[str, str]:
 def name_subjects(group: Sequence[Milestone], more: str = "") -> str:
     """Name the subjects, kind by kind. A pod without an owner is not a workload."""
     kinds: dict[tuple[str, bool], list[Milestone]] = {}
-    for one in group:
+    for milestone in group:
+        one = milestone._replace(workload="") if milestone.has_own_name else milestone
         kinds.setdefault((one.subject.kind, bool(one.workload)), []).append(one)
     parts = list(kinds.values())
     if len(parts) <= MAX_KINDS:
@@ -67,6 +68,14 @@ def name_subjects(group: Sequence[Milestone], more: str = "") -> str:
     named = [_name_kind(part, more) for part in parts[: MAX_KINDS - 1]]
     rest = sum(len(_list_names(part)) for part in parts[MAX_KINDS - 1 :])
     return join_names([*named, format_count(rest, "more object")], MAX_KINDS)
+
+
+def name_containers(names: Sequence[str]) -> str:
+    """Name some containers of a pod. The only one of its pod has an empty name."""
+    named = sorted(set(filter(None, names)))
+    if not named:
+        return "the container"
+    return f"{'containers' if named[1:] else 'container'} {join_names(named)}"
 
 
 def _name_kind(group: list[Milestone], more: str) -> str:

@@ -29,7 +29,7 @@ from kubelab.explain.sentences import (
     to_upper,
 )
 from kubelab.explain.wording.decisions import describe_decision
-from kubelab.explain.wording.naming import name_actors, name_subjects
+from kubelab.explain.wording.naming import name_actors, name_containers, name_subjects
 from kubelab.explain.wording.placement import describe_placement
 from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
 from kubelab.sim.records.reasons import Hold
@@ -164,8 +164,10 @@ def _write_shared_reason(group: Group) -> str:
 
 def describe_repeats(
     milestones: Sequence[Milestone], known: Container[object], begun: Container[object] = ()
-) -> tuple[str, str]:
-    """Return the title and the reason for steps that the story has told before.
+) -> tuple[str, str, Group]:
+    """Return the title and the reason for steps that the story has told before, and their lead.
+
+    The lead is the first group that these words tell, or the first of them that has an actor.
 
     `known` has each earlier milestone's step, paired with its subject. `begun` has the subjects
     whose round an earlier chapter of repeats has begun to tell.
@@ -178,8 +180,10 @@ def describe_repeats(
     groups = list({(one[0].step, one[0].subject): one for one in groups or endpoints}.values())
     for group in groups:
         if len(groups) == 1 or (group[0].row.sums_up_round and all(_check_known(group, known))):
-            return _write_repeat(group, known), join_sentences([write_reason(group), effect])
-    return _write_round_title(groups, known, begun), _write_round(groups, known)
+            return _write_repeat(group, known), join_sentences([write_reason(group), effect]), group
+    why, told = _write_round(groups, known)
+    lead = next((group for group in told if group[0].names_actor), told[0])
+    return _write_round_title(groups, known, begun), why, lead
 
 
 def _check_known(milestones: Iterable[Milestone], known: Container[object]) -> list[bool]:
@@ -206,13 +210,13 @@ def _write_round_title(
     return f"The same steps repeat for {who}" if who else "The same steps repeat"
 
 
-def _write_round(groups: list[Group], known: Container[object]) -> str:
+def _write_round(groups: list[Group], known: Container[object]) -> tuple[str, list[Group]]:
     """List the steps of a round. If they do not fit, the least important ones are left out."""
-    clauses = [(group[0].importance, _write_repeat(group, known)) for group in _sort(groups)]
+    clauses = [(group, _write_repeat(group, known)) for group in _sort(groups)]
     while len(clauses) > 2 and sum(len(text) for _, text in clauses) > MAX_REASON_LENGTH:
-        least = min(clauses, key=lambda clause: clause[0])
-        clauses.remove(least if least[0] < ESSENTIAL else clauses[-2])
-    return join_sentences(text for _, text in clauses)
+        least = min(clauses, key=lambda clause: clause[0][0].importance)
+        clauses.remove(least if least[0][0].importance < ESSENTIAL else clauses[-2])
+    return join_sentences(text for _, text in clauses), [group for group, _ in clauses]
 
 
 def _sort(groups: list[Group]) -> list[Group]:
@@ -344,6 +348,7 @@ PHRASES: dict[str, Callable[[Group], str]] = {
     "notes": lambda group: join_names(_list_notes(group), 4),
     "sequence": lambda group: join_names([one.note for one in group], 4),
     "nodes": _name_nodes,
+    "the_container": lambda group: name_containers([group[0].container]),
     "total": _count_endpoints,
     "changes": lambda group: shorten_note(describe_changes(group[0].values["changes"])),
     "error": lambda group: shorten_message(group[0].values["message"]),

@@ -10,9 +10,12 @@ from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get, labels_of, name_of
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import CORDONED
 from kubelab.control_plane.controllers.podautoscaler.horizontal import HorizontalController
+from kubelab.explain.chapters.chapter import Chapter
 from kubelab.explain.cut import Cut
 from kubelab.explain.index import Index, index_of
 from kubelab.explain.past import find_object, split_name
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestones import list_leading
 from kubelab.explain.readers.transitions import PRESSURES
 from kubelab.explain.records.outages import Outages
 from kubelab.network.load_balancer import is_manual
@@ -50,6 +53,7 @@ from kubelab.views.core.inspection.topic import Topic
 Frame = dict[str, Any]
 
 ZONE = "topology.kubernetes.io/zone"
+CARRIERS = ("apiserver", "etcd", "runtime")
 ADD_ONS = (
     "operator",
     "outside",
@@ -89,25 +93,23 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     topic = Topic(cluster, cursor._replace(chapter=last or cursor.chapter))
     numbers = options.get("events") or ([cursor.focus] if cursor.focus else [])
     events = [trace[number - 1] for number in numbers]
+    chapter = cursor.chapter if is_whole else None
+    leading = list_leading(chapter.milestones) if chapter else []
+    # The actors are those of the events that a chapter's words begin with.
+    acting = [trace[one.event - 1] for one in leading] or events
+    events = sorted(events, key=lambda one: one.id != acting[0].id)
     event = events[0] if events else None
     messages = steps.get_step_messages(trace, event, is_whole=is_whole) if event else []
-    if event and is_whole and cursor.chapter:
-        messages = steps.add_arrival(cluster, cursor.chapter, event, messages)
+    if event and chapter:
+        is_hold = bool(leading and leading[0].hold)
+        messages = [] if is_hold else steps.add_arrival(cluster, chapter, event, messages)
     server, stages = steps.get_api_stages(trace, event, messages) if event else ("", {})
     hops = [steps.describe_hop(trace, message, is_brief=is_whole) for message in messages]
     if event and is_refusal(event):
         hops[-1]["failed"] = True
     requests = traffic.list_recent_requests(cluster, index, cursor.event)
     requests = requests or traffic.list_final_request(state)
-    # etcd only passes a watch event on, so it stays quiet unless it stores something.
-    involved = [hop["receiver"]["value"] for hop in hops]
-    for hop in hops:
-        sender = hop["sender"]["value"]
-        if not hop["watch"] or hop is hops[-1] or get_role(sender) != "etcd":
-            involved.append(sender)
-    for one in events:
-        if get_role(one.target) == get_role(events[0].target):
-            involved += steps.get_initiator(one), steps.get_event_handler(one)["value"]
+    involved = _list_involved(hops, acting, chapter)
     data: Frame = {
         "focus": cursor.focus,
         "is_whole": is_whole,
@@ -115,7 +117,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "has_switches": hasattr(cluster, "faults"),
         "components": _list_components(cluster, index, cursor.event),
         "acts": steps.get_event_handler(event) if event else None,
-        "involved": list(dict.fromkeys(involved)),
+        "involved": involved,
         "controller": steps.get_controller_name(event) if event else "",
         "is_autoscaling": bool(event and steps.get_controller(event) == HorizontalController.name),
         "hops": hops,
@@ -145,6 +147,28 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         before = StoryState(cluster, story, cut.before or Cut(event.id - 1))
         data["before"] = _read_state(before, topic, index, events, options)
     return data
+
+
+def _list_involved(
+    hops: list[steps.Hop], events: list[Event], chapter: Chapter | None
+) -> list[str]:
+    """List the components to light: those that act in a step, and those that carry its messages."""
+    # etcd only passes a watch event on, so it stays quiet unless it stores something.
+    involved = [hop["receiver"]["value"] for hop in hops]
+    for hop in hops:
+        sender = hop["sender"]["value"]
+        if not hop["watch"] or hop is hops[-1] or get_role(sender) != "etcd":
+            involved.append(sender)
+    for one in events:
+        if get_role(one.target) == get_role(events[0].target):
+            involved += steps.get_initiator(one), steps.get_event_handler(one)["value"]
+    milestones = chapter.milestones if chapter else ()
+    if milestones and milestones[0].is_passive:
+        involved = [name for name in involved if get_role(name) in CARRIERS]
+    elif chapter and chapter.actor:
+        # The reason says that these update their rules, unless it lists several folded chapters.
+        involved += [one.actor for one in milestones if one.kind is MilestoneKind.RULES]
+    return list(dict.fromkeys(involved))
 
 
 def _list_clicked_services(topic: Topic) -> list[str]:

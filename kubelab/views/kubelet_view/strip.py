@@ -140,6 +140,8 @@ def _add_components(picture: Picture, data: Frame, top: float) -> None:
     actors = {message["source"] for (message,) in data["sends"]}
     if data["is_acting"]:
         actors.add("kubelet")
+    if data.get("is_passive"):
+        actors.discard("kubelet")
     restarts = compute("sum", *(row["facts"]["restarts"] for row in data["containers"]))
     total = restarts["value"]
     count = plural(total, "container restart") if total else "manages the pod"

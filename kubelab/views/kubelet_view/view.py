@@ -264,6 +264,9 @@ def _describe_life(
     data["flavour"] = getattr(runtime, "flavour", "")
     data["chain"] = list(getattr(runtime, "chain", ()))
     data["is_acting"] = bool(cursor.chapter and cursor.chapter.actor == f"kubelet/{life['node']}")
+    if cursor.chapter and any(one.is_passive for one in cursor.chapter.milestones[:1]):
+        # The step is about a container or a wait, which the kubelet only reports.
+        data["is_passive"] = True
     data["sends"] = _list_messages(cluster.trace, cursor, pod, numbers, life["reports"])
     if cursor.chapter and cursor.shows == CHAPTER and list_kubelet_work(cursor.chapter):
         chapters = list_chapters(cluster, get_story(cluster, cursor.event), options)

@@ -33,15 +33,16 @@ from kubelab.views.core.drawing.shapes import (
     get_pod_symbol,
 )
 from kubelab.views.core.frames.words import plural
+from kubelab.views.owners_view.places import arrange, get_card_key
 
 Row = dict[str, Any]
 
 TOP, COLUMN_GAP, INDENT, LINE_HEIGHT = 38, 24, 16, 17
 # On a narrow screen, the margin for arrows and for the lines from Services.
 GUTTER = 40
-LARGE, SMALL = 48, 29
+LARGE, MEDIUM, SMALL = 48, 42, 29
 # The distance between cards and the number of siblings to show, until one choice fits.
-SIZES = ((LARGE, 5), (SMALL, 5), (SMALL, 3), (SMALL, 2), (SMALL, 1))
+SIZES = ((LARGE, 5), (MEDIUM, 5), (SMALL, 5), (SMALL, 3), (SMALL, 2), (SMALL, 1))
 SETTLED = ("ready", "stopped")
 # Prefixes of the labels that controllers add automatically.
 GENERATED_LABELS = (
@@ -79,13 +80,15 @@ class TreeLayout:
         """Place up to `most` siblings with their dependents, and a summary of the rest."""
         shown, folded = _split_rows(rows, most)
         for row in shown:
-            slot = self._add_slot(f"own/{row['kind']}/{row['name']}", [row], owner)
+            slot = self._add_slot(get_card_key(row["kind"], row["name"]), [row], owner)
             self.place(row["children"], self.siblings, slot)
         if folded:
             self._add_slot(f"more/{owner.key if owner else ''}", folded, owner)
 
     def _add_slot(self, key: str, rows: list[Row], owner: Slot | None) -> Slot:
-        column = 2 if all(row["kind"] == "Pod" for row in rows) else int(owner is not None)
+        # A dependent keeps its column even if its owner has no card.
+        is_owned = owner is not None or all(row["owner"] for row in rows)
+        column = 2 if all(row["kind"] == "Pod" for row in rows) else int(is_owned)
         x, indent = 0 if self.is_narrow else column * self.pitch, 0.0
         line = self.slots[-1].line + 1 if self.slots else 0
         if owner is not None and owner.x >= x:
@@ -101,14 +104,36 @@ def _split_rows(rows: list[Row], most: int) -> tuple[list[Row], list[Row]]:
     """Split rows into those to draw and at least two to summarize, preserving their order."""
     if len(rows) <= most + 1:
         return rows, []
-    ranked = sorted(range(len(rows)), key=lambda at: _rank_row(rows[at]))
+    # While a request travels, `drawn_as` is the row after it, so that the same cards are drawn.
+    is_sole_change = sum(row.get("drawn_as", row)["changed"] for row in rows) == 1
+    ranked = sorted(range(len(rows)), key=lambda at: _rank_row(rows[at], is_sole_change))
     return [rows[at] for at in sorted(ranked[:most])], [rows[at] for at in sorted(ranked[most:])]
 
 
-def _rank_row(row: Row) -> tuple[bool, ...]:
-    """Rank search matches first, then changed objects, then objects that are not ready."""
-    is_changed = any(one["changed"] or one.get("stays") for one in iter_rows([row]))
-    return not row.get("hit"), not is_changed, row["state"] in SETTLED
+def _rank_row(row: Row, is_sole_change: bool) -> tuple[bool, ...]:
+    """Rank search matches first, and then what the story is about, so that few cards come and go.
+
+    If a step is about several pods, their summary is marked instead of making room for them.
+    """
+    family = [one.get("drawn_as", one) for one in iter_rows([row])]
+    own, is_pod = family[0], row.get("kind") == "Pod"
+    is_changed = any(one["changed"] for one in family)
+    is_told = any(one["mark"] for one in family)
+    state = own.get("state", row["state"])
+    return (
+        not row.get("hit"),
+        not (is_changed and (is_sole_change or not is_pod)),
+        is_pod and _is_past(own),
+        is_pod and state != "failed",
+        not is_told,
+        not is_told and state in SETTLED,
+    )
+
+
+def _is_past(row: Row) -> bool:
+    """Check for an object that an earlier step has deleted."""
+    row = row.get("drawn_as", row)
+    return bool(row.get("is_gone")) and not row["changed"]
 
 
 def iter_rows(rows: list[Row]) -> Iterator[Row]:
@@ -126,10 +151,17 @@ def _count_rows(rows: list[Row]) -> Fact:
 
 def _choose_layout(data: Row, width: float) -> tuple[TreeLayout, int]:
     """Return the most detailed layout that fits, and the distance between its cards."""
-    choices = [(pitch, siblings, 9) for pitch, siblings in SIZES]
-    for pitch, siblings, trees in (*choices, *((SMALL, 1, count) for count in range(8, 0, -1))):
+    rows = list(iter_rows([*data["trees"], *data["gone"]]))
+    everything = arrange(rows)
+    choices = [(everything, pitch, siblings, 9) for pitch, siblings in SIZES]
+    choices += [(everything, SMALL, 1, count) for count in range(8, 0, -1)]
+    if any(map(_is_past, rows)):
+        # The details of the objects that exist are worth more than the places of the others.
+        current = arrange(row for row in rows if not _is_past(row))
+        choices[2:2] = [(current, pitch, siblings, 9) for pitch, siblings in SIZES[:2]]
+    for roots, pitch, siblings, trees in choices:
         layout = TreeLayout(width, 4 if data["services"] else 3, siblings)
-        layout.place(data["trees"], trees)
+        layout.place(roots, trees)
         lines = layout.slots[-1].line + 1 if layout.slots else 0
         if layout.is_narrow or TOP + lines * pitch <= HEIGHT + 4:
             break
@@ -137,30 +169,34 @@ def _choose_layout(data: Row, width: float) -> tuple[TreeLayout, int]:
 
 
 def draw(data: Row, width: float) -> Picture:
-    if not data["trees"] and not data["services"]:
+    if not (data["trees"] or data["gone"] or data["services"] or data["who"]):
         where = f"in namespace {data['namespace']}" if data["namespace"] else "here"
         hint = f"There are no workloads {where} yet. Add an app first."
         return diagram.draw_empty_picture(hint, width)
     picture, (layout, pitch) = Picture(HEIGHT, width=width), _choose_layout(data, width)
     cards: dict[str, Piece] = {}
-    # Each pod's card, or the summary that counts it.
-    pods: dict[str, Piece] = {}
+    # Each object's card, or the summary that counts it.
+    holders: dict[str, Piece] = {}
     for slot in layout.slots:
         y = TOP + slot.line * pitch
         if not layout.is_narrow and y + pitch > HEIGHT + 4:
             break
         card = cards[slot.key] = _draw_slot(picture, data, slot, y, pitch - 5)
         held = iter_rows(slot.rows) if len(slot.rows) > 1 else slot.rows
-        pods |= {row["name"]: card for row in held if row["kind"] == "Pod"}
-        if slot.owner and card.body:
+        holders |= {get_card_key(row["kind"], row["name"]): card for row in held}
+        if slot.owner and card.body and any(row["is_linked"] for row in slot.rows):
             owner, end = cards[slot.owner], get_port(card, "left")
             is_beside = card.x > owner.x + owner.w
             start = get_port(owner, "right") if is_beside else (owner.x + 8, owner.y + owner.h)
             bend = card.x - COLUMN_GAP / 2 if is_beside else start[0]
             route = [start, (bend, start[1]), (bend, end[1]), end]
             picture.add(f"owns/{slot.key}", 0, 0, _draw_line(route), layer=LINES)
-    _draw_services(picture, data, layout, pods, is_small=pitch == SMALL)
-    _draw_top_row(picture, data, layout)
+        elif slot.owner and card.body:
+            # The lines to its former siblings pass close by, and must not seem to lead to it.
+            x, y = get_port(card, "left")
+            picture.add(f"released/{slot.key}", 0, 0, diagram.draw_verdict(x - 6, y, passed=False))
+    _draw_services(picture, data, layout, holders, is_small=pitch == SMALL)
+    _draw_top_row(picture, data, layout, holders)
     return picture
 
 
@@ -171,6 +207,8 @@ def _draw_line(route: list[diagram.Point], dash: str = "") -> str:
 def _draw_pod(row: Row, w: float, h: float, tone: str, state: str) -> str:
     """Draw a pod and its name. A `tone` marks the card that the step wrote."""
     body = diagram.draw_card(0, 0, w, h, tone=tone, active=bool(tone), failed=state == "failed")
+    if row.get("is_gone") and not tone:
+        body = draw_marked_box(0, 0, w, h, GONE)
     icon = draw_pod(get_pod_symbol(state, row["word"]), 8, row["tone"])
     body += translate_markup(16, 12.5, icon + draw_small_mark(8, row["mark"]))
     name = identify_pod(row, w - 36)
@@ -209,7 +247,7 @@ def _draw_title(kind: str, name: str, w: float, mark: str) -> str:
 def _draw_details(lines: list[str], w: float, h: float, tone: str, state: str) -> str:
     ink = "deep-alarm" if state == "failed" else "ink" if tone else "muted"
     return "".join(
-        draw_label(9, 18 + LINE_HEIGHT * number, line, w - 14, size=12, fill=ink)
+        draw_label(9, min(18 + LINE_HEIGHT * number, h - 5), line, w - 14, size=12, fill=ink)
         for number, line in enumerate(lines[: int(h // LINE_HEIGHT) - 1], 1)
     )
 
@@ -218,14 +256,15 @@ def _draw_slot(picture: Picture, data: Row, slot: Slot, y: float, h: float) -> P
     row, box = slot.rows[0], (slot.key, slot.x, y, slot.w, h)
     if len(slot.rows) > 1:
         caption, facts = _summarize_rows(slot.rows)
-        body = draw_label(8, h / 2 + 4.5, caption, slot.w - 8, fill="muted")
-        return picture.put(*box, body, label=caption, facts=facts)
+        tone = next(filter(None, (one.get("writer") for one in iter_rows(slot.rows))), "")
+        body = diagram.draw_card(0, 0, slot.w, h, tone=tone, active=True) if tone else ""
+        body += draw_label(8, h / 2 + 4.5, caption, slot.w - 8, fill="muted")
+        return picture.put(*box, body, stands_for=("apiserver-*",), label=caption, facts=facts)
     if row.get("ghost"):
         # Reserve the position of an object that is about to be created.
         return picture.put(*box, "")
     state = "leaving" if row["fate"] == "would be deleted" else row["state"]
-    is_written = row["changed"] and data["who"]
-    tone = data["who"]["actor"] if is_written else "you" if row["hit"] else ""
+    tone = row.get("writer") or ("you" if row["hit"] else "")
     draw_object = _draw_pod if row["kind"] == "Pod" else _draw_owner
     lines = [row["fate"] or _describe_object(data, row, slot.w - 14)]
     return picture.put(
@@ -262,6 +301,9 @@ def _describe_object(data: Row, row: Row, room: float) -> str:
 
 def _summarize_rows(rows: list[Row]) -> tuple[str, tuple[Fact, ...]]:
     """Describe the siblings that were left out."""
+    if all(row.get("is_gone") for row in rows):
+        return f"{len(rows)} more deleted", (_count_rows(rows),)
+    rows = [row for row in rows if not row.get("is_gone")]
     unready = [row for row in rows if row["state"] not in SETTLED]
     kinds = {row["kind"].replace("Pod", "pod") for row in rows}
     caption = plural(len(rows), f"more {min(kinds) if len(kinds) == 1 else 'object'}")
@@ -285,16 +327,18 @@ def _describe_service(service: Row, *, is_small: bool) -> list[str]:
 
 
 def _draw_services(
-    picture: Picture, data: Row, layout: TreeLayout, pods: dict[str, Piece], *, is_small: bool
+    picture: Picture, data: Row, layout: TreeLayout, cards: dict[str, Piece], *, is_small: bool
 ) -> None:
     """Draw each Service near the first pod that it selects, with a line to each of its pods."""
 
     def find_cards(service: Row, names: list[str]) -> dict[str, Piece]:
-        keys = (f"{service['name'].partition('/')[0]}/{name}" for name in names)
-        return {pods[key].key: pods[key] for key in keys if key in pods}
+        namespace = service["name"].partition("/")[0]
+        keys = (get_card_key("Pod", f"{namespace}/{name}") for name in names)
+        return {cards[key].key: cards[key] for key in keys if key in cards}
 
     def find_position(service: Row) -> float:
-        near = service.get("beside") or [*service["fits"], *service["lost"], service["near"]]
+        final = service.get("drawn_as", service)
+        near = [*final["fits"], *final["lost"], *final["former"], final["near"]]
         return min((card.y for card in find_cards(service, near).values()), default=HEIGHT)
 
     def measure(service: Row) -> float:
@@ -338,7 +382,7 @@ def _draw_service(
     """Draw a Service's card, and return the point where its lines start."""
     x, y, w, h = box
     state = "working" if service["fits"] and not service["ready"] else service["state"]
-    tone = data["who"]["actor"] if service["changed"] and data["who"] else ""
+    tone = service.get("writer", "")
     shade = "alarm" if state == "failed" else tone
     fill, stroke = diagram.get_tint(shade), diagram.get_deep_shade(shade or "edge")
     body = draw_service_outline(w, h, fill=fill, stroke=stroke, is_active=bool(tone))
@@ -361,35 +405,64 @@ def _draw_service(
     return x, y + min(h / 2, (LARGE - 5) / 2)
 
 
-def _draw_top_row(picture: Picture, data: Row, layout: TreeLayout) -> None:
-    """Draw a previewed deletion, or the step's writer with its request, or else the headings."""
+def _find_entry(picture: Picture, card: Piece) -> tuple[float, diagram.Point]:
+    """Return the lane beside a card in which arrows come down, and the point where they end."""
+    is_last = card.x + card.w > picture.width - 1
+    tip = get_port(card, "left" if is_last else "right", 0.25)
+    return tip[0] + (-16 if is_last else 16), tip
+
+
+def _draw_actor(picture: Picture, data: Row, holders: dict[str, Piece]) -> None:
+    """Draw who acts, above the first marked card, with its request to each card that it writes."""
     who, width = data["who"], picture.width
-    target = picture.piece(who["target"]) if who else None
+
+    def find_card(key: str) -> Piece | None:
+        return holders.get(key) or picture.piece(key)
+
+    arrows = {card.key: (card, one) for one in who["arrows"] if (card := find_card(one["target"]))}
+    marked = (row for row in iter_rows(data["trees"]) if row.get("writer"))
+    keys = [*arrows, *(get_card_key(row["kind"], row["name"]) for row in marked)]
+    first = next(filter(None, map(find_card, keys)), None)
+    trunk = _find_entry(picture, first)[0] if first else width * 0.75
+    w = min(measure_text(who["label"], 13, True) + 26, width - 90)
+    x = max(min(trunk - w / 2, width - w), 0)
+    body = diagram.draw_component(w, 26, who["label"], who["actor"], active=True)
+    named: Row = {"kind": "actor", "actor": who["actor"], "label": who["label"]}
+    picture.put("who", x, 1, w, 26, body, stands_for=tuple(who["names"]), **named)
+    if data.get("still"):
+        return
+    words = who["text"]
+    for card, arrow in arrows.values():
+        lane, tip = _find_entry(picture, card)
+        branch = [(trunk, 32), (lane, 32)] if lane != trunk else []
+        diagram.add_arrow(
+            picture,
+            "who",
+            card.key,
+            [(trunk, 27), *branch, (lane, tip[1]), tip],
+            sender=arrow["sender"],
+            receiver=arrow["receiver"],
+            tone=who["actor"],
+            words=words,
+            event=arrow["event"],
+            at=(x - measure_text(words, 12) / 2 - 10, 14),
+        )
+        words = ""
+    if not arrows and (room := x - 10) > 0:
+        ink = diagram.get_deep_shade(who["actor"])
+        body = draw_label(room, 18, words, room, size=12, fill=ink, anchor="end")
+        picture.add("deed", 0, 0, body, facts=(constant(words),))
+
+
+def _draw_top_row(
+    picture: Picture, data: Row, layout: TreeLayout, holders: dict[str, Piece]
+) -> None:
+    """Draw a previewed deletion, or the step's actor with its requests, or else the headings."""
     if data["deletion"]:
-        body, _ = diagram.draw_paragraph(0, 13, data["deletion"], width, max_lines=2)
+        body, _ = diagram.draw_paragraph(0, 13, data["deletion"], picture.width, max_lines=2)
         picture.add("preview", 0, 0, body, facts=(constant(data["deletion"]),))
-    elif target is not None:
-        is_last = target.x + target.w > width - 1
-        tip = get_port(target, "left" if is_last else "right", 0.25)
-        lane = tip[0] + (-16 if is_last else 16)
-        w = min(measure_text(who["label"], 13, True) + 26, width - 90)
-        x = max(min(lane - w / 2, width - w), 0)
-        body = diagram.draw_component(w, 26, who["label"], who["actor"], active=True)
-        named: Row = {"kind": "actor", "actor": who["actor"], "label": who["label"]}
-        picture.put("who", x, 1, w, 26, body, stands_for=tuple(who["names"]), **named)
-        if not data.get("still"):
-            diagram.add_arrow(
-                picture,
-                "who",
-                target.key,
-                [(lane, 27), (lane, tip[1]), tip],
-                sender=who["sender"],
-                receiver=who["receiver"],
-                tone=who["actor"],
-                words=who["text"],
-                event=who["event"],
-                at=(x - measure_text(who["text"], 12) / 2 - 10, 14),
-            )
+    elif data["who"]:
+        _draw_actor(picture, data, holders)
     elif not layout.is_narrow:
         headings = ("Workloads", "", "Their pods", "Services that select them")
         body = "".join(

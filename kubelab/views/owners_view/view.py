@@ -2,21 +2,22 @@
 
 The trees follow `ownerReferences` from a top-level object, such as a Deployment, down to its pods.
 If a selector matches no pods, the labels of the closest pod are shown next to it, which makes typos
-easy to spot. Each step is one write, drawn as a request from the component that made it.
+easy to spot. A step marks the objects that it is about, and draws each write as a request from the
+component that made it.
 
 A custom resource appears if it owns a pod or a workload.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
-from difflib import SequenceMatcher
-from functools import lru_cache
+from itertools import islice
 from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
-from kubelab.api.objects import Obj, get
+from kubelab.api.objects import Obj, get, name_of
+from kubelab.explain.chapters.chapter import Chapter
 from kubelab.explain.cut import Cut
 from kubelab.explain.past import find_object, split_name
 from kubelab.explain.records.actions import is_user_action
@@ -37,13 +38,14 @@ from kubelab.views.architecture_view.facts.traffic import is_primary_slice
 from kubelab.views.core.arguments import require_string
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute
+from kubelab.views.core.drawing.marks import GONE
 from kubelab.views.core.drawing.stand_ins import get_stand_in_names
 from kubelab.views.core.drawing.workload_colors import WorkloadColors, get_workload_colors
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection.facts import list_other_owners
 from kubelab.views.core.stepping.stop_filter import StatefulFilter
 from kubelab.views.core.view import Kind, View
-from kubelab.views.owners_view import tree, trial, writes
+from kubelab.views.owners_view import acting, hints, places, tree, trial, writes
 
 OWNER_KINDS = (
     "Deployment",
@@ -75,6 +77,9 @@ SERVICE_NAME_LABEL = "kubernetes.io/service-name"
 SYSTEM = "kube-system"
 # The search field appears when there are more objects than this.
 SEARCH_THRESHOLD = 20
+# A chapter marks all of its objects, but only this many of its writes can have an arrow.
+MAX_READ_WRITES = 40
+GONE_ROW = {"state": "leaving", "word": "deleted", "mark": GONE, "is_gone": True}
 REVISION_ANNOTATION = "deployment.kubernetes.io/revision"
 # The desired and the achieved count of the kinds that do not simply have replicas.
 COUNT_FIELDS = {
@@ -163,24 +168,29 @@ def make_stop_filter(
 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
-    """Return the trees, the Services and the step's write."""
-    moment = cursor.read_store(cluster)
+    """Return the trees, the Services and the step's writes."""
+    cut, story = cursor.get_cut(), find_story(cluster, cursor.event)
+    state = StoryState(cluster, story, cut)
+    moment = state.snapshot
     selected = trial.get_selected_object(cluster, moment, (*OWNER_KINDS, "Pod", "Service"))
-    step = _read_step(cluster, cursor.focus)
-    seen = _read_objects(moment, options, selected, step)
-    who = _describe_writer(cluster, seen, step) if step is not None else None
-    if who is not None:
-        event = cluster.trace[who["event"] - 1]
-        who["sender"], who["receiver"] = writes.cite_request(cluster.trace, event)
-    previous, story = None, find_story(cluster, cursor.event)
-    _add_marks([*seen["trees"], *seen["services"]], StoryState(cluster, story, cursor.get_cut()))
-    if step is not None and who is not None and cursor.event == cursor.focus:
-        previous = _read_objects(step.before, options, selected, None, step.write.event - 1)
-        earlier = StoryState(cluster, story, Cut(cursor.focus - 1))
-        _add_marks([*previous["trees"], *previous["services"]], earlier)
+    chapter = cursor.chapter if options.get("events") else None
+    events = dict.fromkeys(chapter.events if chapter else [cursor.focus])
+    steps = [step for one in islice(events, MAX_READ_WRITES) if (step := _read_step(cluster, one))]
+    seen = _read_objects(state, options, selected, steps)
+    who = _describe_actor(cluster, seen, steps, chapter)
+    tones = acting.get_tones(chapter) if chapter else {}
+    if who and not chapter:
+        tones = {Subject(*steps[0].subject): who["actor"]}
+    for row in _iter_cards(seen):
+        row["writer"] = tones.get(Subject(row.get("kind", "Service"), row["name"]), "")
+        row["changed"] = row["changed"] or bool(row["writer"])
+    previous = None
+    if who and who["arrows"] and (cut.before or cursor.event == cursor.focus):
+        earlier = StoryState(cluster, story, cut.before or Cut(cursor.focus - 1))
+        previous = _read_objects(earlier, options, selected, [], earlier.cut.end)
     colors = get_workload_colors(cluster, cursor.event)
     for objects in filter(None, (seen, previous)):
-        _add_tones([*objects["trees"], *objects["services"]], colors)
+        _add_tones([*objects["trees"], *objects["gone"], *objects["services"]], colors)
         _mark_dead_pods(objects["trees"], moment, Outages(cluster, cursor.event))
     return {
         "revision": moment.revision,
@@ -192,6 +202,10 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "who": who,
         "was": previous,
     }
+
+
+def _iter_cards(seen: tree.Row) -> Iterator[tree.Row]:
+    return tree.iter_rows([*seen["trees"], *seen["gone"], *seen["services"]])
 
 
 def _add_tones(rows: list[dict[str, Any]], colors: WorkloadColors) -> None:
@@ -255,14 +269,35 @@ def _read_step(cluster: ClusterLike, focus: int) -> Step | None:
     return Step(write, before, old, new) if old or new else None
 
 
-def _describe_writer(
-    cluster: ClusterLike, seen: dict[str, Any], step: Step
-) -> dict[str, Any] | None:
-    """Describe the writer and its arrow. A depth of -1 refers to the column of Services."""
-    kind, name = step.subject
-    depth = -1 if kind == "Service" else _find_depth(seen["trees"], kind, name)
-    if depth is None or (depth < 0 and not any(svc["name"] == name for svc in seen["services"])):
+def _describe_actor(
+    cluster: ClusterLike, seen: tree.Row, steps: list[Step], chapter: Chapter | None
+) -> tree.Row | None:
+    """Describe who acts in a step, with an arrow for each card that it writes."""
+    cards = {(row.get("kind", "Service"), row["name"]) for row in _iter_cards(seen)}
+    drawn = [step for step in steps if step.subject in cards]
+    if chapter is None:
+        return _describe_writer(cluster, drawn) if drawn else None
+    if not (leading := acting.list_leading_milestones(chapter)):
         return None
+    who, events = acting.describe_actor(chapter, leading), {one.event for one in leading}
+    if not (drawn := [step for step in drawn if step.write.event in events]):
+        return who
+    writer = _describe_writer(cluster, drawn)
+    names = list(dict.fromkeys([*who["names"], *writer["names"]]))
+    is_group = len({one.actor for one in leading}) > 1
+    return writer | {"names": names, "label": (who if is_group else writer)["label"]}
+
+
+def _describe_arrow(cluster: ClusterLike, step: Step) -> tree.Row:
+    event = step.write.event
+    sender, receiver = writes.cite_request(cluster.trace, cluster.trace[event - 1])
+    target = places.get_card_key(*step.subject)
+    return {"target": target, "event": event, "sender": sender, "receiver": receiver}
+
+
+def _describe_writer(cluster: ClusterLike, steps: list[Step]) -> dict[str, Any]:
+    """Describe the writer of some steps that are alike."""
+    step = steps[0]
     write = step.write._replace(text="delete") if step.begins_deletion else step.write
     label = writes.get_actor_label(write.who)
     sentence_subject = format_subject(write.who) if write.who.startswith("kubelet/") else label
@@ -277,8 +312,8 @@ def _describe_writer(
         "actor": writes.get_tone(write.who),
         "subject": sentence_subject,
         "text": "endpoints" if write.kind == "EndpointSlice" else write.text,
-        "target": f"svc/{name}" if depth < 0 else f"own/{kind}/{name}",
-        "depth": depth,
+        "target": places.get_card_key(*step.subject),
+        "arrows": [_describe_arrow(cluster, one) for one in steps],
         "event": write.event,
         "said": _describe_write(step),
     }
@@ -308,59 +343,58 @@ def _name_controller(obj: Obj) -> str:
     return next((f"{ref['kind']} {ref['name']}" for ref in refs if ref.get("controller")), "")
 
 
-def _find_depth(rows: list[dict[str, Any]], kind: str, name: str) -> int | None:
-    for row in rows:
-        if (row["kind"], row["name"]) == (kind, name):
-            return 0
-        below = _find_depth(row["children"], kind, name)
-        if below is not None:
-            return below + 1
-    return None
+def _list_objects(
+    snapshot: SnapshotLike, kind: str, namespace: str | None, deleted: Sequence[Obj] = ()
+) -> list[Obj]:
+    """List the objects of a kind that the view shows, and those among them that were deleted."""
+    found = [*snapshot.list(kind, namespace)]
+    if extra := [one for one in deleted if one["kind"] == kind]:
+        # A StatefulSet's new pod takes over the card of the one that it replaces.
+        stored = set(map(places.identify, found))
+        found += [one for one in extra if places.identify(one) not in stored]
+    if namespace:
+        return [one for one in found if one["metadata"].get("namespace") == namespace]
+    return [one for one in found if one["metadata"].get("namespace") != SYSTEM]
+
+
+def _list_owned(
+    snapshot: SnapshotLike, namespace: str | None, deleted: Sequence[Obj] = ()
+) -> list[Obj]:
+    """List the workloads and pods, and any other objects that own them."""
+    kinds = (*OWNER_KINDS, "Pod")
+    objects = [one for kind in kinds for one in _list_objects(snapshot, kind, namespace, deleted)]
+    return [*objects, *list_other_owners(snapshot, objects)]
 
 
 def _read_objects(
-    moment: Any,
+    story: StoryState,
     options: dict[str, Any],
     selected: dict[str, Any] | None,
-    step: Step | None,
+    steps: list[Step],
     event: int = 0,
 ) -> dict[str, Any]:
-    """Return the trees and Services of a snapshot, including an object that the step deleted.
+    """Return the trees and Services of a moment, including the objects that the step deleted.
 
-    `event` is the event after which the snapshot was taken, unless that is the moment shown.
+    `event` is the event after which the objects are read, unless that is the moment shown.
     """
-    namespace = options.get("namespace")
-    gone = step is not None and step.new is None
-
-    def list_objects(kind: str) -> list[Any]:
-        found = list(moment.list(kind, namespace))
-        if step is not None and gone and step.write.kind == kind:
-            found.append(step.old)
-        return [
-            o
-            for o in found
-            if (
-                o["metadata"].get("namespace") == namespace
-                if namespace
-                else o["metadata"].get("namespace") != SYSTEM
-            )
-        ]
-
-    objects = {kind: list_objects(kind) for kind in (*OWNER_KINDS, "Pod")}
-    for other in list_other_owners(moment, [obj for group in objects.values() for obj in group]):
-        objects.setdefault(other["kind"], []).append(other)
-    children: dict[str, list[tuple[str, Any]]] = {}
-    known = {o["metadata"].get("uid") for group in objects.values() for o in group}
-    roots: list[tuple[str, Any]] = []
-    for kind, group in objects.items():
-        for obj in group:
-            refs = obj["metadata"].get("ownerReferences") or ()
-            owner = next((r["uid"] for r in refs if r.get("controller")), None)
-            if owner in known and owner is not None:
-                children.setdefault(owner, []).append((kind, obj))
-            else:
-                roots.append((kind, obj))
-    trees = [_build_tree(kind, obj, children, step, event) for kind, obj in roots]
+    moment, namespace = story.snapshot, options.get("namespace")
+    deleted = [step.old for step in steps if step.new is None]
+    objects = _list_owned(moment, namespace, deleted)
+    originals = objects
+    if story.has_begun:
+        originals = _list_owned(story.cluster.at(event=story.origin), namespace)
+    by_subject = {step.subject: step for step in steps}
+    children: dict[str, list[Obj]] = {}
+    known = {obj["metadata"].get("uid") for obj in objects}
+    roots: list[Obj] = []
+    for obj in objects:
+        refs = obj["metadata"].get("ownerReferences") or ()
+        owner = next((r["uid"] for r in refs if r.get("controller")), None)
+        if owner in known and owner is not None:
+            children.setdefault(owner, []).append(obj)
+        else:
+            roots.append(obj)
+    trees = [_build_tree(obj, children, by_subject, event) for obj in roots]
     hits = trial.mark_matches(trees, str(options.get("find") or ""))
     trees.sort(
         key=lambda row: (
@@ -370,20 +404,35 @@ def _read_objects(
             get_natural_sort_key(row["name"]),
         )
     )
-    left = [pod for pod in objects["Pod"] if not (gone and step and pod is step.old)]
-    services = [
-        _describe_service(svc, left, list_objects("EndpointSlice"), step, event)
-        for svc in list_objects("Service")
-        if get(svc, "spec", "selector")
+    pods = _list_objects(moment, "Pod", namespace)
+    former = [obj for obj in (*originals, *deleted) if obj["kind"] == "Pod"]
+    slices = _list_objects(moment, "EndpointSlice", namespace, deleted)
+    stored = _list_objects(moment, "Service", namespace, deleted)
+    stored = [svc for svc in stored if get(svc, "spec", "selector")]
+    nearby = Surroundings(pods, former, stored, slices)
+    services = [_describe_service(svc, nearby, steps, event) for svc in stored]
+    _add_marks([*trees, *services], story)
+    by_name = {places.identify(obj): obj for obj in (*originals, *objects)}
+    present = {Subject(row["kind"], row["name"]) for row in tree.iter_rows(trees)}
+    gone = [
+        _build_tree(obj, {}, {}, story.origin) | GONE_ROW
+        for subject, obj in by_name.items()
+        if subject not in present and story.tells(subject)
     ]
+    rows = tree.iter_rows([*trees, *gone])
+    pairs = ((row, by_name[Subject(row["kind"], row["name"])]) for row in rows)
+    places.add_places(pairs, originals)
     if options.get("only"):
         thing_kind, name = options["only"]
         trees, services = _filter_related(thing_kind, name, trees, services)
+        homes = {places.get_card_key(row["kind"], row["name"]) for row in tree.iter_rows(trees)}
+        gone = [row for row in gone if row["home"] in homes]
     return {
         "hits": hits,
-        "many": sum(len(group) for group in objects.values()) > SEARCH_THRESHOLD,
+        "many": len(objects) > SEARCH_THRESHOLD,
         "deletion": trial.preview_deletion(trees, selected, str(options.get("policy") or "")),
         "trees": trees,
+        "gone": gone,
         "services": services,
     }
 
@@ -393,25 +442,17 @@ def build_frame_before_step(data: dict[str, Any]) -> dict[str, Any] | None:
     previous = data["was"]
     if not previous:
         return None
-    trees = _align_rows(data["trees"], previous["trees"])
-    services = _align_rows(data["services"], previous["services"])
-    return {**data, **previous, "trees": trees, "services": services, "was": None, "still": True}
+    before = {(row.get("kind"), row["name"]): row for row in _iter_cards(previous)}
 
-
-def _align_rows(after: list[dict[str, Any]], before: list[dict[str, Any]]) -> list[dict[str, Any]]:
-    """Put the old rows in the order of the new ones, with placeholders for new objects."""
-    known = {(row.get("kind"), row["name"]): row for row in before}
-    out = []
-    for row in after:
-        previous = known.pop((row.get("kind"), row["name"]), None)
-        old = {**row, "ghost": True} if previous is None else {**previous, "stays": row["changed"]}
+    def get_earlier(row: tree.Row) -> tree.Row:
+        old = before.get((row.get("kind"), row["name"]))
+        earlier = {**(old or row), "ghost": old is None, "drawn_as": row}
         if "children" in row:
-            below = previous["children"] if previous is not None else []
-            old["children"] = _align_rows(row["children"], below)
-        else:
-            old["beside"] = [*row["fits"], *row["lost"], row["near"]]
-        out.append(old)
-    return out + list(known.values())
+            earlier |= {"home": row["home"], "children": list(map(get_earlier, row["children"]))}
+        return earlier
+
+    cards = {name: list(map(get_earlier, data[name])) for name in ("trees", "gone", "services")}
+    return {**data, **previous, **cards, "was": None, "still": True}
 
 
 def _filter_related(
@@ -438,20 +479,17 @@ def _filter_related(
 
 
 def _build_tree(
-    kind: str, obj: Any, children: Any, step: Step | None, event: int
+    obj: Any, children: Any, steps: dict[tuple[str, str], Step], event: int
 ) -> dict[str, Any]:
-    metadata = obj["metadata"]
-    name = f"{metadata.get('namespace', '')}/{metadata['name']}"
-    below = [
-        _build_tree(k, o, children, step, event) for k, o in children.get(metadata.get("uid"), ())
-    ]
+    metadata, (kind, name) = obj["metadata"], places.identify(obj)
+    below = [_build_tree(o, children, steps, event) for o in children.get(metadata.get("uid"), ())]
     # List old, empty ReplicaSets after the active one.
     below.sort(key=lambda row: (not row["children"], get_natural_sort_key(row["name"])))
     state, word = _describe_state(kind, obj)
     notes = metadata.get("annotations") or {}
-    changed = step is not None and step.subject == (kind, name)
+    step = steps.get((kind, name))
     fresh: list[str] = []
-    event = _get_read_event(obj, step, event)
+    event = _get_read_event(obj, [step] if step else [], event)
     facts: list[Fact] = []
     if kind in OWNER_KINDS and kind != "CronJob":
         revision = ("metadata", "annotations", REVISION_ANNOTATION)
@@ -459,9 +497,9 @@ def _build_tree(
         paths = COUNT_FIELDS.get(kind, REPLICA_FIELDS)
         facts = [compute("or zero", cite_object(obj, *p, event=event, kind=kind)) for p in paths]
         facts += [cite_object(obj, *revision, event=event, kind=kind)] * (revision[2] in notes)
-    if step is not None and changed and step.new is None:
+    if step is not None and step.new is None and obj is step.old:
         state, word, fresh = "leaving", "deleted", ["deleted"]
-    elif step is not None and changed and step.old is not None:
+    elif step is not None and step.old is not None and step.new is not None:
         # Highlight only what this write changed, and not any later changes.
         known = {_describe_state(kind, step.old)[1], *_format_labels(step.old)}
         fresh = [
@@ -480,7 +518,7 @@ def _build_tree(
         "facts": facts,
         "owner": _name_controller(obj),
         "labels": _format_labels(obj),
-        "changed": changed,
+        "changed": step is not None,
         "fresh": fresh,
         "fate": "",
         "hit": False,
@@ -488,9 +526,9 @@ def _build_tree(
     }
 
 
-def _get_read_event(obj: Any, step: Step | None, event: int) -> int:
-    """Return the event after which an object was read, which is earlier if the step deleted it."""
-    return step.write.event - 1 if step and step.new is None and obj is step.old else event
+def _get_read_event(obj: Any, steps: list[Step], event: int) -> int:
+    """Return the event after which an object was read, which is earlier if a step deleted it."""
+    return next((one.write.event - 1 for one in steps if one.new is None and obj is one.old), event)
 
 
 def _format_labels(obj: Any) -> list[str]:
@@ -527,37 +565,54 @@ def _get_desired_count(kind: str, obj: Any) -> int | None:
     return int(get(obj, "spec", "replicas", default=1))
 
 
+class Surroundings(NamedTuple):
+    """What a Service is compared with. `former` has the pods as they were earlier in the story."""
+
+    pods: list[Obj]
+    former: list[Obj]
+    services: list[Obj]
+    slices: list[Obj]
+
+
 def _describe_service(
-    svc: Any, pods: list[Any], slices: list[Any], step: Step | None, event: int
+    svc: Any, nearby: Surroundings, steps: list[Step], event: int
 ) -> dict[str, Any]:
     metadata, namespace = svc["metadata"], svc["metadata"].get("namespace", "")
     selector = dict(get(svc, "spec", "selector") or {})
-    related_pods = [pod for pod in pods if pod["metadata"].get("namespace") == namespace]
-    matching = [
-        pod["metadata"]["name"]
-        for pod in related_pods
-        if selector.items() <= (pod["metadata"].get("labels") or {}).items()
-    ]
-    near = None if matching else _find_closest_pod(selector, related_pods)
+
+    def keep_local(objects: list[Obj]) -> list[Obj]:
+        return [one for one in objects if one["metadata"].get("namespace") == namespace]
+
+    def list_matching(pods: list[Obj]) -> list[str]:
+        return [name_of(pod) for pod in keep_local(pods) if hints.is_selected(selector, pod)]
+
+    matching, former = list_matching(nearby.pods), list_matching(nearby.former)
+    near = None
+    if not matching:
+        # If its own pods have been deleted, the selector has no typo.
+        pods = [pod for pod in keep_local(nearby.pods) if not former or name_of(pod) in former]
+        near = hints.find_closest_pod(svc, pods, keep_local(nearby.services))
+    written = [step.old for step in steps if step.write.kind == "Pod" and step.old]
     lists = [
         cite_object(
-            item, "endpoints", event=_get_read_event(item, step, event), kind="EndpointSlice"
+            item, "endpoints", event=_get_read_event(item, steps, event), kind="EndpointSlice"
         )
-        for item in slices
+        for item in nearby.slices
         if (item["metadata"].get("labels") or {}).get(SERVICE_NAME_LABEL) == metadata["name"]
         and item["metadata"].get("namespace") == namespace
         and is_primary_slice(item, svc)
     ]
     ready = compute("ready endpoints", *lists)
     total = compute("sum", *(compute("length", endpoints) for endpoints in lists))
-    read_at = _get_read_event(svc, step, event)
+    read_at = _get_read_event(svc, steps, event)
     close = (near["metadata"].get("labels") or {}) if near is not None and not matching else {}
     return {
         "name": f"{namespace}/{metadata['name']}",
         "short": metadata["name"],
         "selector": [[f"{k}={v}", not close or close.get(k) == v] for k, v in selector.items()],
         "fits": matching,
-        "lost": _find_unselected_pod(selector, step, namespace, matching),
+        "lost": [name for name in list_matching(written) if name not in matching],
+        "former": former,
         "endpoints": total["value"],
         "ready": ready["value"],
         "read_at": read_at,
@@ -570,44 +625,8 @@ def _describe_service(
         "near_labels": [
             [f"{k}={v}", selector.get(k) == v] for k, v in sorted(close.items()) if k in selector
         ],
-        "changed": step is not None
-        and step.subject == ("Service", f"{namespace}/{metadata['name']}"),
+        "changed": any(step.subject == places.identify(svc) for step in steps),
     }
-
-
-def _find_closest_pod(selector: dict[str, str], pods: list[Any]) -> Any:
-    """Return the pod whose labels are closest to a selector, or None if no pod is similar."""
-
-    def compute_similarity(pod: Any) -> float:
-        labels = pod["metadata"].get("labels") or {}
-        return sum(
-            1 + _compute_similarity(str(value), str(labels[key]))
-            for key, value in selector.items()
-            if key in labels
-        )
-
-    near = max(pods, key=compute_similarity, default=None)
-    return near if near is not None and compute_similarity(near) else None
-
-
-@lru_cache(maxsize=1024)
-def _compute_similarity(one: str, other: str) -> float:
-    """Return the similarity of two strings, from 0 to 1."""
-    return SequenceMatcher(None, one, other, autojunk=False).ratio()
-
-
-def _find_unselected_pod(
-    selector: dict[str, str], step: Step | None, namespace: str, matching: list[str]
-) -> list[str]:
-    """Return the pod, if any, that stopped matching the selector in this step."""
-    if step is None or step.write.kind != "Pod" or step.old is None:
-        return []
-    metadata = step.old["metadata"]
-    labels = metadata.get("labels") or {}
-    fitted = all(labels.get(key) == value for key, value in selector.items())
-    if metadata.get("namespace") != namespace or not fitted or metadata["name"] in matching:
-        return []
-    return [metadata["name"]]
 
 
 def describe_frame(data: dict[str, Any]) -> Words:
@@ -646,7 +665,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
     )
     filled = tuple(table for table in tables if table.rows)
     who = data["who"]
-    if who is None:
+    if who is None or not who["arrows"]:
         return Words(alt=alt, tables=filled)
     done, why = who["said"]
     sentence = f"{who['subject']} {done}."

@@ -177,7 +177,7 @@ def _draw_notes(picture: Picture, data: Row, places: dict[int, Point]) -> None:
         picture.add("stretch", min(inside) - 10, 0, body, layer=LINES)
     notes = []
     if others := data["other_events"]:
-        notes.append(f"Not shown: {plural(len(others), 'unrelated decision')}.")
+        notes.append(f"Not shown: {plural(len(others), 'other decision')}.")
     if any(cause in places and effect in places for cause, effect in data["indirect"]):
         notes.append("A dashed line is an effect without a message.")
     body, _ = diagram.draw_paragraph(12, 13, " ".join(notes), picture.width - 12, fill="muted")

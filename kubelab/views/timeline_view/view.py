@@ -1,6 +1,6 @@
 """Collect the causes and effects of an event.
 
-The focus is the selected event, or else the event of the current step. Unrelated decisions in
+The focus is the selected event, or else the event of the current step. Other decisions in
 between are only counted. The steps can be filtered by object, actor and verb.
 
 Upstream: the audit log, Events and the components' logs each contain part of this information.
@@ -62,7 +62,7 @@ def timeline(
     play: bool = False,
     projector: bool = False,
 ) -> View:
-    """Show events over time, with a row for each component.
+    """Show the causes and effects of one event, with a row for each component.
 
     Args:
         cluster: The cluster, or a standalone `EtcdCluster`.
@@ -212,6 +212,9 @@ def _extend_route(route: tuple[Event, ...], event: Event) -> tuple[Event, ...]:
     if rows == [row]:
         return route
     end = rows.index(row, 1) if row in rows[1:] else len(route)
+    if end < len(route) and route[end].verb == "request" != event.verb:
+        # The request says what the API server was asked to do, and its later steps do not.
+        return route[: end + 1]
     return (*route[:end], event)
 
 
@@ -241,7 +244,7 @@ def _index_decision(event: Event) -> str:
 
 
 def _count_between(shown: list[int], others: list[int]) -> dict[int, int]:
-    """Count the unrelated events between each mark and the next, keyed by the mark's event."""
+    """Count the other events between each mark and the next, keyed by the mark's event."""
     out: dict[int, int] = {}
     for number in others:
         at = bisect_right(shown, number)

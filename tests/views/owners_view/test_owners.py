@@ -11,6 +11,7 @@ from kubelab import Cluster, views
 from kubelab.views.core.drawing.names import use_names_of
 from kubelab.views.core.drawing.picture import LABELS
 from kubelab.views.owners_view import tree
+from tests.views.laws.steps import walk
 
 
 def web(replicas: int = 3, selector: str = "web") -> list[dict[str, Any]]:
@@ -76,6 +77,36 @@ def test_a_typo_in_a_selector_is_shown_beside_the_nearest_labels(check_picture) 
     assert service["near_labels"] == [["app=web", False]]
     assert "selects no pod" in view.state()["head"]["alt"]
     check_picture(view)
+
+
+@pytest.mark.parametrize(
+    ("name", "app", "hint"),
+    [("web", "frontend", True), ("web-public", "wbe", True), ("api", "api", False),
+     ("webs", "webs", False), ("typo", "wbe", True), ("hooks", "webhook", False)],
+)  # fmt: skip
+def test_the_labels_of_another_app_are_no_hint(name: str, app: str, hint: bool) -> None:
+    cluster = made()
+    service = web(selector=app)[1] | {"metadata": {"name": name}}
+    cluster.apply(service)
+    card = views.owners(cluster).picture().piece(f"svc/default/{name}")
+    assert "but no pod matches" in card.label and ("a pod has app=web" in card.label) == hint
+
+
+def test_a_cascade_leaves_each_card_where_it_was() -> None:
+    cluster = made()
+    cluster.kubectl("create deployment peers --image=redis")
+    cluster.run(10)
+    cluster.kubectl("delete deployment web")
+    cluster.settle()
+    steps = walk(views.owners(cluster, by="chapter").replay())
+    places = [
+        {key: piece[:2] for key, piece in step.picture.items() if key.startswith(("own/", "svc/"))}
+        for step in steps
+    ]
+    assert len(places[0]) == 9 and all(one == places[0] for one in places)
+    (deletion,) = (one for one in steps if "collector deletes 3 pods" in one.words)
+    assert sum(key.startswith("arrow/") for key in deletion.picture) == 3
+    assert "a pod has" not in steps[-1].picture["svc/default/web"][2]
 
 
 @pytest.mark.slow

@@ -71,7 +71,7 @@ def test_what_is_not_of_the_chain_is_counted() -> None:
     marks = [mark["event"] for mark in frame["marks"]]
     decisions = {at for at in view.stops.ids if at >= marks[0]} - set(marks)
     assert sum(frame["others"].values()) == len(decisions) > 0
-    assert f"{len(decisions)} unrelated decisions" in view.picture().svg()
+    assert f"{len(decisions)} other decisions" in view.picture().svg()
 
 
 @pytest.mark.parametrize("width", [340, 860, 1300])
@@ -121,3 +121,17 @@ def test_a_hollow_node_reports_a_pod_as_a_kubelet_does():
     c.run(10)
     report = [event for event in c.trace if event.verb == "show"][-1]
     assert "reports Running" in str(views.timeline(c, "web").jump(report.id).frame)
+
+
+def test_a_request_keeps_its_label() -> None:
+    cluster = made()
+    cluster.kubectl("create deployment shop --image=nginx")
+    cluster.settle()
+    view = views.timeline(cluster, "shop")
+    marks = {mark["event"]: mark for mark in view.frame["marks"]}
+    requests = [
+        marks[effect]["verb"]
+        for cause, effect in view.frame["arcs"]
+        if marks[effect]["actor"] == "api" and marks[cause]["actor"] in ("controllers", "scheduler")
+    ]
+    assert "create Pod" in requests and "is notified" not in requests

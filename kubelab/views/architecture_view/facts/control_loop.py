@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import TypedDict
 
 from kubelab.explain.health.inference import is_active
@@ -45,9 +46,12 @@ def describe_control_loop(
     If a step is about something else, `reconciled` names that.
     """
     lineage, moment = tree.list_lineage(tree.subject), story.cut.end
-    stored = [one for one in tree.children.get(None, ()) if one[0] in WORKLOAD_KINDS]
-    by_app = {f"{one[1]}/{one[2]}": one for one in stored}
-    own = [by_app[app] for app in topic.apps if app in by_app]
+    # A workload's topmost owner can be an operator's custom resource, which then names the app.
+    apps = {one: top for top in tree.children.get(None, ()) for one in _iter_workloads(tree, top)}
+    stored = list(apps)
+    by_app = {f"{top[1]}/{top[2]}": one for one, top in apps.items()}
+    by_app |= {f"{one[1]}/{one[2]}": one for one in stored}
+    own = list(dict.fromkeys(by_app[app] for app in topic.apps if app in by_app))
     own = [one for one in own if not is_system_object(one)] or own
     named = topic.list_apps(topic.subject) if topic.subject else []
     # The ending of a story about many apps counts them.
@@ -55,17 +59,30 @@ def describe_control_loop(
         named = []
     own = own or [one for one in stored if not is_system_object(one)]
     unready = [one for one in own if not get_row(tree.objects[one])["ready"]]
-    roots = [*lineage[:1], *(by_app[app] for app in named if app in by_app), *unready]
+    roots = [
+        *(one for one in lineage if one in apps),
+        *(by_app[app] for app in named if app in by_app),
+        *unready,
+    ]
     workloads = [one for one in roots if one[0] in WORKLOAD_KINDS] or own[: len(own) <= MAX_NAMED]
     workload = _describe_workload(tree, workloads[0], colors, moment) if workloads else None
     if not (set(lineage) & set(workloads) or by_app.keys() & topic.apps):
         workload = _describe_deleted(story, tree) or workload
-    subject = lineage[0] if lineage else tree.subject
+    subject = next((one for one in lineage if one in apps), lineage[0] if lineage else tree.subject)
     return {
         "workload": workload,
         "workloads": compute("count", *(cite_object(tree.objects[one], "kind") for one in own)),
         "reconciled": _name_subject(subject) if subject and subject not in workloads else "",
     }
+
+
+def _iter_workloads(tree: ObjectTree, identity: Identity) -> Iterator[Identity]:
+    """Yield an object if it is a workload, or else the topmost workloads that it owns."""
+    if identity[0] in WORKLOAD_KINDS:
+        yield identity
+        return
+    for child in tree.children.get(identity, ()):
+        yield from _iter_workloads(tree, child)
 
 
 def _describe_deleted(story: StoryState, tree: ObjectTree) -> Workload | None:

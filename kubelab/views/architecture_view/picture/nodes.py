@@ -184,7 +184,10 @@ def _draw_requests(node: Frame, w: float, y: float) -> str:
     cores = f"{node['requested']['value'] / 1000:g} of {node['allocatable']['value'] / 1000:g}"
     shares = {bar["resource"]: bar["share"] for bar in node["bars"]}
     labels = {"cpu": f"CPU {cores}", "memory": "Memory"}
-    if w <= 240:
+    # A narrow node has room for one bar, and the fuller resource decides what else fits there.
+    if w <= 240 and shares.get("memory", 0) > shares.get("cpu", 0):
+        labels = {"memory": labels["memory"]}
+    elif w <= 240:
         labels = {"cpu": labels["cpu"] if w > 160 else "CPU"}
     room = (w - 12 - sum(measure_text(one, 12) + 18 for one in labels.values())) / len(labels)
     body, x = "", 12.0

@@ -1479,7 +1479,8 @@ class Cluster(InspectionMixin):
                 led to something, or `messages` for the traffic between components.
             about: The object, event ID or component to focus on. It is required for `causes`.
             revision: For `causes`, the etcd revision to focus on instead.
-            namespace: The namespace, if the name does not include one. The default is `default`.
+            namespace: The namespace of `about`, if the name does not include one. The default is
+                `default`. Without `about`, it limits `owners` to this namespace.
 
         Returns:
             The graph.

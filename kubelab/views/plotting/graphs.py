@@ -7,14 +7,32 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from kubelab.api import references
-from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import get
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.objects import Obj, get, name_of, namespace_of, uid_of
 from kubelab.sim.host import optional
+from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.arguments import Misuse
+
+if TYPE_CHECKING:
+    from networkx import DiGraph
+
+# The graph of owners has every object of these kinds, even if it has no owner or dependent.
+MAIN_KINDS = (
+    "Deployment",
+    "StatefulSet",
+    "DaemonSet",
+    "CronJob",
+    "Job",
+    "ReplicaSet",
+    "ReplicationController",
+    "Service",
+    "EndpointSlice",
+    "Pod",
+)
 
 
 def build_graph(
@@ -30,6 +48,8 @@ def build_graph(
         kind, namespace, name = references.parse(cluster.moment(), about, namespace)
         about = "/".join(filter(None, (kind.resource, namespace, name)))
     graph = GRAPHS[what](cluster, about)
+    if what == "owners" and about is None and namespace is not None:
+        graph = _select_namespace(graph, arguments.validate_text(namespace, "namespace", "shop"))
     # networkx displays only a memory address.
     graph._repr_mimebundle_ = partial(_describe_graph, graph)
     return graph
@@ -84,27 +104,18 @@ def graph_owners(cluster: ClusterLike, about: str | int | None) -> Any:
     """Graph the current objects, from owners to dependents and from Services to their pods."""
     result, moment = _new_graph(), cluster.moment()
     names: dict[str, str] = {}
-    kinds = (
-        "Deployment",
-        "StatefulSet",
-        "DaemonSet",
-        "CronJob",
-        "Job",
-        "ReplicaSet",
-        "ReplicationController",
-        "Service",
-        "EndpointSlice",
-        "Pod",
-    )
-    rows = [(kind, obj) for kind in kinds for obj in moment.list(kind)]
+    rows = [(obj["kind"], obj) for obj in _list_related_objects(moment)]
     for kind, obj in rows:
-        name, space = obj["metadata"]["name"], obj["metadata"].get("namespace", "")
-        node = f"{kind.lower()}/{space}/{name}"
-        names[obj["metadata"].get("uid", "")] = node
-        result.add_node(node, kind=kind, name=name, namespace=space)
+        node = _name_node(kind, namespace_of(obj), name_of(obj))
+        if node in result:
+            # A custom kind can have the name of another kind.
+            group = obj["apiVersion"].partition("/")[0]
+            node = _name_node(f"{kind}.{group}", namespace_of(obj), name_of(obj))
+        names[uid_of(obj)] = node
+        result.add_node(node, kind=kind, name=name_of(obj), namespace=namespace_of(obj))
     pods = [obj for kind, obj in rows if kind == "Pod"]
     for kind, obj in rows:
-        node = names[obj["metadata"].get("uid", "")]
+        node = names[uid_of(obj)]
         for owner in obj["metadata"].get("ownerReferences") or ():
             if owner.get("uid") in names:
                 result.add_edge(names[owner["uid"]], node, how="owns")
@@ -116,12 +127,48 @@ def graph_owners(cluster: ClusterLike, about: str | int | None) -> Any:
     return result if about is None else _get_connected_subgraph(cluster, result, str(about))
 
 
+def _list_related_objects(moment: SnapshotLike) -> list[Obj]:
+    """Return the objects of the main kinds, and any other that is an owner or has one."""
+    main = {uid_of(obj): obj for kind in MAIN_KINDS for obj in moment.list(kind)}
+    keys = [record.key.decode(errors="replace") for record in moment.keys()]  # noqa: SIM118
+    others = {
+        uid_of(obj): obj
+        for obj in map(moment.decode_key, keys)
+        if obj and "kind" in obj and uid_of(obj) not in main
+    }
+    objects = main | others
+    related = set(main)
+    for uid, obj in objects.items():
+        for owner in get(obj, "metadata", "ownerReferences", default=()):
+            if owner.get("uid") in objects:
+                related |= {uid, owner["uid"]}
+    return [obj for uid, obj in objects.items() if uid in related]
+
+
+def _name_node(kind: str, namespace: str, name: str) -> str:
+    return "/".join(filter(None, (kind.lower(), namespace, name)))
+
+
+def _select_namespace(graph: DiGraph, namespace: str) -> DiGraph:
+    """Keep the objects of a namespace, and those of their owners that belong to no namespace."""
+    import networkx
+
+    kept = {node for node, own in graph.nodes(data="namespace") if own == namespace}
+    owners = {owner for node in kept for owner in networkx.ancestors(graph, node)}
+    graph.remove_nodes_from([node for node in graph if node not in kept and node not in owners])
+    return graph
+
+
 def _get_connected_subgraph(cluster: ClusterLike, result: Any, about: str) -> Any:
     import networkx
 
     word, _, rest = about.partition("/")
-    kind = cluster.row_of(word).kind.lower()
-    node = f"{kind}/{rest if '/' in rest else f'default/{rest}'}"
+    kind = cluster.row_of(word)
+    namespace, _, name = rest.rpartition("/")
+    namespace = (namespace or "default") if kind.namespaced else ""
+    node = _name_node(f"{kind.kind}.{kind.group}", namespace, name)
+    if node not in result:
+        node = _name_node(kind.kind, namespace, name)
     if node not in result:
         raise Misuse(f"{about!r}: there is no such object in the graph of owners")
     return result.subgraph(networkx.node_connected_component(result.to_undirected(), node)).copy()

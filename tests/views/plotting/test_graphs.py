@@ -53,3 +53,40 @@ def test_what_is_unknown_is_refused(cluster: Any) -> None:
         cluster.graph("friends")
     with pytest.raises(ValueError, match="no such object"):
         cluster.graph("owners", "pod/nobody")
+
+
+def test_a_namespace_selects_its_own_objects(cluster: Any) -> None:
+    c = cluster.fork()
+    c.kubectl("create namespace shop")
+    c.kubectl("create deployment cart -n shop --image=nginx")
+    c.settle()
+    found = c.graph("owners", namespace="shop")
+    assert sorted(kind for _, kind in found.nodes(data="kind")) == [
+        "Deployment",
+        "Pod",
+        "ReplicaSet",
+    ]
+    assert found.number_of_edges() == 2 and not c.graph("owners", namespace="missing")
+
+
+def test_every_owner_reference_is_an_edge(cluster: Any) -> None:
+    c = cluster.fork()
+
+    def create(kind: str, name: str, owner: Any, **fields: object) -> Any:
+        reference = {key: owner["metadata"][key] for key in ("name", "uid")}
+        reference |= {"apiVersion": "v1", "kind": owner["kind"]}
+        metadata = {"name": name, "ownerReferences": [reference]}
+        return c.apply({"apiVersion": "v1", "kind": kind, "metadata": metadata, **fields})[0]
+
+    settings = create("ConfigMap", "settings", c.get("node/node-1"))
+    pod = create("Pod", "owned", settings, spec={"containers": [{"name": "a", "image": "nginx"}]})
+    create("Secret", "token", pod)
+    chain = [
+        "node/node-1",
+        "configmap/default/settings",
+        "pod/default/owned",
+        "secret/default/token",
+    ]
+    for found in (c.graph(), c.graph(about="node/node-1"), c.graph(namespace="default")):
+        assert networkx.is_path(found, chain)
+    assert "configmap/default/kube-root-ca.crt" not in c.graph()

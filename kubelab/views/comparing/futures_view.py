@@ -3,17 +3,19 @@
 Both sides show the same simulated time. If one cluster has not reached that time, a private copy
 of it is run forward, so that looking never changes either cluster.
 
-The view compares the status, spec and labels of workloads, Services and nodes, and the status and
-restart count of pods.
+The view compares the status, spec and labels of workloads, Services and nodes, and the status,
+restart count, spec and labels of pods.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_right
+from collections.abc import Iterable
 from itertools import accumulate
 from typing import Any, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.podspecs import TOKEN_VOLUME_PREFIX
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj
 from kubelab.explain.readers.transitions import PRESSURES
@@ -91,6 +93,8 @@ class Cell(TypedDict):
     pod_rows: list[PodRow]
     # The object's labels and the fields of its spec, which are compared but not drawn.
     settings: dict[str, object]
+    # The same for each pod.
+    pod_settings: dict[str, dict[str, object]]
     facts: list[Fact]
     # What shows that the row exists on this side, or None if it does not.
     source: Fact | None
@@ -103,6 +107,7 @@ def _make_cell(status: str, source: Fact | None, *, failed: bool = False) -> Cel
         "pods": {},
         "pod_rows": [],
         "settings": {},
+        "pod_settings": {},
         "facts": [],
         "source": source,
     }
@@ -111,6 +116,26 @@ def _make_cell(status: str, source: Fact | None, *, failed: bool = False) -> Cel
 def _read_settings(obj: Obj) -> dict[str, object]:
     spec = {f"spec.{field}": value for field, value in (obj.get("spec") or {}).items()}
     return spec | {"metadata.labels": obj["metadata"].get("labels") or {}}
+
+
+def _read_pod_settings(pod: Obj) -> dict[str, object]:
+    """Read a pod's settings, without the volume for its token, which has a random name."""
+
+    def list_own(rows: Iterable[Obj] | None) -> list[Obj]:
+        return [row for row in rows or () if not row["name"].startswith(TOKEN_VOLUME_PREFIX)]
+
+    settings, spec = _read_settings(pod), pod["spec"]
+    settings["spec.volumes"] = list_own(spec.get("volumes"))
+    for field in ("containers", "initContainers"):
+        settings[f"spec.{field}"] = [
+            {**one, "volumeMounts": list_own(one.get("volumeMounts"))}
+            for one in spec.get(field) or ()
+        ]
+    return settings
+
+
+def _list_differing_fields(before: dict[str, object], after: dict[str, object]) -> list[str]:
+    return [field for field in before | after if before.get(field) != after.get(field)]
 
 
 def side_by_side(
@@ -197,6 +222,7 @@ def _read_cells(cluster: ClusterLike, event: int, side: str) -> dict[tuple[str, 
         row = build_pod_row(pod)
         cells[key]["pods"][name] = row["state"], row["word"], row["restarts"]
         cells[key]["pod_rows"].append(row)
+        cells[key]["pod_settings"][name] = _read_pod_settings(pod)
         cells[key]["facts"].append(mark_side(cite_name("Pod", name), side, event))
     pod_rows = [row for cell in cells.values() for row in cell["pod_rows"]]
     name_pods(pod_rows, get_workload_colors(cluster, event))
@@ -232,7 +258,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         status = {"component": "running", "Pod": "none"}.get(kind, "does not exist")
         cells = [side.get((kind, name), _make_cell(status, None)) for side in (left, right)]
         one, other = (
-            (cell["status"], cell["failed"], cell["pods"], cell["settings"]) for cell in cells
+            (cell["status"], cell["failed"], cell["pods"], cell["settings"], cell["pod_settings"])
+            for cell in cells
         )
         tones = [
             {name: side.get_tone(kind, name)}
@@ -335,7 +362,10 @@ def _get_row_sort_key(row: dict[str, Any]) -> tuple[bool, bool, bool]:
 
 def _list_marked_pods(row: Frame, side: int) -> list[PodRow]:
     """List the pods of one side. Those of the fork are marked by how they differ."""
-    before, after = (cell["pods"] for cell in row["cells"])
+    before, after = (
+        {name: (state, cell["pod_settings"][name]) for name, state in cell["pods"].items()}
+        for cell in row["cells"]
+    )
     pods = {pod["name"]: pod for cell in row["cells"][: side + 1] for pod in cell["pod_rows"]}
     marked = []
     for name, pod in pods.items():
@@ -420,8 +450,10 @@ def _describe_difference(kind: str, name: str, left: Cell, right: Cell) -> str:
         return f"The status of {plural(changed, 'pod')} {where} differs."
     if changed := sum(one != other for one, other in pairs):
         return f"The restart count of {plural(changed, 'pod')} {where} differs."
-    before, after = left["settings"], right["settings"]
-    fields = [field for field in before | after if before.get(field) != after.get(field)]
+    for pod, settings in left["pod_settings"].items():
+        if fields := _list_differing_fields(settings, right["pod_settings"][pod]):
+            return f"Pod {pod.removeprefix('default/')} differs in {', '.join(fields)}."
+    fields = _list_differing_fields(left["settings"], right["settings"])
     return f"{name} differs in {', '.join(fields)}."
 
 

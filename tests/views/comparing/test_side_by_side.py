@@ -113,3 +113,17 @@ def test_a_restart_is_a_difference_after_the_pod_has_recovered(cluster):
     words = views.side_by_side(cluster, fork).state()["words"]
     assert words.why == f"The restart count of 1 pod on {victim['spec']['nodeName']} differs."
     assert "(Running, 1 restart)" in words.tables[0].rows[0][2]
+
+
+@pytest.mark.parametrize("image", ["nginx", "httpd"])
+def test_a_pod_of_the_same_name_differs_only_if_its_settings_do(cluster, image):
+    spec = """--overrides='{"spec": {"nodeName": "node-1"}}'"""
+    cluster.kubectl(f"run solo --image=nginx {spec}")
+    cluster.settle()
+    fork = cluster.fork()
+    fork.kubectl("delete pod solo")
+    fork.kubectl(f"run solo --image={image} {spec}")
+    fork.settle()
+    view = views.side_by_side(cluster, fork)
+    assert marked(view) == ({"Node/node-1"} if image == "httpd" else set())
+    assert ("Pod solo differs in spec.containers." in str(view)) == (image == "httpd")

@@ -21,6 +21,10 @@ from kubelab.sim.trace import format_time_of_day
 BOOKKEEPING_FIELDS = ("metadata.resourceVersion", "metadata.managedFields")
 NOISY_PREFIXES = ("/registry/leases/", "/registry/masterleases/", "/registry/events/")
 MAX_FIELDS_SHOWN = 3
+HOLLOW_NOTE = (
+    "This cluster has hollow nodes, which write fewer pod updates, and write Events only when they "
+    "are read. Do not compare its number of writes with that of a small cluster."
+)
 
 
 @display_briefly
@@ -69,19 +73,14 @@ class Changes(Tabular, ResultList[Change]):
         revision  time          action  object ...
     """
 
+    _columns = tuple(name for name in Change._fields if name not in ("before", "after"))
+
     def __init__(self, changes: Iterable[Change] = (), hidden: int = 0) -> None:
         super().__init__(changes)
         self._hidden = hidden
 
     def to_records(self) -> list[dict[str, object]]:
-        return [
-            {
-                name: value
-                for name, value in change._asdict().items()
-                if name not in ("before", "after")
-            }
-            for change in self
-        ]
+        return [{name: getattr(change, name) for name in self._columns} for change in self]
 
     def _build_table(self) -> Table:
         rows = []
@@ -103,9 +102,8 @@ class Changes(Tabular, ResultList[Change]):
             )
         note = f"Heartbeats and Events not shown: {self._hidden}. Pass noise=True to include them."
         columns = ("revision", "time", "action", "object", "namespace", "writer", "fields")
-        return Table(
-            columns, rows, () if rows else ("No changes.",), (note,) if self._hidden else ()
-        )
+        below = [text for text in (note if self._hidden else "", self._note) if text]
+        return Table(columns, rows, () if rows else ("No changes.",), below)
 
 
 def iter_changed_fields(before: object, after: object, path: str = "") -> Iterator[str]:

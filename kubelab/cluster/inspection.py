@@ -15,7 +15,14 @@ from kubelab.api.errors import not_found, read_only_cluster
 from kubelab.api.kinds import Kind
 from kubelab.api.moments import warn_about_revisions
 from kubelab.api.references import NameOrObject
-from kubelab.cluster.changes import NOISY_PREFIXES, Changes, is_noise, read_changes
+from kubelab.cluster.changes import (
+    HOLLOW_NOTE,
+    NOISY_PREFIXES,
+    Change,
+    Changes,
+    is_noise,
+    read_changes,
+)
 from kubelab.cluster.listing import DisplayedMoment
 from kubelab.cluster.object_history import follow_objects
 from kubelab.cluster.startup import track_user_calls
@@ -59,7 +66,7 @@ class InspectionMixin(Timeline):
     @track_user_calls
     def why(
         self,
-        what: int | NameOrObject | Event | None = None,
+        what: int | NameOrObject | Event | Change | None = None,
         namespace: str | None = None,
         *,
         revision: int | None = None,
@@ -69,7 +76,8 @@ class InspectionMixin(Timeline):
         To find out why a workload is not running, as `kubelab why` does, use `diagnose`.
 
         Args:
-            what: An event, an event ID, or an object such as `pod/web` or `pod/shop/web`.
+            what: An event, an event ID, an item of `changes`, or an object such as `pod/web` or
+                `pod/shop/web`.
             namespace: The namespace, if the name does not include one. The default is `default`.
             revision: An etcd revision, instead of an event. It stands for the event that stored it.
 
@@ -84,6 +92,10 @@ class InspectionMixin(Timeline):
             >>> c.why("pod/client")[0].actor
             'you'
         """
+        if isinstance(what, Change):
+            if what.event is None:
+                raise ValueError(f"no event of this cluster stored revision {what.revision}")
+            what = what.event
         if not isinstance(what, (str, Mapping)):
             return self._list_causes(self.event(what, revision))
         if revision is not None:
@@ -241,7 +253,8 @@ class InspectionMixin(Timeline):
         """List the writes to etcd, with the component that made each one.
 
         A new cluster writes hundreds of keys while it boots. To see only the effects of your own
-        change, call `settle` before you read `revision` for `since`.
+        change, call `settle` before you read `revision` for `since`. A cluster of more than 40
+        nodes writes fewer pod updates, and writes Events only when they are read.
 
         Args:
             since: A revision or an `Event`. Only later writes are listed. The default is the start.
@@ -271,10 +284,13 @@ class InspectionMixin(Timeline):
             for change in read_changes(self, since, until, prefix)
             if namespace in (None, change.namespace)
         ]
-        if noise or prefix.startswith(NOISY_PREFIXES):
-            return Changes(changes)
-        relevant = [change for change in changes if not is_noise(change)]
-        return Changes(relevant, hidden=len(changes) - len(relevant))
+        has_noise = noise or prefix.startswith(NOISY_PREFIXES)
+        relevant = changes if has_noise else [one for one in changes if not is_noise(one)]
+        result = Changes(relevant, hidden=len(changes) - len(relevant))
+        if isinstance(self.world.components.get(SHARED), OnDemandNodes):
+            if has_noise or any(one.what.startswith("pod/") for one in relevant):
+                result._note = HOLLOW_NOTE
+        return result
 
     def follow_objects(self, prefixes: Sequence[str], event: int) -> Iterator[Instant]:
         """Yield the objects under some key prefixes just after an event, and then their changes."""

@@ -42,6 +42,8 @@ class DisplayedMoment(Moment):
 class WatchEvents(TableDisplay, ResultList[Obj]):
     """The events of a watch, which display as a table."""
 
+    _columns = ("type", "namespace", "name", "resourceVersion")
+
     def to_records(self) -> list[dict[str, object]]:
         fields = ("namespace", "name", "resourceVersion")
         return [

@@ -8,11 +8,12 @@ from typing import TYPE_CHECKING
 
 from kubelab.api import references
 from kubelab.api.helpers.origins import was_bound_before_history
-from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of
+from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of, uid_of
 from kubelab.api.references import NameOrObject
 from kubelab.control_plane.apiserver.storage.snapshot import Moment
 from kubelab.control_plane.scheduler.config.configuration import load_settings, read_configuration
 from kubelab.control_plane.scheduler.decision import Decision
+from kubelab.control_plane.scheduler.decision_history import DecisionHistory
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.control_plane.scheduler.whatif.decide import (
     WhatIf,
@@ -59,12 +60,15 @@ class SchedulerClient(PublicApi):
 
     def component(self) -> Scheduler:
         """Return the scheduler component, or the leader if there are several replicas."""
+        self._refuse_replaced()
+        return self._get_process()
+
+    def _refuse_replaced(self) -> None:
         if replacement := self._cluster.world.replacements.get("scheduler"):
             raise ValueError(
                 f"{replacement.program.__name__} has replaced the built-in scheduler; use c.why to "
                 'see its decisions, or restore the built-in one with c.replace("scheduler", None)'
             )
-        return self._get_process()
 
     def _get_process(self) -> Scheduler:
         """Return the scheduler's process, even if it now runs the user's own class."""
@@ -80,11 +84,26 @@ class SchedulerClient(PublicApi):
         assert isinstance(scheduler, Scheduler)
         return scheduler
 
-    def _find_pod_scheduler(self, key: str) -> Scheduler | None:
-        """Return the additional scheduler in a pod that has decided on a pod, if there is one."""
+    def _find_pod(self, key: str) -> Obj | None:
+        moment, (namespace, _, name) = self._cluster.moment(), key.partition("/")
+        return moment.find(moment.row_of("Pod"), name, namespace)
+
+    def _list_histories(self) -> list[DecisionHistory]:
+        """Return the records of every replica, and of the additional schedulers in pods."""
         components = self._cluster.world.components
-        parts = (components[name] for name in components if name.startswith(f"{self._name}/"))
-        return next((part for part in parts if not part.starting and part.explain(key)), None)
+        names = [name for name in components if self._name in (name, get_role(name))]
+        return [part.history for name in names if isinstance(part := components[name], Scheduler)]
+
+    def _list_decisions(self, key: str) -> list[Decision]:
+        """Return the decisions about the pod that has a name now, or else that had it last."""
+        pod = self._find_pod(key)
+        uid = uid_of(pod) if pod else None
+        decisions = (one for part in self._list_histories() for one in part.list_for_pod(key, uid))
+        return sorted(decisions, key=lambda decision: decision.ns)
+
+    def _recall(self, key: str) -> list[Decision]:
+        """Return the decisions about every pod that has had a name, for a view of the past."""
+        return [one for part in self._list_histories() for one in part.by_pod.get(key, ())]
 
     def _is_running(self, _: Cluster) -> bool:
         """Return whether the scheduler's caches are filled. This is a `run_until` condition."""
@@ -111,24 +130,32 @@ class SchedulerClient(PublicApi):
             True
         """
         key = self._get_pod_key(pod, namespace)
-        decision = (self._find_pod_scheduler(key) or self.component()).explain(key)
-        if decision is None:
-            namespace, _, name = key.partition("/")
-            for obj in self._cluster.moment().list("Pod", namespace):
-                if name_of(obj) == name and was_bound_before_history(self._cluster.world, obj):
-                    raise LookupError(
-                        f"pod {key} is on {obj['spec']['nodeName']}, but that decision predates "
-                        "this cluster's history; create a new pod to see one"
-                    )
-            raise LookupError(f"the scheduler has not decided on pod {key}{self._suggest_pod(key)}")
-        return decision
+        decisions = self._list_decisions(key)
+        # A scheduler in a pod keeps deciding after the user has replaced the built-in one.
+        if not decisions or decisions[-1] is self._get_process().explain(key):
+            self._refuse_replaced()
+        if not decisions:
+            raise LookupError(self._explain_absence(key))
+        return decisions[-1]
 
-    def _suggest_pod(self, key: str) -> str:
-        moment, (namespace, _, name) = self._cluster.moment(), key.partition("/")
-        pod = moment.find(moment.row_of("Pod"), name, namespace)
+    def _explain_absence(self, key: str) -> str:
+        """Say why there is no decision about a pod."""
+        pod, undecided = self._find_pod(key), f"the scheduler has not decided on pod {key}"
         if pod is None:
-            return references.suggest_pod(moment, namespace, name) or "; there is no such pod"
-        return "" if get(pod, "spec", "nodeName") else "; if it is new, call c.settle() first"
+            advice = references.suggest_pod(self._cluster.moment(), *key.split("/"))
+            return undecided + (advice or "; there is no such pod")
+        node = get(pod, "spec", "nodeName")
+        if not node:
+            return f"{undecided}; if it is new, call c.settle() first"
+        if was_bound_before_history(self._cluster.world, pod):
+            return (
+                f"pod {key} is on {node}, but that decision predates this cluster's history; "
+                "create a new pod to see one"
+            )
+        return (
+            f"pod {key} is on {node}, but this scheduler has no record of placing it; a pod also "
+            "gets its node from spec.nodeName or from another scheduler"
+        )
 
     def decisions(self, pod: NameOrObject, namespace: str | None = None) -> RecordList[Decision]:
         """Return the scheduler's recent decisions about a pod.
@@ -139,17 +166,16 @@ class SchedulerClient(PublicApi):
             namespace: The namespace, if the name does not include one. The default is `default`.
 
         Returns:
-            The decisions, oldest first.
+            The decisions, oldest first. Those about an earlier pod of the same name are left out.
 
         Example:
             >>> len(c.scheduler.decisions("pod/client"))
             1
         """
         key = self._get_pod_key(pod, namespace)
-        decisions = (self._find_pod_scheduler(key) or self._get_process()).decisions.get(key)
-        if not decisions:
-            return RecordList(empty=f"No decisions about pod {key}{self._suggest_pod(key)}.")
-        return RecordList(decisions)
+        decisions = self._list_decisions(key)
+        empty = "" if decisions else f"No decisions: {self._explain_absence(key)}."
+        return RecordList(decisions, empty or "[]", ("time", "pod", "node", "message"))
 
     def refusals(
         self, moment: Moment, pod: Obj, names: Iterable[str], ns: int

@@ -113,6 +113,8 @@ class Events(Tabular, ResultList[Event]):
         ...You ...
     """
 
+    _columns = ("id", "time", "actor", "verb", "target", "cause", "text")
+
     def __init__(
         self, events: Iterable[Event] = (), tell: Callable[[Event], str] = describe_event
     ) -> None:

@@ -1,7 +1,7 @@
 """A fake cluster for view tests, with only a scripted trace and store.
 
 It implements the parts of `Cluster` that a view may use: `trace`, `step`, `run`, `settle`, `at`,
-`tell`, `why`, `scheduler.decisions` and the world's components. A test queues events in advance,
+`tell`, `why`, `scheduler._recall` and the world's components. A test queues events in advance,
 and each step plays one, so the test controls exactly what the view sees.
 """
 
@@ -232,7 +232,7 @@ class StandIn:
         """Return an event's causal chain."""
         return [self.trace[number - 1] for number in self.trace.causal_chain(what)]
 
-    def decisions(self, pod: str) -> list[Decision]:
+    def _recall(self, pod: str) -> list[Decision]:
         return self.made.get(pod, [])
 
     def refusals(self, moment: Moment, pod: Any, names: list[str], ns: int) -> dict[str, Any]:

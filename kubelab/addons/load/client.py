@@ -24,6 +24,7 @@ if TYPE_CHECKING:
 
 DEFAULT = "default"
 DEFAULT_RPS = 10.0
+SAMPLE_COLUMNS = ("time", "event", "status", "pod", "error")
 LABEL = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 
 
@@ -221,7 +222,8 @@ class LoadClient(PublicApi):
 
         Args:
             name: The load. The default is the one named `default`, or else the newest one.
-            last: Include only this many seconds before the present. The default is all of them.
+            last: Include only this many seconds before the present. The default is all of them
+                since the load got its current URL.
 
         Returns:
             The numbers of requests and errors, the latencies, and the reasons for failures.
@@ -240,13 +242,24 @@ class LoadClient(PublicApi):
             load, world = self._get_load(name), self._cluster.world
             now = (world.now - world.epoch) / SECOND
             start = -1.0 if last is None else now - arguments.validate_number(last, "last", 1)
+            note = ""
+            # The second in which the URL was replaced has requests to both URLs.
+            boundary = load.url_since + 0.999
+            if load.previous_url and last is None:
+                start = boundary
+                note = (
+                    f"The earlier requests to {load.previous_url} are left out, unless they were "
+                    "still in flight. Pass last= to include them."
+                )
+            elif load.previous_url and start < load.url_since:
+                note = f"This period includes the earlier requests to {load.previous_url}."
             problem = load.problem
             if load.is_running and load.client is None and load.ticks:
                 problem = "there is no running node for its client"
             if problem and not load.spec.workers:
                 warnings.warn(f"the load {load.name} is not sending: {problem}", stacklevel=2)
             seconds, kinds = load.recorder.get_seconds_since(start), load.recorder.failures
-            return summarize(load.name, load.spec.url, seconds, kinds, problem)
+            return summarize(load.name, load.spec.url, seconds, kinds, problem, note)
 
     def samples(self, name: str | None = None) -> RecordList[TracedRequest]:
         """Return the latest requests of a load that were traced in full, one every ten seconds.
@@ -268,7 +281,7 @@ class LoadClient(PublicApi):
             200
         """
         with self._cluster.lock:
-            return RecordList(self._get_load(name).samples)
+            return RecordList(self._get_load(name).samples, columns=SAMPLE_COLUMNS)
 
     def _get_load(self, name: str | None) -> Load:
         loads = get_loads(self._cluster.world)

@@ -382,6 +382,8 @@ class LoadGenerator(Component):
             self._release_client(load)
             load.client = load.destination = None
             load.reaches_app, load.budget = False, apps.BUDGET
+        if spec.url != load.spec.url:
+            load.previous_url, load.url_since = load.spec.url, self.seconds
         load.spec, load.since, load.cause = spec, self.seconds, self.world.current
         load.is_running, load.problem = True, ""
         self._update_rate(load)

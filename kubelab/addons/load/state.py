@@ -62,6 +62,8 @@ class Load:
         # When the current settings were made, and the ID of that event.
         self.since = now
         self.cause: int | None = None
+        # The URL that it had before this one, if any, and when that was replaced.
+        self.previous_url, self.url_since = "", now
         # The rate for the current second.
         self.rps = 0.0
         # Why the load stopped by itself, if it did.

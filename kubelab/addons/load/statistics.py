@@ -348,6 +348,8 @@ class LoadStats(Tabular):
     history: tuple[SecondStats, ...]
     sampled: int = 0
 
+    _columns = ("time", "requests", "errors", "p50", "p95", "p99", "pods", "cpu")
+
     @property
     def rps(self) -> float:
         """The number of requests that finished per second."""
@@ -401,6 +403,8 @@ class LoadStats(Tabular):
             below.append(describe_sampling(self.sampled, self.requests))
         if any(second.reaches_stand_in for second in self.history):
             below.append(STAND_IN_NOTE)
+        if self._note:
+            below.append(self._note)
         if self.problem:
             below.append(f"The load is not sending: {self.problem}")
         columns = ("requests", "per second", "errors", "mean", "p50", "p95", "p99", "pods")
@@ -429,6 +433,7 @@ def summarize(
     seconds: Sequence[SecondStats],
     kinds: Sequence[FailureKind],
     problem: str = "",
+    note: str = "",
 ) -> LoadStats:
     """Compute the statistics of some seconds of a load."""
     by_pod: Counter[str] = Counter()
@@ -438,7 +443,7 @@ def summarize(
         failed.update(dict(second.failures))
     responses = by_pod.total()
     p50, p95, p99 = compute_percentiles(get_merged_histogram(seconds), 0.5, 0.95, 0.99)
-    return LoadStats(
+    stats = LoadStats(
         name=name,
         url=url,
         seconds=len(seconds),
@@ -454,3 +459,6 @@ def summarize(
         history=tuple(seconds),
         sampled=sum(second.sampled for second in seconds),
     )
+    # The note is no field, so that `dataclasses.astuple` keeps its length.
+    vars(stats)["_note"] = note
+    return stats

@@ -28,6 +28,10 @@ if TYPE_CHECKING:
 MAX_TRIMMED_NODES = 12
 # The value of `Decision.unchecked` if the pod's nominated node was tried first and passed.
 NOMINATED = "nominated"
+TRIMMED_NOTE = (
+    f"To save memory, this decision keeps only the {MAX_TRIMMED_NODES} best and the first "
+    f"{MAX_TRIMMED_NODES} rejected nodes. Print it to see how many more were checked."
+)
 
 
 class PluginScores(NamedTuple):
@@ -206,7 +210,8 @@ class Decision(NamedTuple):
 
     def to_pandas(self) -> pandas.DataFrame:
         """Convert the rows of `to_records` to a DataFrame. This requires pandas."""
-        return tables.to_dataframe(self.to_records())
+        note = TRIMMED_NOTE if self.left_out else ""
+        return tables.to_dataframe(self.to_records(), self._build_table().columns, note)
 
     def _build_row(self) -> dict[str, object]:
         time = to_datetime(self.ns)

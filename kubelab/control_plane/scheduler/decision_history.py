@@ -25,23 +25,35 @@ class DecisionHistory:
         # The untrimmed records by sequence number, oldest first, as (pod, time, size, trimmed
         # record). A dict is used because it is cheap to copy when the world is forked.
         self.full: dict[int, tuple[str, int, int, Decision]] = {}
+        # A name can be reused. This has the UID of its latest pod, and that pod's first decision.
+        self.latest_pods: dict[str, tuple[str, int]] = {}
         self.added = 0
         self.size = 0
 
-    def add(self, decision: Decision, brief: Decision | None = None) -> None:
+    def add(self, decision: Decision, brief: Decision | None = None, uid: str = "") -> None:
         """Store a decision. `brief` is its trimmed form, if the caller has already computed it."""
         key, size = decision.pod, decision.size
         decisions = self.by_pod.pop(key, ())
         self.by_pod[key] = (*decisions[1 - MAX_DECISIONS_PER_POD :], decision)
+        if not decisions or self.latest_pods[key][0] != uid:
+            self.latest_pods[key] = uid, decision.ns
         self.added += 1
         self.full[self.added] = (key, decision.ns, size, brief or decision.trim())
         self.size += size
         while self.size > MAX_TOTAL_SIZE and len(self.full) > 1:
             self._trim_record(*self._pop_oldest())
         while len(self.by_pod) > MAX_RECORDS:
-            del self.by_pod[next(iter(self.by_pod))]
+            oldest = next(iter(self.by_pod))
+            del self.by_pod[oldest], self.latest_pods[oldest]
         while len(self.full) > MAX_RECORDS:
             self.size -= self._pop_oldest()[2]
+
+    def list_for_pod(self, key: str, uid: str | None) -> list[Decision]:
+        """Return the decisions about one pod. Without a UID, it is the latest pod of its name."""
+        latest_uid, since_ns = self.latest_pods.get(key, (None, 0))
+        if uid not in (None, latest_uid):
+            return []
+        return [decision for decision in self.by_pod.get(key, ()) if decision.ns >= since_ns]
 
     def mark_failed(self, key: str, message: str) -> None:
         """Mark a pod's latest decision as failed, because its binding did not complete."""
@@ -54,6 +66,7 @@ class DecisionHistory:
         self.by_pod = {
             key: rows for key, rows in self.by_pod.items() if rows[-1].ns >= ns or exists(key)
         }
+        self.latest_pods = {key: self.latest_pods[key] for key in self.by_pod}
         self.full = {number: row for number, row in self.full.items() if row[0] in self.by_pod}
         self.size = sum(size for _, _, size, _ in self.full.values())
 

@@ -81,6 +81,8 @@ class Scheduler(Candidate):
         self.elects, self.alone = elects, alone
         self.configuration, self.has_config_file = configuration, False
         self.settings = config.load_settings(configuration)
+        # This is kubelab's own record, and not the process's memory, so it outlasts a restart.
+        self.history = DecisionHistory()
 
     def configure(self, text: str | None) -> None:
         """Load a configuration file for the next start, or stop using one. Raises ValueError."""
@@ -111,7 +113,6 @@ class Scheduler(Candidate):
         self.binder = Binder(self)
         self.evictor = Evictor(self)
         self.events = self.event_handlers()
-        self.history = DecisionHistory()
         # The number of pods popped from the queue so far.
         self.attempts = 0
         # The finished attempts by profile and result.
@@ -524,7 +525,7 @@ class Scheduler(Candidate):
         """
         self.last = decision
         brief = decision.trim(place)
-        self.history.add(decision, brief)
+        self.history.add(decision, brief, queued.pod.uid)
         detail = build_event_detail(decision, brief)
         detail |= narration.describe_requests(queued.pod, self.cache, detail)
         self.note(attempt=queued.attempts, **detail)

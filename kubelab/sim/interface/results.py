@@ -51,9 +51,11 @@ class ResultList(list[T]):
 class RecordList(TableDisplay, ResultList[T]):
     """A list with a row for each record. If it has none, it displays the text `empty`."""
 
-    def __init__(self, records: Iterable[T] = (), empty: str = "[]") -> None:
+    def __init__(
+        self, records: Iterable[T] = (), empty: str = "[]", columns: tuple[str, ...] = ()
+    ) -> None:
         super().__init__(records)
-        self._empty = empty
+        self._empty, self._columns = empty, columns
 
     def to_records(self) -> list[dict[str, object]]:
         return [build_row(record) for record in self]

@@ -11,6 +11,7 @@ from html import escape
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from kubelab.sim.host import optional
+from kubelab.sim.interface.notices import Notices
 
 if TYPE_CHECKING:
     import pandas
@@ -18,6 +19,8 @@ if TYPE_CHECKING:
 # A longer table shows only its first and last rows, and a longer cell is cut off.
 MAX_ROWS = 60
 MAX_CELL_LENGTH = 240
+# A result does not know its cluster, so a script gets each note about results only once.
+_NOTICES = Notices()
 
 
 class Printer(Protocol):
@@ -84,18 +87,30 @@ def _format_html_lines(lines: Iterable[str]) -> str:
     return "".join(f"<div>{escape(format_printable(line))}</div>" for line in lines)
 
 
-def to_dataframe(records: Sequence[Mapping[str, object]]) -> pandas.DataFrame:
-    """Build a DataFrame. pandas is optional, so it is only imported here."""
+def to_dataframe(
+    records: Sequence[Mapping[str, object]], columns: Sequence[str] = (), note: str = ""
+) -> pandas.DataFrame:
+    """Build a DataFrame, which has `columns` if there are no records.
+
+    A DataFrame has no place for a `note` on what the records leave out, so that is printed.
+    """
+    # pandas is optional, so it is only imported here.
     optional.require("pandas", "to_pandas()", instead="use to_records()")
     import pandas
 
-    return pandas.DataFrame(records)
+    if note:
+        _NOTICES.show(note, f"Note: {note}")
+    return pandas.DataFrame(records, columns=None if records else list(columns) or None)
 
 
 class Convertible:
     """A result that converts to records or to a DataFrame."""
 
     __slots__ = ()
+    # The columns of a result without rows.
+    _columns: tuple[str, ...] = ()
+    # What a reader of the rows needs to know about them.
+    _note = ""
 
     def to_records(self) -> list[dict[str, object]]:
         """Convert the result to plain data.
@@ -122,7 +137,7 @@ class Convertible:
             >>> c.why("pod/client").to_pandas()["actor"][0]
             'you'
         """
-        return to_dataframe(self.to_records())
+        return to_dataframe(self.to_records(), self._columns, self._note)
 
 
 class TableDisplay(Convertible):

@@ -133,7 +133,7 @@ def _add_omitted_nodes(cluster: ClusterLike, event: Event) -> Mapping[str, Any]:
     """Add the nodes that the event leaves out, if the decision history still has them."""
     detail = event.detail
     if detail["total"] > MAX_TRIMMED_NODES:
-        for decision in cluster.scheduler.decisions(detail["pod"]):
+        for decision in cluster.scheduler._recall(detail["pod"]):
             if decision.ns == event.ns:
                 full = build_full_detail(decision)
                 tables = ("rejected", "totals", "scores")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
-from kubelab.api.objects import Obj, key_of
+from kubelab.api.objects import Obj, key_of, uid_of
 from kubelab.explain.chapters.subjects import list_pods
 from kubelab.explain.past import find_object
 from kubelab.explain.story import find_story_span
@@ -41,6 +41,8 @@ class Shown(NamedTuple):
     is_earlier: bool = False
     # A question's commands are about to create the pod.
     is_announced: bool = False
+    # The latest decision is about an earlier pod of the same name.
+    is_namesake: bool = False
 
 
 def choose_shown(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> Shown:
@@ -55,6 +57,12 @@ def choose_shown(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) 
     event = find_decision(cluster, key, cursor.focus or cursor.event) if key else None
     if event and not focus and not cursor.get_cut().includes(event.id):
         event = None
+    if event and pod and cursor.event >= len(cluster.trace):
+        # A scheduler that is stopped has not heard that a new pod has taken the name.
+        decided = find_object(cluster.at(event=event.id), "Pod", key)
+        if decided and uid_of(decided) != uid_of(pod):
+            scene = Scene(cluster, cursor.event, key, cursor.cut)
+            return Shown(key, moment, pod, scene, None, app, is_namesake=True)
     # An earlier story's decision would put the nodes of that time under today's headline.
     is_earlier = bool(event and is_told and event.id < find_story_span(cluster, cursor.event)[0])
     if event and not is_earlier:

@@ -35,6 +35,10 @@ def describe_waiting(
     data = _describe_stand_in(cluster, cursor, shown.key)
     if shown.is_earlier:
         data["is_earlier"] = True
+    if shown.is_namesake:
+        # The frame explains the present, and not the step that placed the earlier pod.
+        data["explains"] = True
+        data["sentence"] = "The scheduler has seen only an earlier pod of this name."
     if shown.is_announced:
         # Its requests get no blocks in the nodes' bars, which would show where it fits.
         data |= {"is_announced": True, "requests": dict.fromkeys(RESOURCES, 0)}

@@ -184,3 +184,19 @@ def test_the_trace_and_the_records_grow_with_time_and_not_with_requests(c):
         sizes.append((len(fork.trace) - len(c.trace), len(pickle.dumps(history))))
     (few_events, few_bytes), (many_events, many_bytes) = sizes
     assert many_events <= 1.05 * few_events and many_bytes < 4 * few_bytes
+
+
+@pytest.mark.parametrize("stops", [False, True])
+def test_the_results_of_another_url_are_not_mixed_in(c, stops):
+    c.load.start("http://missing/", rps=50)
+    c.run(3.5)
+    if stops:
+        c.load.stop()
+        c.run(3)
+    c.load.start(URL, rps=50)
+    c.run(4)
+    stats, both = c.load.stats(), c.load.stats(last=60)
+    assert stats.requests > 100 and not stats.errors and both.errors > 100
+    assert "requests to http://missing/ are left out" in str(stats)
+    assert "includes the earlier requests to http://missing/" in str(both)
+    assert "missing" not in str(c.load.stats(last=2))

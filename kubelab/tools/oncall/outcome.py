@@ -286,7 +286,9 @@ def _format_by_owner(
 
 def what_if(cluster: ClusterLike, change: Callable[[Any], object], seconds: float) -> Outcome:
     """Apply a change to a copy, run it for the given time and return the outcome."""
-    twin = cluster.fork()
+    # The original can move on meanwhile, as it does if it is served or follows a real cluster.
+    start = cluster.fork()
+    twin = start.fork()
     if reason := coverage.explain_why_refused(coverage.get_import_facts(cluster), "Pod"):
         return Outcome(0, {}, (), (), (), (), (), (), (), (reason,), 0, twin, reason)
     start_ns, first = twin.world.now, len(twin.history.inputs)
@@ -298,7 +300,7 @@ def what_if(cluster: ClusterLike, change: Callable[[Any], object], seconds: floa
             if not any(text in str(error) for text in (WOULD_VIOLATE, *DRAIN_TIMEOUTS)):
                 raise
         twin.run(max(0.0, seconds - (twin.world.now - start_ns) / SECOND))
-    return compare_clusters(cluster, twin, start_ns, first)
+    return compare_clusters(start, twin, start_ns, first)
 
 
 class _Future:

@@ -183,6 +183,11 @@ def test_only_the_changes_own_pods_count_during_a_node_failure():
     assert outcome.last_seconds < 5
 
 
+def test_what_happens_to_the_original_meanwhile_is_no_effect():
+    c = build(False).fork()
+    assert not c.what_if(lambda fork: c.kubectl("create configmap late"), 1).has_effect
+
+
 def test_deletions_and_scale_downs_are_stated_neutrally():
     lines = "delete namespace shop", "delete cm settings", "scale deployment web --replicas=1"
     outcome = build(False).what_if(commands(*lines), 30)

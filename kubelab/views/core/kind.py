@@ -122,7 +122,7 @@ class Kind:
     find_result: Callable[[View, Cursor], int] | None = None
     # For a picture of one pod, returns the pod with which it shows a chapter.
     choose_pod: Callable[[ClusterLike, Cursor], str] | None = None
-    # Returns a headline for a tab that is narrowed to something which the story has not touched.
+    # Returns a headline if the story has not touched the view's component or subject.
     aside: Callable[[View], str] | None = None
     # Returns whether a tab passes over a stop, unless it steps by message. While steps pass over
     # such stops, `frame` gets the option `folds`.
@@ -133,6 +133,11 @@ class Kind:
     draw_small: Callable[[dict[str, object], float], Picture] | None = None
     # Lists what an output's steps cover, given its last picture and whether to include its chips.
     list_episodes: Callable[[View, Cursor, bool], Sequence[Episode | Story]] | None = None
+
+    @property
+    def has_stages_of_story(self) -> bool:
+        """Whether a change leads to the view's stages, rather than a request of their own."""
+        return self.stages is not None and self.action is None
 
 
 def get_detail_levels(kind: Kind) -> tuple[str, ...]:

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.moments import warn_about_revisions
-from kubelab.explain.chapters.chapter import STEP, Chapters
+from kubelab.explain.chapters.chapter import ENDING, STEP, Chapters
 from kubelab.explain.past import find_object
 from kubelab.network.podclient import OUTSIDE
 from kubelab.sim.interface import notices
@@ -294,18 +294,18 @@ class View(Nesting, PublicApi):
         """
         return self._advance(View.step_once, require_integer(n))
 
-    def _advance(self, move: Callable[[View], None], count: int) -> View:
-        """Repeat a forward move for Python."""
+    def _advance(self, move: Callable[[View], None], count: int, size: Size | None = None) -> View:
+        """Repeat a forward move for Python. A workbench passes the size for its tab."""
         with self.player.moving(keeps_quiz=True):
-            self.player.prepare_step(self.player.python_size)
+            self.player.prepare_step(size or self.player.python_size)
             for _ in range(count):
                 move(self)
         return self
 
-    def _move(self, move: Callable[[View], object]) -> View:
+    def _move(self, move: Callable[[View], object], size: Size | None = None) -> View:
         """Make any other move for Python."""
         with self.player.moving():
-            self.player.set_size(self.player.python_size)
+            self.player.set_size(size or self.player.python_size)
             move(self)
         return self
 
@@ -854,6 +854,9 @@ class View(Nesting, PublicApi):
                     continue
                 text = self._describe_step(cursor, BY_CHAPTER)
                 chapters[index] = chapter._replace(title=text["what"][:-1], why=text["why"])
+            if chapters and chapters[-1].kind == ENDING and self.kind.choose_pod:
+                # On the track, the ending is about whichever pod the picture shows.
+                chapters[-1] = steps.find(len(chapters) - 1).cursor.chapter or chapters[-1]
             return chapters
 
     def _describe_step(self, cursor: Cursor, by: str) -> dict[str, str]:

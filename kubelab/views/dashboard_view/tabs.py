@@ -25,7 +25,7 @@ OTHER_TABS = ("traffic", "request", "owners", "controllers", "timeline", "why")
 TABS = (*MAIN_TABS, *HOMES, *OTHER_TABS)
 # These views turn to the subject of each new action.
 SUBJECT_TABS = ("scheduler", "etcd", "kubelet", "node")
-# In a question, these views go write by write or decision by decision.
+# In a question, and in an export with `steps`, these tabs go decision by decision.
 DECISION_TABS = ("etcd", "owners", "controllers")
 
 
@@ -79,7 +79,7 @@ def _create_view(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
         "node": views.kubelet,
     }
     view = (openers.get(tab) or getattr(views, tab))(cluster)
-    _choose_sizes(view, tab)
+    _set_sizes(view, tab)
     if tab in SUBJECT_TABS:
         view.player.narrow = partial(_choose_options, tab)
     if asked := _get_question_options(view, tab):
@@ -90,17 +90,22 @@ def _create_view(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
     return view.change(**narrowed) if narrowed else view
 
 
-def _choose_sizes(view: View, tab: str) -> None:
+def _set_sizes(view: View, tab: str) -> None:
     """Let a tab step by chapter. It is not plain, because the workbench chooses its subject."""
-    player = view.player
     if not view.kind.has_chapters:
         return
-    if view.desk.experiment:
-        # Links, slides and recordings number the steps of a question, so all of them agree.
-        view.by = "decision" if tab in DECISION_TABS else BY_CHAPTER
-    else:
-        player.size = player.button_size = Size(BY_CHAPTER)
-    player.follow()
+    by = "decision" if tab in DECISION_TABS else BY_CHAPTER
+    # Links, slides and recordings number the steps of a question, so its buttons keep that size.
+    view.by = by if view.desk.experiment else BY_CHAPTER
+    view.player.python_by = by
+    view.player.follow()
+
+
+def choose_python_size(view: View, tab: str, by: str | None) -> Size:
+    """Return the size in which a workbench's methods move a tab, given its argument `by`."""
+    if by == BY_CHAPTER or view.desk.experiment or view.player.button_size.by != BY_CHAPTER:
+        return view.player.python_size
+    return Size(by or ("decision" if tab in ("owners", "controllers") else "message"))
 
 
 def _get_question_options(view: View, tab: str) -> Mapping[str, object]:

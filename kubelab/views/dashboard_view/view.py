@@ -29,7 +29,7 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk, lock_of
 from kubelab.views.core.drawing.picture import Picture
-from kubelab.views.core.kind import get_detail_levels
+from kubelab.views.core.kind import Size
 from kubelab.views.core.stepping import by_stop
 from kubelab.views.core.stepping.landing import are_alike
 from kubelab.views.core.view import View
@@ -43,6 +43,7 @@ from kubelab.views.dashboard_view.tabs import (
     OTHER_TABS,
     SUBJECT_TABS,
     TABS,
+    choose_python_size,
     list_tabs,
     open_tab,
 )
@@ -196,16 +197,14 @@ class Workbench(View):
             # A new view would otherwise bring a running cluster's views back from the past.
             self.desk.position.move(self.desk.position.cursor)
             self._views[tab] = open_tab(self.cluster, tab, cursor), subject
-            view = self._views[tab][0]
-            view.has_acted = True
-            is_given = not (self.steps_by_chapter or self.game or view.desk.experiment)
-            if is_given and self.by in get_detail_levels(view.kind):
-                # The size that was asked for also holds for Python in the other tabs.
-                view.player.python_by = self.by
+            self._views[tab][0].has_acted = True
         return self._views[tab][0]
 
     def end(self) -> View:
-        View.end(self.open_tab)
+        tab = self.open_tab
+        # A tab that has had no request would have to send one, and may have no URL for it.
+        has_nothing = tab.kind.action and not (tab.follows_story or tab.stops.ids)
+        View.end(self if has_nothing and not tab.options.get("url") else tab)
         return self
 
     def replay(self) -> View:
@@ -223,20 +222,28 @@ class Workbench(View):
         # A quiz belongs to the map, whichever tab is open.
         return self if self.game is not None else self.get_content()
 
-    def _move(self, move: Callable[[View], object]) -> View:
-        mover = self._get_mover()
-        View._move(mover, move)
-        return self._show_own_step() if mover is self else self
+    def _get_size(self, tab: View) -> Size:
+        by = None if self.steps_by_chapter else self.player.button_size.by
+        return choose_python_size(tab, self.tab, by)
 
-    def _advance(self, move: Callable[[View], None], count: int) -> View:
+    def _move(self, move: Callable[[View], object], size: Size | None = None) -> View:
+        tab = self._get_mover()
+        if tab is not self:
+            tab._move(move, self._get_size(tab))
+            return self
+        super()._move(move, size)
+        return self._show_own_step()
+
+    def _advance(self, move: Callable[[View], None], count: int, size: Size | None = None) -> View:
         tab = self._get_mover()
         with lock_of(self.cluster):
-            while count > 0 and tab is not self and _try_advance(tab, move):
-                count -= 1
-            if tab is not self and count <= 0:
-                return self
-            super()._advance(move, count)
-            return self._show_own_step()
+            if tab is self:
+                super()._advance(move, count, size)
+                return self._show_own_step()
+            for _ in range(count):
+                if not _try_advance(tab, move, self._get_size(tab)):
+                    super()._advance(move, 1, size)
+        return self
 
     def _show_own_step(self) -> View:
         """Show a step that the workbench has taken in the Map tab, which has the same picture."""
@@ -307,24 +314,24 @@ class Workbench(View):
         return [add, *links, additions.WAIT, build_save_form(shown)]
 
 
-def _try_advance(tab: View, move: Callable[[View], None]) -> bool:
+def _try_advance(tab: View, move: Callable[[View], None], size: Size) -> bool:
     """Move a tab forward for Python. Return False if it has nothing to step through."""
-    player, size = tab.player, len(tab.cluster.trace)
-    with player.reading(player.python_size):
+    player, length = tab.player, len(tab.cluster.trace)
+    with player.reading(size):
         # The search for a lookup that may never come would run the whole story in one step.
         is_idle = tab.kind.action and tab.follows_story and not by_stop.has_next(tab)
         origin = tab.cursor
     if is_idle and not tab.desk.experiment:
         return False
     try:
-        tab._advance(move, 1)
+        tab._advance(move, 1, size)
     except Misuse:
         if tab.desk.experiment:
             raise
         # The tab has no request that it could send.
         return False
     is_stuck = player.arrival.notice and tab.cursor.order == origin.order
-    return not is_stuck or len(tab.cluster.trace) > size or tab.desk.experiment is not None
+    return not is_stuck or len(tab.cluster.trace) > length or tab.desk.experiment is not None
 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:

@@ -229,6 +229,10 @@ def _list_tables(data: dict[str, Any]) -> tuple[Table, ...]:
 
 def describe_frame(data: dict[str, Any]) -> Words:
     """Return the alt text, the sentence and the tables for a frame."""
+    return replace(_describe_frame(data), explains_story=True)
+
+
+def _describe_frame(data: dict[str, Any]) -> Words:
     if contents := data.get("contents"):
         words = _describe_contents(contents)
         if data["no_write"]:

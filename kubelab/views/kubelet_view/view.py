@@ -40,6 +40,7 @@ from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing.evidence import cite, cite_fields
 from kubelab.views.core.drawing.stand_ins import get_stand_in_name
 from kubelab.views.core.drawing.workload_colors import get_workload_colors
+from kubelab.views.core.frames.absence import Component
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection import health
 from kubelab.views.core.inspection.arrivals import find_arrival, list_kubelet_work
@@ -666,6 +667,7 @@ KIND = Kind(
     pick=on_click,
     details=station.describe_selection,
     before=build_frame_before_step,
+    aside=Component("The kubelet", "kubelet", ("Node", "Service")).describe_absence,
     outage=health.describe_node,
     retell=list_chapters,
     answer=describe_outcome,

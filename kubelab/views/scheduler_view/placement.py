@@ -134,7 +134,8 @@ def summarize_binding(data: Frame, summary: Caption | None) -> Caption:
     """Say what a binding is, for the pod that shows the stages."""
     pod, node = data["pod"].rpartition("/")[2], data["winner"]
     title = f"The scheduler has bound {pod} to {node}"
-    if data["is_at_step"]:
+    # The last replica speaks for all of them, so that Step and End lead to the same sentence.
+    if data["is_at_step"] and summarize_replicas(data) is None:
         # The previous step has explained the choice. Victims are gone from the picture by now.
         more = data["preempted"]["text"] if data["preempted"] else "The kubelet there takes over."
         return Caption(title, join_sentences(BINDING, more))

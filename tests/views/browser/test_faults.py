@@ -73,18 +73,18 @@ def members() -> EtcdCluster:
 
 
 VIEWS = {
-    "cluster": lambda c: views.cluster(c),
+    "cluster": lambda c: views.cluster(c, by="decision"),
     "cluster by message": lambda c: views.cluster(c, by="message"),
     "scheduler": lambda c: views.scheduler(c, web(c), by="message"),
     "scheduler, nowhere": lambda c: views.scheduler(c, "big", by="message"),
     "etcd": lambda c: views.etcd(c, by="message"),
-    "controllers": lambda c: views.controllers(c),
-    "kubelet": lambda c: views.kubelet(c, web(c)),
-    "kubelet, waiting": lambda c: views.kubelet(c, "waits-for-a-secret"),
+    "controllers": lambda c: views.controllers(c, by="decision"),
+    "kubelet": lambda c: views.kubelet(c, web(c), by="message"),
+    "kubelet, waiting": lambda c: views.kubelet(c, "waits-for-a-secret", by="message"),
     "dns": lambda c: views.dns(c, "web", by="message"),
-    "traffic": lambda c: views.traffic(c, "client", "http://web/"),
-    "owners": lambda c: views.owners(c),
-    "raft": lambda c: views.raft(members()),
+    "traffic": lambda c: views.traffic(c, "client", "http://web/", by="message"),
+    "owners": lambda c: views.owners(c, by="decision"),
+    "raft": lambda c: views.raft(members(), by="message"),
     "timeline": lambda c: views.timeline(c),
     "dashboard": lambda c: c.show(),
 }

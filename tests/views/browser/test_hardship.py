@@ -56,7 +56,8 @@ views.cluster(c)
 @pytest.mark.sweep
 def test_an_object_that_was_deleted_says_so(notebook: Notebook) -> None:
     """The details panel says that the pod no longer exists, and Back shows it again."""
-    view = notebook.play(SMALL + 'c.apply(pod("gone"))\nc.settle()\nviews.cluster(c)')
+    source = 'c.apply(pod("gone"))\nc.settle()\nviews.cluster(c, by="decision")'
+    view = notebook.play(SMALL + source)
     notebook.click(view, kind="Pod", name="default/gone")
     notebook.press(view, "Details and YAML")
     notebook.cell('c.delete("Pod", "gone")\nc.run(60)')
@@ -199,7 +200,7 @@ def test_two_browsers_see_one_cluster(notebook: Notebook) -> None:
     # A page restores all of its kernel's widgets, including those from earlier tests.
     notebook.cell("__import__('ipywidgets').Widget.close_all()")
     store = notebook.play(SMALL + "views.etcd(c)")
-    whole = notebook.play("views.cluster(c)")
+    whole = notebook.play("views.cluster(c, by='decision')")
     notebook.page.evaluate("() => jupyterapp.commands.execute('docmanager:save')")
     lab = notebook.lab
     context = lab.context.browser.new_context(viewport={"width": 1280, "height": 900})

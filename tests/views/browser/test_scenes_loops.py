@@ -40,7 +40,8 @@ def places(view: Any) -> dict[str, list[str]]:
 @pytest.mark.sweep
 def test_a_deleted_pod_is_replaced_and_none_moves(notebook: Notebook) -> None:
     """The controller creates a pod with a new name, and no pod ever appears on two nodes."""
-    loops = notebook.play(WEB + "everywhere = views.cluster(c)\nviews.controllers(c)")
+    shown = "everywhere = views.cluster(c, by='decision')\nviews.controllers(c, by='decision')"
+    loops = notebook.play(WEB + shown)
     whole = notebook.play("everywhere")
     before = places(whole)
     assert len(before) == 3
@@ -124,7 +125,7 @@ def test_a_reader_behind_catches_up_by_steps(notebook: Notebook) -> None:
     source = """
 c = Cluster(nodes=1, seed=0, dns=False)
 c.settle()
-view = views.etcd(c, "/registry/pods/")
+view = views.etcd(c, "/registry/pods/", by="message")
 view
 """
     view = notebook.play(source)
@@ -154,7 +155,7 @@ c = EtcdCluster(5, seed=0)
 lead = "etcd-1"
 c.faults.time_out(lead)
 c.run(3)
-view = views.raft(c)
+view = views.raft(c, by="message")
 view
 """
     view = notebook.play(source)

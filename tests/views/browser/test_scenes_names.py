@@ -147,7 +147,7 @@ c = Cluster(nodes=2, seed=0)
 c.settle()
 c.apply([deployment("web"), service("web", "wbe"), client()])
 c.settle()
-views.traffic(c, "client", "http://web/")
+views.traffic(c, "client", "http://web/", by="message")
 """
     view = notebook.play(source)
     notebook.press(view, "Send")

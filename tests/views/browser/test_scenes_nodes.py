@@ -21,7 +21,8 @@ c.run(8)
 @pytest.mark.sweep
 def test_a_failed_liveness_probe_restarts_the_container(notebook: Notebook) -> None:
     """The container restarts after three consecutive failures, and the pod keeps its IP address."""
-    view = notebook.play(ILL.replace("KIND", "livenessProbe") + 'views.kubelet(c, "app")')
+    source = ILL.replace("KIND", "livenessProbe") + 'views.kubelet(c, "app", by="message")'
+    view = notebook.play(source)
     address = notebook.python('c.get("Pod", "app")["status"]["podIP"]')
     seen: dict[str, None] = {}
     for _ in range(60):

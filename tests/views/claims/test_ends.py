@@ -38,9 +38,9 @@ def web(cluster: Any) -> str:
 
 
 VIEWS = {
-    "kubelet": lambda c: views.kubelet(c, web(c)),
+    "kubelet": lambda c: views.kubelet(c, web(c), by="message"),
     "controllers": views.controllers,
-    "raft": views.raft,
+    "raft": lambda c: views.raft(c, by="message"),
     "dns": lambda c: views.dns(c, "web"),
     "traffic": lambda c: views.traffic(c, "client", "http://web/"),
     "owners": lambda c: views.owners(c, by="message"),

@@ -170,7 +170,7 @@ def test_all_views_stand_at_the_same_step(told: Any) -> None:
     """After Step in one view, another view shows the same decision rather than the next one."""
     cluster = told[0].fork()
     cluster.kubectl("scale deployment web --replicas=7")
-    one, other = views.cluster(cluster), views.cluster(cluster)
+    one, other = views.cluster(cluster), views.cluster(cluster, by="decision")
     for _ in range(6):
         one.step()
         assert (other.cursor, other.told) == (one.cursor, one.told)

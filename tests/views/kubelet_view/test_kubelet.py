@@ -50,7 +50,7 @@ def states(view: Any) -> dict[str, str]:
 
 def test_a_missing_secret_halts_the_strip_until_it_is_there(cluster: Any, check_picture) -> None:
     """The view shows why the pod is blocked, and the same pod continues once the Secret exists."""
-    view = views.kubelet(cluster, "web")
+    view = views.kubelet(cluster, "web", by="message")
     assert view.frame["station"] == "secrets, volumes"
     assert 'secret "db" not found' in view.frame["waits"]
     assert states(view)["secrets, volumes"] == "failed" and states(view)["bound"] == "ready"

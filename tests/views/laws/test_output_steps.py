@@ -199,7 +199,7 @@ def test_the_press_that_only_finishes_the_story_says_so(notebook):
 
 
 @pytest.mark.parametrize("kind", ["architecture", "owners"])
-def test_an_export_by_decision_begins_where_replay_does(notebook, kind):
+def test_an_export_begins_where_replay_does(notebook, kind):
     code = "k('create deployment web --image=nginx'); c.settle()"
     output = notebook.run(code, f"views.{kind}(c)")
     page = [update["head"]["sentence"] for _, update in record_view(output.view)[-1]["steps"]]

@@ -49,7 +49,7 @@ def test_a_write_is_drawn_from_its_call_on() -> None:
     cluster = led()
     size = len(cluster.trace)
     cluster.put(b"colour", b"blue")
-    view = views.raft(cluster)
+    view = views.raft(cluster, by="message")
     calls = [event for event in view.stops.ids if event > size]
     assert cluster.trace[calls[0] - 1].verb == "call"
     for event in calls:

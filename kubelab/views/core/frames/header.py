@@ -90,9 +90,9 @@ def build_header(
         and (text := kind.explain(cluster, cursor, view.options))
     ):
         out["sentence"] = {"actor": "", "who": "", "text": text, **causes.split_sentence(text)}
-    elif view.has_acted and not kind.related and _shows_bare_action(view, out["sentence"]):
+    elif view.has_acted and not kind.summarizes and _shows_bare_action(view, out["sentence"]):
         out["sentence"]["why"] = PRESS_STEP
-    elif view.has_acted and kind.related and cursor.shows != STEP:
+    elif view.has_acted and kind.summarizes and cursor.shows != STEP:
         sentence, story = out["sentence"], get_story(cluster, cursor.event)
         is_first = cursor.shows == CHAPTER and view.is_present and not out["chapters"]["at"]
         if is_first and "tone" not in sentence:
@@ -164,7 +164,7 @@ def _find_outage(view: View, frame: dict[str, Any]) -> str:
 
 def _describe_standstill(view: View, frame: dict[str, Any]) -> str:
     """Say so if a plain view has opened before the clock has run far enough for its story."""
-    cluster, name = view.cluster, view.kind.name
+    cluster = view.cluster
     if not (view.is_plain and view.is_present) or view.player.has_moved:
         return ""
     if view.has_acted or view.desk.experiment or get_journal(cluster).is_task:
@@ -172,13 +172,13 @@ def _describe_standstill(view: View, frame: dict[str, Any]) -> str:
     if view.kind.outage is None or next_work_time(cluster.world) is None:
         return ""
     outage = view.kind.outage(cluster, view.cursor, frame)
-    if name == "scheduler" and find_latest_start(cluster):
+    if view.kind.has_stages_of_story and find_latest_start(cluster):
         chapters = get_story(cluster, view.cursor.event).list_chapters(cluster)
         has_begun = any(one.kind != ACTION for one in chapters)
         is_waiting = not (has_begun or outage or view.options.get("pod"))
         return "The cluster has not acted on your change yet" if is_waiting else ""
-    # etcd has writes to show from the first event on, but CoreDNS is the last to start.
-    is_empty = bool(outage) if name == "dns" else not cluster.trace
+    # Most components act from the first event on, but a request needs those that start last.
+    is_empty = bool(outage) if view.kind.action else not cluster.trace
     if is_empty and health.is_starting(cluster, view.cursor):
         return f"The cluster has not {'finished starting' if cluster.trace else 'started'} yet"
     return ""
@@ -211,9 +211,7 @@ def describe_step(view: View, words: Words, *, is_preview: bool = False) -> dict
     """Describe what happened in the current step, and why."""
     description = describe_words(view.cluster, view.cursor.focus, words, view.by)
     is_stage = moves.shows_stage(view)
-    can_be_old = is_stage or view.kind.name in ("timeline", "controllers")
-    # The load view's own sentence describes the latest second rather than the step.
-    can_be_old = can_be_old or (view.kind.name == "load" and not words.sentence)
+    can_be_old = not (words.is_current or view.player.is_between_steps)
     age = headline.describe_age(view) if can_be_old and not is_preview else ""
     fault = headline.describe_later_fault(view) if is_stage and not is_preview else ""
     is_success = is_stage and not is_preview and "tone" not in description

@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING, NamedTuple
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.chapters.chapter import CHAPTER, ENDING, STEP, WAIT, Chapter
 from kubelab.explain.chapters.grouping import MAX_TOLD_WORKLOADS
-from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.endings.record import Rank
 from kubelab.explain.endings.traffic import is_own_outage, measure_traffic
 from kubelab.explain.endings.wording import (
@@ -26,8 +25,7 @@ from kubelab.explain.endings.wording import (
 )
 from kubelab.explain.health.summary import Summary, summarize
 from kubelab.explain.readers.milestone_kinds import DETAIL
-from kubelab.explain.readers.milestones import WORKLOAD_KINDS
-from kubelab.explain.records.holds import describe_hold, list_holds
+from kubelab.explain.records.holds import describe_hold
 from kubelab.explain.records.outages import find_last_link_change, list_faults_until
 from kubelab.explain.records.waits import DEADLINES, Wait, format_duration, list_pending_waits
 from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper
@@ -57,12 +55,6 @@ MEANWHILE = "meanwhile"
 MAX_FAILURE_GAP_SECONDS = 2.5
 # The field that marks a sentence about a failure.
 FAILED = {"tone": "alarm"}
-# For the tabs of one component: its name, its actor, and what concerns it besides workloads.
-TAB_SCOPES = {
-    "scheduler": ("The scheduler", "scheduler", ("Node", "Service")),
-    "kubelet": ("The kubelet", "kubelet", ("Node", "Service")),
-    "dns": ("DNS", "coredns", ("Service", "EndpointSlice", "Endpoints", "NetworkPolicy")),
-}
 
 
 class Headline(NamedTuple):
@@ -141,7 +133,7 @@ def describe_moment(view: View, words: Words) -> dict[str, str]:
         headline = _describe_wait(view, wait)
     else:
         headline = _describe_state(view, words, chapters[index - 1] if index else None)
-    if view.cursor.chapter and (aside := (view.kind.aside or _describe_absence)(view)):
+    if view.cursor.chapter and view.kind.aside and (aside := view.kind.aside(view)):
         cause = _describe_cause(view.cursor.chapter) if headline.is_failure else ""
         headline = Headline(aside, f"{headline.what}. {cause}".strip(), details=headline.details)
     return headline.to_sentence()
@@ -157,32 +149,6 @@ def _has_looked_since(view: View) -> bool:
 
 def _describe_cause(chapter: Chapter) -> str:
     return describe_cause(chapter.ending) if chapter.ending else chapter.why
-
-
-def _describe_absence(view: View) -> str:
-    """Say so if a chapter is only about objects that a tab neither draws nor acts on."""
-    chapter = view.cursor.chapter
-    if chapter is None or view.kind.name not in TAB_SCOPES or not view.follows_story:
-        return ""
-    # A question has chosen its tab because of what its commands do there.
-    if chapter.is_failure or view.desk.experiment:
-        return ""
-    name, actor, kinds = TAB_SCOPES[view.kind.name]
-    milestones, part = list(chapter.milestones), "step"
-    if chapter.kind == ENDING and view.player.stepper.is_bystander:
-        waves = get_story(view.cluster, view.cursor.event).waves
-        milestones, part = [one for wave in waves for one in wave.milestones], "story"
-    holds = list_holds(view.cluster, view.cursor.event)
-    awaited = {hold.on for hold in holds if hold.holder.startswith(actor)}
-    # A fault has no kind, and can affect any component.
-    takes_part = any(
-        one.target.kind in ("", "Key", *WORKLOAD_KINDS, *kinds)
-        or is_system(one.target)
-        or one.target in awaited
-        or one.actor.startswith(actor)
-        for one in milestones
-    )
-    return f"{name} has no part in this {part}" if milestones and not takes_part else ""
 
 
 def _describe_aside(view: View, chapter: Chapter) -> Headline | None:
@@ -203,9 +169,9 @@ def _describe_aside(view: View, chapter: Chapter) -> Headline | None:
 
 def _describe_chapter(view: View, chapter: Chapter, words: Words) -> Headline:
     why = chapter.why
-    if view.kind.name == "etcd" and words.result and not words.summary:
+    if words.explains_story and words.result and not words.summary:
         why = words.result.why
-    elif view.kind.name == "etcd" and not words.sentence:
+    elif words.explains_story and not words.sentence:
         # The view has no write to describe, and says why.
         why = f"{why} {words.why}".strip()
     group = [one for one in chapter.milestones if one.key == chapter.milestones[0].key]
@@ -254,7 +220,7 @@ def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
     if traffic and is_own_outage(view.cursor.read_store(view.cluster), traffic, story.milestones):
         why = join_sentences([summary.describe_troubles(1)])
         return Headline(describe_requests(traffic).rstrip("."), why, is_failure=True)
-    if view.kind.name == "etcd" and words.result and not (wait or is_over):
+    if words.explains_story and words.result and not (wait or is_over):
         return Headline(words.result.title, f"{describe_age(view)} {_introduce(troubles)}".strip())
     countdown = wait.describe(get_time_ns(view.cluster.trace, view.cursor)) if wait else ""
     if wait and summary.is_aside and summary.faults:
@@ -293,7 +259,7 @@ def _introduce(troubles: str) -> str:
 def describe_age(view: View) -> str:
     """Say how long before the clock's time the step in the picture happened, if it is old."""
     trace, cursor = view.cluster.trace, view.cursor
-    if view.kind.name == "scheduler":
+    if view.kind.has_stages_of_story:
         # A decision is still the news of its story when the pod has started, some seconds later.
         if cursor.focus >= find_story_span(view.cluster, cursor.event)[0]:
             return ""

@@ -88,6 +88,10 @@ class Words:
     result_who: str = ""
     # What the picture shows, in one clause that gives no cause.
     summary: str = ""
+    # Whether `result` or `why` also explains the story's chapter, and not only a step.
+    explains_story: bool = False
+    # Whether `sentence` describes the moment on the clock, so that the step's age does not apply.
+    is_current: bool = False
 
 
 plural = format_count

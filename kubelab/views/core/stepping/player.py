@@ -141,10 +141,13 @@ class Player:
 
     def prepare_step(self, size: Size) -> None:
         """Like `set_size`, but a replay starts over, because a chapter covers several steps."""
-        if self.size.by == BY_CHAPTER != size.by and moves.is_at_replay(self.view):
+        is_replay = self.size.by == BY_CHAPTER != size.by and moves.is_at_replay(self.view)
+        if is_replay and self.view.kind.retell:
+            # Following the position would lose a chapter that only this view tells.
             self.size = size
-            self.open_step(moves.replay(self.view))
         self.set_size(size)
+        if is_replay:
+            self.open_step(moves.replay(self.view))
 
     @contextmanager
     def reading(self, size: Size) -> Iterator[None]:
@@ -314,7 +317,7 @@ class Player:
         self.position.is_stepping = move is moves.step and not arrival.notice
         if move is not moves.step:
             self._trail.restart(self.arrival)
-        elif not arrival.notice or arrival.cursor == pending.origin.cursor:
+        elif not arrival.notice or arrival.is_over or arrival.cursor == pending.origin.cursor:
             self._trail.add(pending.origin, self.arrival)
 
     def _extend(self, steps: Stepping, move: Callable[[View], Stepping]) -> Stepping:

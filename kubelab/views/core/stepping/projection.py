@@ -40,8 +40,8 @@ def _answer(view: View, story: Story, chapter: Chapter, pod: str) -> Chapter:
         return chapter
     title = view.kind.answer(view.cluster, {**view.options, "followed_pod": pod})
     is_result = is_refusal(chapter) or is_verdict(chapter)
-    # The etcd view explains a stale write. The kubelet view's failure would be an unrelated pod's.
-    is_explained = view.kind.name == "etcd" and isinstance(title, Caption) and title.is_failure
+    # A failure explains a refusal, such as a stale write, unless it is that of an unrelated pod.
+    is_explained = isinstance(title, Caption) and title.is_failure and not view.kind.choose_pod
     if is_result and not is_explained and view.follows_story and not view.desk.experiment:
         return chapter
     if isinstance(title, Caption):

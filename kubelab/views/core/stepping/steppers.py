@@ -239,6 +239,11 @@ class StageStepper(_OwnStepper):
 
     def show_ending(self, last: Cursor, ending: Arrival) -> Arrival:
         """Keep the last stage on the screen, because it is the view's result."""
+        view = self.view
+        if view.kind.has_stages_of_story and view.by == BY_CHAPTER and not view.desk.experiment:
+            # End shows that stage with what has happened since, such as the pods starting.
+            if self.tells_story and self._is_in_story(ending.cursor):
+                return stay_at_end(ending.cursor, ending.shared)
         return stay_at_end(last if last.focus else cursors.at_present(self.view), ending.shared)
 
     def share(self, cursor: Cursor) -> Cursor:

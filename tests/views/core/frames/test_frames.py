@@ -153,7 +153,9 @@ def test_frames_are_as_recorded(
     kind: str, make: Callable[[], Any], options: tuple[str, ...], update_golden: bool
 ) -> None:
     """Compare each view's current frame, and the one two steps earlier, with the golden file."""
-    view = getattr(views, kind)(make(), *options)
+    # Raft's last message is no decision, so a view by chapter would open on an earlier one.
+    size = {"by": "message"} if kind == "raft" else {}
+    view = getattr(views, kind)(make(), *options, **size)
     frames: list[Any] = [view.frame, view.back(2).frame]
     path = GOLDEN / f"{kind}.json"
     if update_golden:

@@ -180,7 +180,7 @@ def test_a_button_does_what_its_method_does(command, method):
     cluster = Cluster(nodes=1)
     cluster.kubectl("run web --image=nginx")
     cluster.run(12)
-    page, view = Page(views.cluster(cluster.fork())), views.cluster(cluster.fork())
+    page, view = Page(views.cluster(cluster.fork(), by="decision")), views.cluster(cluster.fork())
     assert press(page, command)[1] == getattr(view, method)().state()["head"]["sentence"]["text"]
 
 

@@ -125,14 +125,6 @@ def has_moved() -> bool:
     return not (os.path.exists(place) and VENV.samefile(place))
 
 
-def is_finished(package: Path) -> bool:
-    """Return whether a package is complete. pip and uv count it as installed before that."""
-    # Both end by writing INSTALLER and recording it.
-    record = package / "RECORD"
-    is_recorded = record.exists() and b"INSTALLER," in record.read_bytes()
-    return is_recorded and (package / "INSTALLER").exists()
-
-
 def find_damage() -> str:
     """Return the reason to rebuild an existing environment, or an empty string."""
     if has_moved():
@@ -142,7 +134,9 @@ def find_damage() -> str:
     library = "Lib" if os.name == "nt" else "lib/*"
     # An interrupted upgrade leaves pip's backup behind, under a name that begins with a tilde.
     packages = VENV.glob(f"{library}/site-packages/[!~]*-*.dist-info")
-    return "" if all(map(is_finished, packages)) else "an installation was interrupted"
+    # pip and uv count a package as installed early, but write INSTALLER after all its files.
+    is_finished = all((package / "INSTALLER").exists() for package in packages)
+    return "" if is_finished else "an installation was interrupted"
 
 
 def undo_unfinished_rebuild() -> None:

@@ -87,7 +87,6 @@ class Clone:
         if self.error:
             raise self.error
         (package / "INSTALLER").write_text("pip")
-        (package / "RECORD").write_text(f"{package.name}/INSTALLER,,")
         for module in ("yaml", "jupyterlab"):
             package.with_name(f"{module}.py").touch()
 
@@ -106,7 +105,7 @@ class Clone:
         library.rename(library.with_name("python3.9"))
 
     def interrupt_installation(self):
-        (start.VENV / LIBRARY / "tool-1.0.dist-info/RECORD").write_text("tool.py,,")
+        (start.VENV / LIBRARY / "tool-1.0.dist-info/INSTALLER").unlink()
 
 
 DAMAGES = {
@@ -214,6 +213,13 @@ def test_a_missing_or_changed_stamp_is_no_reason_to_rebuild(clone):
     assert clone.installs == 3 and (start.VENV / "mine").exists()
 
 
+def test_a_package_from_conda_is_not_half_installed(clone):
+    package = start.VENV / LIBRARY / "other-1.0.dist-info"
+    package.mkdir()
+    (package / "INSTALLER").write_text("conda")
+    assert not start.find_damage()
+
+
 def test_another_path_to_the_same_clone_is_no_move(clone):
     link = start.ROOT.with_name("link")
     link.symlink_to(start.ROOT)
@@ -275,6 +281,7 @@ def test_damage_is_recognized_in_what_the_real_tools_write(empty_clone, tool, tm
     subprocess.run([*install, "--no-index", wheel], check=True)
     assert not start.find_damage()
     # An installer begins by unpacking the wheel.
+    shutil.rmtree(start.VENV / LIBRARY / "tool-1.0.dist-info")
     with ZipFile(wheel) as files:
         files.extractall(start.VENV / LIBRARY)
     assert start.find_damage() == DAMAGES[Clone.interrupt_installation]

@@ -23,8 +23,9 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 VENV = ROOT / ".venv"
-# This exists only while a rebuild is unfinished.
-OLD_VENV = ROOT / ".venv-old"
+# Everything in this folder gets deleted, so its name is one that no user would give a backup.
+REBUILD = ROOT / ".kubelab-rebuild"
+OLD_VENV = REBUILD / "old"
 PYTHON = VENV / ("Scripts/python.exe" if os.name == "nt" else "bin/python")
 MIN_PYTHON = (3, 10)
 UV_PAGE = "https://docs.astral.sh/uv/getting-started/installation/"
@@ -139,31 +140,38 @@ def find_damage() -> str:
     return "" if is_finished else "an installation was interrupted"
 
 
-def undo_unfinished_rebuild() -> None:
-    if OLD_VENV.exists():
+def discard(environment: Path) -> None:
+    """Mark an environment for deletion. Unlike deleting, this cannot stop halfway."""
+    # The process ID avoids the name of an earlier folder that could not be deleted.
+    environment.rename(REBUILD / f"discarded-{os.getpid()}")
+
+
+def clean_up_rebuild() -> None:
+    """Put the old environment back unless it was discarded, and delete the rest."""
+    # If `.venv` was a relative link, it leads nowhere until it is back.
+    if os.path.lexists(OLD_VENV):
         if VENV.exists():
-            shutil.rmtree(VENV)
+            discard(VENV)
         OLD_VENV.rename(VENV)
+    shutil.rmtree(REBUILD, ignore_errors=True)
 
 
 def rebuild(extra: str) -> None:
     """Replace the environment with a new one, or else leave the old one in place."""
     try:
-        VENV.rename(OLD_VENV)
-    except OSError as error:
-        raise OSError(
-            f"{VENV} cannot be renamed ({error.strerror}). Close JupyterLab and any editor or "
-            "terminal that uses it, and run this command in a new terminal, without activating it."
-        ) from error
-    discarded = VENV / "discarded"
-    try:
+        REBUILD.mkdir(exist_ok=True)
+        try:
+            VENV.rename(OLD_VENV)
+        except OSError as error:
+            raise OSError(
+                f"{VENV} cannot be renamed ({error.strerror}). Close JupyterLab and any editor "
+                "or terminal that uses it, and try again in a new terminal, without activating it."
+            ) from error
         install(extra)
-        # Deleting takes a while, and a half-deleted environment must never be put back.
-        OLD_VENV.rename(discarded)
+        discard(OLD_VENV)
+        report(f"Rebuilt {VENV}. If you had added packages to it, install them again.")
     finally:
-        undo_unfinished_rebuild()
-    shutil.rmtree(discarded, ignore_errors=True)
-    report(f"Rebuilt {VENV}. If you had added packages to it, install them again.")
+        clean_up_rebuild()
 
 
 def wait_for_other_starts() -> None:
@@ -184,7 +192,7 @@ def wait_for_other_starts() -> None:
 
 def set_up(extra: str) -> None:
     """Install what is missing, in a new environment if the old one is damaged."""
-    undo_unfinished_rebuild()
+    clean_up_rebuild()
     damage = find_damage() if any(VENV.glob("*")) else ""
     if not damage:
         install(extra)

@@ -76,9 +76,9 @@ class Clone:
         monkeypatch.setenv("PYTHONPATH", "")
 
     def enter(self, root):
-        paths = {"VENV": ".venv", "OLD_VENV": ".venv-old", "PYTHON": ".venv/bin/python", "ROOT": ""}
-        for name, path in paths.items():
-            self.monkeypatch.setattr(start, name, root / path)
+        former = start.ROOT
+        for name in ("ROOT", "VENV", "PYTHON", "REBUILD", "OLD_VENV"):
+            self.monkeypatch.setattr(start, name, root / getattr(start, name).relative_to(former))
 
     def install_packages(self, extra):
         self.installs += 1
@@ -100,6 +100,9 @@ class Clone:
         start.PYTHON.unlink()
         start.PYTHON.symlink_to(start.ROOT / "removed")
 
+    def remove_settings(self):
+        (start.VENV / "pyvenv.cfg").unlink()
+
     def upgrade_python(self):
         library = (start.VENV / LIBRARY).parent
         library.rename(library.with_name("python3.9"))
@@ -112,6 +115,7 @@ DAMAGES = {
     Clone.move: "the clone has moved",
     Clone.copy: "the clone has moved",
     Clone.remove_python: "its Python is gone",
+    Clone.remove_settings: "its Python is gone",
     Clone.upgrade_python: "its Python is gone",
     Clone.interrupt_installation: "an installation was interrupted",
 }
@@ -130,6 +134,10 @@ def clone(empty_clone):
     start.set_up("lab")
     (start.VENV / "mine").touch()
     return empty_clone
+
+
+def refuse(*_):
+    raise PermissionError(13, "Access is denied")
 
 
 def list_files():
@@ -175,7 +183,7 @@ def test_the_next_start_undoes_a_rebuild_that_was_killed(clone, monkeypatch):
     before, clone.error = list_files(), KeyboardInterrupt()
     clone.move()
     with monkeypatch.context() as killed, pytest.raises(KeyboardInterrupt):
-        killed.setattr(start, "undo_unfinished_rebuild", lambda: None)
+        killed.setattr(start, "clean_up_rebuild", lambda: None)
         start.set_up("lab")
     assert (start.OLD_VENV / "mine").exists()
     clone.enter(start.ROOT.rename(home))
@@ -183,19 +191,51 @@ def test_the_next_start_undoes_a_rebuild_that_was_killed(clone, monkeypatch):
     assert list_files() == before
 
 
-def test_a_half_deleted_environment_is_not_put_back(clone, monkeypatch):
+def test_a_half_deleted_environment_is_deleted_by_the_next_start(clone, monkeypatch, capsys):
+    def interrupt(*_, **__):
+        if not start.OLD_VENV.exists() and clone.installs == 2:
+            raise KeyboardInterrupt
+
     clone.move()
-    with monkeypatch.context() as killed:
-        killed.setattr(start.shutil, "rmtree", lambda *_, **__: None)
+    with monkeypatch.context() as killed, pytest.raises(KeyboardInterrupt):
+        killed.setattr(start.shutil, "rmtree", interrupt)
         start.set_up("lab")
+    assert "install them again" in capsys.readouterr().err
     start.set_up("lab")
-    assert clone.installs == 2 and not (start.VENV / "mine").exists()
+    assert clone.installs == 2 and not list(start.ROOT.rglob("mine"))
+
+
+def test_a_backup_that_the_user_made_is_left_alone(clone):
+    shutil.copytree(start.VENV, start.ROOT / ".venv-old", symlinks=True)
+    before = list_files()
+    start.set_up("lab")
+    assert list_files() == before
+
+
+def test_the_target_of_a_linked_environment_is_never_deleted(clone):
+    target = start.VENV.rename(start.ROOT.with_name("elsewhere"))
+    start.VENV.symlink_to("../elsewhere")
+    assert not start.find_damage()
+    clone.interrupt_installation()
+    clone.error = OFFLINE
+    start.set_up("lab")
+    assert start.VENV.samefile(target)
+    clone.error = None
+    start.set_up("lab")
+    assert not start.VENV.is_symlink() and (target / "mine").exists()
+    assert sorted(os.listdir(start.ROOT)) == [".venv", "pyproject.toml"]
+
+
+def test_a_rebuild_in_another_terminal_is_not_half_deleted_on_windows(clone, monkeypatch):
+    start.OLD_VENV.mkdir(parents=True)
+    before = list_files()
+    monkeypatch.setattr(Path, "rename", refuse)
+    with pytest.raises(PermissionError):
+        start.set_up("lab")
+    assert list_files() == before
 
 
 def test_a_folder_that_is_in_use_is_left_alone(clone, monkeypatch, capsys):
-    def refuse(*_):
-        raise PermissionError(13, "Access is denied")
-
     clone.move()
     before = list_files()
     monkeypatch.setattr(Path, "rename", refuse)
@@ -249,6 +289,11 @@ def test_a_second_start_waits_for_the_first(empty_clone):
         line, status = second.stderr.readline(), second.poll()
         os.close(folder)
     assert line.startswith("Waiting") and status is None and second.returncode == 0
+
+
+def test_a_file_system_without_locks_does_not_stop_the_start(empty_clone, monkeypatch):
+    monkeypatch.setattr("fcntl.flock", refuse)
+    start.wait_for_other_starts()
 
 
 def write_wheel(folder):

@@ -13,9 +13,21 @@ from typing import NamedTuple
 
 from kubelab.api.clusterlike import SnapshotLike
 from kubelab.api.helpers.status_conditions import is_ready
-from kubelab.api.objects import Obj, controller_of, get, key_of, labels_of, namespace_of, uid_of
+from kubelab.api.objects import (
+    Obj,
+    controller_of,
+    get,
+    key_of,
+    labels_of,
+    name_of,
+    namespace_of,
+    uid_of,
+)
 from kubelab.api.selectors import compile_selector
-from kubelab.control_plane.controllers.daemon.node_predicates import node_should_run_daemon_pod
+from kubelab.control_plane.controllers.daemon.node_predicates import (
+    get_target_node_name,
+    node_should_run_daemon_pod,
+)
 from kubelab.control_plane.controllers.deployment import rolling
 from kubelab.control_plane.controllers.endpoint.service_pods import get_endpoint_fields
 from kubelab.control_plane.controllers.job.completion import (
@@ -205,8 +217,12 @@ def _measure_stateful_set(objects: Objects, owner: Obj) -> Gauge:
 
 def _measure_daemon_set(objects: Objects, owner: Obj) -> Gauge:
     spec = get(owner, "spec", "template", "spec", default={})
-    nodes = [one for one in objects.list_kind("Node") if node_should_run_daemon_pod(spec, one).run]
+    verdicts = [(one, node_should_run_daemon_pod(spec, one)) for one in objects.list_kind("Node")]
+    nodes = [node for node, verdict in verdicts if verdict.run]
+    # A NoSchedule taint makes a node ineligible but lets its pod stay, so that pod is no gap.
+    tainted = {name_of(node) for node, verdict in verdicts if verdict.stay and not verdict.run}
     pods = [one for one in objects.list_owned("Pod", owner) if is_active(one)]
+    pods = [one for one in pods if get_target_node_name(one) not in tainted]
     return Gauge(_count(nodes), *_split_by_revision(objects, owner, pods))
 
 

@@ -95,6 +95,10 @@ MORE_STORIES = {
         *(apply_workload("DaemonSet"), settle),
         *("set image daemonset db app=nginx:1.27", settle),
     ],
+    "DaemonSet power cut": [
+        *(apply_workload("DaemonSet"), settle),
+        *(lambda c: c.faults.stop_node("node-2"), 60),
+    ],
     "CronJob": ["create cronjob tick --image=busybox --schedule='* * * * *' -- true", 70],
     "failing Job": ["create job bad --image=busybox -- false", 40],
     "autoscaler": ["autoscale deployment web --min=4 --max=6", 20],

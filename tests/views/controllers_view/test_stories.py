@@ -175,6 +175,13 @@ def test_a_controller_without_numbers_says_what_it_saw():
     assert list_lines(step) == [line]
 
 
+def test_a_daemon_pod_that_may_stay_on_a_tainted_node_is_no_gap():
+    cluster, steps = record("DaemonSet power cut")
+    assert "daemonset" not in {row["name"] for step in steps for row in step.frame["rows"]}
+    (row,) = views.controllers(cluster, "daemonset").now().frame["rows"]
+    assert (read_numbers(row), row["action"]) == ((2, 2, 0), "nothing to do")
+
+
 def test_a_refusal_is_drawn_and_its_gap_remains():
     steps = record("quota")[1]
     refusal = next(one for one in steps if "refuses" in one.text)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
@@ -12,7 +12,7 @@ from kubelab.explain.cut import Cut, find_cut
 from kubelab.explain.story import Story
 from kubelab.sim.records.reasons import Hold
 from kubelab.views.controllers_view.gauges import AUTOSCALER, Gauges, Slot, measure_all
-from kubelab.views.controllers_view.loops import OPERATOR, get_outage
+from kubelab.views.controllers_view.loops import OPERATOR, Outage, get_outage
 from kubelab.views.controllers_view.work import Work, get_holder, get_slot, read_chapter
 
 # Enough for every chapter of a story, and for some of its smaller steps.
@@ -20,10 +20,11 @@ MAX_MEASUREMENTS = 40
 
 
 class Scene(NamedTuple):
-    """A chapter with the gauges after it, and with the work and the holds that it tells."""
+    """A chapter with the state after it, and with the work and the holds that it tells."""
 
     chapter: Chapter
     gauges: Gauges
+    outage: Outage
     work: list[Work]
     holds: list[Hold]
 
@@ -33,12 +34,20 @@ class Scene(NamedTuple):
         return [*(one.slot for one in self.work), *held, *list_gaps(self.gauges)]
 
 
+class Script(NamedTuple):
+    """The scenes of one outline, and the chapters that are kept for each `controller` option."""
+
+    outline: object
+    scenes: list[Scene]
+    kept: dict[object, list[Chapter]]
+
+
 class Measurements:
     """The gauges of each story that is still in use, by the versions that they were read from."""
 
     def __init__(self) -> None:
         self.stories: WeakKeyDictionary[Story, dict[object, Gauges]] = WeakKeyDictionary()
-        self.scenes: WeakKeyDictionary[Story, tuple[object, list[Scene]]] = WeakKeyDictionary()
+        self.scripts: WeakKeyDictionary[Story, Script] = WeakKeyDictionary()
 
 
 def list_gaps(gauges: Gauges) -> list[Slot]:
@@ -62,18 +71,23 @@ def measure(cluster: ClusterLike, story: Story, cut: Cut, *, has_system: bool = 
 
 def list_scenes(cluster: ClusterLike, story: Story) -> list[Scene]:
     """Return a scene for each of a story's chapters so far, without a running wait or an ending."""
-    outline, known = story.outline, cluster.caches.of(Measurements).scenes
-    if story not in known or known[story][0] is not outline:
-        count = len(outline.chapters)
-        known[story] = outline, [_build_scene(cluster, story, index) for index in range(count)]
-    return known[story][1]
+    return _get_script(cluster, story).scenes
+
+
+def _get_script(cluster: ClusterLike, story: Story) -> Script:
+    outline, known = story.outline, cluster.caches.of(Measurements).scripts
+    if story not in known or known[story].outline is not outline:
+        scenes = [_build_scene(cluster, story, index) for index in range(len(outline.chapters))]
+        known[story] = Script(outline, scenes, {})
+    return known[story]
 
 
 def _build_scene(cluster: ClusterLike, story: Story, index: int) -> Scene:
     chapters = story.outline.chapters
     chapter, cut = chapters[index], find_cut(cluster.trace, story, chapters, index)
     work = read_chapter(cluster.trace, chapter)
-    return Scene(chapter, measure(cluster, story, cut), work, list_told_holds(chapter))
+    outage = get_outage(cluster, chapter.end)
+    return Scene(chapter, measure(cluster, story, cut), outage, work, list_told_holds(chapter))
 
 
 def list_told_holds(chapter: Chapter) -> list[Hold]:
@@ -98,14 +112,23 @@ def is_shown(slot: Slot, options: Mapping[str, object]) -> bool:
 
 def retell(cluster: ClusterLike, story: Story, options: Mapping[str, object]) -> list[Chapter]:
     """Return the user's actions, the chapters that light or change a row, and the ending."""
-    scenes, kept = list_scenes(cluster, story), list[Chapter]()
+    script, controller = _get_script(cluster, story), options.get("controller")
+    # The player asks several times for each step.
+    if controller not in script.kept:
+        script.kept[controller] = _choose_chapters(script.scenes, options)
+    tails = story.list_chapters(cluster)[len(script.scenes) :]
+    return [*script.kept[controller], *(one for one in tails if _is_always_told(one, options))]
+
+
+def _choose_chapters(scenes: Sequence[Scene], options: Mapping[str, object]) -> list[Chapter]:
+    kept: list[Chapter] = []
     slots: set[Slot] = set()
     before: object = None
     was_lit = False
     for scene in scenes:
         slots.update(one for one in scene.list_slots() if is_shown(one, options))
         readings = {one: one in scene.gauges and scene.gauges[one].reading for one in slots}
-        after = readings, get_outage(cluster, scene.chapter.end)
+        after = readings, scene.outage
         is_lit = any(is_shown(one.slot, options) for one in list_lit_work(scene))
         has_changed = after != before and scene.chapter.kind != WAIT
         # A round that ends where it began still shows that the lit controller has gone on.
@@ -113,8 +136,7 @@ def retell(cluster: ClusterLike, story: Story, options: Mapping[str, object]) ->
         if is_lit or has_changed or _is_always_told(scene.chapter, options):
             kept.append(scene.chapter)
             before, was_lit = after, is_lit or scene.chapter.kind == WAIT
-    tails = story.list_chapters(cluster)[len(scenes) :]
-    return [*kept, *(one for one in tails if _is_always_told(one, options))]
+    return kept
 
 
 def _is_always_told(chapter: Chapter, options: Mapping[str, object]) -> bool:

@@ -29,6 +29,7 @@ from kubelab.views.controllers_view.work import (
     Work,
     get_holder,
     get_slot,
+    group_by_slot,
     read_reconciliation,
     read_step,
 )
@@ -53,7 +54,7 @@ class Cast:
         return self.parts.setdefault(slot, Part(slot))
 
     def add_work(self, work: Iterable[Work]) -> None:
-        for slot, own in _group_by_slot(work).items():
+        for slot, own in group_by_slot(work).items():
             part = self.add(slot)
             if not part.work or part.work[-1].event.id <= own[-1].event.id:
                 part.work, part.held, part.is_answered = own, [], True
@@ -77,16 +78,9 @@ class Cast:
             part.is_answered &= part.has_gap
 
     def light(self, work: Iterable[Work]) -> None:
-        for slot, own in _group_by_slot(work).items():
+        for slot, own in group_by_slot(work).items():
             part = self.add(slot)
             part.lit, part.is_lit = own, True
-
-
-def _group_by_slot(work: Iterable[Work]) -> dict[Slot, list[Work]]:
-    groups: dict[Slot, list[Work]] = {}
-    for one in work:
-        groups.setdefault(one.slot, []).append(one)
-    return groups
 
 
 def follow_story(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from itertools import pairwise
 from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
@@ -13,7 +14,15 @@ from kubelab.explain.story import Story
 from kubelab.sim.records.reasons import Hold
 from kubelab.views.controllers_view.gauges import AUTOSCALER, Gauges, Slot, measure_all
 from kubelab.views.controllers_view.loops import OPERATOR, Outage, get_outage
-from kubelab.views.controllers_view.work import Work, get_holder, get_slot, read_chapter
+from kubelab.views.controllers_view.wording import describe_passes
+from kubelab.views.controllers_view.work import (
+    Work,
+    get_holder,
+    get_pod_verb,
+    get_slot,
+    group_by_slot,
+    read_chapter,
+)
 
 # Enough for every chapter of a story, and for some of its smaller steps.
 MAX_MEASUREMENTS = 40
@@ -78,6 +87,7 @@ def _get_script(cluster: ClusterLike, story: Story) -> Script:
     outline, known = story.outline, cluster.caches.of(Measurements).scripts
     if story not in known or known[story].outline is not outline:
         scenes = [_build_scene(cluster, story, index) for index in range(len(outline.chapters))]
+        scenes[1:] = [_sum_up_passes(scene, before.gauges) for before, scene in pairwise(scenes)]
         known[story] = Script(outline, scenes, {})
     return known[story]
 
@@ -88,6 +98,19 @@ def _build_scene(cluster: ClusterLike, story: Story, index: int) -> Scene:
     work = read_chapter(cluster.trace, chapter)
     outage = get_outage(cluster, chapter.end)
     return Scene(chapter, measure(cluster, story, cut), outage, work, list_told_holds(chapter))
+
+
+def _sum_up_passes(scene: Scene, before: Gauges) -> Scene:
+    """Give the whole gap as the reason if a controller closes it in several reconciliations.
+
+    The row shows that gap, but each reconciliation has recorded only the part that it saw.
+    """
+    for slot, work in group_by_slot(list_lit_work(scene)).items():
+        gauge = before.get(slot)
+        if len(work) > 1 and get_pod_verb(work) and gauge and gauge.has_gap and not gauge.old.value:
+            why = describe_passes(work, gauge.desired.value, gauge.current.value)
+            return scene._replace(chapter=scene.chapter._replace(why=why))
+    return scene
 
 
 def list_told_holds(chapter: Chapter) -> list[Hold]:

@@ -11,7 +11,7 @@ from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Decision, Subject
 from kubelab.views.controllers_view.gauges import AUTOSCALER
-from kubelab.views.controllers_view.work import Work
+from kubelab.views.controllers_view.work import Work, get_pod_verb
 from kubelab.views.core.inspection.decisions import describe_action
 
 NODE_CONTROLLER = "node-lifecycle"
@@ -133,6 +133,9 @@ def describe_work(work: Sequence[Work]) -> str:
         return f"{VERBS[last.decision.reason]} {count_subjects([one.subject for one in work])}"
     if last.decision.reason in ("adopt", "release") and written:
         return f"{last.decision.reason} {count_subjects(written)}"
+    if len(work) > 1 and (verb := get_pod_verb(work)):
+        # A StatefulSet decides about each pod by name.
+        return f"{verb} {count_subjects(written)}"
     if len({one.subject for one in work}) > 1 and written:
         return f"{requests[-1].detail.get('verb')} {count_subjects(written)}"
     return _shorten(_describe_decision(last, last.decision))
@@ -144,9 +147,13 @@ def _describe_pods(verb: str, work: Sequence[Work]) -> str:
     if 0 < sent < count and not work[0].refusal:
         # The other pods are left to later batches, or are refused.
         return f"{verb} {sent} of {pods}"
-    # The reason under the headline then gives the numbers of the first pass only.
-    has_passes = len(work) > 1 and len({one.subject for one in work}) == 1
-    return f"{verb} {pods} in {len(work)} passes" if has_passes else f"{verb} {pods}"
+    return f"{verb} {pods}"
+
+
+def describe_passes(work: Sequence[Work], desired: int, current: int) -> str:
+    """Give the reason for several reconciliations of one object."""
+    gap = f"{name_subject(work[0].subject)} wants {desired} and has {current}"
+    return f"{gap}. The controller closes the gap in {len(work)} reconciliations."
 
 
 def count_pods(work: Sequence[Work]) -> int:

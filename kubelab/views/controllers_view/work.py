@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from itertools import islice
 from typing import NamedTuple
 
@@ -54,6 +55,20 @@ def get_slot(actor: str, subject: Subject) -> Slot:
     if actor.startswith(OPERATOR):
         return Slot(actor, key=subject.key)
     return Slot(actor, subject.kind if actor == COLLECTOR else "")
+
+
+def group_by_slot(work: Iterable[Work]) -> dict[Slot, list[Work]]:
+    groups: dict[Slot, list[Work]] = {}
+    for one in work:
+        groups.setdefault(one.slot, []).append(one)
+    return groups
+
+
+def get_pod_verb(work: Iterable[Work]) -> str:
+    """Return `create` or `delete` if some work does only that to pods, or else an empty string."""
+    details = (request.detail for one in work for request in one.requests)
+    sent = {(one.get("verb"), one.get("kind")) for one in details}
+    return next((verb for verb in ("create", "delete") if sent == {(verb, "Pod")}), "")
 
 
 def get_holder(hold: Hold) -> str:

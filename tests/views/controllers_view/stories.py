@@ -90,6 +90,10 @@ MORE_STORIES = {
         *(apply_workload("StatefulSet", replicas=2), settle),
         *("set image statefulset db app=nginx:1.27", settle),
     ],
+    "StatefulSet pods": [
+        *(apply_workload("StatefulSet", replicas=3, podManagementPolicy="Parallel"), settle),
+        *("delete pod -l app=db --wait=false", settle),
+    ],
     "DaemonSet": [apply_workload("DaemonSet"), settle],
     "DaemonSet update": [
         *(apply_workload("DaemonSet"), settle),

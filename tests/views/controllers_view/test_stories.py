@@ -1,5 +1,6 @@
 """Every step of a story in the controllers view: its numbers, its lit row and what it changes."""
 
+import re
 from itertools import pairwise
 
 import pytest
@@ -25,6 +26,7 @@ from tests.views.truth import Audit
 
 pytestmark = pytest.mark.slow
 ALL = mark_others([*STORIES, *MORE_STORIES, *CAMPUS_STORIES], "sweep", keep=len(STORIES) + 3)
+WANTS = re.compile(r"(\w+ \S+) wants (\d+)(?: pods?)? and has (\d+)")
 
 
 def list_owned(store, kind, owner):
@@ -173,6 +175,24 @@ def test_a_controller_without_numbers_says_what_it_saw():
     step = next(one for one in record("power cut")[1] if "NotReady" in one.text)
     line = "Node controller: node-2, its last heartbeat was 50 s ago, set Ready to Unknown"
     assert list_lines(step) == [line]
+
+
+@pytest.mark.parametrize("name", ALL)
+def test_the_reason_has_the_numbers_of_the_lit_row(name):
+    for step in record(name)[1]:
+        rows = {row["subject"]: row for row in step.frame["rows"] if row["is_lit"]}
+        for subject, desired, current in WANTS.findall(step.text):
+            if subject in rows:
+                wanted, new, old = read_numbers(rows[subject])
+                assert (wanted, new + old) == (int(desired), int(current)), step.text
+
+
+@pytest.mark.parametrize("name", ["all pods", "StatefulSet pods"])
+def test_several_reconciliations_are_told_as_one_gap(name):
+    step = next(one for one in record(name)[1] if "creates 3 new pods" in one.text)
+    (row,) = (one for one in step.frame["rows"] if one["is_lit"])
+    assert (read_numbers(row), row["action"]) == ((3, 0, 0), "create 3 pods")
+    assert "wants 3 and has 0. The controller closes the gap in" in step.text
 
 
 def test_a_daemon_pod_that_may_stay_on_a_tainted_node_is_no_gap():

@@ -172,7 +172,7 @@ def _add_holds(cluster: ClusterLike, cursor: Cursor, told: Sequence[Hold], cast:
     known = {(one.subject, one.reason) for one in told}
     for hold in list_holds(cluster, cursor.event) if cast.parts else ():
         part = cast.parts.get(get_slot(get_holder(hold), hold.subject))
-        if part is None:
+        if part is None or _has_outlasted(part, hold):
             continue
         is_free = not is_secret and cursor.shows != CHAPTER and part.has_gap
         is_told = (hold.subject, hold.reason) in known
@@ -181,3 +181,9 @@ def _add_holds(cluster: ClusterLike, cursor: Cursor, told: Sequence[Hold], cast:
         # A wait has one hold, but also stands for the other objects that wait for the same reason.
         if part.hold and part.hold.reason == hold.reason and not is_system(hold.subject):
             part.held.append(hold.subject)
+
+
+def _has_outlasted(part: Part, hold: Hold) -> bool:
+    """Check whether a controller has acted at the end of a wait, which it has yet to release."""
+    own = (one.event for one in part.work if one.subject == hold.subject)
+    return any(0 < hold.until_ns <= event.ns for event in own)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from kubelab.api.client.reasons import REASONS, fill_decision
+from kubelab.api.client.reasons import REASONS, UPDATES_ENDPOINTS, fill_decision
 from kubelab.explain.records.holds import name_subject
 from kubelab.explain.records.writers import get_decision
 from kubelab.sim.interface.plurals import format_count, join_names
@@ -15,7 +15,7 @@ from kubelab.views.controllers_view.work import Work, get_pod_verb
 from kubelab.views.core.inspection.decisions import describe_action
 
 NODE_CONTROLLER = "node-lifecycle"
-IDLE_TEXT = "nothing to do"
+IDLE_TEXT, UPDATE_TEXT = "nothing to do", "update the endpoints"
 # The captions of the desired and the current value.
 COMPARISON_CAPTIONS = {
     AUTOSCALER: ("replicas needed", "its target has"),
@@ -61,12 +61,29 @@ ACTIONS = {
     "bind-claim": "bind the claim",
     "orphan-dependents": "orphan {count:dependent}",
     "empty-namespace": "delete its content",
+    "find-garbage-pods": "find {count:pod} to delete",
+    "allow-disruptions": "allow {count:disruption}",
+    "delete-storage": "delete its storage",
+    "create-default-object": "create {object}",
+    "repair-default-object": "restore {object}",
+    "delete-certificate-requests": "delete {count:old request}",
+    "mirror-endpoints": "mirror the endpoints",
+    "delete-endpoints": "delete the endpoints",
+    **dict.fromkeys(("create-endpoints", "create-empty-endpoints"), "publish the endpoints"),
+    **{name: UPDATE_TEXT for name, one in REASONS.items() if one.action == UPDATES_ENDPOINTS},
     **dict.fromkeys(("autoscale", "autoscale-down", "autoscale-stabilized"), "scale to {size}"),
 }
+# The pod garbage collector marks a pod as Failed before it deletes it.
+COLLECTIONS = (
+    *("collect-unscheduled-pod", "collect-pod-without-node"),
+    *("collect-out-of-service-pod", "collect-terminated-pod"),
+)
 # The verbs of the decisions that have one object each, several of which a step may tell.
 VERBS = {
     "delete-ownerless": "delete",
     "delete-dependent": "delete",
+    "delete-expired-job": "delete",
+    **dict.fromkeys(COLLECTIONS, "delete"),
     "evict-after-toleration": "evict",
     "evict-intolerant-pod": "evict",
     "evict-pod-without-node": "evict",
@@ -127,6 +144,10 @@ def describe_work(work: Sequence[Work]) -> str:
     if last.actor == NODE_CONTROLLER and {one.kind for one in written} == {"Pod"}:
         # The decision about a node goes on to the node's pods.
         return f"mark {count_subjects(written)} not Ready"
+    if last.decision.reason in COLLECTIONS and {one.detail["verb"] for one in requests} == {
+        "patch"
+    }:
+        return f"mark {count_subjects(written)} Failed"
     if reasons <= CREATIONS or reasons <= DELETIONS:
         return _describe_pods("create" if reasons <= CREATIONS else "delete", work)
     if last.decision.reason in VERBS:
@@ -175,7 +196,7 @@ def _describe_decision(work: Work, decision: Decision) -> str:
 
 def describe_endpoint_change(difference: int) -> str:
     if not difference:
-        return "update the endpoints"
+        return UPDATE_TEXT
     return f"{'add' if difference > 0 else 'remove'} {format_count(abs(difference), 'endpoint')}"
 
 

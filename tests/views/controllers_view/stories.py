@@ -81,6 +81,7 @@ MORE_STORIES = {
     "relabel": ["label pod -l app=web app=other --overwrite", settle],
     "selector": ["set selector service web app=none", settle],
     "drain": ["drain node-2", settle],
+    "deleted node": ["delete node node-2", 70],
     "restart": [stop_manager, delete_pod, 5, lambda c: c.faults.start("controller-manager"), 30],
     "StatefulSet": [
         apply_workload("StatefulSet", replicas=2, volumeClaimTemplates=[CLAIM]),

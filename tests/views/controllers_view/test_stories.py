@@ -6,8 +6,9 @@ from itertools import pairwise
 import pytest
 
 from kubelab import views
+from kubelab.api.client.reasons import REASONS
 from kubelab.explain.chapters.chapter import ENDING, WAIT
-from kubelab.views.controllers_view import lanes
+from kubelab.views.controllers_view import lanes, wording
 from kubelab.views.core.drawing.picture import HEIGHT
 from tests.support import campus
 from tests.support.page import Page
@@ -193,6 +194,26 @@ def test_several_reconciliations_are_told_as_one_gap(name):
     (row,) = (one for one in step.frame["rows"] if one["is_lit"])
     assert (read_numbers(row), row["action"]) == ((3, 0, 0), "create 3 pods")
     assert "wants 3 and has 0. The controller closes the gap in" in step.text
+
+
+def test_the_pods_of_a_deleted_node_are_marked_and_then_deleted():
+    rows = (row for step in record("deleted node")[1] for row in step.frame["rows"])
+    actions = [row["action"] for row in rows if row["name"] == "pod-garbage-collector"]
+    assert actions[:3] == [
+        "waits before it deletes the node's pods",
+        "mark 1 pod Failed",
+        "delete 1 pod",
+    ]
+    assert set(actions[3:]) == {"earlier: delete 1 pod"}
+
+
+def test_an_action_says_what_it_counts():
+    bare = {
+        name
+        for name, reason in REASONS.items()
+        if re.fullmatch(r"\S+ (1|{count})", reason.act) and not reason.noun
+    }
+    assert bare and bare <= {*wording.ACTIONS, *wording.VERBS}
 
 
 def test_a_daemon_pod_that_may_stay_on_a_tainted_node_is_no_gap():

@@ -92,8 +92,9 @@ def follow_story(
 ) -> list[Part]:
     """Return the parts at a cursor, of which those that its headline names are lit."""
     cast, chapter = Cast(options), cursor.chapter
-    # The setup of an incident is the learner's to find out.
-    scenes = [one for one in scenes if one.chapter.end > cluster.history.hidden_until]
+    # The setup of an incident is the learner's to find out, until a headline tells a step of it.
+    if cursor.shows != CHAPTER or cursor.event > cluster.history.hidden_until:
+        scenes = [one for one in scenes if one.chapter.end > cluster.history.hidden_until]
     for scene in scenes:
         if scene.chapter.position < cursor.order and scene.chapter != chapter:
             cast.add_scene(scene)

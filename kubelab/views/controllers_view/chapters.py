@@ -67,7 +67,9 @@ def list_gaps(gauges: Gauges) -> list[Slot]:
 def measure(cluster: ClusterLike, story: Story, cut: Cut, *, has_system: bool = False) -> Gauges:
     """Return the gauges at a cut. Those of kube-system need a story that is about it."""
     told = (one for chapter in story.outline.chapters for one in chapter.milestones)
-    has_system = has_system or any(one.is_system for one in told)
+    # Rows of kube-system would give away where the setup of an incident has been at work.
+    hidden_until = cluster.history.hidden_until
+    has_system = has_system or any(one.is_system and one.event > hidden_until for one in told)
     snapshot = cut.read_store(cluster)
     known = cluster.caches.of(Measurements).stories.setdefault(story, {})
     key = snapshot.revision, tuple(cut.versions.items()), has_system

@@ -27,8 +27,11 @@ def describe_frame(frame: Frame) -> Words:
     """Return the alt text and the table."""
     rows = frame["rows"]
     count = format_count(len({row["name"] for row in rows}), "controller")
+    absence = (
+        "This controller has not acted." if frame["controller"] else "No controller has acted."
+    )
     sentences = [
-        f"The desired and the current state of {count}." if rows else "No controller has acted.",
+        f"The desired and the current state of {count}." if rows else absence,
         "The API server is stopped." if frame["api_stopped"] else "",
         frame["outage"],
         *(f"{describe_row(row)}." for row in rows if _is_news(row)),

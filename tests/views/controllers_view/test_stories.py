@@ -283,6 +283,21 @@ def test_the_setup_of_an_incident_leaves_no_rows_behind():
     assert "Garbage collector" not in repr(views.controllers(cluster))
 
 
+def test_the_rows_do_not_point_to_a_hidden_change_in_kube_system():
+    cluster = play(["delete pod -n kube-system -l k8s-app=kube-dns --wait=false", 20])
+    cluster.history.hidden_until = len(cluster.trace)
+    subjects = [row["subject"] for row in views.controllers(cluster).frame["rows"]]
+    assert subjects == ["Deployment web", "ReplicaSet web-7887448d46", "Service web"]
+
+
+def test_a_headline_about_the_setup_of_an_incident_has_its_row():
+    cluster = record("deletion")[0].fork()
+    cluster.history.hidden_until = len(cluster.trace)
+    step = look(views.controllers(cluster, by="chapter").back().back())
+    assert step.text.startswith("The kubelet")
+    assert list_lines(step) == list_lines(record("deletion")[1][3])
+
+
 @pytest.mark.parametrize("name", ["deletion", "scale", "job", "cascade"])
 def test_a_view_without_arguments_opens_on_the_ending(name):
     cluster, steps = record(name)

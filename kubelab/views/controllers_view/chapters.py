@@ -147,11 +147,11 @@ def retell(cluster: ClusterLike, story: Story, options: Mapping[str, object]) ->
 
 def _choose_chapters(scenes: Sequence[Scene], options: Mapping[str, object]) -> list[Chapter]:
     kept: list[Chapter] = []
-    slots: set[Slot] = set()
+    slots: dict[Slot, None] = {}
     before: object = None
     was_lit = False
     for scene in scenes:
-        slots.update(one for one in scene.list_slots() if is_shown(one, options))
+        slots.update((one, None) for one in scene.list_slots() if is_shown(one, options))
         readings = {one: one in scene.gauges and scene.gauges[one].reading for one in slots}
         after = readings, scene.outage
         is_lit = any(is_shown(one.slot, options) for one in list_lit_work(scene))

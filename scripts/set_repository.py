@@ -21,6 +21,8 @@ FILES = ("README.md", "pyproject.toml", "CITATION.cff", COLAB_NOTEBOOK)
 BADGES = re.compile(r"<!-- badges -->.*?<!-- /badges -->", re.DOTALL)
 # The pages write `URL` for the address, and explain it with this sentence.
 PLACEHOLDER = re.compile(r"(?:(?<=git\+)|(?<=git clone )|(?<=repo=)|(?<=-c ))URL\b|(?<=`)URL(?=`)")
+# Until there is an address, the pages install into one's own Jupyter from the clone.
+CLONE_PATH = "/path/to/clone"
 EXPLANATION = re.compile(r" `URL` is the address of the repository\.".replace(" ", r"\s+"))
 
 
@@ -55,6 +57,7 @@ def fill_in(text: str, url: str, previous: str) -> str:
     """Replace the placeholders in a page, and the URL that an earlier run has written."""
     if previous:
         text = re.sub(rf"{re.escape(previous)}(?!\.?[\w-])", url, text)
+    text = text.replace(f"pip install {CLONE_PATH}", f"pip install git+{url}")
     return PLACEHOLDER.sub(url, EXPLANATION.sub("", text))
 
 

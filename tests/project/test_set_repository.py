@@ -80,6 +80,25 @@ def test_no_placeholder_remains_and_no_picture_is_on_another_host(clone):
     assert read_pages(clone) == text
 
 
+def test_the_first_screen_leads_to_binder_and_installs_with_or_without_an_address(clone):
+    def read_first_screen():
+        text = (clone / "README.md").read_text("utf-8").partition("\n## ")[0]
+        (source,) = re.findall(r"`%pip install (\S+) anywidget matplotlib networkx`", text)
+        (binder,) = re.findall(r"\]\((https://mybinder\.org[^)?]*)", text)
+        assert "URL" not in text
+        return source, binder
+
+    before = read_first_screen()
+    if "\nRepository = " not in (clone / "pyproject.toml").read_text("utf-8"):
+        assert before == ("/path/to/clone", "https://mybinder.org")
+    set_repository("https://github.com/owner/lab", clone)
+    assert read_first_screen() == (
+        "git+https://github.com/owner/lab",
+        f"https://mybinder.org/v2/gh/owner/lab/v{__version__}",
+    )
+    assert "/path/to/clone" not in read_pages(clone)
+
+
 def test_every_link_of_the_package_description_is_absolute_and_has_a_target(clone):
     wheel = pytest.importorskip("hatchling.builders.wheel")
     set_repository("https://github.com/owner/lab", clone)

@@ -35,8 +35,7 @@ Tuple5 = tuple[str, str, int, str, int]
 
 
 class Packet(NamedTuple):
-    """A packet in flight. `kind` is `request`, `get_reply_tuple` or `refused` (a reset or
-    equivalent).
+    """A packet in flight. `kind` is `request`, `reply` or `refused` (a reset or equivalent).
 
     `mark` is the netfilter mark, and `hops` records the path. In a reply, `server` and `pod`
     identify the responder. `request` is the number by which the sender matches the reply to its

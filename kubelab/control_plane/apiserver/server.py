@@ -2,10 +2,9 @@
 
 A request passes through authentication and authorization. `_process_request` then reads the current
 object and runs defaulting, mutating admission, validation, validating admission and storage.
-Nothing
-blocks: when a stage needs etcd or a cache that is not ready, the request is kept in `pending` and
-resumes when the reply arrives. All durable state is in etcd, so a crash loses only watch caches and
-in-flight requests.
+Nothing blocks: when a stage needs etcd or a cache that is not ready, the request is kept in
+`pending` and resumes when the reply arrives. All durable state is in etcd, so a crash loses only
+watch caches and in-flight requests.
 
 A write is a single etcd transaction, conditional on the object's mod_revision. The first attempt
 uses the object in the watch cache. If that is stale, the request is processed again with etcd's

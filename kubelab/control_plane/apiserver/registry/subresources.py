@@ -1,8 +1,7 @@
 """Handlers for subresources.
 
-`handle_status`, `approval` and `resize` use the generic update and patch handlers. This
-module also handles binding, finalize and ephemeral containers, and `HANDLERS` maps each of the
-other
+`status`, `approval` and `resize` use the generic update and patch handlers. This module also
+handles binding, finalize and ephemeral containers, and `HANDLERS` maps each of the other
 subresources to its handler.
 
 Upstream: pkg/registry/apps/*/storage (scale), pkg/registry/core/pod/storage (binding, eviction) and

@@ -1,20 +1,22 @@
 """`kubelab demo`: trace a Deployment from `apply` to its first HTTP response.
 
 The demo applies a Deployment and a Service to a new cluster, then calls the Service by name from
-another pod. Each event on that path is printed with its time and component. Unrelated events, such
-as heartbeats, are only counted.
+another pod. It prints the chapters of both stories, as the map and the DNS view tell them.
 """
 
 from __future__ import annotations
 
 import textwrap
+from collections.abc import Iterable
 from typing import TextIO
 
+from kubelab import views
 from kubelab.cluster.cluster import Cluster
-from kubelab.network.payloads import Hop
+from kubelab.explain.chapters.chapter import Chapter
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
 
+MAX_WIDTH = 100
 WEB = """
 apiVersion: apps/v1
 kind: Deployment
@@ -61,7 +63,7 @@ COLORS = {
 
 
 class EventPrinter:
-    """Prints events, one per line."""
+    """Prints chapters, or single events."""
 
     def __init__(self, out: TextIO, cluster: Cluster) -> None:
         self.out = out
@@ -71,6 +73,17 @@ class EventPrinter:
 
     def print_heading(self, text: str) -> None:
         self.out.write(f"\n{text}\n{'-' * len(text)}\n")
+
+    def print_chapters(self, chapters: Iterable[Chapter]) -> None:
+        """Print each chapter's time and title, with its reason below."""
+        for chapter in chapters:
+            time = f"{(chapter.ns - self.cluster.world.epoch) / 1e9:7.3f} s  "
+            indent = " " * len(time)
+            lines = _wrap(f"{chapter.title}.", time, indent)
+            if self.use_color:
+                lines = [f"\033[1m{line}\033[0m" for line in lines]
+            lines += _wrap(chapter.why, indent, indent)
+            self.out.writelines(f"{line}\n" for line in lines)
 
     def print_event(self, event: Event) -> None:
         seconds = (event.ns - self.cluster.world.epoch) / 1e9
@@ -95,46 +108,23 @@ def run_demo(out: TextIO, *, seed: int = 0) -> int:
     cluster = Cluster(nodes=3, seed=seed)
     cluster.apply(CLIENT)
     cluster.settle()
-    teller = EventPrinter(out, cluster)
+    printer = EventPrinter(out, cluster)
     out.write("Started a cluster with 3 nodes, CoreDNS and a pod named client.\n")
-    start = len(cluster.trace)
-    teller.print_heading("You apply a Deployment with 3 replicas and a Service")
-    out.write(textwrap.indent(WEB.lstrip(), "  "))
+    printer.print_heading("You apply a Deployment with 3 replicas and a Service")
+    out.write(textwrap.indent(WEB.lstrip(), "  ") + "\n")
     cluster.apply(WEB)
     cluster.settle()
-    pods = cluster.list("Pod", "default", {"app": "web"})
-    name = pods[0]["metadata"]["name"]
-    teller.print_heading(f"How your request led to the running pod {name}")
-    teller.print_causes(f"pod/{name}")
-    teller.print_heading("The Service's DNS name, ClusterIP and endpoints")
-    service = cluster.get("Service", "web")
-    out.write(f"  web.default.svc.cluster.local resolves to {service['spec']['clusterIP']}\n")
-    for pod in pods:
-        where = f"{pod['status'].get('podIP')} on {pod['spec'].get('nodeName')}"
-        out.write(f"  endpoint: pod {pod['metadata']['name']} at {where}\n")
-    teller.print_heading("From pod client: curl http://web/")
-    before = len(cluster.trace)
+    printer.print_chapters(views.architecture(cluster).chapters)
+    printer.print_heading("From pod client: curl http://web/")
     exchange = cluster.curl("default/client", "http://web/")
-    for event in cluster.trace[before:]:
-        if get_role(event.target) in ("tools", "resolver", "kernel", "coredns", "runtime"):
-            teller.print_event(event)
-    teller.print_heading("The response and the path that the request took")
-    out.write(f"  {exchange.status} from {exchange.pod}: {exchange.body.strip()}\n")
-    for hop in exchange.hops:
-        out.write(f"    {_format_hop(hop)}\n")
-    total = len(cluster.trace) - start
+    printer.print_chapters(views.dns(cluster).chapters)
     out.write(
-        f"\nThis demo showed {teller.told} of the {total} events since you applied the manifests.\n"
+        "\nRun `kubelab lab` to open the course, and step through such stories with pictures.\n"
     )
-    out.write("Run `kubelab lab` to open the notebooks and step through all of them.\n")
     return 0 if exchange.status == 200 else 1
 
 
-def _format_hop(hop: Hop) -> str:
-    """Format a hop with its node, its rule and any address translation."""
-    chance = f" (probability {hop.probability:.2f})" if hop.probability else ""
-    change = f"{hop.before} becomes {hop.after}" if hop.before != hop.after else hop.after
-    if hop.chain == "DNS":
-        change = f"{hop.before} answers {hop.after or 'with no IPv6 address'}"
-    rule = hop.target or hop.rule
-    return f"{hop.node:<8} {hop.chain:<26} {rule:<30} {change}{chance}"
+def _wrap(text: str, start: str, indent: str) -> list[str]:
+    return textwrap.wrap(
+        text, MAX_WIDTH, initial_indent=start, subsequent_indent=indent, break_on_hyphens=False
+    )

@@ -17,14 +17,20 @@ def test_demo_runs_from_apply_to_response_deterministically() -> None:
     assert demo.run_demo(first, seed=3) == 0 == demo.run_demo(second, seed=3)
     told = first.getvalue()
     assert told == second.getvalue()
-    for part in (
-        "You apply Deployment web with 3 replicas",
-        "web.default.svc.cluster.local resolves to",
+    parts = (
         "  kind: Deployment\n",
+        "You create Deployment web and Service web.",
+        "The ReplicaSet controller creates 3 new pods of web.",
+        "The scheduler spreads 3 new pods",
+        "The EndpointSlice controller adds",
         "From pod client: curl http://web/",
-        "KUBE-SEP-",
-    ):
-        assert part in told
+        "CoreDNS finds Service web",
+        "send the request to pod web-",
+        "The request to web gets HTTP 200.",
+    )
+    positions = [told.index(part) for part in parts]
+    assert positions == sorted(positions)
+    assert max(map(len, told.splitlines())) <= 100
 
 
 @pytest.mark.slow

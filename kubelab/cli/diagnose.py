@@ -43,7 +43,7 @@ def add_commands(commands: Any) -> None:
     """Register the subcommands. Each one sets `run` to its handler."""
     why = commands.add_parser(
         "why",
-        epilog="Examples of names: web, shop/web, deploy/web, node/n1.",
+        epilog="Examples of names: deploy/web, node/n1, and for pods web-0 or shop/web-0.",
     )
     why.add_argument("what", metavar="[NAMESPACE/]POD | KIND/NAME", help="the object to explain")
     other = why.add_mutually_exclusive_group()
@@ -121,7 +121,19 @@ def _get_namespace_in(name: str) -> str:
 
 
 def _run_why(arguments: argparse.Namespace) -> int:
+    from kubelab.api.errors import ApiError
+    from kubelab.tools.kubectl.errors import KubectlError, format_server_error
     from kubelab.tools.oncall import case, coverage, diagnosis, dry_run, recent_changes
+
+    def answer_or_advise(cluster: Cluster, namespace: str) -> object:
+        try:
+            return answer_question(cluster, namespace)
+        except ApiError as error:
+            # A name without a kind is a pod's, but newcomers pass the name of their Deployment.
+            if namesake := diagnosis.find_namesake(cluster, arguments.what, namespace):
+                text = f"{format_server_error(error)}\nDid you mean `kubelab why {namesake}`?"
+                raise KubectlError(text) from None
+            raise
 
     def answer_question(cluster: Cluster, namespace: str) -> Any:
         if not arguments.node and not arguments.changes:
@@ -139,7 +151,7 @@ def _run_why(arguments: argparse.Namespace) -> int:
             return coverage.build_no_answer(arguments.what, reason)
         return dry_run.explain_placement(case.with_scheduler_running(cluster), obj)
 
-    return _run_query(arguments, answer_question)
+    return _run_query(arguments, answer_or_advise)
 
 
 def _run_query(arguments: argparse.Namespace, ask: Callable[[Any, str], Any]) -> int:

@@ -210,8 +210,8 @@ def main(argv: Sequence[str], forward_ports: PortForwarder | None = None) -> int
     except (LookupError, FileNotFoundError):
         looked = ", ".join(loader.get_loading_precedence(kubeconfig))
         sys.stderr.write(
-            "error: no server is configured; pass --server or set KUBECONFIG (looked in "
-            f"{looked})\n"
+            "error: no server is configured; run `kubelab start`, or pass --server or set "
+            f"KUBECONFIG (looked in {looked})\n"
         )
         return 1
     except (ConfigError, OSError) as error:

@@ -51,6 +51,19 @@ def find_object(cluster: ClusterLike, what: str, namespace: str = "") -> tuple[K
     return kind, match
 
 
+def find_namesake(cluster: ClusterLike, what: str, namespace: str = "") -> str:
+    """Return the full name of an object of another kind that has a missing pod's name, if any."""
+    moment = cluster.moment()
+    kind, space, name = _parse_name(moment, what, namespace)
+    if kind.kind != POD or moment.find(kind, name, space) is not None:
+        return ""
+    for other in map(moment.row_of, DIAGNOSES):
+        if moment.find(other, name, space if other.namespaced else "") is not None:
+            is_in_default = space == "default" or not other.namespaced
+            return f"{other.singular}/{name if is_in_default else f'{space}/{name}'}"
+    return ""
+
+
 def explain_why_not_read(cluster: ClusterLike, what: str, namespace: str = "") -> str:
     """Explain why an object that the copy lacks may still exist in the real cluster."""
     facts, moment = coverage.get_import_facts(cluster), cluster.moment()

@@ -187,7 +187,7 @@ def test_missing_server_is_an_error_without_a_traceback(capsys: Any, tmp_path: A
     assert remote.main(["get", "pods", "--kubeconfig", str(tmp_path / "none")]) == 1
     assert remote.main(["get", "pods", "--server", "http://127.0.0.1:1"]) == 1
     err = capsys.readouterr().err
-    assert "pass --server or set KUBECONFIG" in err
+    assert "run `kubelab start`, or pass --server or set KUBECONFIG" in err
     assert "The connection to the server 127.0.0.1:1 was refused" in err
 
 

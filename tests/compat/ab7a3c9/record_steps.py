@@ -24,9 +24,10 @@ ACTIONS = {
     "put": lambda c: c.terminal("etcdctl put color blue"),
     "lookup": lambda c: c.dns.resolve("web", pod="client"),
     "request": lambda c: c.curl("client", "http://web/"),
+    "load": lambda c: (c.load.start("http://web/", rps=10), c.run(30)),
 }
 # These return when they are finished, so there is no unsettled cluster to open a view on.
-IMMEDIATE = ("put", "lookup", "request")
+IMMEDIATE = ("put", "lookup", "request", "load")
 # Each view, with the action that it is opened on.
 VIEWS = {
     "architecture": (views.architecture, "create"),
@@ -36,9 +37,12 @@ VIEWS = {
     "dns-with-name": (lambda c: views.dns(c, pod="client", name="web"), "lookup"),
     "etcd": (views.etcd, "scale"),
     "kubelet": (views.kubelet, "run"),
+    "load": (views.load, "load"),
     "owners": (views.owners, "scale"),
     "raft": (views.raft, "put"),
     "scheduler": (views.scheduler, "create"),
+    "side-by-side": (lambda c: views.side_by_side(boot(1).fork(), c), "scale"),
+    "timeline": (views.timeline, "scale"),
     "traffic": (views.traffic, "request"),
     "traffic-with-url": (lambda c: views.traffic(c, "client", url="http://web/"), "request"),
     "workbench": (views.dashboard, "create"),

@@ -92,7 +92,8 @@ class EndState:
             # The images of an imported cluster do not run, so their readiness says nothing.
             return 0
         if obj["kind"] in ("Job", "Pod"):
-            return int(problem.is_lasting)
+            # A Job's back-off ends by itself, but its retries can go on for more than ten minutes.
+            return int(problem.is_lasting or _has_failed_pods(obj))
         pods = list(filter(inference.is_active, self._case.stored.list_pods(obj)))
         working = len(pods) if self._case.facts is not None else sum(map(self._is_working, pods))
         missing = inference.count_wanted_pods(obj) - working
@@ -102,6 +103,13 @@ class EndState:
     def _is_working(self, pod: Obj) -> bool:
         problem = self._problems.find_for(pod)
         return inference.is_ready(pod) and not (problem and problem.is_lasting)
+
+    def _has_failing_job(self, like: Obj) -> bool:
+        """Check whether an object of another fork is a Job whose pods have failed here too."""
+        if like["kind"] != "Job":
+            return False
+        job = self._end.find(self._end.row_of("Job"), name_of(like), namespace_of(like))
+        return job is not None and _has_failed_pods(job)
 
     def diagnose_worse(
         self, baseline: EndState, explained: Collection[str], most: int
@@ -115,6 +123,8 @@ class EndState:
         for owner, (count, obj, problem) in self._shortfalls.items():
             if owner in baseline._shortfalls and count <= baseline._shortfalls[owner].pods:
                 continue
+            if not problem.is_lasting and baseline._has_failing_job(obj):
+                continue  # The baseline may be in the middle of a retry, which looks healthy.
             about = f"{owner.kind.lower()}/{owner.key}"
             full = self._case.follow(obj) if most and owner.key not in explained else ()
             most -= len(full)
@@ -233,6 +243,10 @@ class EndState:
         order = {kind: place for place, kind in enumerate(MAIN_KINDS)}
         reported = sorted(filter(is_reported, objects), key=lambda obj: order.get(obj["kind"], 99))
         return tuple(map(format_about, reported))
+
+
+def _has_failed_pods(job: Obj) -> bool:
+    return bool(get(job, "status", "failed"))
 
 
 def _is_part(part: Problem, fault: Problem) -> bool:

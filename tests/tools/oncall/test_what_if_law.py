@@ -183,6 +183,25 @@ def test_only_the_changes_own_pods_count_during_a_node_failure():
     assert outcome.last_seconds < 5
 
 
+def test_a_job_that_keeps_retrying_is_unhealthy():
+    outcome = build(False).what_if(commands("create job bad --image=busybox -- false"), 20)
+    assert [one.about for one in outcome.unhealthy] == ["job/default/bad"]
+    assert outcome.has_effect and "exited with code 1" in outcome.text()
+
+
+def test_a_job_that_fails_anyway_is_no_effect_if_its_retries_only_shift():
+    c = build(False).fork()
+    c.kubectl("create job bad --image=busybox -- sh -c 'sleep 20; exit 1'")
+    c.run_until(lambda c: c.get("job/bad")["status"].get("failed"))
+
+    def delay_retry(fork):
+        fork.faults.stop("controller-manager")
+        fork.run(14)
+        fork.faults.start("controller-manager")
+
+    assert not c.what_if(delay_retry, 14).unhealthy
+
+
 def test_what_happens_to_the_original_meanwhile_is_no_effect():
     c = build(False).fork()
     assert not c.what_if(lambda fork: c.kubectl("create configmap late"), 1).has_effect

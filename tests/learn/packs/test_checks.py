@@ -52,6 +52,15 @@ def test_cannot_fails_when_the_permission_is_granted(tmp_path):
     assert run_check(tmp_path, check, grant).saw == "yes"
 
 
+@pytest.mark.slow
+def test_failed_requests_count_after_the_load_has_moved_to_another_url(tmp_path):
+    check = "{that: t, failed_requests: 0%}"
+    app = "kubectl run web --image=nginx --port=80 --expose\nsettle\n"
+    bad, good = (f"load http://{host}/ 10\nskip 3s\n" for host in ("missing", "web"))
+    assert run_check(tmp_path, check, app + good) is None
+    assert "requests fail" in run_check(tmp_path, check, app + bad + good).saw
+
+
 def test_an_ssh_check_fails_when_the_command_fails_with_output(tmp_path):
     check = "{that: t, ssh: node-1 'cat /root/notes'}"
     assert "No such file" in run_check(tmp_path, check, "settle").saw

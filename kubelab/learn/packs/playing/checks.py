@@ -55,7 +55,7 @@ from kubelab.learn.packs.results.verdicts import (
     truncate_value,
 )
 from kubelab.network.podclient import OUTSIDE
-from kubelab.sim.kernel import Event
+from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.links import is_user_client
 from kubelab.sim.running.history import EventLimitReached
 from kubelab.views.core.controls.pauses import TYPING_SECONDS
@@ -690,7 +690,10 @@ def _check_not_forced(runner: Runner, spec: CheckSpec, before: InitialState) -> 
 
 
 def _check_failed_requests(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
-    stats = runner.cluster.load.stats(last=spec.wants["last"] or None)
+    world = runner.cluster.world
+    # Without a period, `stats` would leave out the requests to a load's earlier URLs.
+    whole_run = (world.now - world.epoch) / SECOND + 1
+    stats = runner.cluster.load.stats(last=spec.wants["last"] or whole_run)
     require(stats.requests, "the load", "no requests", "a running load")
     if 100 * stats.errors > spec.what * stats.requests:
         commonest = max(stats.failures, key=lambda failure: failure.requests)

@@ -48,7 +48,7 @@ def build_graph(
         kind, namespace, name = references.parse(cluster.moment(), about, namespace)
         about = "/".join(filter(None, (kind.resource, namespace, name)))
     graph = GRAPHS[what](cluster, about)
-    if what == "owners" and about is None and namespace is not None:
+    if what == "owners" and about is None and namespace:
         graph = _select_namespace(graph, arguments.validate_text(namespace, "namespace", "shop"))
     # networkx displays only a memory address.
     graph._repr_mimebundle_ = partial(_describe_graph, graph)

@@ -67,6 +67,7 @@ def test_a_namespace_selects_its_own_objects(cluster: Any) -> None:
         "ReplicaSet",
     ]
     assert found.number_of_edges() == 2 and not c.graph("owners", namespace="missing")
+    assert list(c.graph("owners", namespace="")) == list(c.graph("owners"))
 
 
 def test_every_owner_reference_is_an_edge(cluster: Any) -> None:

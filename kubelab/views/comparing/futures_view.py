@@ -470,19 +470,12 @@ def describe_frame(data: dict[str, Any]) -> Words:
     )
     if not differing:
         sentence = "The two futures have the same nodes, pods and workloads."
-        return Words(alt=sentence, sentence=sentence, actor="you", is_current=True)
+        return Words(alt=sentence, sentence=sentence, actor="you")
     sentence = f"The two futures differ in {plural(len(differing), 'place')}."
     why = " ".join(
         _describe_difference(row["kind"], row["title"], *row["cells"]) for row in differing[:3]
     )
-    return Words(
-        alt=f"{sentence} {why}",
-        sentence=sentence,
-        why=why,
-        actor="you",
-        tables=(table,),
-        is_current=True,
-    )
+    return Words(alt=f"{sentence} {why}", sentence=sentence, why=why, actor="you", tables=(table,))
 
 
 KIND = Kind(

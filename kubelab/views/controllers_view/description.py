@@ -47,7 +47,8 @@ def describe_frame(frame: Frame) -> Words:
         for row in rows
     )
     table = Table("Controllers", ("controller", "object", "desired", "current", "action"), cells)
-    return Words(alt=" ".join(filter(None, sentences)), tables=(table,) if rows else ())
+    alt = " ".join(filter(None, sentences))
+    return Words(alt=alt, tables=(table,) if rows else (), tells_age=True)
 
 
 def _is_news(row: Row) -> bool:

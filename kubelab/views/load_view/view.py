@@ -185,7 +185,7 @@ def describe_frame(data: Frame) -> Words:
     """Describe the charts for screen readers and for the tables of the picture."""
     if not data["columns"]:
         alt = "The load has no results yet." if data["name"] else "No load is running."
-        return Words(alt=alt, sentence="" if data["name"] else alt, is_current=not data["name"])
+        return Words(alt=alt, sentence="" if data["name"] else alt, tells_age=bool(data["name"]))
     latest = {field: fact["value"] for field, fact in data["latest"].items()}
     median = f"The median latency of the responses was {format_latency(latest['p50'])}. "
     alt = (
@@ -227,7 +227,8 @@ def describe_frame(data: Frame) -> Words:
     return Words(
         alt=alt,
         sentence=data.get("sentence", ""),
-        is_current=bool(data.get("sentence")),
+        # The view's own sentence describes the latest second rather than the step.
+        tells_age=not data.get("sentence"),
         tables=tuple(table for table in tables if table.rows),
     )
 

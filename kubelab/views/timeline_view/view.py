@@ -299,6 +299,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
         alt=alt or hint,
         sentence=data.get("sentence", hint),
         tables=tuple(table for table in tables if table.rows),
+        tells_age=True,
     )
 
 

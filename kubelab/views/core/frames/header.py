@@ -211,7 +211,7 @@ def describe_step(view: View, words: Words, *, is_preview: bool = False) -> dict
     """Describe what happened in the current step, and why."""
     description = describe_words(view.cluster, view.cursor.focus, words, view.by)
     is_stage = moves.shows_stage(view)
-    can_be_old = not (words.is_current or view.player.is_between_steps)
+    can_be_old = is_stage or words.tells_age
     age = headline.describe_age(view) if can_be_old and not is_preview else ""
     fault = headline.describe_later_fault(view) if is_stage and not is_preview else ""
     is_success = is_stage and not is_preview and "tone" not in description

@@ -90,8 +90,8 @@ class Words:
     summary: str = ""
     # Whether `result` or `why` also explains the story's chapter, and not only a step.
     explains_story: bool = False
-    # Whether `sentence` describes the moment on the clock, so that the step's age does not apply.
-    is_current: bool = False
+    # Whether the picture has moved on since the step, so that the headline gives the step's age.
+    tells_age: bool = False
 
 
 plural = format_count

@@ -88,7 +88,7 @@ class Prober:
         """Return the connections that were tested, and what was left out."""
         story = self.story
         has_faults_left = self.is_repair and story.now.problems.faults
-        if not (_may_affect_clients(story) or has_faults_left):
+        if not (story.now.problems.has_api and (_may_affect_clients(story) or has_faults_left)):
             return Clients()
         clients, ports = self._list_clients(), self._list_ports()
         if obstacle := forks.find_obstacle(story.cluster):

@@ -18,9 +18,11 @@ from kubelab.explain import raft as story
 from kubelab.explain.captions import Caption
 from kubelab.explain.chapters.chapter import STATE, STEP
 from kubelab.explain.past import inspect_at
+from kubelab.explain.records.actions import has_actions
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
 from kubelab.views.comparing import sweeps
+from kubelab.views.core.arguments import require_cluster
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.controls.dispatch import show_action
 from kubelab.views.core.cursor import Cursor
@@ -78,7 +80,7 @@ def raft(
         beats: Whether steps by message include heartbeats, and the cluster's own writes.
         by: The size of a step: `message`, `decision`, `chapter` or `outcome`, or `sweep` to
             compare alternatives. By default, the buttons step by chapter, and `step` by message.
-            With `beats`, both step by message.
+            Both step by message with `beats`, and in an `EtcdCluster` that has only been started.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 
@@ -91,8 +93,9 @@ def raft(
     Example:
         >>> view = views.raft(c).back()
     """
-    if beats and by is None:
-        # No chapter tells a heartbeat.
+    is_alone = "apiserver-1" not in require_cluster(cluster).world.components
+    if by is None and (beats or (is_alone and not has_actions(cluster, 0))):
+        # No chapter tells a heartbeat, or how the members of a new cluster hold their election.
         by = "message"
     return View(cluster, KIND, {"beats": beats}, by=by, play=play, projector=projector)
 

@@ -10,6 +10,7 @@ from random import Random
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.control_plane.etcd import EtcdCluster
 from tests.support.page import Page
 from tests.support.tiers import mark_others
 
@@ -228,3 +229,26 @@ def test_a_redraw_keeps_the_step_that_python_has_taken():
     view.replay().step(2)
     told = page.headline
     assert page.press("fit", width=700) == page.press("select", kind="", name="") == told
+
+
+def start_members():
+    members = EtcdCluster(members=3, seed=0)
+    members.run(3)
+    return members
+
+
+@pytest.mark.parametrize("name", ["raft", "etcd"])
+def test_a_fault_in_a_standalone_etcd_is_a_story_that_ends(name):
+    members = start_members()
+    members.faults.stop("etcd-3")
+    members.run(5)
+    steps = Buttons(getattr(views, name)(members)).replay()
+    assert steps[0] == "You stop etcd-3." and "etcd-2 is elected as the etcd leader." in steps
+
+
+def test_the_buttons_lead_through_the_first_election_of_a_standalone_etcd():
+    view = views.raft(EtcdCluster(members=3, seed=0))
+    page = Buttons(view)
+    headlines = [page.press("step") for _ in range(MAX_STEPS)]
+    assert any("pre-vote" in one for one in headlines)
+    assert any(member["role"] == "leader" for member in view.frame["members"])

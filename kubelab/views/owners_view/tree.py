@@ -157,7 +157,12 @@ def _choose_layout(data: Row, width: float) -> tuple[TreeLayout, int]:
     choices += [(everything, SMALL, 1, count) for count in range(8, 0, -1)]
     if any(map(_is_past, rows)):
         # The details of the objects that exist are worth more than the places of the others.
-        current = arrange(row for row in rows if not _is_past(row))
+        homes = {row["home"] for row in rows if not _is_past(row)}
+        current = arrange(
+            row
+            for row in rows
+            if not _is_past(row) or get_card_key(row["kind"], row["name"]) in homes
+        )
         choices[2:2] = [(current, pitch, siblings, 9) for pitch, siblings in SIZES[:2]]
     for roots, pitch, siblings, trees in choices:
         layout = TreeLayout(width, 4 if data["services"] else 3, siblings)

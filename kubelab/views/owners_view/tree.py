@@ -276,8 +276,9 @@ def _draw_slot(picture: Picture, data: Row, slot: Slot, y: float, h: float) -> P
         *box,
         draw_object(row, slot.w, h, tone, state) + _draw_details(lines, slot.w, h, tone, state),
         stands_for=("apiserver-*",),
-        kind=row["kind"],
-        name=row["name"],
+        # As on the map, an object that is gone cannot be selected.
+        kind="" if _is_past(row) else row["kind"],
+        name="" if _is_past(row) else row["name"],
         state=state,
         glides=True,
         event=data["event"] if row["changed"] else None,

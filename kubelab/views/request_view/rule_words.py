@@ -45,7 +45,9 @@ def _describe_update(update: Update) -> tuple[str, str]:
         return f"adds {article}{_name_rules(new - old)}", news
     if new < old:
         return f"removes the {_name_rules(old - new)}", news
-    return f"rewrites the rules for {name}", "a change to its endpoints"
+    if len(old - new) == len(new - old) == 1:
+        return f"replaces the {_name_rules(old - new)} with one for {min(new - old)}", news
+    return f"rewrites the rules for {name}", news
 
 
 def _name_rules(addresses: set[str]) -> str:

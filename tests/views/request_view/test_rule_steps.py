@@ -150,6 +150,20 @@ def test_a_new_pod_reaches_the_rules_through_the_endpoint_slice():
     ]
 
 
+def test_one_sync_that_swaps_an_endpoint_names_both_addresses():
+    c = act(*CHANGES["scale"])
+    # This sync makes the next one wait for a second, in which the pod is replaced.
+    c.kubectl("expose deployment web --name=front --port=80")
+    c.settle()
+    old = c.list("Pod", selector="app=web")
+    c.delete("Pod", old[0]["metadata"]["name"])
+    c.settle()
+    (new,) = (pod for pod in c.list("Pod", selector="app=web") if pod not in old)
+    addresses = old[0]["status"]["podIP"], new["status"]["podIP"]
+    text = "replaces the rule for {} with one for {}".format(*addresses)
+    assert_in_order(read_headlines(views.traffic(c, "client", URL)), text)
+
+
 def test_an_unfinished_story_has_the_same_steps():
     c = act()
     c.kubectl(CHANGES["scale"][0])

@@ -143,6 +143,10 @@ def iter_rows(rows: list[Row]) -> Iterator[Row]:
         yield from iter_rows(row.get("children", []))
 
 
+def _list_services(data: Row) -> list[Row]:
+    return [*data["services"], *data["gone_services"]]
+
+
 def _count_rows(rows: list[Row]) -> Fact:
     """Count the objects that some rows represent. Placeholders exist only after the step."""
     names = (cite_name(row.get("kind", "Service"), row["name"], row["read_at"]) for row in rows)
@@ -165,7 +169,7 @@ def _choose_layout(data: Row, width: float) -> tuple[TreeLayout, int]:
         )
         choices[2:2] = [(current, pitch, siblings, 9) for pitch, siblings in SIZES[:2]]
     for roots, pitch, siblings, trees in choices:
-        layout = TreeLayout(width, 4 if data["services"] else 3, siblings)
+        layout = TreeLayout(width, 4 if _list_services(data) else 3, siblings)
         layout.place(roots, trees)
         lines = layout.slots[-1].line + 1 if layout.slots else 0
         if layout.is_narrow or TOP + lines * pitch <= HEIGHT + 4:
@@ -174,7 +178,7 @@ def _choose_layout(data: Row, width: float) -> tuple[TreeLayout, int]:
 
 
 def draw(data: Row, width: float) -> Picture:
-    if not (data["trees"] or data["gone"] or data["services"] or data["who"]):
+    if not (data["trees"] or data["gone"] or _list_services(data) or data["who"]):
         where = f"in namespace {data['namespace']}" if data["namespace"] else "here"
         hint = f"There are no workloads {where} yet. Add an app first."
         return diagram.draw_empty_picture(hint, width)
@@ -291,7 +295,8 @@ def _describe_object(data: Row, row: Row, room: float) -> str:
     """Give an owner's status, or a pod's status and labels, as far as they fit."""
     parts = [row["word"], row["revision"] and f"revision {row['revision']}"]
     if row["kind"] == "Pod":
-        keys = {label.partition("=")[0] for one in data["services"] for label, _ in one["selector"]}
+        selectors = (one["selector"] for one in _list_services(data))
+        keys = {label.partition("=")[0] for selector in selectors for label, _ in selector}
         labels = [label for label in row["labels"] if not label.startswith(GENERATED_LABELS)]
         selected = [one for one in labels if one in row["fresh"] or one.partition("=")[0] in keys]
         parts = sorted(
@@ -324,6 +329,8 @@ def _summarize_rows(rows: list[Row]) -> tuple[str, tuple[Fact, ...]]:
 
 def _describe_service(service: Row, *, is_small: bool) -> list[str]:
     """Return the lines of a Service's card, which is never small if it selects nothing."""
+    if service.get("is_gone"):
+        return [service["short"]] if is_small else [service["short"], service["word"]]
     selector = [f"selects {label}" for label, _ in service["selector"][:3]]
     if service["fits"]:
         status = f"{service['ready']} of {service['endpoints']} endpoints ready"
@@ -350,7 +357,9 @@ def _draw_services(
     def measure(service: Row) -> float:
         return SMALL + 19 * len(_describe_service(service, is_small=is_small)[1:])
 
-    services = [one | {"state": "ready" if one["fits"] else "failed"} for one in data["services"]]
+    services = [
+        {"state": "ready" if one["fits"] else "failed"} | one for one in _list_services(data)
+    ]
     services.sort(key=find_position)
     for most in range(9, -1, -1):
         shown, folded = _split_rows(services, most)
@@ -368,8 +377,8 @@ def _draw_services(
             start = _draw_service(picture, data, service, lines, (x, y, w, h - 5))
             bend = w + 8 + 3 * number if layout.is_narrow else x - 8 - 3 * (number % 4)
             start = (w, start[1]) if layout.is_narrow else start
-            lost = find_cards(service, service["lost"])
-            for key, card in (lost | (matching := find_cards(service, service["fits"]))).items():
+            lost, matching = (find_cards(service, service[name]) for name in ("lost", "fits"))
+            for key, card in () if service.get("is_gone") else (lost | matching).items():
                 end = get_port(card, "right")
                 body = _draw_line([start, (bend, start[1]), (bend, end[1]), end], "4 3")
                 if key not in matching:
@@ -387,7 +396,8 @@ def _draw_service(
 ) -> diagram.Point:
     """Draw a Service's card, and return the point where its lines start."""
     x, y, w, h = box
-    state = "working" if service["fits"] and not service["ready"] else service["state"]
+    state = service["state"]
+    state = "working" if state == "ready" and not service["ready"] else state
     tone = service.get("writer", "")
     shade = "alarm" if state == "failed" else tone
     fill, stroke = diagram.get_tint(shade), diagram.get_deep_shade(shade or "edge")
@@ -401,12 +411,12 @@ def _draw_service(
         h,
         body + _draw_details(lines[1:], w, h, tone, state),
         stands_for=("apiserver-*",),
-        kind="Service",
-        name=service["name"],
+        kind="" if service.get("is_gone") else "Service",
+        name="" if service.get("is_gone") else service["name"],
         state=state,
         event=data["event"] if service["changed"] else None,
         label=f"Service {', '.join(_describe_service(service, is_small=False))}",
-        facts=tuple(service["facts"]),
+        facts=() if service.get("is_gone") else tuple(service["facts"]),
     )
     return x, y + min(h / 2, (LARGE - 5) / 2)
 
@@ -473,6 +483,6 @@ def _draw_top_row(
         headings = ("Workloads", "", "Their pods", "Services that select them")
         body = "".join(
             diagram.draw_heading(column * layout.pitch + 8, 26, heading, layout.card_width)
-            for column, heading in enumerate(headings[: 4 if data["services"] else 3])
+            for column, heading in enumerate(headings[: 4 if _list_services(data) else 3])
         )
         picture.add("headings", 0, 0, body)

@@ -79,6 +79,7 @@ SYSTEM = "kube-system"
 SEARCH_THRESHOLD = 20
 # A chapter marks all of its objects, but only this many of its writes can have an arrow.
 MAX_READ_WRITES = 40
+CARD_LISTS = ("trees", "gone", "services", "gone_services")
 GONE_ROW = {"state": "leaving", "word": "deleted", "mark": GONE, "is_gone": True}
 REVISION_ANNOTATION = "deployment.kubernetes.io/revision"
 # The desired and the achieved count of the kinds that do not simply have replicas.
@@ -190,7 +191,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         previous = _read_objects(earlier, options, selected, [], earlier.cut.end)
     colors = get_workload_colors(cluster, cursor.event)
     for objects in filter(None, (seen, previous)):
-        _add_tones([*objects["trees"], *objects["gone"], *objects["services"]], colors)
+        _add_tones([row for name in CARD_LISTS for row in objects[name]], colors)
         _mark_dead_pods(objects["trees"], moment, Outages(cluster, cursor.event))
     return {
         "revision": moment.revision,
@@ -205,7 +206,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
 
 
 def _iter_cards(seen: tree.Row) -> Iterator[tree.Row]:
-    return tree.iter_rows([*seen["trees"], *seen["gone"], *seen["services"]])
+    return tree.iter_rows([row for name in CARD_LISTS for row in seen[name]])
 
 
 def _add_tones(rows: list[dict[str, Any]], colors: WorkloadColors) -> None:
@@ -366,6 +367,23 @@ def _list_owned(
     return [*objects, *list_other_owners(snapshot, objects)]
 
 
+def _list_services(
+    snapshot: SnapshotLike, namespace: str | None, deleted: Sequence[Obj] = ()
+) -> list[Obj]:
+    services = _list_objects(snapshot, "Service", namespace, deleted)
+    return [one for one in services if get(one, "spec", "selector")]
+
+
+def _list_gone_services(story: StoryState, namespace: str | None, shown: list[Obj]) -> list[Obj]:
+    """List the Services that earlier steps have deleted, which keep their cards."""
+    if not story.has_begun:
+        return []
+    present = set(map(places.identify, shown))
+    originals = _list_services(story.cluster.at(event=story.origin), namespace)
+    gone = [one for one in originals if places.identify(one) not in present]
+    return [one for one in gone if story.tells(places.identify(one))]
+
+
 def _read_objects(
     story: StoryState,
     options: dict[str, Any],
@@ -407,11 +425,17 @@ def _read_objects(
     pods = _list_objects(moment, "Pod", namespace)
     former = [obj for obj in (*originals, *deleted) if obj["kind"] == "Pod"]
     slices = _list_objects(moment, "EndpointSlice", namespace, deleted)
-    stored = _list_objects(moment, "Service", namespace, deleted)
-    stored = [svc for svc in stored if get(svc, "spec", "selector")]
+    stored = _list_services(moment, namespace, deleted)
     nearby = Surroundings(pods, former, stored, slices)
-    services = [_describe_service(svc, nearby, steps, event) for svc in stored]
+    services = [
+        _describe_service(svc, nearby, steps, event) | (GONE_ROW if svc in deleted else {})
+        for svc in stored
+    ]
     _add_marks([*trees, *services], story)
+    gone_services = [
+        _describe_service(svc, nearby, steps, story.origin) | GONE_ROW
+        for svc in _list_gone_services(story, namespace, stored)
+    ]
     by_name = {places.identify(obj): obj for obj in (*originals, *objects)}
     present = {Subject(row["kind"], row["name"]) for row in tree.iter_rows(trees)}
     gone = [
@@ -427,6 +451,7 @@ def _read_objects(
         trees, services = _filter_related(thing_kind, name, trees, services)
         homes = {places.get_card_key(row["kind"], row["name"]) for row in tree.iter_rows(trees)}
         gone = [row for row in gone if row["home"] in homes]
+        gone_services = [row for row in gone_services if row["name"] == name]
     return {
         "hits": hits,
         "many": len(objects) > SEARCH_THRESHOLD,
@@ -434,6 +459,7 @@ def _read_objects(
         "trees": trees,
         "gone": gone,
         "services": services,
+        "gone_services": gone_services,
     }
 
 
@@ -451,7 +477,7 @@ def build_frame_before_step(data: dict[str, Any]) -> dict[str, Any] | None:
             earlier |= {"home": row["home"], "children": list(map(get_earlier, row["children"]))}
         return earlier
 
-    cards = {name: list(map(get_earlier, data[name])) for name in ("trees", "gone", "services")}
+    cards = {name: list(map(get_earlier, data[name])) for name in CARD_LISTS}
     return {**data, **previous, **cards, "was": None, "still": True}
 
 
@@ -548,6 +574,8 @@ def _describe_state(kind: str, obj: Any) -> tuple[str, str]:
     ready = get(obj, "status", "numberReady", default=ready)
     ready = get(obj, "status", "succeeded", default=ready) if kind == "Job" else ready
     word = f"{ready} of {desired} ready" if desired is not None else ""
+    if desired is not None and ready > desired:
+        word = f"{ready} ready, wants {desired}"
     word = word.replace("ready", "done") if kind == "Job" else word
     state = "ready" if desired is None or ready == desired else "working"
     if get(obj, "metadata", "deletionTimestamp"):

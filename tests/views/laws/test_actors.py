@@ -26,6 +26,7 @@ ACTIONS = {name: act for name, (act, _) in stories.STORIES.items()} | {
     "foreground": stories.run("delete deployment web --cascade=foreground --wait=false"),
     "orphan": stories.run("delete deployment web --cascade=orphan --wait=false"),
     "relabel": stories.run("label pod -l app=web app=old --overwrite"),
+    "unexpose": stories.run("delete service web"),
     "expose": stories.run("expose deployment web --name=front --port=80 --type=NodePort"),
 }
 PREPARED = {build.__name__: build for build in stories.PREPARED_STORIES}
@@ -89,8 +90,8 @@ def check_cards_stay(steps):
     for before, after in pairwise(steps):
         # A pod that is adopted joins its owner, and the first Service needs a column.
         kinds = {one.kind for one in after.cursor.chapter.milestones}
-        has_same_columns = bool(before.frame["services"]) == bool(after.frame["services"])
-        if MilestoneKind.ADOPTED not in kinds and has_same_columns:
+        adds_column = after.frame["services"] and not before.frame["services"]
+        if MilestoneKind.ADOPTED not in kinds and not adds_column:
             old, new = list_cards(before), list_cards(after)
             kept = [one for one in old.items() if one[0] in new]
             assert kept == [one for one in new.items() if one[0] in old], after.words
@@ -104,7 +105,10 @@ def check_subjects_are_marked(steps):
 
 
 @pytest.mark.parametrize(
-    "name", mark_others([*ACTIONS, *PREPARED], "sweep", keep=["cascade", "rollout", "crash loop"])
+    "name",
+    mark_others(
+        [*ACTIONS, *PREPARED], "sweep", keep=["cascade", "rollout", "crash loop", "unexpose"]
+    ),
 )
 def test_whoever_is_marked_as_acting_is_named(name):
     cluster = play(name)

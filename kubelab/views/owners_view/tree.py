@@ -42,7 +42,8 @@ TOP, COLUMN_GAP, INDENT, LINE_HEIGHT = 38, 24, 16, 17
 GUTTER = 40
 LARGE, MEDIUM, SMALL = 48, 42, 29
 # The distance between cards and the number of siblings to show, until one choice fits.
-SIZES = ((LARGE, 5), (MEDIUM, 5), (SMALL, 5), (SMALL, 3), (SMALL, 2), (SMALL, 1))
+SIZES = ((LARGE, 5), (MEDIUM, 5), (SMALL, 5), (SMALL, 3), (SMALL, 2))
+MAX_TREES = 9
 SETTLED = ("ready", "stopped")
 # Prefixes of the labels that controllers add automatically.
 GENERATED_LABELS = (
@@ -67,11 +68,20 @@ class Slot(NamedTuple):
     owner: str
 
 
+class Detail(NamedTuple):
+    """How much to show. An owner in the story can have more dependents than the others."""
+
+    pitch: int
+    siblings: int
+    trees: int = MAX_TREES
+    told_siblings: int = 0
+
+
 class TreeLayout:
     """The slots of trees in which each owner shows a number of its dependents."""
 
-    def __init__(self, width: float, columns: int, siblings: int) -> None:
-        self.is_narrow, self.siblings = width < STACK_BELOW, siblings
+    def __init__(self, width: float, columns: int, detail: Detail) -> None:
+        self.is_narrow, self.detail = width < STACK_BELOW, detail
         self.pitch = (width + COLUMN_GAP) / columns
         self.card_width = width - GUTTER if self.is_narrow else self.pitch - COLUMN_GAP
         self.slots: list[Slot] = []
@@ -81,7 +91,8 @@ class TreeLayout:
         shown, folded = _split_rows(rows, most)
         for row in shown:
             slot = self._add_slot(get_card_key(row["kind"], row["name"]), [row], owner)
-            self.place(row["children"], self.siblings, slot)
+            told = self.detail.told_siblings if _is_told(row) else 0
+            self.place(row["children"], max(self.detail.siblings, told), slot)
         if folded:
             self._add_slot(f"more/{owner.key if owner else ''}", folded, owner)
 
@@ -118,7 +129,7 @@ def _rank_row(row: Row, is_sole_change: bool) -> tuple[bool, ...]:
     family = [one.get("drawn_as", one) for one in iter_rows([row])]
     own, is_pod = family[0], row.get("kind") == "Pod"
     is_changed = any(one["changed"] for one in family)
-    is_told = any(one["mark"] for one in family)
+    is_told = _is_told(row)
     state = own.get("state", row["state"])
     return (
         not row.get("hit"),
@@ -128,6 +139,12 @@ def _rank_row(row: Row, is_sole_change: bool) -> tuple[bool, ...]:
         not is_told,
         not is_told and state in SETTLED,
     )
+
+
+def _is_told(row: Row) -> bool:
+    """Check whether the story has changed an object or one of its dependents."""
+    family = (one.get("drawn_as", one) for one in iter_rows([row]))
+    return any(one["mark"] for one in family)
 
 
 def _is_past(row: Row) -> bool:
@@ -157,8 +174,12 @@ def _choose_layout(data: Row, width: float) -> tuple[TreeLayout, int]:
     """Return the most detailed layout that fits, and the distance between its cards."""
     rows = list(iter_rows([*data["trees"], *data["gone"]]))
     everything = arrange(rows)
-    choices = [(everything, pitch, siblings, 9) for pitch, siblings in SIZES]
-    choices += [(everything, SMALL, 1, count) for count in range(8, 0, -1)]
+    details = [Detail(*size) for size in SIZES]
+    # In a large app, the workloads that the story leaves alone make room for its pods.
+    if told := sum(map(_is_told, everything)):
+        details += [Detail(SMALL, 1, count, 3) for count in range(MAX_TREES, told - 1, -1)]
+    details += [Detail(SMALL, 1, count) for count in range(MAX_TREES, 0, -1)]
+    choices = [(everything, detail) for detail in details]
     if any(map(_is_past, rows)):
         # The details of the objects that exist are worth more than the places of the others.
         homes = {row["home"] for row in rows if not _is_past(row)}
@@ -167,14 +188,14 @@ def _choose_layout(data: Row, width: float) -> tuple[TreeLayout, int]:
             for row in rows
             if not _is_past(row) or get_card_key(row["kind"], row["name"]) in homes
         )
-        choices[2:2] = [(current, pitch, siblings, 9) for pitch, siblings in SIZES[:2]]
-    for roots, pitch, siblings, trees in choices:
-        layout = TreeLayout(width, 4 if _list_services(data) else 3, siblings)
-        layout.place(roots, trees)
+        choices[2:2] = [(current, detail) for detail in details[:2]]
+    for roots, detail in choices:
+        layout = TreeLayout(width, 4 if _list_services(data) else 3, detail)
+        layout.place(roots, detail.trees)
         lines = layout.slots[-1].line + 1 if layout.slots else 0
-        if layout.is_narrow or TOP + lines * pitch <= HEIGHT + 4:
+        if layout.is_narrow or TOP + lines * detail.pitch <= HEIGHT + 4:
             break
-    return layout, pitch
+    return layout, detail.pitch
 
 
 def draw(data: Row, width: float) -> Picture:

@@ -254,3 +254,16 @@ def test_replicas_whose_names_end_alike_are_abbreviated_differently() -> None:
     with use_names_of(cluster):
         drawn = "".join(one.body for w in range(140, 260, 4) for one in tree.draw(frame, w).pieces)
     assert "…dk7<" in drawn and "…fk7<" in drawn and "…k7<" not in drawn
+
+
+@pytest.mark.slow
+def test_the_other_apps_make_room_for_the_pods_of_the_story() -> None:
+    cluster = Cluster(nodes=0, dns=False)
+    for number in range(12):
+        cluster.kubectl(f"create deployment app-{number} --image=nginx")
+    cluster.run(10)
+    cluster.kubectl("scale deployment app-11 --replicas=3")
+    cluster.run(1)
+    pods = [pod["metadata"]["name"] for pod in cluster.list("Pod", selector="app=app-11")]
+    picture = views.owners(cluster).picture()
+    assert len(pods) == 3 and all(picture.piece(f"own/Pod/default/{name}") for name in pods)

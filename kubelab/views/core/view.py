@@ -914,11 +914,13 @@ class View(Nesting, PublicApi):
             return self.open_tab.told
         self.player.catch_up()
         cursor = self.cursor
-        if self.by in (BY_CHAPTER, SWEEP):
+        # Even with smaller steps, a tab can show a chapter, such as the action or the ending.
+        is_chapter = self.is_tab and cursor.chapter is not None
+        if self.by in (BY_CHAPTER, SWEEP) or is_chapter:
             sentence = self.state()["head"]["sentence"]["text"]
         else:
             sentence = self._describe_step(cursor._replace(shows=STEP), self.by)["text"]
-        if self.by != BY_CHAPTER:
+        if self.by != BY_CHAPTER and not is_chapter:
             cursor = cursor._replace(event=cursor.focus or cursor.event, ns=0)
         return f"{causes.format_clock(self.cluster, cursor)}  {sentence}"
 

@@ -72,7 +72,11 @@ def _create_view(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
 
     kind, name = get_desk(cluster).selection or ("", "")
     if tab == "why":
-        return answers.open_explanation(cluster, cursor) or views.timeline(cluster)
+        view = answers.open_explanation(cluster, cursor) or views.timeline(cluster)
+        if view.kind.has_chapters and not view.desk.experiment:
+            # The tab opens on the decision that explains the item, and only then steps by chapter.
+            view.player.button_size, view.player.python_by = Size(BY_CHAPTER), view.by
+        return view
     openers: dict[str, Callable[[ClusterLike], View]] = {
         "traffic": views.load,
         "request": partial(_open_request, kind=kind, name=name),
@@ -105,7 +109,7 @@ def choose_python_size(view: View, tab: str, by: str | None) -> Size:
     """Return the size in which a workbench's methods move a tab, given its argument `by`."""
     if by == BY_CHAPTER or view.desk.experiment or view.player.button_size.by != BY_CHAPTER:
         return view.player.python_size
-    return Size(by or ("decision" if tab in ("owners", "controllers") else "message"))
+    return Size(by or ("decision" if tab in ("owners", "controllers", "why") else "message"))
 
 
 def _get_question_options(view: View, tab: str) -> Mapping[str, object]:

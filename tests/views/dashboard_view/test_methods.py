@@ -41,6 +41,28 @@ def test_the_page_shows_the_step_that_python_takes(tab, size, tmp_path):
     assert bench.open_tab.by == "chapter"
 
 
+@pytest.mark.parametrize("tab", ["map", "etcd", "node"])
+def test_the_workbench_tells_the_ending_and_the_action_that_its_tab_shows(tab):
+    bench = deploy().show().select("tab", tab).step()
+    page = Page(bench)
+    for move in (bench.end, bench.replay):
+        move()
+        assert page.head["sentence"]["what"].rstrip(".") in bench.told
+
+
+def test_the_why_tab_opens_on_its_answer_and_steps_by_chapter():
+    c = fork_settled(3)
+    c.kubectl("run bad --image=nosuch")
+    c.run(4)
+    bench = c.show().select("Pod", "default/bad").select("tab", "why")
+    page = Page(bench)
+    assert "nosuch cannot be pulled" in page.head["sentence"]["what"]
+    for _ in range(3):
+        page.ask("step")
+    assert page.head["is_at_end"] and not page.head["can_continue"]
+    assert bench.back().open_tab.by == "decision"
+
+
 def test_a_tab_takes_the_steps_of_the_view_on_its_own():
     bench, alone = deploy().show().select("tab", "scheduler"), views.scheduler(deploy())
     for _ in range(4):

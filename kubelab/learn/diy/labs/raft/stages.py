@@ -345,7 +345,7 @@ class ElectionTrial(EtcdTrial):
     def show(self, violation: str) -> object:
         from kubelab import views
 
-        return views.raft(self.cluster)  # type: ignore[arg-type]
+        return views.raft(self.cluster, by="message")  # type: ignore[arg-type]
 
 
 class FirstElectionTrial(ElectionTrial):

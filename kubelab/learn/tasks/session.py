@@ -136,7 +136,8 @@ class TaskSession(TaskCommands):
             self._adopt_old_attempts()
             self._mention_other_seed()
             self._mention_notebook()
-            self._mention_earlier_pass()
+            if not self.attempt.claims_solved:
+                self._mention_earlier_pass()
         self._mention_solution(self._seen)
         self.journal.load_files()
         self._work = self._describe_work()
@@ -191,7 +192,7 @@ class TaskSession(TaskCommands):
 
     def _mention_earlier_pass(self) -> None:
         """Say that a task which looks unsolved has a pass, which a copy of the folder has too."""
-        if not self._is_kept or self.attempt.claims_solved:
+        if not self._is_kept:
             return
         entry = get_progress_store().entries.get(self.item.id, {})
         if has_unaided_pass(entry, self.item.id, self.sitting.seed):
@@ -398,7 +399,9 @@ class TaskSession(TaskCommands):
         if passed_checks.has_passed(self.journal):
             return [CheckResult(check) for check in self.item.checks]
         results = self.stage.run_checks()
-        if all(result.holds for result in results) and not self._preview:
+        if not all(result.holds for result in results):
+            self._mention_earlier_pass()
+        elif not self._preview:
             passed_checks.record_pass(self.journal)
         return results
 

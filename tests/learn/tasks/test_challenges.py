@@ -98,6 +98,18 @@ def test_reopening_repeats_steps_and_commands_but_not_what_was_undone(task):
     assert learn.check("week/three")
 
 
+def test_a_pass_whose_replay_fails_says_that_it_counts(task, tmp_path):
+    task.journal.run([SCALE])
+    assert task.check()
+    (tmp_path / "week/three.yaml").write_text(TASK.replace("Replicas}=3", "Replicas}=4"))
+    reopened = learn.challenge("week/three")
+    assert reopened.results[0].startswith("✗")
+    assert reopened.alert == (
+        "Your work from last time was restored. "
+        "This folder has an earlier pass of this task, which still counts."
+    )
+
+
 def test_starting_over_keeps_the_solved_attempt(task):
     start = list_events(task.cluster)
     task.journal.run([SCALE])

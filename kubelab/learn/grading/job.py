@@ -151,10 +151,12 @@ class Job:
                             str(kind),
                             bool(needs_review),
                             bool(is_fallback),
+                            bool(lacks_cells),
                         ]:
                             if 0 <= share <= 1:
                                 texts = why[:MAX_TEXT_LENGTH], kind[:MAX_TEXT_LENGTH]
-                                marks.append(Mark(item, share, *texts, needs_review, is_fallback))
+                                flags = needs_review, is_fallback, lacks_cells
+                                marks.append(Mark(item, share, *texts, *flags))
                         case ["note", str(text)]:
                             notes.append(text[:MAX_TEXT_LENGTH])
                         case ["seed", int(number)]:

@@ -28,7 +28,14 @@ from kubelab.learn.grading.job import Job
 from kubelab.learn.grading.lessons import copy_files
 from kubelab.learn.grading.notebooks import list_python_tasks, read_without_running
 from kubelab.learn.grading.predictions import read_predictions
-from kubelab.learn.grading.results import Mark, Outcome, StudentResult, choose_best_marks, flag_item
+from kubelab.learn.grading.results import (
+    Mark,
+    Outcome,
+    StudentResult,
+    choose_best_marks,
+    explain_with_cells,
+    flag_item,
+)
 from kubelab.learn.grading.students import Student
 from kubelab.learn.grading.submissions import Files, add_without_replacing, encode_file_name
 from kubelab.learn.grading.tasks import AssignedTasks
@@ -123,6 +130,8 @@ class Grader:
                     continue
                 if hand_in.format in ("attempts", "notebook") and own[name] in accompanying:
                     unbacked.setdefault(name, []).extend(outcome.marks)
+                if hand_in.is_code:
+                    marks = [explain_with_cells(mark, outcome.marks) for mark in marks]
                 marks += outcome.marks
                 notes += outcome.notes
                 seed = outcome.seed if seed is None else seed

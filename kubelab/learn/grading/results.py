@@ -11,6 +11,7 @@ from kubelab.learn.packs.results.predictions import FirstPrediction
 
 NOT_HANDED_IN = "No answer was handed in."
 NEEDS_REVIEW = "Needs review."
+OUTSIDE_WIDGET = "Part of the work was done outside the widget."
 
 # The IDs of the changes that a student's work has been through, by the ID of the task.
 ChangeIds = dict[str, set[str]]
@@ -27,6 +28,7 @@ class Mark(NamedTuple):
         needs_review: Whether the grader could not judge the answer, so that the teacher must.
         is_fallback: Whether the mark is for something that may not be an answer to this item at
             all. Unless it passes, it counts only if there is no other mark.
+        lacks_cells: Whether the reason comes from a replay that leaves out what cells have done.
     """
 
     item: str
@@ -35,6 +37,7 @@ class Mark(NamedTuple):
     mistake: str = ""
     needs_review: bool = False
     is_fallback: bool = False
+    lacks_cells: bool = False
 
 
 def flag_item(item: GradedItem, reason: str, *, is_fallback: bool = False) -> Mark:
@@ -81,6 +84,20 @@ def group_by_reason(marks: Iterable[Mark]) -> dict[str, list[Mark]]:
     for mark in marks:
         groups.setdefault(mark.reason, []).append(mark)
     return groups
+
+
+def explain_with_cells(mark: Mark, from_cells: Sequence[Mark]) -> Mark:
+    """Give the flag of a partial replay the reason for which the cells fail, if they do.
+
+    `from_cells` has the marks from one run of the cells, the latest first.
+    """
+    own = [one for one in from_cells if one.item == mark.item and one.share < 1]
+    # The first error is the likeliest cause of the later ones, and of a check that fails.
+    errors = [one for one in reversed(own) if one.needs_review]
+    causes = errors or [one for one in own if not one.is_fallback]
+    if not mark.lacks_cells or not causes:
+        return mark
+    return mark._replace(reason=f"{OUTSIDE_WIDGET} {causes[0].reason}", lacks_cells=False)
 
 
 def choose_best_marks(marks: Sequence[Mark], items: Sequence[GradedItem]) -> tuple[Mark, ...]:

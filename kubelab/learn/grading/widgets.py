@@ -11,7 +11,7 @@ from kubelab.learn.exercises import lab
 from kubelab.learn.grading import checks, doubts
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.job import Job
-from kubelab.learn.grading.results import Mark, flag_item
+from kubelab.learn.grading.results import OUTSIDE_WIDGET, Mark, flag_item
 from kubelab.learn.grading.tasks import AssignedTasks, locate_task
 from kubelab.learn.incidents.incident import Incident
 from kubelab.learn.packs.playing.stage import Stage
@@ -58,8 +58,9 @@ def _grade_attempt(item: GradedItem, attempt: attempts.Attempt) -> Mark:
         return mark
     if attempt.solution_doubted and mark.share:
         return flag_item(item, SOLUTION_DOUBTED)
-    if attempt.is_partial:
-        return checks.doubt_failure(item, mark, "Part of the work was done outside the widget.")
+    if attempt.is_partial and mark.share < 1:
+        reason = f"{OUTSIDE_WIDGET} A replay without that part fails. {mark.reason}"
+        return flag_item(item, reason)._replace(lacks_cells=True)
     if attempt.claims_solved:
         return checks.doubt_failure(item, mark, REPLAY_FAILS)
     return mark

@@ -14,7 +14,7 @@ from kubelab.learn.packs.results import progress
 from kubelab.learn.tasks import attempts
 from kubelab.learn.whatif.menu import load_question
 from kubelab.node.programs.pyapp import compiler
-from tests.learn.grading.hand_ins import grade, make_link, make_notebook
+from tests.learn.grading.hand_ins import grade, make_link, make_notebook, write_files
 from tests.learn.grading.student import open_notebook
 from tests.learn.project import student as project
 
@@ -68,6 +68,38 @@ def test_an_answer_in_python_earns_its_mark_unless_only_replayed(tmp_path, capsy
     assert "warning" not in capsys.readouterr().err
     assert [row["points"] for row in grade(tmp_path, TASK, files).values()] == ["1", FLAGGED]
     assert capsys.readouterr().err.count("contain code") == 1
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("changed", "cause"),
+    [("pod gone", 'pods "gone" not found'), ("node node-2", "Not true yet: node-1 is labeled")],
+)
+def test_work_in_cells_goes_to_review_with_the_cells_own_failure(tmp_path, changed, cause):
+    task = """\
+kind: Task
+title: Two changes
+text: Create a ConfigMap, and label node-1.
+start: {nodes: 2, with: {dns: false}}
+checks:
+- {that: the ConfigMap exists, kubectl: get configmap mine -o name, says: configmap/mine}
+- {that: node-1 is labeled, kubectl: get nodes -l a=b -o name, says: node/node-1}
+solution: |
+  kubectl create configmap mine
+  kubectl label node node-1 a=b
+"""
+    write_files(tmp_path, {"week/two.yaml": task, "student/week/two.yaml": task})
+    with open_notebook(tmp_path / "student") as student:
+        student.run("t = challenge('week/two'); c = t.cluster")
+        student.kubectl("create configmap mine")
+        student.kubectl("label node node-1 a=b")
+        assert student.run("t.check()")
+        # The cell then does something else for the grader than it did for the student.
+        notebook = student.get_notebook().replace("node node-1 a=b", f"{changed} a=b")
+    row = grade(tmp_path, "week", {"ada.ipynb": notebook})["ada"]
+    assert row["points"] == FLAGGED
+    reason = row["comments"].partition("outside the widget. ")[2]
+    assert cause in reason and "the ConfigMap exists" not in reason
 
 
 def test_no_code_runs_for_the_project(tmp_path):

@@ -20,4 +20,4 @@ options:
   when: {shows: 'deployments.*pods.*pods.*replicasets'}
   because: Each write wakes the next controller through a watch. The components never call each other.
 conclusion: Your request stores one object, and controllers store the rest.
-try: Type `kubectl scale deployment web --replicas=3`. Which keys change?
+try: Type `kubectl scale deployment web --replicas=3`, and step. Which keys change?

@@ -20,4 +20,4 @@ options:
   when: {shows: '^;com\.'}
   because: A pod leaves the walk from com to example.com to the servers. Its resolver tries the search domains first.
 conclusion: Even an outside name is tried with every search domain first, so this lookup takes four queries.
-try: Add a final dot to the name, and press End. How many queries does it take?
+try: Add a final dot to the name, and press Look up and then End. How many queries does it take?

@@ -21,4 +21,4 @@ options:
   when: {shows: '(Address.*){3}'}
   because: That is the answer for peers. The hostname in front of it picks one of its pods.
 conclusion: "DNS names pods too: a pod's hostname, followed by its headless Service, resolves to that pod."
-try: Change the name to web-1, and press End. Is the name of a pod enough?
+try: Change the name to web-1, and press Look up and then End. Is the name of a pod enough?

@@ -22,4 +22,4 @@ options:
   when: {shows: '/demo/lock', lacks: alice}
   because: etcd never changes a value by itself. It deletes the keys of an expired lease.
 conclusion: A key with a lease lasts only as long as its client renews that lease.
-try: Type `etcdctl lease list`. Is the lease itself still there?
+try: Type `etcdctl put /demo/lock bob`, and then `skip 1m`. Does a key without a lease expire?

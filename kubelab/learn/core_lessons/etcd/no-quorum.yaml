@@ -22,4 +22,4 @@ options:
   when: {result: 3, fails: true}
   because: One of three members is not a majority, so it commits nothing, and soon stops being the leader.
 conclusion: Without a quorum, etcd commits nothing.
-try: Start a member again under ⋯ › Members. Is blue committed after all?
+try: Start a member again under ⋯ › Members, and press End. Is blue committed after all?

@@ -27,7 +27,7 @@ checks:
     --cluster`, and type `skip 10s`. Then use `etcdctl member add NAME --peer-urls=http://NAME:2380`, and start that member too. A learner votes only
     after `etcdctl member promote ID`.
 # These two make the result above hold for any two members.
-- that: any other two members could stop instead
+- that: every member is running
   etcdctl: endpoint health --cluster
   hint: >-
     Every member must be running, including one that you have added. Find the unhealthy one with `etcdctl endpoint health --cluster`. Run `start NAME`

@@ -26,4 +26,4 @@ options:
   when: {shows: 'Running +0\s'}
   because: A pod is scheduled once. From then on, its node's kubelet keeps its containers running.
 conclusion: The kubelet restarts the container in the same pod.
-try: Type `kill_container web web` to crash it again. Is the restart as quick?
+try: Type `kill_container web web` to crash it again, and step. Is the restart as quick?

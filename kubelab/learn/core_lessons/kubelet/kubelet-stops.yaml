@@ -24,4 +24,4 @@ options:
   when: {shows: 'Terminating.*Running +nginx'}
   because: The container never notices. But without heartbeats, the pod is marked not ready, and replaced 5 minutes later.
 conclusion: Containers outlive their kubelet, but the control plane treats the silent node as dead.
-try: Type `start kubelet/node-1`. What does the kubelet do with the old pod?
+try: Type `start kubelet/node-1`, and step. What does the kubelet do with the old pod?

@@ -23,4 +23,4 @@ options:
   when: {shows: Taints, lacks: assigned}
   because: The scheduler has no favorite to wait for. It picks the best of the nodes that pass its filters.
 conclusion: A `NoSchedule` taint filters a node out for every new pod that does not tolerate it.
-try: Press + Add a rule, and add a toleration. Which node would win then?
+try: Press + Add a rule, choose Toleration…, and press Preview. Which node would win then?

@@ -1,6 +1,8 @@
 """The keys that a view uses stay in it, and the others reach the notebook."""
 
+import nbformat
 import pytest
+from nbformat.v4 import new_code_cell, new_markdown_cell, new_notebook
 
 from kubelab import Cluster, views
 
@@ -63,3 +65,23 @@ def test_in_jupyterlab_letters_leave_the_cell_alone_and_shift_enter_runs_it(
     target.press("Shift+Enter")
     page.locator(".jp-Cell").nth(count).wait_for()
     assert notebook.python("len(runs)") == "2"
+
+
+@pytest.mark.sweep
+def test_tab_after_shift_enter_reaches_the_question(lab):
+    source = "from kubelab import learn\nlearn.what_if('tour/deploy', tabs=False)"
+    cells = [new_code_cell(source), new_markdown_cell("<details><summary>Conclusion</summary>")]
+    written = new_notebook(cells=[*cells, new_code_cell("1")])
+    written.metadata.kernelspec = {"name": "python3", "display_name": "Python 3"}
+    nbformat.write(written, lab.folder / "question.ipynb")
+    with lab.visit():
+        page = lab.open("question.ipynb", run=False)
+        page.locator(".jp-Cell .cm-content").first.click()
+        page.keyboard.press("Shift+Enter")
+        page.locator(".kl-option").first.wait_for()
+        lab.idle(page)
+        # Another Shift+Enter would go on to the next cell.
+        assert page.locator(".jp-MarkdownCell:focus").count() == 1
+        for option in page.locator(".kl-option").all()[:2]:
+            page.keyboard.press("Tab")
+            assert option.evaluate("option => option === document.activeElement")

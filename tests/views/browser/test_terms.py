@@ -38,5 +38,8 @@ def test_a_label_in_the_picture_is_explained_on_hover(stage, c):
 
 def test_a_term_in_the_sentence_is_explained_on_a_click(stage, c):
     stage.show(views.traffic(c, "client", "http://web/", by="decision").replay().step())
-    stage.root.locator("dfn", has_text="KUBE-SEP").click()
+    term = stage.root.locator("dfn", has_text="KUBE-SEP")
+    stage.page.mouse.move(0, 0)
+    assert term.evaluate("term => getComputedStyle(term).textDecorationLine") == "underline"
+    term.click()
     assert "one Service endpoint" in stage.root.get_by_role("tooltip").inner_text()

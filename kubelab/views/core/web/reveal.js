@@ -19,6 +19,25 @@ function wasRunAlone(cell, pane, cellCount) {
   return getIndex(next) < cellCount - 1 || !hasRunToo;
 }
 
+// Tab would go on from the next cell, and so skip the question. Taking the focus at once would make
+// the next Shift+Enter run the same cell again.
+function leadTabToQuestion(root) {
+  const watch = new AbortController();
+  const options = { capture: true, signal: watch.signal };
+  const onKey = (event) => {
+    if (event.key === "Shift") return;
+    watch.abort();
+    const choice = root.querySelector(".kl-option");
+    if (!choice || event.key !== "Tab" || event.shiftKey || !event.target.matches(".jp-Cell"))
+      return;
+    event.preventDefault();
+    event.stopPropagation();
+    choice.focus();
+  };
+  addEventListener("keydown", onKey, options);
+  addEventListener("pointerdown", () => watch.abort(), options);
+}
+
 export function revealView(root, model) {
   const [cell, pane] = [".jp-Cell", ".jp-WindowedPanel-outer"].map((one) => root.closest(one));
   if (!cell || !pane || cell.querySelector(".kl") !== root) return;
@@ -26,6 +45,7 @@ export function revealView(root, model) {
   // The reader may have scrolled elsewhere while the cell was running.
   const [box, visible] = [cell, pane].map((one) => one.getBoundingClientRect());
   if (box.bottom < visible.top - visible.height || box.top > visible.bottom) return;
+  if (root.querySelector(".kl-option")) leadTabToQuestion(root);
   const watch = new AbortController();
   for (const type of ["wheel", "keydown", "pointerdown"])
     addEventListener(type, () => watch.abort(), { capture: true, signal: watch.signal });

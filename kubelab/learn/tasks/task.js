@@ -86,7 +86,7 @@ function render({ model, el, signal }) {
   let drawnGoals = "";
   const messages = element("div", { "aria-live": "polite" }, said, alert, goals);
   const root = element("div", { class: "klq", tabindex: "-1", "data-task": getItem().id });
-  const kernel = watchKernel(model, { root, signal });
+  const kernel = watchKernel(model, { root, signal, onReconnect: () => terminal.forgetRequests() });
   const versions = createVersionsPanel(say);
   root.append(text, screen, map, buttons, versions.box, messages);
   keepKeys(root);

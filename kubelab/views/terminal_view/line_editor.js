@@ -8,8 +8,9 @@ const ECHOED_PROMPT = /^(\w+@[\w.-]+:\S*?[$#] )/m;
 export class LineEditor {
   // `send(kind, ...arguments)` calls `feed`, `interrupt` or `end_input` of the terminal session.
   // `complete(line)` resolves to `{start, candidates}`.
-  constructor(parent, { send, complete }) {
-    Object.assign(this, { parent, send, complete, queue: Promise.resolve() });
+  // `classify(line)` returns the class for a line of output.
+  constructor(parent, { send, complete, classify = () => "" }) {
+    Object.assign(this, { parent, send, complete, classify, queue: Promise.resolve() });
     Object.assign(this, { history: [], recalled: 0, draft: "", completion: null, length: 0 });
     parent.classList.add("kt-screen");
     parent.innerHTML = `<pre class="kt-output" role="log"></pre>
@@ -77,7 +78,8 @@ export class LineEditor {
   print(text, className = "") {
     const { parent } = this;
     const wasAtEnd = parent.scrollHeight - parent.scrollTop - parent.clientHeight < 40;
-    this.append(text, className);
+    for (const line of text.slice(-MAX_SCREEN_LENGTH).split(/^/m))
+      this.append(line, className || this.classify(line));
     if (wasAtEnd) this.scrollToEnd();
   }
 

@@ -1,5 +1,6 @@
 // A terminal for a notebook: the command line, a file editor, a preview and the cluster's clock.
 
+import { isTableRow } from "../core/web/markup.js";
 import { isNotebookKey, keepKeys } from "../core/web/notebook_keys.js";
 import { DraftEditor } from "./draft_editor.js";
 import { LineEditor } from "./line_editor.js";
@@ -53,6 +54,7 @@ export class Terminal {
           this.onCompleted = resolve;
           this.send("complete", { text });
         }),
+      classify: (line) => (isTableRow(line) ? "kl-table-row" : ""),
     });
     this.fileEditor = new DraftEditor(this.find("editor"), {
       launch,
@@ -78,6 +80,12 @@ export class Terminal {
   send(type, fields = {}) {
     this.pending += 1;
     if (this.post({ type, ...fields }) === false) this.fileEditor.warn();
+  }
+
+  // Stop waiting for replies that may have been lost, because they hold up the clock and the keys.
+  forgetRequests() {
+    this.pending = 0;
+    this.onCompleted?.({});
   }
 
   addListeners() {

@@ -16,6 +16,10 @@ export default {
       signal,
       onMessage: (reply) => terminal.receive(reply),
       onLost: () => terminal.fileEditor.warn(),
+      onReconnect: () => {
+        terminal.forgetRequests();
+        terminal.send("open");
+      },
     });
     terminal.send("open");
     const timer = setInterval(() => terminal.tick(), TICK_MS);

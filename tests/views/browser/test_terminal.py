@@ -41,3 +41,17 @@ def test_an_app_is_edited_deployed_and_previewed(notebook):
     address.fill("")
     address.press_sequentially("localhost:8080/other")
     expect(address).to_have_value("localhost:8080/other")
+
+
+@pytest.mark.sweep
+def test_a_message_is_wrapped_and_a_table_keeps_its_columns(notebook):
+    cell = notebook.cell("views.terminal(Cluster(nodes=1))")
+    for command, text, is_wrapped in (
+        ("kubectl describe node node-1", "kubelet is posting ready status", True),
+        ("kubectl get nodes -o wide", "CONTAINER-RUNTIME", False),
+    ):
+        cell.get_by_label("Command line").fill(command)
+        cell.get_by_label("Command line").press("Enter")
+        row = cell.get_by_role("log").get_by_text(text)
+        width = row.evaluate("row => row.getBoundingClientRect().width")
+        assert (width <= cell.get_by_role("log").bounding_box()["width"] + 1) == is_wrapped

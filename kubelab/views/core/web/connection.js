@@ -7,7 +7,7 @@ const KERNEL_TIMEOUT_MS = 15000;
 // The page sends these by itself, so no control is waiting for them.
 const AUTOMATIC_COMMANDS = ["here", "fit", "whole", "check"];
 
-export function openConnection(model, { root, onMessage, onBusy, onLost }) {
+export function openConnection(model, { root, onMessage, onBusy, onLost, onReconnect }) {
   const lifetime = new AbortController();
   // Several pages can show one view, so each numbers its requests in its own way.
   const page = Math.random().toString(36).slice(2);
@@ -35,6 +35,7 @@ export function openConnection(model, { root, onMessage, onBusy, onLost }) {
     signal: lifetime.signal,
     onMessage: receive,
     onLost: reportLost,
+    onReconnect,
   });
   // While a slider moves, one request is in flight, and only the newest value waits behind it.
   function sendLatest(message) {

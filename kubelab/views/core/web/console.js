@@ -158,5 +158,7 @@ export function createConsole(send, dock) {
   }
   const propose = (command) => editor.propose(command);
   const output = { isOpen, expand, collapse, fit };
-  return { box, output, propose, show, setHint, receive, resume, close };
+  // Every later line would wait for a completion that has been lost.
+  const forgetCompletion = () => onCompleted?.({});
+  return { box, output, propose, show, setHint, receive, resume, forgetCompletion, close };
 }

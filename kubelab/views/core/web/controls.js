@@ -243,6 +243,7 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
     editor: panel.box,
     settleEditor: panel.settle,
     onKernelLost: () => panel.editor.warn(),
+    onReconnect: commandLine.forgetCompletion,
     output: commandLine.output,
     propose: commandLine.propose,
     refusal,

@@ -3,8 +3,9 @@
 
 export const KERNEL_LOST =
   "The kernel has stopped, so run the cell again. If there are code cells above it, run the top one first.";
+// A dropped connection can look like silence, and running the cell again may then discard work.
 const KERNEL_SILENT =
-  "The kernel has not answered yet. It may be busy. If nothing is running, run the cell again.";
+  "The kernel has not answered yet. It may be busy or unreachable. Run the cell again only if the kernel has restarted.";
 const SERVER_UNREACHABLE =
   "The Jupyter server cannot be reached. Check your connection, or launch it again in this browser.";
 const SILENCE_MS = 5000;
@@ -81,7 +82,8 @@ function createKernelNotice(root, signal) {
 // `send` is for what the user asks for, and `post` for messages that need no notice. Both return
 // false if the kernel is lost. Any message or new state from the kernel counts as a reply.
 // `onMessage` gets the kernel's messages. A host without a kernel words its own `model.silence`.
-export function watchKernel(model, { root, signal, onLost, onMessage } = {}) {
+// `onReconnect` is called after a dropped connection, with which messages may have been lost.
+export function watchKernel(model, { root, signal, onLost, onMessage, onReconnect } = {}) {
   const kernel = model.widget_manager?.kernel;
   const notice = root && createKernelNotice(root, signal);
   const watch = { send, post, isLost: false };
@@ -120,6 +122,12 @@ export function watchKernel(model, { root, signal, onLost, onMessage } = {}) {
   function checkStatus() {
     if (kernel?.isDisposed || LOST_STATUSES.includes(kernel?.status)) markLost();
   }
+  function checkConnection(_, status) {
+    if (status !== "connected" || watch.isLost) return;
+    // The reply for which a notice is waiting may never come.
+    onReply();
+    onReconnect?.();
+  }
   function post(message, buffers) {
     checkStatus();
     try {
@@ -139,12 +147,14 @@ export function watchKernel(model, { root, signal, onLost, onMessage } = {}) {
   }
   const signals = [kernel?.statusChanged, kernel?.disposed].filter(Boolean);
   for (const each of signals) each.connect(checkStatus);
+  kernel?.connectionStatusChanged?.connect(checkConnection);
   model.on("change:whole", onReply);
   // The hosts without a kernel keep only the last listener.
   model.on("msg:custom", receive);
   signal?.addEventListener("abort", () => {
     clearTimeout(timer);
     for (const each of signals) each.disconnect(checkStatus);
+    kernel?.connectionStatusChanged?.disconnect(checkConnection);
     model.off("change:whole", onReply);
     model.off("msg:custom", receive);
   });

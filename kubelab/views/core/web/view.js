@@ -40,6 +40,10 @@ export function render({ model, el, signal }) {
       parts.task?.warn();
       playback.setPlaying(false);
     },
+    onReconnect: () => {
+      parts.controls.onReconnect();
+      send({ command: "whole" });
+    },
   });
   const send = (message) => {
     if (["step", "tick"].includes(message.command) && parts.quiz.advance()) {

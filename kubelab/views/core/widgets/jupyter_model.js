@@ -41,6 +41,9 @@ function releaseSources(inner) {
     if (state) state._esm = state._css = "";
 }
 
+// A published page, or a notebook that was saved with its widgets' state, has models but no kernel.
+const hasNoKernel = (inner) => inner?.comm_live === false && !inner.comm;
+
 // Wrap a widget so that it renders only once it hears the kernel, and stays small when it is closed.
 function guardModel(widget) {
   let connected = null;
@@ -48,12 +51,18 @@ function guardModel(widget) {
   return {
     initialize(context) {
       inner = findJupyterModel(context.model);
+      if (hasNoKernel(inner)) return;
       inner?.once("destroy", () => releaseSources(inner));
       connected = inner && ensureConnected(inner).catch(console.warn);
       return widget.initialize({ ...context, connected });
     },
     async render(context) {
       await connected;
+      if (hasNoKernel(inner)) {
+        // Any widget but one in a container follows its still, which stays in sight.
+        context.el.innerHTML = context.model.get("embedded_still");
+        return;
+      }
       return widget.render?.({ ...context, jupyterModel: inner });
     },
   };

@@ -3,7 +3,7 @@
 A widget needs its kernel, so a reopened notebook would show "model not found" in its place. Each
 widget is therefore displayed as two outputs: a *still* in plain HTML, followed by the widget. A
 live widget hides its still, and the still hides a widget that could not be loaded. An untrusted
-notebook and nbconvert skip the widget, and show the still.
+notebook skips the widget, and a page that has its state but no kernel leaves it empty.
 
 The page reports when the widget has stopped changing, and the kernel then replaces the still.
 The random key that links the two is in the output's metadata, which nbval does not compare.
@@ -65,6 +65,8 @@ def define_widget(module: str, css: str) -> Any:
         still_key = traitlets.Unicode().tag(sync=True)
         still = traitlets.Dict().tag(sync=True)
         pauses = traitlets.Int().tag(sync=True)
+        # The HTML that a container shows in the widget's place if the page has no kernel.
+        embedded_still = traitlets.Unicode().tag(sync=True)
 
         def __init__(self) -> None:
             self._listeners: list[Callable[..., object]] = []
@@ -82,7 +84,7 @@ def define_widget(module: str, css: str) -> Any:
 
         def close(self) -> None:
             # The page keeps the state of closed widgets, so make that state small.
-            self.still = {}
+            self.still, self.embedded_still = {}, ""
             # A container keeps its closed children, so let go of the callbacks and their cluster.
             self.unobserve_all()
             for callback in self._listeners:

@@ -104,6 +104,7 @@ def embed(view: View) -> Any:
     live = _connect(view)
     if not live.is_embedded:
         live.is_embedded = True
+        live.widget.embedded_still = live.render_still()["text/html"]
         view.note_display()
         reruns.track_output(live)
     return live.widget

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from bisect import bisect_right
 from collections.abc import Iterator, Mapping
 from copy import copy
 from typing import NamedTuple
@@ -244,17 +243,17 @@ def iter_failing_loads(cluster: ClusterLike, event: int) -> Iterator[Fault]:
         return
     # Imported lazily, because most clusters have no load.
     from kubelab.addons.load.client import get_loads
+    from kubelab.explain.traffic.counts import find_second, list_later_changes
 
     trace = cluster.trace
     for load in get_loads(cluster.world).values():
-        seconds = load.recorder.seconds
-        count = bisect_right(seconds, event, key=lambda second: second.event)
-        if not count or (event >= len(trace) and not load.is_running):
+        last = find_second(load, event)
+        if last is None or (event >= len(trace) and not load.is_running):
             continue
-        last = seconds[count - 1]
         failed = sum(number for _, number in last.failures)
         if failed and last.event > trace.begins:
-            if trace[event - 1].ns - trace[last.event - 1].ns <= SECOND:
+            is_recent = trace[event - 1].ns - trace[last.event - 1].ns <= SECOND
+            if is_recent and not list_later_changes(cluster, load, last, event):
                 total = format_count(last.requests, "request")
                 text = f"{failed:,} of {total} to {load.spec.url} failed in the last second"
                 yield Fault(Subject("", load.name), "requests fail", text)

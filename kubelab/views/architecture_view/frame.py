@@ -7,7 +7,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.status_conditions import get_condition
-from kubelab.api.objects import Obj, get, labels_of, name_of
+from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import CORDONED
 from kubelab.control_plane.controllers.podautoscaler.horizontal import HorizontalController
 from kubelab.explain.chapters.chapter import Chapter
@@ -29,7 +29,12 @@ from kubelab.views.architecture_view.facts.cards import Cards
 from kubelab.views.architecture_view.facts.control_loop import describe_control_loop
 from kubelab.views.architecture_view.facts.disk_rows import list_disks
 from kubelab.views.architecture_view.facts.gauges import add_readings
-from kubelab.views.architecture_view.facts.pod_marks import list_gone_pods, mark_pods, rank_pods
+from kubelab.views.architecture_view.facts.pod_marks import (
+    list_gone_pods,
+    list_waiting_pods,
+    mark_pods,
+    rank_pods,
+)
 from kubelab.views.architecture_view.facts.pod_rows import CONTROL_PLANE, describe_pods
 from kubelab.views.architecture_view.facts.request_path import find_path
 from kubelab.views.architecture_view.facts.requests import add_requests, describe_allocation
@@ -107,8 +112,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     hops = [steps.describe_hop(trace, message, is_brief=is_whole) for message in messages]
     if event and is_refusal(event):
         hops[-1]["failed"] = True
-    requests = traffic.list_recent_requests(cluster, index, cursor.event)
-    requests = requests or traffic.list_final_request(state)
+    recent = traffic.read_traffic(state, index)
     involved = _list_involved(hops, acting, chapter)
     data: Frame = {
         "focus": cursor.focus,
@@ -123,8 +127,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "hops": hops,
         "stages": {server: stages},
         "stored": store.describe_writes(cluster, events),
-        "flows": traffic.find_flows(requests),
-        "clients": traffic.describe_clients(requests, state),
+        "flows": recent.flows,
+        "clients": traffic.describe_clients(recent, state),
         "apps": topic.apps,
         **_read_state(state, topic, index, events, options),
     }
@@ -276,6 +280,9 @@ def _read_state(
         if row["name"] in deleted:
             row |= _describe_deleted_node(deleted[row["name"]][1], outages)
     own = [pod for pod in pods if _is_in_queue(pod, cluster.world)]
+    tray = list_waiting_pods(pods_by_node[""])
+    shown = {row["name"] for row in tray}
+    queue = [pod for pod in own if key_of(pod) in shown]
     services = traffic.list_services(story)
     last_write = _cite_revision(cluster, index, cut, events)
     return {
@@ -293,11 +300,11 @@ def _read_state(
         "subject": f"{subject[1]}/{subject[2]}" if subject and subject[0] == "Pod" else "",
         "subjects": step_pods,
         "service": store.find_service(tree),
-        **describe_control_loop(tree, topic, story, colors),
+        **describe_control_loop(tree, topic, story, colors, event),
         "stopped": sorted(stopped - outages.unstarted),
         **_describe_missing_parts(outages, nodes),
-        "unscheduled": compute("count", *(cite_object(pod, "spec", "nodeName") for pod in own)),
-        "tray": pods_by_node[""],
+        "unscheduled": compute("count", *(cite_object(pod, "spec", "nodeName") for pod in queue)),
+        "tray": tray,
         "nodes": node_rows,
         "disks": disks,
         "arithmetic": arithmetic,

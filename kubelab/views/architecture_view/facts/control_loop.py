@@ -7,6 +7,8 @@ from typing import TypedDict
 
 from kubelab.explain.health.inference import is_active
 from kubelab.explain.past import split_name
+from kubelab.explain.records.writers import get_decision
+from kubelab.sim.kernel import Event
 from kubelab.views.architecture_view.facts.pod_rows import get_pod_state
 from kubelab.views.architecture_view.facts.store import (
     WORKLOAD_KINDS,
@@ -39,7 +41,7 @@ class Workload(TypedDict):
 
 
 def describe_control_loop(
-    tree: ObjectTree, topic: Topic, story: StoryState, colors: WorkloadColors
+    tree: ObjectTree, topic: Topic, story: StoryState, colors: WorkloadColors, step: Event | None
 ) -> dict[str, object]:
     """Choose the `workload` of the step or the subject, or else one of the story's apps.
 
@@ -66,6 +68,10 @@ def describe_control_loop(
     ]
     workloads = [one for one in roots if one[0] in WORKLOAD_KINDS] or own[: len(own) <= MAX_NAMED]
     workload = _describe_workload(tree, workloads[0], colors, moment) if workloads else None
+    if workload and (compared := _find_compared(tree, step, workloads[0])):
+        # In a rollout, a ReplicaSet wants and has only some of its Deployment's pods.
+        part = _describe_workload(tree, compared, colors, moment)
+        workload = workload if part["text"] == workload["text"] else part
     if not (set(lineage) & set(workloads) or by_app.keys() & topic.apps):
         workload = _describe_deleted(story, tree) or workload
     subject = next((one for one in lineage if one in apps), lineage[0] if lineage else tree.subject)
@@ -74,6 +80,15 @@ def describe_control_loop(
         "workloads": compute("count", *(cite_object(tree.objects[one], "kind") for one in own)),
         "reconciled": _name_subject(subject) if subject and subject not in workloads else "",
     }
+
+
+def _find_compared(tree: ObjectTree, step: Event | None, owner: Identity) -> Identity | None:
+    """Return the ReplicaSet of a workload whose pods the controller has counted in a step."""
+    decision = get_decision(step) if step else None
+    if decision is None or decision.actor != "replicaset":
+        return None
+    compared = (decision.subject.kind, *split_name(decision.subject.key))
+    return compared if owner in tree.list_lineage(compared) else None
 
 
 def _iter_workloads(tree: ObjectTree, identity: Identity) -> Iterator[Identity]:

@@ -19,7 +19,7 @@ from kubelab.views.architecture_view.facts.pod_rows import (
     build_pod_row,
     name_pods,
 )
-from kubelab.views.architecture_view.facts.store import ObjectTree
+from kubelab.views.architecture_view.facts.store import WORKLOAD_KINDS, ObjectTree
 from kubelab.views.architecture_view.facts.story_state import StoryState
 from kubelab.views.architecture_view.facts.versions import Version, find_versions
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
@@ -78,15 +78,18 @@ def mark_pods(
 
 
 def _list_changed_apps(story: StoryState) -> set[str]:
-    """Return the Deployments that the user has changed, or whose pods the user has changed.
+    """Return the workloads that the user has changed, or whose pods the user has changed.
 
     Evicting a node's pods is about the node, so it changes no app.
     """
     if any(one.kind == "Node" for one in story.written):
         return set()
-    apps = {one.key for one in story.written if one.kind == "Deployment"}
+    apps = {one.key for one in story.written if one.kind in WORKLOAD_KINDS}
+    # A pod that the user has created is its own app.
+    apps |= {one.key for one in story.written if one.kind == "Pod" and not story.find_original(one)}
     pods = filter(None, (story.find_original(one) for one in story.written if one.kind == "Pod"))
-    return apps | {get_app(pod) for pod in pods if get(controller_of(pod), "kind") == "ReplicaSet"}
+    owned = (pod for pod in pods if get(controller_of(pod), "kind") in WORKLOAD_KINDS)
+    return apps | set(map(get_app, owned))
 
 
 def rank_pods(rows: list[PodRow], topic: Topic, step_pods: list[str]) -> None:
@@ -104,6 +107,19 @@ def rank_pods(rows: list[PodRow], topic: Topic, step_pods: list[str]) -> None:
             row["relevance"] = Relevance.STORY
         else:
             row["relevance"] = Relevance.OTHER
+
+
+def list_waiting_pods(rows: list[PodRow]) -> list[PodRow]:
+    """Choose the pods to count among those without a node.
+
+    A step's sentence leaves out the cluster's own pods beside the user's, unless they are stuck.
+    """
+    told = [
+        row
+        for row in rows
+        if not row["name"].startswith("kube-system/") or row["is_featured"] or row["rejection"]
+    ]
+    return told or rows
 
 
 def list_gone_pods(

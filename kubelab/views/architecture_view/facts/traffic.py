@@ -7,7 +7,7 @@ any, a story's ending knows from its probes which clients have lost or regained 
 from __future__ import annotations
 
 from itertools import islice, takewhile
-from typing import TypedDict
+from typing import NamedTuple, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, namespace_of
@@ -15,16 +15,17 @@ from kubelab.explain.endings.record import Connection, Reach
 from kubelab.explain.health.problems import Problem
 from kubelab.explain.index import Index
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.traffic.counts import DNS_SERVICE as DNS_SERVICE
 from kubelab.explain.traffic.loads import get_host, read_switches
 from kubelab.network.podclient import OUTSIDE
 from kubelab.sim.kernel import SECOND, Event
+from kubelab.views.architecture_view.facts.load_outlook import Endpoints, Outlook, find_outlook
 from kubelab.views.architecture_view.facts.story_state import StoryState
-from kubelab.views.core.drawing.evidence import Fact, cite, cite_object, compute
+from kubelab.views.core.drawing.evidence import Fact, cite, cite_object, compute, constant
 
 # A request stays visible for this long after it has finished.
 WINDOW_NS = 2 * SECOND
 MAX_REQUESTS = 50
-DNS_SERVICE = "kube-system/kube-dns"
 # Short forms for the reasons of a failed connection that are unclear by themselves.
 OBSTACLES = {
     "denied": "blocked by {name}",
@@ -34,6 +35,13 @@ OBSTACLES = {
     "stale rules": "stale rules on {name}",
     "powered off": "{name} is off",
     "setting": "misconfigured",
+}
+# What the clients' card says in place of a count that is out of date.
+OUTLOOK_NOTES = {
+    Reach.ALL: "requests succeed",
+    Reach.SOME: "some requests fail",
+    Reach.NONE: "all requests fail",
+    Reach.UNTESTED: "no count yet",
 }
 
 
@@ -56,7 +64,17 @@ class Clients(TypedDict):
     backend: str
     failed: bool
     fails_lookup: bool
+    # The host of another load, whose requests succeed while those of this one fail.
+    spared: str
     facts: list[Fact]
+
+
+class Traffic(NamedTuple):
+    """The requests in a picture, newest first, with their flows and each load's outlook."""
+
+    requests: list[Event]
+    flows: list[Flow]
+    outlooks: dict[str, Outlook]
 
 
 class Service(TypedDict):
@@ -68,6 +86,8 @@ class Service(TypedDict):
     count: Fact
     is_external: bool
     is_gone: bool
+    # Whether it has no ready endpoints, but terminating ones that still get requests.
+    is_draining: bool
     # Whether the story has created it, and has not yet told of kube-proxy's rules.
     awaits_rules: bool
     # Why clients no longer reach it, in wordings from longest to shortest.
@@ -109,10 +129,10 @@ def _has_failed(request: Event) -> bool:
 
 def find_flows(requests: list[Event]) -> list[Flow]:
     """Return a flow for each pair of pods between which a request has just finished."""
-    flows: dict[tuple[str, str], Flow] = {}
+    flows: list[Flow] = []
     for event in requests:
         if event.target == "load":
-            found: list[Flow] = [
+            flows += [
                 {
                     "client": cite(event, "flows", row, 0),
                     "server": cite(event, "flows", row, 1),
@@ -122,22 +142,81 @@ def find_flows(requests: list[Event]) -> list[Flow]:
             ]
         else:
             client, server = cite(event, "pod"), cite(event, "answered_by")
-            found = [{"client": client, "server": server, "failed": _has_failed(event)}]
-        for flow in found:
-            flows.setdefault((flow["client"]["value"], flow["server"]["value"]), flow)
-    return list(flows.values())
+            flows.append({"client": client, "server": server, "failed": _has_failed(event)})
+    return _merge_flows(flows)
 
 
-def list_final_request(story: StoryState) -> list[Event]:
+def read_traffic(story: StoryState, index: Index) -> Traffic:
+    """Return the latest requests, corrected for what has changed since they were sent."""
+    endpoints, cluster = Endpoints(story), story.cluster
+    requests = list_recent_requests(cluster, index, story.cut.end)
+    # A response from a pod that has gone down since is no longer news.
+    requests = [
+        one
+        for one in requests
+        if one.target == "load" or not endpoints.is_down(one.detail.get("answered_by") or "")
+    ]
+    requests = requests or _list_final_request(story)
+    loads = getattr(cluster.world.components.get("load"), "loads", {})
+    # An ending that reports failed requests is drawn with the count that it has used.
+    measured = story.ending.clients.traffic if story.ending else None
+    is_reported = bool(measured and measured.failing_share)
+    flows: list[Flow] = []
+    outlooks: dict[str, Outlook] = {}
+    for name in dict.fromkeys(one.detail.get("load") for one in requests):
+        own = [one for one in requests if one.detail.get("load") == name]
+        found = find_flows(own)
+        if name in loads and "flows" in own[0].detail:
+            results = {_get_ends(one): one["failed"] for one in found}
+            outlook = find_outlook(endpoints, loads[name], own[0], results)
+            if is_reported and outlook.reach in (Reach.ALL, Reach.UNTESTED):
+                outlook = outlook._replace(reach=None)
+            outlooks[name], found = outlook, _correct_flows(found, outlook)
+        flows += found
+    return Traffic(requests, _merge_flows(flows), outlooks)
+
+
+def _get_ends(flow: Flow) -> tuple[str, str]:
+    return flow["client"]["value"], flow["server"]["value"]
+
+
+def _merge_flows(flows: list[Flow]) -> list[Flow]:
+    """Keep the first flow between each pair of pods."""
+    merged: dict[tuple[str, str], Flow] = {}
+    for flow in flows:
+        merged.setdefault(_get_ends(flow), flow)
+    return list(merged.values())
+
+
+def _correct_flows(flows: list[Flow], outlook: Outlook) -> list[Flow]:
+    """Make a load's flows fail at the pods at which its requests fail now."""
+    if outlook.fails_lookup:
+        return [one for one in flows if not one["server"]["value"]]
+    corrected: list[Flow] = []
+    for flow in flows:
+        if flow["server"]["value"] in outlook.failing:
+            corrected.append({**flow, "failed": True})
+        elif outlook.reach is None or not (flow["failed"] or outlook.reach is Reach.NONE):
+            corrected.append(flow)
+    # A load with few requests may not have tried every endpoint in the last seconds.
+    tried = {one["server"]["value"] for one in flows}
+    return corrected + [
+        {"client": constant(""), "server": constant(pod), "failed": True}
+        for pod in outlook.failing
+        if pod not in tried
+    ]
+
+
+def _list_final_request(story: StoryState) -> list[Event]:
     """Return the user's last request in a story that has ended, however long ago it was."""
     responses = [one for one in story.milestones if one.kind is MilestoneKind.RESPONSE]
     events = [story.cluster.trace[one.event - 1] for one in responses[-1:] if story.ending]
     return list(filter(is_finished_request, events))
 
 
-def describe_clients(requests: list[Event], story: StoryState) -> Clients | None:
+def describe_clients(recent: Traffic, story: StoryState) -> Clients | None:
     """Say what clients notice. A lost connection matters more than one request that worked."""
-    latest = _summarize_requests(requests) if requests else None
+    latest = _summarize_requests(recent) if recent.requests else None
     traffic = story.ending.clients.traffic if story.ending else None
     if latest and latest["load"] and traffic and traffic.origin and traffic.origin.is_indirect:
         latest["backend"] = latest["backend"] or traffic.origin.address
@@ -170,6 +249,7 @@ def _describe_connection(connection: Connection) -> Clients:
         "backend": "",
         "failed": has_failed,
         "fails_lookup": is_lookup and has_failed,
+        "spared": "",
         "facts": [],
     }
 
@@ -182,24 +262,42 @@ def _describe_obstacle(problem: Problem | None) -> list[str]:
     return [problem.brief, form.format(name=name, port=problem.values.get("port")), "unreachable"]
 
 
-def _summarize_requests(requests: list[Event]) -> Clients:
+def _summarize_requests(recent: Traffic) -> Clients:
     """Summarize the newest of some requests, or a load that fails."""
-    latest = {event.detail.get("load"): event for event in reversed(requests)}
-    event = next((one for one in latest.values() if one.detail.get("errors")), requests[0])
+    latest = {event.detail.get("load"): event for event in reversed(recent.requests)}
+    cards = {
+        name: _describe_request(one, recent.outlooks.get(name or ""))
+        for name, one in latest.items()
+    }
+    failing = next((one for one in cards.values() if one["load"] and one["failed"]), None)
+    if failing is None:
+        return cards[recent.requests[0].detail.get("load")]
+    for name, outlook in recent.outlooks.items():
+        is_counted = outlook.reach is None and latest[name].detail["requests"]
+        if not cards[name]["failed"] and (is_counted or outlook.reach is Reach.ALL):
+            title, note = f"{failing['load']} fails", f"{name} works"
+            return {**failing, "title": title, "note": note, "spared": cards[name]["host"]}
+    return failing
+
+
+def _describe_request(event: Event, outlook: Outlook | None) -> Clients:
+    """Describe one request, or the start or the latest second of a load."""
     detail = event.detail
     host = str(detail.get("host") or detail.get("name") or "")
+    fails_lookup = detail.get("failure") == "dns" or event.verb == "resolved"
     facts: list[Fact] = []
     if event.verb == "begin":
         title, note, failed, host = "Clients", "no reply yet", False, get_host(event)
+    elif outlook and outlook.reach:
+        title, fails_lookup = _add_node("Clients", outlook.node), outlook.fails_lookup
+        note = "cannot resolve" if fails_lookup else OUTLOOK_NOTES[outlook.reach]
+        failed = outlook.reach in (Reach.SOME, Reach.NONE)
     elif event.target == "load":
-        title = _add_node("Clients", detail.get("client_node", ""))
+        title = _add_node("Clients", outlook.node if outlook else detail.get("client_node", ""))
         failed = bool(detail["errors"])
         facts = [cite(event, "requests"), cite(event, "errors")]
         note = f"{detail['requests']} a second, OK" if detail["requests"] else "no reply yet"
         note = f"{detail['errors']} of {detail['requests']} fail" if failed else note
-        working = [name for name, one in latest.items() if name and not one.detail.get("errors")]
-        if failed and working and latest[working[0]].detail.get("requests"):
-            title, note = f"{detail['load']} fails", f"{working[0]} works"
     else:
         title, failed = str(detail.get("pod") or "Client").rpartition("/")[2], _has_failed(event)
         facts = [cite(event, "status")]
@@ -212,7 +310,8 @@ def _summarize_requests(requests: list[Event]) -> Clients:
         "host": host,
         "backend": str(detail.get("failed_at", "")),
         "failed": failed,
-        "fails_lookup": detail.get("failure") == "dns" or event.verb == "resolved",
+        "fails_lookup": fails_lookup,
+        "spared": "",
         "facts": facts,
     }
 
@@ -258,6 +357,7 @@ def list_services(story: StoryState) -> list[Service]:
             "count": compute("ready endpoints", *lists),
             "is_external": bool(external),
             "is_gone": name not in stored,
+            "is_draining": bool(rows and not ready and Endpoints(story).list_used(name)),
             "awaits_rules": is_before_rules and name not in originals,
             "obstacle": _describe_obstacle(lost.get(name)),
         }

@@ -52,6 +52,7 @@ def measure_pill(service: Service) -> float:
 def draw_network(picture: Picture, layout: Layout, data: Frame, ports: Ports) -> None:
     row, clients, services = layout.network, data["clients"], service_row.rank_services(data)
     left, right, y = 0.0, row.right, row.cy - PILL_HEIGHT / 2
+    y -= _measure_lift(clients)
     if "internet" in data["involved"]:
         right -= INTERNET_WIDTH + GAP
         body = diagram.draw_component(INTERNET_WIDTH, PILL_HEIGHT, "internet", "you", active=True)
@@ -86,10 +87,31 @@ def draw_network(picture: Picture, layout: Layout, data: Frame, ports: Ports) ->
         )
     _draw_calls(picture, placed, calls, clients)
     if clients:
+        if _measure_lift(clients) and placed[0][0]["name"] == DNS_SERVICE:
+            _draw_spared(picture, layout, placed, data, ports)
         entry = placed[0][0]
         asks_dns = clients["fails_lookup"] and entry["name"] == DNS_SERVICE
         is_connected = asks_dns or is_addressed(entry, clients["host"])
         _draw_clients(picture, row, clients, left, is_connected=is_connected)
+
+
+def _measure_lift(clients: Clients | None) -> float:
+    """Return how far the Services move up, so that working requests can pass below CoreDNS."""
+    return 4 if clients and clients["fails_lookup"] and clients["spared"] else 0
+
+
+def _draw_spared(
+    picture: Picture, layout: Layout, placed: list[tuple[Service, Box]], data: Frame, ports: Ports
+) -> None:
+    """Draw the requests that need no lookup, and so pass by a DNS Service that fails."""
+    row, clients = layout.network, data["clients"]
+    for service, box in placed[1:]:
+        if is_addressed(service, clients["spared"]):
+            x, y = _measure_clients(row, clients), row.bottom - 4
+            points = [(x - 8, y), (box.cx, y), (box.cx, box.cy)]
+            add_flow(picture, "spared", points, has_failed=False)
+            if layout.has_one_row and not placed[0][0]["endpoints"]:
+                _draw_endpoints(picture, layout, box, data, service, ports)
 
 
 def _place_services(
@@ -193,6 +215,8 @@ def draw_service(
         body += draw_badge(box.w - 10, box.h / 2 if is_main else 0, GONE)
     elif is_blocked:
         notes = service["obstacle"]
+    elif service["is_draining"] and not is_broken:
+        notes = ["has only terminating pods", "pods terminating"]
     elif name == DNS_SERVICE:
         notes = [
             "has no ready pod, so no name resolves",
@@ -247,7 +271,8 @@ def draw_service(
 
 
 def _measure_clients(row: Box, clients: Clients) -> float:
-    wanted = round(measure_text(clients["title"], 13, True)) + 22
+    title, note = measure_text(clients["title"], 13, True), measure_text(clients["note"], 13)
+    wanted = round(max(title + 22, note + 20))
     return max(CLIENTS_WIDTH, min(wanted, MAX_CLIENTS_WIDTH, row.w * 0.4))
 
 
@@ -257,9 +282,8 @@ def _draw_clients(
     has_failed, width = clients["failed"], _measure_clients(row, clients)
     body = draw_card(0, 0, width, row.h, failed=has_failed)
     body += draw_label(12, 17, clients["title"], width - 20, bold=True)
-    body += draw_label(
-        12, 33, clients["note"], width - 16, fill="deep-alarm" if has_failed else "muted"
-    )
+    ink = "deep-ok" if clients["spared"] else "deep-alarm" if has_failed else "muted"
+    body += draw_label(12, 33, clients["note"], width - 16, fill=ink)
     fields = {"kind": "load", "name": clients["load"]} if clients["load"] else {}
     state, label = "failed" if has_failed else "ready", f"{clients['title']}: {clients['note']}"
     facts = (*clients["facts"], constant(clients["title"]))
@@ -276,13 +300,14 @@ def _draw_clients(
         **fields,
     )
     if clients["fails_lookup"]:
-        points = [(width, row.cy + 5), (end - 10, row.cy + 5)]
+        y = row.cy - _measure_lift(clients)
+        points = [(width, y + 5), (end - 10, y + 5)]
         add_flow(picture, "clients", points, has_failed=True)
         words = draw_label(
             0, 0, "look up", end - width, size=12, fill="deep-alarm", anchor="middle"
         )
         if end - width >= REQUEST_WIDTH:
-            picture.add("lookup", (width + end) / 2, row.cy - 6, words)
+            picture.add("lookup", (width + end) / 2, y - 6, words)
     elif is_connected:
         # If no pod was tried, the request failed at the Service's rules.
         is_refused = has_failed and not any(key.startswith("flow/") for key in picture.keys)

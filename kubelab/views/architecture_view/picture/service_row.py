@@ -23,7 +23,8 @@ def is_broken(data: Frame, service: Service) -> bool:
     """Check for a Service without endpoints, unless the step shows it being set up."""
     is_empty = not (service["count"]["value"] or service["is_external"] or service["is_gone"])
     is_in_step = data["focus"] and service["name"] in data["own_services"]
-    return is_empty and (not is_in_step or bool(data["clients"] and data["clients"]["failed"]))
+    is_excused = is_in_step or service["is_draining"]
+    return is_empty and (not is_excused or bool(data["clients"] and data["clients"]["failed"]))
 
 
 def _list_claims(data: Frame, service: Service) -> tuple[int, ...]:

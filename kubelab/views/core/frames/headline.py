@@ -30,6 +30,7 @@ from kubelab.explain.records.outages import find_last_link_change, list_faults_u
 from kubelab.explain.records.waits import DEADLINES, Wait, format_duration, list_pending_waits
 from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper
 from kubelab.explain.story import find_latest_start, find_story_span, get_story
+from kubelab.explain.traffic.counts import are_failures_outdated, list_failure_periods
 from kubelab.explain.wording.decisions import describe_actor
 from kubelab.explain.wording.naming import name_leader
 from kubelab.explain.wording.titles import MAX_REASON_LENGTH
@@ -51,8 +52,6 @@ if TYPE_CHECKING:
 
 # Marks a step that falls within a chapter, but does not lead to what the chapter's title tells.
 MEANWHILE = "meanwhile"
-# Requests are counted once a second, so failures that are this close form one period.
-MAX_FAILURE_GAP_SECONDS = 2.5
 # The field that marks a sentence about a failure.
 FAILED = {"tone": "alarm"}
 
@@ -217,6 +216,8 @@ def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
     troubles = summary.describe_troubles()
     story, wait = get_story(view.cluster, view.cursor.event), find_wait(view)
     traffic = measure_traffic(view.cluster, story.start, view.cursor.event)
+    if traffic and are_failures_outdated(view.cluster, view.cursor.event):
+        traffic = None
     if traffic and is_own_outage(view.cursor.read_store(view.cluster), traffic, story.milestones):
         why = join_sentences([summary.describe_troubles(1)])
         return Headline(describe_requests(traffic).rstrip("."), why, is_failure=True)
@@ -362,15 +363,10 @@ def _describe_stop(chapter: Chapter, start_ns: int) -> list[object]:
 
 def _list_failures(view: View, start_ns: int, last_event: int) -> list[list[float]]:
     """Return the periods in which requests failed, in seconds since the start of the story."""
-    trace, periods = view.cluster.trace, list[list[float]]()
-    loads = getattr(view.cluster.world.components.get("load"), "loads", {}).values()
-    seconds = (second for load in loads for second in load.recorder.seconds if second.failures)
-    for event in sorted(one.event for one in seconds if trace.begins < one.event <= last_event):
-        end = (trace[event - 1].ns - start_ns) / SECOND
-        if periods and end - periods[-1][1] < MAX_FAILURE_GAP_SECONDS:
-            periods[-1][1] = end
-        elif end > 0:
-            periods.append([max(end - 1, 0), end])
+    periods: list[list[float]] = []
+    for since_ns, until_ns in list_failure_periods(view.cluster, last_event):
+        if until_ns > start_ns:
+            periods.append([max(since_ns - start_ns, 0) / SECOND, (until_ns - start_ns) / SECOND])
     return periods
 
 

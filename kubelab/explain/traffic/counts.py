@@ -1,0 +1,147 @@
+"""Tell whether the latest count of a load's requests still describes the cluster.
+
+A load counts its requests once a second, when they have finished. A request to a dead pod finishes
+only at its timeout, so a count can be about requests that were sent several seconds earlier.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from typing import TYPE_CHECKING
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.index import index_of
+from kubelab.explain.traffic.loads import find_target
+from kubelab.explain.traffic.packets import find_service
+from kubelab.sim.kernel import SECOND, Event
+
+if TYPE_CHECKING:
+    from kubelab.addons.load.state import Load
+    from kubelab.addons.load.statistics import SecondStats
+
+DNS_SERVICE = "kube-system/kube-dns"
+# The topic of the faults that affect clients on every node.
+NETWORK = "network"
+# Requests are counted once a second, so failures that are this close form one period.
+MAX_FAILURE_GAP_NS = 5 * SECOND // 2
+
+
+def _get_topic(event: Event) -> str:
+    if event.verb == "sync":
+        is_proxy = event.target.startswith("kube-proxy/")
+        return event.target if is_proxy and event.detail.get("changed") else ""
+    if event.target != "faults":
+        return ""
+    switched = (*event.detail.get("stopped", ()), *event.detail.get("started", ()))
+    is_power = any(name.startswith("kernel/") for name in switched)
+    return NETWORK if is_power or event.verb in ("partition", "heal") else ""
+
+
+def find_second(load: Load, event: int) -> SecondStats | None:
+    """Return the last second that a load had counted by an event."""
+    seconds = load.recorder.seconds
+    count = bisect_right(seconds, event, key=lambda second: second.event)
+    return seconds[count - 1] if count else None
+
+
+def measure_delay_ns(load: Load, second: SecondStats) -> int:
+    """Return how long before the end of a second its failed requests may have been sent."""
+    kinds = (load.recorder.failures[index] for index, _ in second.failures)
+    # Without failures, it is still open whether some requests are going to time out.
+    timeout_ns = round(load.spec.timeout * SECOND)
+    return SECOND + max((one.exchange.elapsed_ns for one in kinds), default=timeout_ns)
+
+
+def list_later_changes(
+    cluster: ClusterLike, load: Load, second: SecondStats, until: int
+) -> list[Event]:
+    """Return what has rerouted a load since the requests of a second were sent, oldest first.
+
+    These are power switches, partitions, and updates of the rules on the client's node.
+    """
+    # Imported lazily, because most clusters have no load.
+    from kubelab.addons.load.routing import FAILED_DNS_SECONDS
+
+    trace, index = cluster.trace, index_of(cluster, "reroutes", _get_topic)
+    tick = trace[second.event - 1]
+    since_ns = tick.ns - measure_delay_ns(load, second)
+    if tick.detail.get("failure") == "dns":
+        # The client also reuses the result of a failed lookup.
+        since_ns -= FAILED_DNS_SECONDS * SECOND
+    changes = []
+    for topic in (NETWORK, f"kube-proxy/{tick.detail.get('client_node')}"):
+        for number in index.iter_backward(topic, until):
+            event = trace[number - 1]
+            if event.ns < since_ns:
+                break
+            if topic == NETWORK or _is_rerouted(cluster, load, tick, event):
+                changes.append(event)
+    return sorted(changes, key=lambda one: one.id)
+
+
+def _is_rerouted(cluster: ClusterLike, load: Load, tick: Event, sync: Event) -> bool:
+    """Check whether a Service that a load needs has lost an endpoint, or gained its first."""
+    # One more endpoint does not end the failures at the others.
+    services = {
+        name.partition(":")[0]
+        for name, rule in sync.detail["changed"].items()
+        if not rule["before"] or set(rule["before"]) - set(rule["after"])
+    }
+    if not services:
+        return False
+    if tick.detail.get("failure") == "dns" and DNS_SERVICE in services:
+        return True
+    moment = cluster.at(event=sync.id)
+    target, _ = find_target(moment, load.spec)
+    if target and target.key in services:
+        return True
+    backend = tick.detail.get("failed_at")
+    return bool(backend and find_service(moment, backend, 0)[0] in services)
+
+
+def are_failures_outdated(cluster: ClusterLike, event: int) -> bool:
+    """Check whether loads have just counted failures, and have all been rerouted since."""
+    loads = getattr(cluster.world.components.get("load"), "loads", {}).values()
+    failing = [
+        (load, second)
+        for load in loads
+        if (second := find_second(load, event))
+        if second.failures and second.event > cluster.trace.begins
+    ]
+    return bool(failing) and all(list_later_changes(cluster, *one, event) for one in failing)
+
+
+def list_failure_periods(cluster: ClusterLike, until: int) -> list[tuple[int, int]]:
+    """Return the first and last time of each period in which the requests being sent failed."""
+    trace = cluster.trace
+    loads = getattr(cluster.world.components.get("load"), "loads", {}).values()
+    failing = [
+        (trace[second.event - 1].ns, load, second)
+        for load in loads
+        for second in load.recorder.seconds
+        if second.failures and trace.begins < second.event <= until
+    ]
+    runs: list[list[tuple[int, Load, SecondStats]]] = []
+    for one in sorted(failing, key=lambda one: one[0]):
+        if not runs or one[0] - runs[-1][-1][0] >= MAX_FAILURE_GAP_NS:
+            runs.append([])
+        runs[-1].append(one)
+    periods: list[tuple[int, int]] = []
+    for run in runs:
+        (first_ns, *_), (last_ns, load, last) = run[0], run[-1]
+        since_ns = first_ns - measure_delay_ns(*run[0][1:])
+        # The requests that were on their way at a repair fail after it.
+        repairs = (
+            one.ns for one in list_later_changes(cluster, load, last, until) if _may_repair(one)
+        )
+        until_ns = next((ns for ns in repairs if since_ns < ns <= last_ns + SECOND), last_ns)
+        if periods and since_ns <= periods[-1][1]:
+            since_ns = periods.pop()[0]
+        periods.append((since_ns, until_ns))
+    return periods
+
+
+def _may_repair(change: Event) -> bool:
+    """Rule out the faults, and the start of a node, whose pods answer only later."""
+    rules = change.detail.get("changed", {}).values()
+    return change.verb == "heal" or any(rule["after"] for rule in rules)

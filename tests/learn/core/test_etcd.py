@@ -110,7 +110,12 @@ def test_the_task_needs_five_running_members():
     task = learn.challenge("etcd/survive-two", tab="raft", resume=False)
     page = Page(task.view)
     assert "five" not in str(page.head["controls"])
+    assert page.use("add-member") == "Error: etcdserver: unhealthy cluster"
     assert page.use("start-etcd-2") == ""
+    # Now, only time is missing.
+    size = len(task.cluster.trace)
+    assert page.use("add-member").endswith("Press End, and try again.")
+    assert len(task.cluster.trace) == size
     press_end(page)
     assert not task.check().good
     assert page.use("add-member") == ""

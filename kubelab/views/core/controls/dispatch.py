@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import json
+import sys
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 from weakref import ref
 
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.records.actions import has_changes
+from kubelab.sim.running.budget import BudgetSpent
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls import pauses
 from kubelab.views.core.controls.control import (
@@ -18,12 +22,12 @@ from kubelab.views.core.controls.control import (
     format_value,
     iter_controls,
 )
-from kubelab.views.core.controls.journal import Journal, get_journal
+from kubelab.views.core.controls.journal import Journal, get_journal, get_terminal, run_command
 from kubelab.views.core.controls.objects import list_selection_controls
 from kubelab.views.core.controls.plain import add_plain_control
 from kubelab.views.core.drawing.picture import Picture, Piece
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP
-from kubelab.views.core.stepping import moves
+from kubelab.views.core.stepping import budgets, moves, search
 from kubelab.views.core.stepping.verdicts import Verdict, find_verdict
 
 if TYPE_CHECKING:
@@ -37,6 +41,7 @@ OTHER_CLUSTER = (
     "kubectl now uses another cluster, which this view does not show. "
     "`kubectl config use-context kubelab` returns to the first one."
 )
+TOO_EARLY = "The cluster needs more time for this. Press End, and try again."
 FOLLOWED = "This view follows a real cluster, which kubelab never changes."
 
 
@@ -208,10 +213,15 @@ def run_control(
     def is_look() -> bool:
         return journal.was_look and not (control.seconds or control.then)
 
-    with view.player.looking(is_look):
-        error = journal.run(
-            commands, keeps_failure=control.keeps_failure, restore_view=remember_place(view)
-        )
+    try:
+        with view.player.looking(is_look):
+            error = journal.run(
+                commands, keeps_failure=control.keeps_failure, restore_view=remember_place(view)
+            )
+    except Refused as refusal:
+        if journal.is_task and has_player and _works_after_end(view, commands):
+            raise Refused(f"{refusal}\n{TOO_EARLY}") from None
+        raise
     if is_look():
         if has_player:
             note_if_ahead(view, start)
@@ -226,8 +236,34 @@ def run_control(
     if has_changes(view.cluster, start):
         view.position.remember_passed(seen)
     if not has_player:
+        _run_to_outcome(view)
         _catch_up(view)
     return view, error
+
+
+def _works_after_end(view: View, commands: list[str]) -> bool:
+    """Check on a fork whether refused commands succeed once the user has pressed End."""
+    # A fork has no task, so it accepts what only the task's rules have refused.
+    if search.has_ended(view.cluster) or _try_commands(view.cluster.fork(), commands):
+        return False
+    twin = view.copy_for(view.cluster.fork())
+    # With this, `end` goes as far as the button does.
+    twin.player.max_events = sys.maxsize
+    return _try_commands(twin.end().cluster, commands)
+
+
+def _try_commands(fork: ClusterLike, commands: list[str]) -> bool:
+    """Run commands on a fork, and return whether all of them succeed."""
+    terminal = get_terminal(fork)
+    return not any(run_command(fork, terminal, command)[1] for command in commands)
+
+
+def _run_to_outcome(view: View) -> None:
+    """Let an action take effect, on a page that has no End button."""
+    cluster = view.cluster
+    budget = budgets.create_budget(cluster)
+    with suppress(BudgetSpent), search.batch(cluster), view.player.enforce(budget):
+        search.complete(search.run_until_slow_wait(cluster))
 
 
 def explain_stopped_clock(view: View) -> str:

@@ -12,7 +12,7 @@ from contextlib import AbstractContextManager, nullcontext
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import CHAPTER, ENDING, REPEAT, WAIT, Chapter, Position
 from kubelab.explain.chapters.outline import MAX_CHAPTERS, WAVE_GAP_NS
-from kubelab.explain.records.waits import DEADLINE, EVICTION, MIN_WAIT_NS, list_pending_waits
+from kubelab.explain.records.waits import DEADLINE, EVICTION, MIN_WAIT_NS, Wait, list_pending_waits
 from kubelab.explain.story import Story, get_story
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.running import idle, time_skip
@@ -25,6 +25,8 @@ LONG_WAIT_NS, MAX_SKIP_NS = 900 * SECOND, 6 * 3600 * SECOND
 MAX_WAITS, MAX_CHAPTER_EVENTS = 8, 60_000
 # The story is read once for this many events.
 MAX_BATCH_EVENTS = 100
+# A timer that is longer than a pod's default grace period is slow.
+MAX_BRIEF_WAIT_NS = 30 * SECOND
 
 
 def can_run_ahead(cluster: ClusterLike) -> bool:
@@ -116,6 +118,32 @@ def run_story(cluster: ClusterLike, is_found: Callable[[], object]) -> Search:
     """Advance from the present until something is found, or the story is over."""
     if not is_found():
         yield from follow_story(cluster, (len(cluster.trace), 0, CHAPTER), is_found)
+
+
+def run_until_slow_wait(cluster: ClusterLike) -> Search:
+    """Advance until the story is over, or would have to wait for a slow or recurring timer."""
+    world, start_ns = cluster.world, cluster.world.now
+    while world.now < start_ns + MAX_BRIEF_WAIT_NS + MIN_WAIT_NS:
+        story = get_story(cluster, len(cluster.trace))
+        chapters = story.list_chapters(cluster)
+        if not chapters or chapters[-1].kind == ENDING:
+            return
+        # A recurring timer, such as a back-off, is neither worth waiting for nor harmful to pass.
+        waits = [one for one in list_pending_waits(world) if not one.timer.recurs]
+        is_quiet = world.now > max(story.wave_ends_ns, start_ns) + MIN_WAIT_NS
+        if (is_quiet or chapters[-1].kind == WAIT) and all(map(_is_slow, waits)):
+            return
+        # The slow timer of an earlier action may be about to expire.
+        until_ns = world.now + SECOND
+        if any(_is_slow(one) and one.until_ns <= until_ns for one in waits):
+            return
+        cluster.history.run_to(until_ns)
+        yield
+
+
+def _is_slow(wait: Wait) -> bool:
+    since_ns = wait.hold.since_ns if wait.hold else wait.since_ns
+    return wait.until_ns - since_ns > MAX_BRIEF_WAIT_NS + SECOND
 
 
 def follow_story(cluster: ClusterLike, passed: Position, is_found: Callable[[], object]) -> Search:

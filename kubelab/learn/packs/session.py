@@ -68,6 +68,7 @@ class SessionEntry:
     missing: list[str] = field(default_factory=list)
     # The sentence with which the latest hint began.
     hinted_goal: str = ""
+    hinted_advice: str = ""
     # The check that was failing then, and the hints so far, of which the latest comes last.
     hinted_check: Check | None = None
     given_hints: list[Hint] = field(default_factory=list)
@@ -316,9 +317,9 @@ class PracticeSession:
         kept["hints"] = max(len(entry.given_hints), kept.get("hints", 0))
         get_progress_store().save()
         entry.hinted_check, entry.hinted_goal = unmet, self._describe_goal(unmet)
-        if unmet is not None and unmet.hint:
-            # A check's hint is about the cluster, so it misses a file that has not reached it.
-            entry.hinted_goal = f"{entry.hinted_goal} {self.stage.advise_on_files()}".rstrip()
+        # A check's hint is about the cluster, so it misses a file that has not reached it.
+        entry.hinted_advice = self.stage.advise_on_files() if unmet and unmet.hint else ""
+        entry.hinted_goal = f"{entry.hinted_goal} {entry.hinted_advice}".rstrip()
         title = f"Hint {hint.number} of {len(self.item.hints)}" if hint.number else "Hint"
         note = self._report_no_hints().plain() if is_exhausted else ""
         lines = filter(None, [entry.hinted_goal, f"{title}: {hint.text}", note])

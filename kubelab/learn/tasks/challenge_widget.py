@@ -55,7 +55,8 @@ def challenge(id: str | os.PathLike[str], *, tab: str = "", resume: bool = True)
 
     Args:
         id: The ID shown in the notebook, or that of any task in a practice pack.
-        tab: The tab of the workbench to open first, such as `scheduler`. A task that has only a
+        tab: The tab of the workbench to show beside the task's text, such as `scheduler`. In an
+            output that is narrower than 940 pixels, a button opens it. A task that has only a
             terminal has no tabs.
         resume: Repeat what you did the last time that you opened this challenge.
 
@@ -185,7 +186,7 @@ class Challenge(Renderable):
         """Reveal the next hint, and return all that have been revealed."""
         self.session.run_command("hint")
         self._redraw()
-        return TextOutput(*self._list_hints())
+        return TextOutput(*self._list_hints(self.sitting.entry.hinted_goal))
 
     def again(self) -> Challenge:
         """Return the cluster to the start, and keep the files. Undo brings the cluster back."""
@@ -236,13 +237,14 @@ class Challenge(Renderable):
     def _get_last_action(self) -> Action | None:
         return self.journal.done[-1] if self.journal.done else None
 
-    def _list_hints(self) -> list[str]:
+    def _list_hints(self, preface: str) -> list[str]:
+        """Return the hints so far. The latest has a preface until the learner's work changes."""
         lines = []
         for hint in self.sitting.entry.list_shown_hints():
             position = f" {hint.number}/{len(self.item.hints)}" if hint.number else ""
             lines.append(f"{self.labels.capitalize('hint')}{position}: {hint.text}")
-        if lines and (goal := self.session.hinted_goal):
-            lines[-1] = f"{goal} {lines[-1]}"
+        if lines and preface and self.session.is_hint_current:
+            lines[-1] = f"{preface} {lines[-1]}"
         return lines
 
     def _show_results(self, results: list[CheckResult]) -> None:
@@ -433,7 +435,9 @@ class Challenge(Renderable):
             "text": self.item.text,
             "labels": {key: self.labels.capitalize(key) for key in PAGE_LABELS},
             "answer": self.sitting.stage.runner.answer if needs_answer else None,
-            "hints": self._list_hints(),
+            # The pane lists the goals itself, so its hints do not repeat one.
+            "hints": self._list_hints(self.sitting.entry.hinted_advice),
+            "hints_given": self.sitting.entry.hints,
             "has_more_hints": self.sitting.entry.has_more_hints,
             "results": self.results,
             "goals": [goal._asdict() for goal in goals],

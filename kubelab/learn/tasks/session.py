@@ -345,9 +345,9 @@ class TaskSession(TaskCommands):
         return self._describe_work(), self.journal.files, self._entry.tries
 
     @property
-    def hinted_goal(self) -> str:
-        """The unmet goal with which the latest hint began, until the next change or Check."""
-        return self._entry.hinted_goal if self._hinted_work == self._describe_progress() else ""
+    def is_hint_current(self) -> bool:
+        """Whether there has been neither a change nor a Check since the latest hint."""
+        return self._hinted_work == self._describe_progress()
 
     def check(self) -> list[CheckResult]:
         """Run the checks, and record the work that they have seen."""

@@ -135,7 +135,7 @@ def test_a_hint_begins_with_the_goal_that_fails_now():
     task.journal.type("feed", "hint")
     assert task.journal.last_output.startswith(f"{second}\nHint: A container gets")
     (hint,) = task.get_state()["hints"]
-    assert hint.startswith(second)
+    assert hint.startswith("Hint: A container gets")
     assert f"{second} Hint 1/3" in learn.hint(task.id).plain()
     assert task.sitting.entry.tries == 0
     assert "predates Service api" in task.check().plain()

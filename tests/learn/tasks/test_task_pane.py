@@ -1,12 +1,16 @@
 """The kernel's side of a challenge's screen: its tabs, its checklist and its saved output."""
 
+import json
 from types import SimpleNamespace
 
 import pytest
 
 from kubelab import learn
+from kubelab.explain.records.waits import list_pending_waits
 from kubelab.learn.tasks import attempts
+from kubelab.sim.kernel import SECOND
 from kubelab.views.core.widgets.widget import LiveView
+from tests.support.page import Page
 
 POD = "shop/pod.yaml"
 
@@ -79,3 +83,65 @@ def test_without_a_player_the_picture_shows_the_result_of_a_drain(has_player):
         live.received(page, message, [])
     assert task.view.innermost.position.is_behind_cluster == has_player
     assert task.journal.screen.endswith("node/node-1 drained\n") != has_player
+
+
+def click(page, name, value=""):
+    """Use a control on a page that shows no player, and return the seconds that have passed."""
+    world = page.live.view.cluster.world
+    before = world.now
+    assert page.use(name, value, has_player=False) == ""
+    return (world.now - before) / SECOND
+
+
+def list_pods(cluster):
+    """Return the node and the name of each pod of web that is not being deleted."""
+    pods = [pod for pod in cluster.list("pods") if "deletionTimestamp" not in pod["metadata"]]
+    pairs = ((pod["spec"]["nodeName"], pod["metadata"]["name"]) for pod in pods)
+    return sorted(pair for pair in pairs if pair[1].startswith("web-"))
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("task")
+def test_without_a_player_clicks_lead_to_their_outcome_and_replay():
+    task = learn.challenge("tour/spread")
+    page = Page(task.view)
+    click(page, "power-node-2", True)
+    assert "3 of 3 nodes" in page.head["sentence"]["text"] and page.head["is_over"]
+    page.select("Pod", f"default/{list_pods(task.cluster)[1][1]}")
+    click(page, "selected-delete")
+    assert "1 new pod on node-2" in page.head["sentence"]["text"] and task.check().good
+    solved = attempts.load_solved(task.id, task.sitting.seed)
+    assert {json.loads(action)[0] for action in solved.commands} == {"run", "step"}
+    replayed = attempts.replay(solved, task.sitting.entry.pack, "spread")
+    assert replayed.stage.cluster.now == task.cluster.now and replayed.check()
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("task")
+def test_without_a_player_a_click_never_passes_a_slow_timer():
+    page = Page(learn.challenge("tour/spread").view)
+    assert "Press End" not in page.use("power-node-1", False)
+    page.ask("task", do="test")
+    cluster = page.live.view.cluster
+    pods = list_pods(cluster)
+    assert click(page, "power-node-1", False) < 5
+    click(page, "power-node-1", True)
+    assert list_pods(cluster) == pods
+    # Another action's story is still going when the pods' toleration is about to expire.
+    click(page, "power-node-3", False)
+    cluster.run(60)
+    eviction_ns = min(wait.until_ns for wait in list_pending_waits(cluster.world))
+    cluster.run((eviction_ns - cluster.world.now) / SECOND - 2.5)
+    assert click(page, "power-node-2", True) > 1
+    assert cluster.world.now < eviction_ns and list_pods(cluster) == pods
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("task")
+def test_a_change_is_no_new_hint():
+    task = learn.challenge("tour/spread")
+    page = Page(task.view)
+    shown = page.ask("task", do="hint")["task"]
+    assert shown["hints"] == [f"Hint 1/3: {task.item.hints[0]}"] and shown["hints_given"] == 1
+    click(page, "power-node-2", True)
+    assert not {"hints", "hints_given"} & page.reply["task"].keys()

@@ -1,5 +1,7 @@
 """In a window of 1280 by 720, every verdict shows all of its evidence below the whole picture.
 
+At 1366 by 650, the view still fits and its picture is whole, but evidence may need Show all.
+
 The pages have the real scripts and styles. `test_still_frame.py` checks that a real JupyterLab
 gives a view at least the room of the cell that stands in for it here.
 """
@@ -17,12 +19,11 @@ from tests.learn.core.lesson import find_experiments
 from tests.learn.whatif.plays import QUESTIONS, list_cases, play
 from tests.views.browser.lab import FLAGS
 from tests.views.browser.stage import SCREENS
-from tests.views.browser.still_frame import FIND_CLIPPING
+from tests.views.browser.still_frame import FIND_CLIPPING, FIND_UNREACHABLE
 from website.frame import build_shared_files
 
-WIDTH, HEIGHT = SCREENS["cell"]
-CELL = f"""<body style="margin: 0"><div class="jp-WindowedPanel-outer"
-style="width: {WIDTH}px; height: {HEIGHT}px"><div class="view">"""
+CELL = """<body style="margin: 0"><div class="jp-WindowedPanel-outer"
+style="width: {}px; height: {}px"><div class="view">"""
 LESSON = '<body class="lesson"><main><figure class="player"><div class="view">'
 HOST = """
 window.withView = (update, read) => {
@@ -34,8 +35,9 @@ window.withView = (update, read) => {
   close();
   return result;
 };"""
-MEASURE_VERDICTS = f"""([update, verdicts]) => verdicts.flatMap(experiment =>
-  withView({{...update, head: {{...update.head, experiment}}}}, {FIND_CLIPPING}))"""
+MEASURE_VERDICTS = """([update, verdicts]) => verdicts.flatMap(experiment =>
+  withView({{...update, head: {{...update.head, experiment}}}}, {}))"""
+RESIZE = "(pane, [w, h]) => { pane.style.cssText = `width: ${w}px; height: ${h}px`; }"
 # On a slide, the picture makes room for the evidence, but it must keep its natural size.
 FIND_FULL_SLIDES = """() => [...document.querySelectorAll("section:has(img)")].filter(slide => {
   const picture = slide.querySelector("img");
@@ -68,7 +70,7 @@ def count_letters(verdict):
     return len(verdict["because"]) + (0 if is_right else len(verdict["choice"]))
 
 
-def measure(page, played, *, is_live):
+def measure(page, played, *, is_live, find=FIND_CLIPPING):
     """List what is wrong with the longest verdict or, in a sweep, with that on any choice."""
     update, verdicts = played.recorded, played.verdicts
     if not os.environ.get("KUBELAB_EVERY"):
@@ -78,14 +80,17 @@ def measure(page, played, *, is_live):
     else:
         # A lesson's page has the suggestion below the recording.
         verdicts = [{**one, "suggestion": ""} for one in verdicts]
-    return sorted(set(page.evaluate(MEASURE_VERDICTS, [update, verdicts])))
+    return sorted(set(page.evaluate(MEASURE_VERDICTS.format(find), [update, verdicts])))
 
 
 def find_problems(page, plays):
     problems = {}
-    open_host(page, load_stylesheet(), CELL)
+    open_host(page, load_stylesheet(), CELL.format(*SCREENS["cell"]))
     for name, played in plays.items():
         problems[name, "notebook"] = measure(page, played, is_live=True)
+    page.locator(".jp-WindowedPanel-outer").evaluate(RESIZE, SCREENS["laptop"])
+    for name, played in plays.items():
+        problems[name, "laptop"] = measure(page, played, is_live=True, find=FIND_UNREACHABLE)
     open_host(page, build_shared_files()["site.css"], LESSON)
     for name, played in plays.items():
         problems[name, "recording"] = measure(page, played, is_live=False)

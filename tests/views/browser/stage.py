@@ -26,6 +26,8 @@ from tests.views.browser.lab import FLAGS, Lab
 SCREENS = {"cell": (830, 590), "phone": (360, 740), "projector": (1280, 720), "wide": (1240, 720)}
 # All of the notebook that JupyterLab shows in a window of 1280 by 720.
 SCREENS["bench"] = (830, 590)
+# The room for a view in JupyterLab at 1366 by 650, with the file browser and a scroll bar.
+SCREENS["laptop"] = (919, 529)
 BROWSERS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 
 HOST = """

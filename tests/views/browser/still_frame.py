@@ -29,6 +29,10 @@ FIND_CLIPPING = """root => {
   }).filter(([, px]) => px > 1).map(([what, px]) => `${px} px ${what}`)
     .concat(evidence.offsetHeight ? [] : ["there is no evidence"]);
 }"""
+# The same, except for evidence that Show all reveals, and a line's last few pixels.
+FIND_UNREACHABLE = f"""root => ({FIND_CLIPPING})(root).filter(problem =>
+  !problem.includes("of evidence")
+  || (root.querySelector(".kl-show-all").hidden && parseInt(problem) > 4))"""
 
 
 def is_seen(root, selector):

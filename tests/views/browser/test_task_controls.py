@@ -8,13 +8,16 @@ import pytest
 
 from kubelab import learn
 from kubelab.learn.packs.course import NOTEBOOKS
+from kubelab.views.core.drawing.picture import HEIGHT
 from tests.support.tiers import mark_others
+from tests.views.browser.stage import find_layout_problems
+from tests.views.browser.still_frame import covers_picture, is_seen
 from tests.views.browser.test_drafts import tab as tab
 
 pytestmark = pytest.mark.browser
 
-# The pane's width in JupyterLab at 1280 by 720, with and without the file browser.
-WIDTHS = (830, 1080)
+# A task's room in JupyterLab at 1280 by 720, with and without the file browser, and at 1366 by 650.
+SIZES = ((895, 600), (1145, 600), (983, 529))
 CALL = re.compile(r'(?m)^challenge\("(.+?)"(?:, tab="(\w+)")?\)')
 # A tab, the first control of a path in bold, or a slider. Terms and clauses are bold too.
 MENTION = re.compile(
@@ -37,6 +40,7 @@ def list_tasks():
 
 
 TASKS = list_tasks()
+TABBED = [name for name, (own_tab, _) in TASKS.items() if own_tab]
 
 
 def follow_text(tab, text):
@@ -72,8 +76,24 @@ def unbold_tabs(text):
 )
 def test_the_text_names_only_what_is_in_sight(tab, id):
     own_tab, introduction = TASKS[id]
-    for width in WIDTHS:
+    for width, height in SIZES:
         task = learn.challenge(id, tab=own_tab, resume=False)
-        tab.page.set_viewport_size({"width": width + 20, "height": 600})
+        tab.page.set_viewport_size({"width": width + 20, "height": height})
         tab.show(task.view.widget, width=width)
         assert follow_text(tab, f"{introduction} {task.item.text}") == [], width
+
+
+@pytest.mark.parametrize("id", mark_others(TABBED, "sweep", keep=["dns/fewer-queries"]))
+def test_a_laptop_shows_the_text_the_tab_and_the_command_line_together(tab, id):
+    width, height = SIZES[-1]
+    tab.page.set_viewport_size({"width": width, "height": height})
+    tab.show(learn.challenge(id, tab=TASKS[id][0], resume=False).view.widget, width=width)
+    tab.page.add_style_tag(content="body { margin: 0 }")
+    root = tab.page.locator(".kl")
+    assert root.locator(".kl-task-text").evaluate("one => one.scrollHeight <= one.clientHeight")
+    for button, news in (("Check", "li[data-state=failed] > span"), ("Hint", ".kl-task-side p")):
+        assert tab.press(button) and is_seen(root, f"{news} >> visible=true >> nth=-1")
+        assert root.locator(".kl-drawing").bounding_box()["height"] == HEIGHT
+        assert find_layout_problems(root, height) == [] and not covers_picture(root)
+        for part in (".kl-task-text", ".kl-headline", ".kl-drawing", ".kl-main", ".kt-input"):
+            assert is_seen(root, part), part

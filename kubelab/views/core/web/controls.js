@@ -39,7 +39,7 @@ function buildPlacedControl(first, host) {
 export function createControls({ root, parts, send, toggle, sizing }, svg, connection, launch) {
   const menus = createMenuBox(root);
   const form = createForm();
-  const refusal = createRefusal(root, send);
+  const refusal = createRefusal(root, parts, send);
   const commandLine = createConsole(send, parts.dock);
   const panel = createEditorPanel(root, connection, onPanelToggled, launch);
   function onPanelToggled() {

@@ -10,13 +10,15 @@ const OUTDATING = [
   ...["mine", "run", "settle", "until", "undo", "redo", "leave"],
 ];
 // A verdict only covers the picture if tabs have taken its room, or if its evidence would otherwise
-// get less than three lines. On a phone, it would cover nearly all of it.
+// get less than three lines of a dock that is not compact. On a phone, it would cover nearly all.
 const MIN_EVIDENCE_PX = 44;
 // The ways to arrange a verdict and its evidence (see questions.css), the easiest to read first.
 const PLACES = ["below", "columns", "beside", "beside wide", "beside narrow"];
 const ARRANGEMENTS = [...PLACES, ...PLACES.map((place) => `${place} dense`)];
 const isCut = (box) =>
   box.scrollHeight > box.clientHeight + 1 || box.scrollWidth > box.clientWidth + 1;
+const measureShareInSight = (box) =>
+  (box.clientHeight / box.scrollHeight) * (box.clientWidth / box.scrollWidth);
 
 export function createDock(root, parts) {
   const sheet = make("div", { class: "kl-sheet" });
@@ -24,6 +26,7 @@ export function createDock(root, parts) {
   const toggle = button("", () => setRaised(!isRaised()), { class: "kl-text-link kl-show-all" });
   const isRaised = () => sheet.hasAttribute("data-raised");
   const coversPicture = () => sheet.offsetHeight > box.offsetHeight + 1;
+  const isCompact = () => root.hasAttribute("data-compact");
   let hadAnswer = false;
   function setRaised(value) {
     sheet.toggleAttribute("data-raised", value);
@@ -34,23 +37,31 @@ export function createDock(root, parts) {
     const { result, evidence } = parts.experiment;
     const { scrollLeft, scrollTop } = evidence;
     const hasChoice = evidence.offsetWidth && !root.hasAttribute("data-stacked");
+    let best = null;
     for (const arrangement of hasChoice ? ARRANGEMENTS : []) {
       result.dataset.arrangement = arrangement;
-      if (!isCut(evidence) && (isRaised() || !coversPicture())) return;
+      if (!isRaised() && coversPicture()) continue;
+      if (!isCut(evidence)) return;
+      const share = measureShareInSight(evidence);
+      if (!best || share > best.share) best = { arrangement, share };
     }
-    delete result.dataset.arrangement;
+    // Above the evidence, a verdict would leave no room for it in a compact dock.
+    if (best && isCompact() && !isRaised()) result.dataset.arrangement = `${best.arrangement} cut`;
+    else delete result.dataset.arrangement;
     evidence.scrollTo(scrollLeft, scrollTop);
   }
   function fit() {
     const { evidence, hasAnswer } = parts.experiment;
     const output = parts.controls.output;
     root.style.setProperty("--reach", `${box.offsetTop - parts.holder.offsetTop}px`);
-    sheet.toggleAttribute("data-has-text", output.isOpen() || hasAnswer());
+    const isFolded = root.hasAttribute("data-folds-track");
+    sheet.toggleAttribute("data-has-text", isFolded || output.isOpen() || hasAnswer());
     parts.tools.fitTrack();
     arrangeResult();
     output.fit(isRaised());
     sheet.toggleAttribute("data-covers", coversPicture());
-    const hasMore = evidence.scrollHeight > evidence.clientHeight + 4;
+    const isCutAtSide = isCompact() && evidence.scrollWidth > evidence.clientWidth + 4;
+    const hasMore = isCutAtSide || evidence.scrollHeight > evidence.clientHeight + 4;
     toggle.hidden = !evidence.offsetWidth || !(isRaised() ? coversPicture() : hasMore);
     toggle.textContent = isRaised() ? "Show less" : "Show all";
   }
@@ -60,7 +71,8 @@ export function createDock(root, parts) {
     hadAnswer = hasAnswer();
     if (isNew && !evidence.hidden) {
       setRaised(false);
-      const isCramped = !parts.header.hidden || evidence.clientHeight < MIN_EVIDENCE_PX;
+      const hasFewLines = evidence.clientHeight < MIN_EVIDENCE_PX && !isCompact();
+      const isCramped = !parts.header.hidden || hasFewLines;
       setRaised(isCramped && isCut(evidence) && !root.hasAttribute("data-stacked"));
     } else fit();
   }

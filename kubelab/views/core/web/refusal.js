@@ -3,7 +3,7 @@
 import { button, make } from "./dom.js";
 import { findVisible, placeBox } from "./popover.js";
 
-export function createRefusal(root, send) {
+export function createRefusal(root, parts, send) {
   const box = make("div", { class: "kl-popover kl-refusal", role: "alert", hidden: "" });
   function hide() {
     if (box.contains(document.activeElement)) root.focus({ preventScroll: true });
@@ -21,6 +21,17 @@ export function createRefusal(root, send) {
     ];
     return candidates.find((one) => one && findVisible(one) === one) ?? root;
   }
+  function coverHeadline() {
+    const { offsetLeft, offsetTop, offsetWidth, offsetHeight } = parts.headline;
+    const lengths = {
+      left: offsetLeft,
+      top: offsetTop,
+      width: offsetWidth,
+      "min-height": offsetHeight,
+      "--headline": offsetHeight,
+    };
+    for (const [name, value] of Object.entries(lengths)) box.style.setProperty(name, `${value}px`);
+  }
   function show({ text, offers, request }) {
     const choices = offers.map(([label, where]) =>
       button(label, () => send({ ...request, where })),
@@ -31,7 +42,14 @@ export function createRefusal(root, send) {
       ...(choices.length ? [make("div", { class: "kl-controls" }, ...choices)] : []),
     );
     box.hidden = false;
-    placeBox(box, findAnchor(request).getBoundingClientRect());
+    const anchor = findAnchor(request);
+    // A form is still open, and its error belongs beside it.
+    const isOverHeadline =
+      Boolean(parts.task && parts.headline.offsetHeight) && !anchor.matches(".kl-form");
+    box.toggleAttribute("data-over-headline", isOverHeadline);
+    box.removeAttribute("style");
+    if (isOverHeadline) coverHeadline();
+    else placeBox(box, anchor.getBoundingClientRect());
     choices[0]?.focus({ preventScroll: true });
   }
   return { box, show, hide };

@@ -10,12 +10,18 @@ const MIN_ZOOM = 1.1;
 // The heights of the headline with the picture, and of the track. Only these are enlarged.
 const PICTURE_PX = 404,
   TRACK_PX = 76;
-// The heights of the tabs, the command line and the view's edges.
+// The heights of the tabs, the player, the command line and the view's edges.
 const TABS_PX = 38,
+  PLAYER_PX = 28,
   PROMPT_PX = 27,
   EDGES_PX = 7;
 // The dock has room for the folded track, six lines of output and the command line.
 const DOCK_PX = 137;
+// A pane that is too low for all that gets the compact layout (see view.css). It has a lower
+// headline and thinner edges, and its dock can shrink to the player and the command line.
+const COMPACT_PICTURE_PX = 384,
+  COMPACT_EDGES_PX = 4,
+  FOLDED_DOCK_PX = 82;
 // From this width, the editor fits beside the picture.
 const TWO_COLUMNS_PX = 1230;
 // Below this width, a task's file and its goals are not side by side.
@@ -31,10 +37,9 @@ const SHORT_PX = 560,
 const findPane = (root) =>
   document.fullscreenElement ? null : root.closest(".jp-WindowedPanel-outer");
 
-// Return the height that can be in sight at once.
-function measureRoom(root) {
-  return (findPane(root)?.clientHeight ?? innerHeight) - 12;
-}
+const measurePane = (root) => findPane(root)?.clientHeight ?? innerHeight;
+// Return the height that can be in sight at once, with a margin.
+const measureRoom = (root) => measurePane(root) - 12;
 
 // `large` returns whether projector mode is on.
 export function createSizing({ root, parts, send }, large) {
@@ -66,18 +71,32 @@ export function createSizing({ root, parts, send }, large) {
     const spare = parts.header.hidden && (hasQuestion || large()) ? TABS_PX : 0;
     return DOCK_PX + spare - (hasPrompt ? 0 : PROMPT_PX);
   }
+  // The picture keeps its size, because its smallest text is at the limit of legibility.
+  function needsCompactLayout() {
+    if (!(parts.task || hasQuestion) || showsFiles()) return false;
+    const rows = (parts.task ? TABS_PX : 0) + (parts.header.hidden ? 0 : TABS_PX);
+    const dock = parts.task ? TRACK_PX + PROMPT_PX : chooseDockHeight();
+    return rows + PICTURE_PX + dock + EDGES_PX > measurePane(root);
+  }
   function setFrameHeight(zoom) {
-    const room = measureRoom(root) - parts.frame.offsetTop - EDGES_PX;
-    const least = TRACK_PX * zoom + (parts.controls.commandLine.hidden ? 0 : PROMPT_PX);
-    const usual = Math.max(chooseDockHeight(), least);
+    const isCompact = root.hasAttribute("data-compact");
+    const picture = (isCompact ? COMPACT_PICTURE_PX : PICTURE_PX) * zoom;
+    const bottom = isCompact ? measurePane(root) - COMPACT_EDGES_PX : measureRoom(root) - EDGES_PX;
+    const room = bottom - parts.frame.offsetTop;
+    const withTrack = TRACK_PX * zoom + (parts.controls.commandLine.hidden ? 0 : PROMPT_PX);
+    const usual = Math.max(chooseDockHeight(), withTrack);
+    const foldsTrack = isCompact && Boolean(parts.task) && room - picture < withTrack;
+    const least = foldsTrack ? FOLDED_DOCK_PX : withTrack;
     // A task's own row comes out of the dock if the window has no other room for it.
-    const isTight = parts.task || fillsPane();
-    const dock = isTight ? Math.max(least, Math.min(usual, room - PICTURE_PX * zoom)) : usual;
+    const isTight = parts.task || isCompact || fillsPane();
+    const dock = isTight ? Math.max(least, Math.min(usual, room - picture)) : usual;
+    root.toggleAttribute("data-folds-track", foldsTrack);
     const lengths = {
       "--room": measureRoom(root),
-      "--least-dock": least,
+      // A long headline takes its room from the dock's output.
+      "--least-dock": foldsTrack ? PLAYER_PX + PROMPT_PX : least,
       "--dock": usual,
-      "--frame": PICTURE_PX * zoom + dock,
+      "--frame": picture + dock,
       "--stacked-frame": Math.min(Math.max(room, STACKED_PX[0]), STACKED_PX[1]),
     };
     for (const [name, value] of Object.entries(lengths)) root.style.setProperty(name, `${value}px`);
@@ -118,6 +137,10 @@ export function createSizing({ root, parts, send }, large) {
     const isShort = innerHeight < SHORT_PX && !parts.task && shrunk >= MIN_SHRINK && shrunk < 1;
     const zoom = isShort ? shrunk : enlarged;
     root.toggleAttribute("data-short", isShort);
+    root.toggleAttribute(
+      "data-compact",
+      width >= STACK_BELOW && zoom === 1 && needsCompactLayout(),
+    );
     root.style.setProperty("--zoom", zoom);
     setFrameHeight(zoom);
     parts.tools.fullScreen.hidden = !large() || !pane;

@@ -12,8 +12,15 @@ import { createVersionsPanel } from "./versions.js";
 
 // A line that only opens an editor. In any other line, the next command has to wait for the text.
 const ONLY_EDITOR = /^\s*(nano|n?vim?|emacs|code|gedit|editor)\s[^;&|\n]*$/;
-// From this width, a whole view fits beside the goals.
-const BESIDE_GOALS_PX = 1050;
+// The commands whose result is in the picture.
+const UNCOVERING = ["step", "tick", "back", "finish", "select", "control", "undo", "redo"];
+// From the first width, a whole view fits beside a narrow column of goals. Only from the second
+// does a task that names no tab begin that way.
+const BESIDE_GOALS_PX = 940,
+  ROOMY_PX = 1050;
+// The goals' column takes what a picture with its panels side by side leaves, up to a limit.
+const VIEW_PX = 752,
+  MAX_GOALS_PX = 300;
 
 export function createTaskPane({ root, parts, send, sizing, redraw }, connection, launch, task) {
   const { labels, has_only_terminal: hasOnlyTerminal } = task;
@@ -46,8 +53,8 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
   });
   const toFiles = button(labels.edit_files, returnToFiles, { class: "kl-text-link" });
   const toBench = button("", () => openBench(hasStory()), { class: "kl-text-link" });
-  // A lesson can name the task's tab, so a link stands for it wherever the tabs are not shown.
-  const toTab = button(task.tab_link, () => openBench(false), { class: "kl-text-link" });
+  // A lesson can name the task's tab, so a button stands for it wherever the tabs are not shown.
+  const toTab = button(task.tab_link, () => openBench(false), { class: "kl-to-tab" });
   toTab.hidden = !task.tab_link;
   const links = make("div", { class: "kl-to-bench" }, toBench, toTab);
   hint.className = "kl-text-link";
@@ -100,10 +107,11 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     const hasRoom = root.offsetWidth >= BESIDE_GOALS_PX;
     const hasChanged = hasRoom !== isWide();
     root.toggleAttribute("data-wide", hasRoom);
+    root.style.setProperty("--brief", `${Math.min(root.offsetWidth - VIEW_PX, MAX_GOALS_PX)}px`);
     if (hasChanged && !showsFiles()) setFolded(!hasRoom);
     if (isArranged) return;
     isArranged = true;
-    if (!hasRoom) setLayout("files");
+    if (root.offsetWidth < (task.tab ? BESIDE_GOALS_PX : ROOMY_PX)) setLayout("files");
   }
   function onResize() {
     if (!parts.task) return;
@@ -253,7 +261,7 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     if (hasOnlyTerminal) parts.dock.fit();
     if (news.tries && isCrowded() && showsFiles() && files.box.offsetHeight) setFolded(true);
     if (news.tries) reveal(findFailure());
-    if (news.hints) reveal(hints.lastChild);
+    if (news.hints_given) reveal(hints.lastChild);
     if (news.alert) reveal(alert);
     if (news.files) reveal(versions.box);
   }
@@ -295,7 +303,7 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
   }
   // Whatever can read a file comes after its save.
   function onCommand({ command, kind, text: line, do: action }) {
-    if (["step", "tick", "back", "finish", "select"].includes(command)) putAway();
+    if (UNCOVERING.includes(command)) putAway();
     if (command === "type" && kind === "feed") files.beforeCommand(line);
     else if (action === "check") files.saveAll();
   }
@@ -311,7 +319,8 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
   setFolded(false);
   drawBar();
   const { warn } = files;
-  const hasPlayer = () => !showsFiles();
+  // The player comes back as soon as an editor that has taken its place is closed.
+  const hasPlayer = () => (beforePanel?.layout ?? root.dataset.layout) !== "files";
   return {
     hasPlayer,
     receive,

@@ -64,7 +64,8 @@ def get_lookup_stages(cluster: ClusterLike, event: Event, *, is_quiz: bool) -> S
 def get_request_stages(cluster: ClusterLike, event: Event, parts: int) -> Stages:
     is_answer = False
     if event.verb in ("lookup", "resolved"):
-        label = "DNS"
+        # No packet follows a failed lookup.
+        label, is_answer = "DNS", event.verb == "resolved" and "error" in event.detail
     elif event.verb in ("curl", "connect", "transmit"):
         label = "Rules" if event.verb == "transmit" else "Request"
     elif event.verb == "received":

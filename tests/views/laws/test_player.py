@@ -17,6 +17,7 @@ from tests.support.tiers import mark_others
 pytestmark = pytest.mark.slow
 
 MAX_STEPS = 30
+NO_SUCH = "http://nosuch/"
 APPS = ("web", "api", "db")
 # Each action takes the name of one of the apps.
 ACTIONS = {
@@ -252,3 +253,13 @@ def test_the_buttons_lead_through_the_first_election_of_a_standalone_etcd():
     headlines = [page.press("step") for _ in range(MAX_STEPS)]
     assert any("pre-vote" in one for one in headlines)
     assert any(member["role"] == "leader" for member in view.frame["members"])
+
+
+@pytest.mark.parametrize(("url", "is_sent"), [(None, True), (NO_SUCH, True), (NO_SUCH, False)])
+def test_a_press_shows_that_a_failed_lookup_is_the_last_step_of_its_request(url, is_sent):
+    c = boot(1).fork()
+    if is_sent:
+        c.curl("client", NO_SUCH)
+    steps = Buttons(views.traffic(c, "client", url)).step_to_end()
+    assert len(steps) == 2 and steps[-1].startswith("nosuch is not found")
+    assert sum(event.verb == "curl" for event in c.trace) == 1

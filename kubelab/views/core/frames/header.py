@@ -142,7 +142,8 @@ def _describe_buttons(view: View, track: dict[str, Sized] | None) -> dict[str, b
     """Tell the page whether the output can start over, and whether Step has anything left to do."""
     can_start_over = view.by != SWEEP and moves.can_start_over(view)
     has_steps = track is not None and len(track["items"]) > 1
-    can_replay = can_start_over and has_steps
+    # A single step is nothing to step through, but a press still has to show that it is the last.
+    can_replay = can_start_over and (has_steps or view.player.has_moved)
     is_finished = can_replay and moves.shows_outcome(view)
     is_at_end = is_finished or (can_replay and moves.opens_on_answer(view))
     return {

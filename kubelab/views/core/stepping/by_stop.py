@@ -60,8 +60,13 @@ def starts_request(view: View) -> bool:
     kind = view.kind
     if kind.action is None or (kind.is_general and kind.is_general(view.options)):
         return False
+    if view.player.tour.lacks_request:
+        return True
+    if view.is_plain and view.player.tour.steps:
+        # The buttons replay the user's request, even if it has only one step.
+        return False
     # In a new view, the user wants to follow a new request, rather than old history.
-    return not (view.stops.ids and view.player.has_moved) or view.player.tour.lacks_request
+    return not (view.stops.ids and view.player.has_moved)
 
 
 def step_into_future(view: View) -> Stepping:

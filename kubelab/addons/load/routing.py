@@ -11,7 +11,7 @@ The results are cached. The generator clears a cache before any event that could
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import accumulate
+from itertools import accumulate, pairwise
 from typing import TYPE_CHECKING, NamedTuple
 from urllib.parse import urlsplit
 
@@ -81,6 +81,7 @@ class Destination(NamedTuple):
 
     If `proxy` is set, it names the ingress controller that has received the request on `port`.
     `is_from_app` marks the call of a Python app, which a server never drops when it is abandoned.
+    `servers` has the weight, the backup flag and the destination of each server of an upstream.
     """
 
     key: str
@@ -90,6 +91,7 @@ class Destination(NamedTuple):
     request: HttpRequest | None
     proxy: str = ""
     is_from_app: bool = False
+    servers: tuple[tuple[int, bool, Destination], ...] = ()
 
 
 class RouteTarget(NamedTuple):
@@ -200,6 +202,13 @@ def resolve_call(
     """Pair a call that a target makes with its destination. Raises ValueError."""
     client = Client(target.pod, target.node, process.ip, process.lookup())
     destination = parse_destination(client, call.url, call.method, call.headers, call.body)
+    if call.servers:
+        parts = call.method, call.headers, call.body
+        servers = tuple(
+            (one.weight, one.is_backup, parse_destination(client, one.build_url(call.url), *parts))
+            for one in call.servers
+        )
+        destination = destination._replace(key=f"{destination.key} {call.servers}", servers=servers)
     return call, destination._replace(is_from_app=True) if target.app else destination
 
 
@@ -246,6 +255,7 @@ class Router:
         route = self.routes.get(destination.key)
         if route is None:
             build = self._build_backend_route if destination.proxy else self._build_service_route
+            build = self._build_upstream_route if destination.servers else build
             route = self.routes[destination.key] = build(destination)
         return route
 
@@ -399,6 +409,30 @@ class Router:
         weights = [path.probability for path in paths]
         route = _build_route(destination, targets, weights, all(path.in_turn for path in paths))
         return route._replace(lookup=lookup)
+
+    def _build_upstream_route(self, destination: Destination) -> Route:
+        """Build the route from nginx to the servers of an `upstream`."""
+        servers = [
+            (weight, is_backup, self._build_service_route(server))
+            for weight, is_backup, server in destination.servers
+        ]
+        # A server that refuses everything loses its turns to the others, by their weights.
+        servers = [row for row in servers if not _is_refusing(row[2])] or servers
+        servers.sort(key=lambda row: row[1])
+        has_only_backups = servers[0][1]
+        targets: list[RouteTarget] = []
+        weights: list[float] = []
+        fallbacks: list[tuple[RouteTarget, ...]] = []
+        for weight, is_backup, route in servers:
+            if is_backup and not has_only_backups:
+                break
+            others = [other.targets for _, _, other in servers if other is not route]
+            for index, (low, high) in enumerate(pairwise((0.0, *route.thresholds, 1.0))):
+                targets.append(route.targets[index])
+                weights.append(weight * (high - low))
+                fallbacks.append(tuple(group[index % len(group)] for group in others))
+        route = _build_route(destination, targets, weights, in_turn=len(set(weights)) == 1)
+        return route._replace(fallbacks=tuple(fallbacks), lookup=servers[0][2].lookup)
 
     def _build_backend_route(self, destination: Destination) -> Route:
         """Build the route from an ingress controller to the pods behind it."""
@@ -611,6 +645,7 @@ class Router:
         elif isinstance(reply, Forward):
             call = OutboundCall(reply.url, error_status=502, timeout_status=504, relay=True)
             call = call._replace(method=reply.method, headers=reply.headers, body=reply.body)
+            call = call._replace(servers=reply.upstream.servers if reply.upstream else ())
             result = RequestWork(calls=(call,))
         elif reply is Refuse or not isinstance(reply, HttpResponse):
             result = "reset"
@@ -628,6 +663,10 @@ def get_hops_to(target: RouteTarget) -> tuple[Hop, ...]:
         return path.hops
     ends = join_host_port(path.address, path.port)
     return (*path.hops, Hop(target.node, "endpoint", target.pod or ends, "", ends, ends))
+
+
+def _is_refusing(route: Route) -> bool:
+    return all(target.error in ("refused", "dns") for target in route.targets)
 
 
 def _build_route(

@@ -16,6 +16,7 @@ from ipaddress import ip_network
 from typing import TYPE_CHECKING
 
 from kubelab.node.programs.nginx_config import BadConfiguration, Directive
+from kubelab.node.runtime.upstream import UpstreamServer
 
 if TYPE_CHECKING:
     from kubelab.node.runtime.filesystem.files import FileSystem
@@ -48,6 +49,11 @@ HARMLESS = re.compile(
 LISTEN_PARAMETER = re.compile(
     r"default(_server)?|ssl|http2|quic|proxy_protocol|deferred|bind|reuseport|\w+=.*"
 )
+BALANCING_METHODS = ("hash", "ip_hash", "least_conn", "least_time", "random", "sticky")
+SERVER_PARAMETER = re.compile(r"weight=0{0,9}[1-9][0-9]{0,17}|backup|down|max_fails=0")
+IGNORED_SERVER_PARAMETER = re.compile(
+    r"(max_fails|fail_timeout|max_conns|service|route|slow_start)=.*|resolve|drain"
+)
 # The first words of the directives of nginx and of its common modules.
 FIRST_WORDS = (
     "absolute accept access acme add addition aio ancient auth autoindex balancer body break "
@@ -68,7 +74,9 @@ def check_directives(
 ) -> Iterator[str]:
     """Yield a notice for each directive that has no effect. Raises BadConfiguration."""
     servers = [directive for directive in body if directive.name == "server"]
-    if context == "upstream" and servers[1:]:
+    if context == "upstream" and is_round_robin(body):
+        yield from _check_servers(servers)
+    elif context == "upstream" and servers[1:]:
         yield f"kubelab: only the first server of the upstream in {servers[0].place} is used"
     for directive in body:
         name = directive.name
@@ -82,6 +90,36 @@ def check_directives(
             yield from check_directives(files, directive.body, name)
         elif not HARMLESS.fullmatch(name):
             yield f'kubelab: "{name}" in {directive.place} is not simulated and has no effect'
+
+
+def is_round_robin(upstream: Sequence[Directive]) -> bool:
+    """Check whether an `upstream` block keeps the default method of choosing a server."""
+    return all(directive.name not in BALANCING_METHODS for directive in upstream)
+
+
+def _check_servers(servers: Sequence[Directive]) -> Iterator[str]:
+    """Yield a notice for each parameter without effect. Raises BadConfiguration."""
+    for server in servers:
+        if not server.words:
+            problem = 'invalid number of arguments in "server" directive'
+            raise BadConfiguration(f"{problem} in {server.place}")
+        for word in server.words[1:]:
+            if SERVER_PARAMETER.fullmatch(word):
+                continue
+            if not IGNORED_SERVER_PARAMETER.fullmatch(word):
+                raise BadConfiguration(f'invalid parameter "{word}" in {server.place}')
+            if servers[1:]:
+                yield f'kubelab: "{word}" in {server.place} is not simulated and has no effect'
+
+
+def read_servers(upstream: Sequence[Directive]) -> tuple[UpstreamServer, ...]:
+    """Return the servers of a checked `upstream` block, except for those that are `down`."""
+    servers = []
+    for address, *words in (one.words for one in upstream if one.name == "server"):
+        weights = [int(word.partition("=")[2]) for word in words if word.startswith("weight=")]
+        if "down" not in words:
+            servers.append(UpstreamServer(address, (1, *weights)[-1], "backup" in words))
+    return tuple(servers)
 
 
 def _find_problem(directive: Directive, context: str) -> str:

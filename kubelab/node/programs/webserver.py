@@ -13,6 +13,7 @@ request, because stored attempts may rely on that, and logs when it makes a diff
 
 from __future__ import annotations
 
+import json
 import re
 from contextlib import suppress
 from ipaddress import ip_address, ip_network
@@ -23,12 +24,13 @@ from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse, Resolu
 from kubelab.node.programs import nginx_config
 from kubelab.node.programs.generic import PORT_OPTION, find_configured_ports
 from kubelab.node.programs.nginx_config import BadConfiguration, Directive, find_directive
-from kubelab.node.programs.nginx_directives import check_directives
+from kubelab.node.programs.nginx_directives import check_directives, is_round_robin, read_servers
 from kubelab.node.runtime.arguments import report_unused_arguments
 from kubelab.node.runtime.filesystem import base_images
 from kubelab.node.runtime.filesystem.base_images import CONFIGURATION, DOCUMENT_ROOTS
 from kubelab.node.runtime.filesystem.files import ReadOnly
 from kubelab.node.runtime.process import Forward, Process, Server
+from kubelab.node.runtime.upstream import Upstream
 from kubelab.sim.kernel import to_datetime
 
 SOFTWARE = {"nginx": "nginx/1.29.1", "httpd": "Apache/2.4.65 (Unix)"}
@@ -89,8 +91,10 @@ class WebServer(Server):
     def __init__(self, name: str) -> None:
         self.name, self.software = name, SOFTWARE[name]
         self.sites: tuple[ServerBlock, ...] = (ServerBlock((80,), (), ()),)
-        # The server of each `upstream` block, by name.
+        # The first server of each `upstream` block, by name.
         self.upstreams: dict[str, str] = {}
+        # The blocks in which that server does not get every request.
+        self.balanced: dict[str, Upstream] = {}
         # The hostnames that must still be resolved before the server can start.
         self.unknown: list[str] = []
         # The addresses that a real nginx would keep for each of them. After a reload, they are
@@ -194,6 +198,12 @@ class WebServer(Server):
             for block in inner
             if block.name == "upstream" and find_directive(block.body, "server")
         }
+        self.balanced = {}
+        for block in inner:
+            if block.name == "upstream" and block.body and is_round_robin(block.body):
+                name, servers = block.words[0], read_servers(block.body)
+                if [one.address for one in servers] != [self.upstreams.get(name)]:
+                    self.balanced[name] = Upstream(servers)
         self.sites = tuple(
             ServerBlock(
                 _get_listen_ports(block.body), find_directive(block.body, "server_name"), block.body
@@ -213,13 +223,27 @@ class WebServer(Server):
         if block.name != "proxy_pass" or "$" in block.words[0]:
             return []
         name = re.sub(r"^\w+://|/.*", "", block.words[0])
-        host = self.upstreams.get(name, name).partition(":")[0]
-        return [] if re.fullmatch(r"[\d.]+", host) else [host]
+        addresses = [self.upstreams.get(name, name)]
+        if name in self.balanced:
+            addresses = [server.address for server in self.balanced[name].servers]
+        hosts = (one.partition(":")[0] for one in addresses if not one.startswith("["))
+        return [host for host in hosts if not re.fullmatch(r"[\d.]+", host)]
+
+    def save_state(self) -> str:
+        turns = {name: upstream.credits for name, upstream in self.balanced.items()}
+        return json.dumps(turns) if turns else ""
+
+    def restore_state(self, process: Process, state: str) -> None:
+        for name, turn in json.loads(state or "{}").items():
+            # The file may have changed since nginx last read it.
+            if name in self.balanced and len(turn) == len(self.balanced[name].servers):
+                self.balanced[name].credits = turn
 
     def answered(self, process: Process, key: str, result: Any) -> Any:
         """Handle the result of a name lookup or of a proxied request."""
         if isinstance(result, Resolution):
-            if not result.addresses:
+            # In an opened cluster, it had already started, and can use its other servers.
+            if not (result.addresses or (process.is_resumed and self.balanced)):
                 text = f'host not found in upstream "{self.unknown[0]}"'
                 process.log(f"nginx: [emerg] {text} in /etc/nginx/conf.d/default.conf")
                 process.exit(1)
@@ -335,11 +359,17 @@ class WebServer(Server):
             return self.problem(code)._replace(headers=(("Location", text),))
         return HttpResponse(code, text) if text or code == 200 else self.problem(code)
 
-    def _handle_proxy_pass(self, target: str, prefix: str, request: HttpRequest) -> Forward:
+    def _handle_proxy_pass(
+        self, target: str, prefix: str, request: HttpRequest
+    ) -> HttpResponse | Forward:
         """Handle `proxy_pass URL`. A path in the URL replaces the location's prefix."""
         scheme, _, rest = target.partition("://")
         name, slash, path = rest.partition("/")
         path = f"/{path}{request.path[len(prefix) :]}" if slash else request.path
+        if upstream := self.balanced.get(name):
+            if not upstream.servers:
+                return self.problem(502)
+            return Forward(f"{scheme}://{name}{path}", request.method, (), request.body, upstream)
         url = f"{scheme}://{self.upstreams.get(name, name)}{path}"
         return Forward(url, request.method, (), request.body)
 

@@ -25,6 +25,7 @@ from kubelab.node.runtime.filesystem import base_images
 from kubelab.node.runtime.filesystem.accounts import PASSWD, find_account
 from kubelab.node.runtime.filesystem.files import FileSystem
 from kubelab.node.runtime.resource_usage import busy_threads
+from kubelab.node.runtime.upstream import Upstream
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.tree import Obj
@@ -65,12 +66,14 @@ class Forward(NamedTuple):
     """Return this from `request` to forward the request to another server.
 
     The program's `answered` method then builds the response from that server's response.
+    With an `upstream`, one of its servers takes the place of the URL's host.
     """
 
     url: str
     method: str = "GET"
     headers: tuple[tuple[str, str], ...] = ()
     body: str = ""
+    upstream: Upstream | None = None
 
 
 class WorkerPool:
@@ -105,6 +108,10 @@ class Process:
     max_cores = 0
     # The workers of each port that handles only some deferred requests at a time.
     pools: Mapping[int, WorkerPool] = {}
+    # Whether it was already running when its cluster was saved.
+    is_resumed = False
+    # The requests that wait for a server of an upstream, with the servers tried so far, by flow.
+    forwards: Mapping[int, tuple[Forward, tuple[int, ...]]] = {}
 
     def __init__(
         self,

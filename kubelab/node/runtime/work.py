@@ -21,6 +21,8 @@ from math import log
 from typing import TYPE_CHECKING, NamedTuple
 from urllib.parse import urlsplit
 
+from kubelab.node.runtime.upstream import UpstreamServer
+
 if TYPE_CHECKING:
     from kubelab.network.payloads import HttpRequest
     from kubelab.node.runtime.process import Process
@@ -53,6 +55,7 @@ class OutboundCall(NamedTuple):
         backoff: The pause before the first retry, in seconds. It doubles for each further one.
         headers: Additional request headers.
         body: The request body.
+        servers: The servers that share the calls, in place of the URL's host.
     """
 
     url: str
@@ -66,6 +69,7 @@ class OutboundCall(NamedTuple):
     backoff: float = 0.0
     headers: tuple[tuple[str, str], ...] = ()
     body: str = ""
+    servers: tuple[UpstreamServer, ...] = ()
 
 
 class Behavior(NamedTuple):

@@ -167,6 +167,7 @@ def resume_program(runtime: Runtime, saved: SavedContainer) -> None:
     with suppress(CannotStart):
         runtime.prepare(container)
         assert container.process is not None
+        container.process.is_resumed = True
         # A script runs from its first line, so it expects the files of its image.
         if saved.files is not None and not isinstance(container.program, ScriptProgram):
             restore_files(container.process, saved.files)

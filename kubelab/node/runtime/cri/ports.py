@@ -12,7 +12,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from kubelab.network.kernel import ANY_PORT
-from kubelab.network.payloads import HttpRequest
+from kubelab.network.payloads import Exchange, HttpRequest
 from kubelab.node.runtime import cpu, resource_usage
 from kubelab.node.runtime.cri.container import Container
 from kubelab.node.runtime.pod_clients import Requester
@@ -154,14 +154,39 @@ class PortsMixin(Component):
         peer = (packet.source, packet.source_port)
         reply = self.serve(token, payload, peer)
         if isinstance(reply, Forward):
-            self.note(forwarded=reply.url)
             process = self.containers[token[0]].process
             assert process is not None
-            process.ask(f"{FLOW_PREFIX}{flow_id}", "curl", *reply)
+            self._forward(process, flow_id, reply)
         elif reply is Deferred:
             self.assign_worker(token[0], token[1], flow_id, payload, peer)
         else:
             self.respond(flow_id, reply)
+
+    def _forward(
+        self, process: Process, flow_id: int, request: Forward, tried: tuple[int, ...] = ()
+    ) -> None:
+        """Send a request on. The server is chosen only now, because probes and loads also call
+        `serve` just to learn what a program does.
+        """
+        url = request.url
+        if request.upstream:
+            index = request.upstream.choose(tried)
+            url = request.upstream.servers[index].build_url(url)
+            process.forwards = {**process.forwards, flow_id: (request, (*tried, index))}
+        self.note(forwarded=url)
+        key = f"{FLOW_PREFIX}{flow_id}"
+        process.ask(key, "curl", url, request.method, request.headers, request.body)
+
+    def _try_next_server(self, process: Process, flow_id: int, error: str) -> bool:
+        """Send a request that has failed to the next server of its upstream, if there is one."""
+        if flow_id not in process.forwards:
+            return False
+        process.forwards = forwards = dict(process.forwards)
+        request, tried = forwards.pop(flow_id)
+        if error and request.upstream and request.upstream.can_retry(tried, request.method, error):
+            self._forward(process, flow_id, request, tried)
+            return True
+        return False
 
     def limit_workers(self, process: Process, port: int, count: int) -> None:
         """Let a port handle at most this many deferred requests at a time."""
@@ -215,7 +240,10 @@ class PortsMixin(Component):
         key = key.removeprefix(PROGRAM_KEY_PREFIX)
         reply = self.call_program(container, "answered", key, result)
         if key.startswith(FLOW_PREFIX):
-            self.respond(int(key.removeprefix(FLOW_PREFIX)), reply)
+            flow_id, process = int(key.removeprefix(FLOW_PREFIX)), container.process
+            error = result.error if isinstance(result, Exchange) else ""
+            if not (process and self._try_next_server(process, flow_id, error)):
+                self.respond(flow_id, reply)
 
     def ask(
         self,

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from kubelab.api.objects import get
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import CORDONED
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.readers.rejections import Record, describe_fault, format_resource
+from kubelab.explain.sentences import to_upper
 from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
 
 # Why the filters that are always shown let every node pass.
@@ -22,7 +25,7 @@ PREFERENCES = {
     "PodTopologySpread": "prefers a node or zone with fewer of the same pods",
     "TaintToleration": "avoids the nodes with a PreferNoSchedule taint",
 }
-MAX_TITLED_FAULTS = 2
+MAX_TITLED_FAULTS = MAX_ADMISSIONS = 2
 # Longer clauses would take the headline to a third line.
 MAX_TITLED_LENGTH = 105
 
@@ -51,15 +54,16 @@ def describe_remaining(count: int) -> str:
     return f"{format_count(count, 'node')} {'is' if count == 1 else 'are'} left"
 
 
-def describe_filtering(decision: Record) -> Caption:
-    """Sum up all the filters of a decision."""
+def describe_filtering(decision: Record, admissions: Sequence[str] = ()) -> Caption:
+    """Sum up all the filters of a decision. `admissions` are the pod's rules that nodes meet."""
+    met = [f"{to_upper(text)}." for text in admissions[:MAX_ADMISSIONS]]
     looked, feasible, total = decision["looked"], decision["feasible"], decision["total"]
     unchecked = f"The scheduler checked {looked:,} of the {total:,} nodes." * (looked < total)
     if not decision.get("refused"):
         nodes = {1: "The node passes", 2: "Both nodes pass"}.get(looked)
         title = f"{nodes or f'All {looked:,} nodes pass'} the filters"
         why = f"{_describe_room(decision)}, and no taint or rule keeps it away."
-        return Caption(title, join_sentences(f"T{why[1:]}", unchecked))
+        return Caption(title, join_sentences(*met or [to_upper(why)], unchecked))
     groups = group_rejections(decision)
     left = f"{describe_remaining(feasible)}." if feasible else "No node is left."
     if any(get(one, "taint", "key") == CORDONED for one in decision["rejected"].values()):
@@ -67,7 +71,7 @@ def describe_filtering(decision: Record) -> Caption:
         left += " The node controller has yet to remove the cordon's taint."
     clauses = ", and ".join(f"{nodes}, which {fault}" for nodes, fault in groups)
     if len(groups) <= MAX_TITLED_FAULTS and len(clauses) <= MAX_TITLED_LENGTH:
-        return Caption(f"The filters reject {clauses}", join_sentences(left, unchecked))
+        return Caption(f"The filters reject {clauses}", join_sentences(left, *met, unchecked))
     title = f"The filters reject {format_count(looked - feasible, 'node')}"
     return Caption(title, join_sentences(_list_faults(groups), left, unchecked))
 

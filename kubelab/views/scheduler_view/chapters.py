@@ -75,7 +75,7 @@ def _join_replicas(cluster: ClusterLike, event: Event, stages: Stages) -> Stages
 
     pods = replicas.list_replicas(cluster, moment, pod)
     if replicas.follows_another(cluster, pods, stages.pod, event.id):
-        index = [key_of(one) for one in pods].index(stages.pod)
+        index = replicas.assign_places(cluster, moment, pod)[stages.pod]
         label = f"Pod {replicas.get_number(pod, index)}"
         stages = stages._replace(labels=[one if one == PREEMPT else label for one in stages.labels])
     return stages._replace(series=get_replica)

@@ -13,6 +13,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import key_of
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
+from kubelab.control_plane.scheduler.plugins.interpodaffinity import REASON_ANTI_AFFINITY
 from kubelab.explain.index import index_of
 from kubelab.explain.readers.rejections import format_resource
 from kubelab.explain.wording.scheduling import describe_failure, describe_filtering, explain_pass
@@ -22,6 +23,7 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.evidence import Fact, compute
 from kubelab.views.scheduler_view import needs, preview, queue, replicas, rollout
+from kubelab.views.scheduler_view.admissions import explain_admissions
 from kubelab.views.scheduler_view.arithmetic import name_fit_strategy
 from kubelab.views.scheduler_view.bars import Frame
 from kubelab.views.scheduler_view.nodes import (
@@ -96,7 +98,6 @@ def describe_decided(
         data["changed_nodes"] = preview.list_changed_nodes(cluster, event, moment)
         if gone := _count_deleted_pods(scene, moment):
             data["deleted"] = gone
-            data["earlier_number"] = _find_earlier_number(cluster, scene)
     if not (data["node"] or data["victims"]):
         data["stall"] = rollout.find_stall(cluster, cursor.event, moment, shown.pod)
     return data
@@ -127,14 +128,6 @@ def count_steps(cluster: ClusterLike, event: Event, options: dict[str, Any]) -> 
 
 def _count_deleted_pods(scene: Scene, moment: SnapshotLike) -> int:
     return len(scene.locate_pods().keys() - map(key_of, moment.list("Pod")))
-
-
-def _find_earlier_number(cluster: ClusterLike, scene: Scene) -> int | None:
-    """Return the pod's number at the time of its decision, which is the one on the track."""
-    if scene.pod is None:
-        return None
-    pods = replicas.list_replicas(cluster, scene.moment, scene.pod)
-    return replicas.get_number(scene.pod, pods.index(scene.pod))
 
 
 def summarize_requests(requests: dict[str, Fact]) -> dict[str, Any]:
@@ -169,18 +162,18 @@ def describe_decision(scene: Scene, record: DecisionRecord, part: int | None) ->
     requests = {name: record.cite("requests", index) for name, index in RESOURCES.items()}
     resource = _choose_resource(record)
     following = steps[len(shown)] if len(shown) < len(steps) else ("", "")
-    stage = None
+    stage, admissions = None, explain_admissions(scene, record)
     if shown[-1][0] == "filter" and following == ("end", ""):
-        stage = describe_filtering(scene.complete(record))
+        stage = describe_filtering(scene.complete(record), list(admissions.values()))
     elif shown[-1][0] == "end" and not (record.get("feasible") or record.get("victims")):
         is_filtered = record.get("refused") and record.get("ran") and not record.changes
         if is_filtered and part is not None:
             stage = describe_failure(scene.complete(record))
-    return {
+    data = {
         "event": record.event.id,
         "stage": list(stage) if stage else None,
-        "passed_because": explain_pass(record.detail, shown[-1][1]),
-        "needs": [summarize_requests(requests), *scene.requirements.summary],
+        "passed_because": admissions.get(shown[-1][1]) or explain_pass(record.detail, shown[-1][1]),
+        "needs": [summarize_requests(requests), *_order_rules(scene, record)],
         "done": done,
         "step": ("", "") if part is None else shown[-1],
         "next": following,
@@ -210,6 +203,17 @@ def describe_decision(scene: Scene, record: DecisionRecord, part: int | None) ->
         ),
         "points": _compare_scores(record) if done and record.get("totals") else None,
     }
+    if stage and admissions and not record.get("refused"):
+        data["question"] = FILTERS[next(iter(admissions))][1]
+    return data
+
+
+def _order_rules(scene: Scene, record: DecisionRecord) -> list[dict[str, Any]]:
+    """Put an anti-affinity that rejects nodes first, because only the first chips may fit."""
+    rules, rejections = scene.requirements, (record.get("rejected") or {}).values()
+    if any(REASON_ANTI_AFFINITY in one.get("reasons", ()) for one in rejections):
+        return sorted(rules.summary, key=lambda one: one not in rules.repelling)
+    return rules.summary
 
 
 def _cite_points(record: DecisionRecord, plugin: str, node: str) -> Fact:

@@ -219,10 +219,7 @@ def _iter_notes(data: Frame) -> Iterator[Note]:
         yield "preempted", preempted["text"], "ink", preempted["facts"]
     if count := data.get("deleted"):
         words = f"The bars include {plural(count, 'pod')} deleted since this decision."
-        number, earlier = data["shown"]["number"], data["earlier_number"]
-        if earlier not in (None, number):
-            words += f" Pod {number} was pod {earlier} at the time."
-        yield "deleted", words, "ink", [constant(one) for one in (count, number, earlier)]
+        yield "deleted", words, "ink", [constant(count)]
     named = {name for row in data["rows"] for name in row.get("members", [row["name"]])}
     if count := sum(bool(one["node"]) and one["node"] not in named for one in data["replicas"]):
         words = f"Not drawn: {plural(count, 'pod')} on nodes that this decision does not name."

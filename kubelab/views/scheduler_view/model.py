@@ -163,9 +163,8 @@ def _describe_replicas(
     if data["unchanged"]:
         rows: list[replicas.Replica] = [one.copy() for one in data["replicas"]]
     else:
-        pods = replicas.list_replicas(cluster, moment, pod)
         until = cursor.focus if cursor.cut else cursor.event
-        rows = replicas.describe_replicas(cluster, pods, scene.locate_pods(), data["pod"], until)
+        rows = replicas.describe_replicas(cluster, moment, pod, scene.locate_pods(), until)
         # With a cut, the position is a chapter of the story, which tells of all its pods at once.
         if data["decided"] and not cursor.cut:
             replicas.hold_back(cluster, rows, cursor.event)

@@ -31,6 +31,7 @@ from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute, constant, read_field
 from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view.record import DecisionRecord, find_attempt
+from kubelab.views.scheduler_view.replicas import name_app
 from kubelab.views.scheduler_view.requirements import Requirements, name_domain, read_requirements
 
 # The position of each resource in a decision's `requests`. Its `usage` has two numbers for each.
@@ -42,7 +43,7 @@ class Scene:
 
     def __init__(self, cluster: ClusterLike, event: int, pod: str, cut: Cut | None = None) -> None:
         moment, self._cluster = (cut or Cut(event)).read_store(cluster), cluster
-        self.event = event
+        self.event, self.hides_causes = event, cluster.history.hides_causes
         self.nodes: dict[str, Obj] = {name_of(node): node for node in moment.list("Node")}
         self.names = sorted(self.nodes, key=get_natural_sort_key)
         self.pod = find_object(moment, "Pod", pod) if pod else None
@@ -168,11 +169,13 @@ def describe_node(
     scene: Scene, record: DecisionRecord | None, name: str, resource: str
 ) -> dict[str, Any]:
     """Describe a node's labels, its peers and its usage of one resource."""
-    node, peers = (
-        scene.nodes.get(name),
-        filter(scene.requirements.is_peer, scene.pods.get(name, ())),
-    )
+    node = scene.nodes.get(name)
+    peers = list(filter(scene.requirements.is_peer, scene.pods.get(name, ())))
+    apps = sorted(set(map(name_app, peers)))
+    # A count of peers reads as one of replicas, so the pods of other apps are named instead.
+    has_others = scene.pod is not None and any(one != name_app(scene.pod) for one in apps)
     return {
+        **({"peer_apps": apps} if has_others else {}),
         "name": name,
         "labels": _describe_labels(node, scene.requirements) if node else [],
         **describe_usage(scene, record, name, resource),

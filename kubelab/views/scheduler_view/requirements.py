@@ -32,6 +32,8 @@ class Requirements:
     label_keys: dict[str, None] = field(default_factory=dict)
     # The selectors of the pod's affinity terms and spread constraints.
     peer_selectors: list[Selector] = field(default_factory=list)
+    # The entries of the summary that are required anti-affinity terms.
+    repelling: list[dict[str, Any]] = field(default_factory=list)
 
     def add(self, text: str, *facts: Fact, brief: str = "") -> None:
         """Add a constraint to the summary. Its first fact cites the field of the pod's spec.
@@ -101,6 +103,8 @@ def read_requirements(moment: Any, obj: Obj | None, event: int) -> Requirements:
             result.add(f"{rule} {format_selector(peer.selector)}", cite("affinity"))
             result.label_keys[peer.topology_key] = None
             result.peer_selectors.append(peer.selector)
+            if terms is pod.anti_affinity:
+                result.repelling.append(result.summary[-1])
     for spread in pod.constraints:
         rule = "must spread" if spread.hard else "prefers to spread"
         text = f"{rule} by {name_domain(spread.topology_key)}, maxSkew {spread.max_skew}"

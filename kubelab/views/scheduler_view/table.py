@@ -176,6 +176,8 @@ def _add_axis(picture: Picture, layout: Layout, resource: str) -> None:
 
 def _choose_question(data: Frame) -> str:
     """Return what a filter's step asks. The last one stands for all that have rejected a node."""
+    if question := data.get("question"):
+        return str(question)
     gates = [gate for gate in data["gates"] if gate["plugin"] == data["step"][1]]
     if gates and data["next"][0] == "end":
         gates = [gate for gate in data["gates"] if gate["lost"]] or gates
@@ -301,6 +303,9 @@ def _add_verdict(picture: Picture, layout: Layout, data: Frame, row: Frame, y: f
         words, note = "fits" if all(gate["ran"] for gate in data["gates"]) else "passes", words
         if key == data["winner"] and not row["total"]:
             note = "and is chosen without scoring"
+        elif apps := row.get("peer_apps"):
+            note = f"has {join_names(apps, 2)}"
+            facts.append(constant(note))
         elif row["name"] and row["peers"]["value"]:
             note = plural(row["peers"]["value"], "peer")
             facts.append(row["peers"])

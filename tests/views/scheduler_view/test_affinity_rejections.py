@@ -3,9 +3,11 @@
 import pytest
 
 from kubelab import views
+from tests.support.tiers import mark_others
 from tests.views.browser.cast import pod
 from tests.views.laws.scheduling_stories import build_rule, set_up, start
 from tests.views.laws.steps import read_step
+from tests.views.scheduler_view.test_scheduler import audit_of
 
 pytestmark = pytest.mark.slow
 
@@ -50,3 +52,53 @@ def test_an_affinity_says_where_it_searched(term, searched):
     set_up(cluster, pod("web", affinity=build_rule("podAffinity", "cache", **term)))
     for text in (*list_reasons(cluster), *list_explanations(cluster, "web")):
         assert searched in text and "app=cache" in text
+
+
+def read_filter_step(cluster):
+    view = views.scheduler(cluster, by="chapter").replay()
+    for _ in range(8):
+        if view.step().frame.get("stage"):
+            assert audit_of(view) == []
+            return view
+    raise AssertionError(view.told)
+
+
+NEAR, APART = build_rule("podAffinity", "db"), build_rule("podAntiAffinity", "web")
+SPREAD = {"maxSkew": 1, "topologyKey": "kubernetes.io/hostname"}
+ADMISSIONS = {
+    "tolerates the taint gpu on node-1": {"tolerations": [{"key": "gpu", "operator": "Exists"}]},
+    "with app=db, and each has such a pod": {"affinity": NEAR},
+    "no node has one with app=web": {"affinity": NEAR | APART},
+    "as the first such pod": {"affinity": build_rule("podAffinity", "web")},
+    "and none has such a pod": {"affinity": APART},
+    "requires os=linux": {"nodeSelector": {"kubernetes.io/os": "linux"}},
+    "exceed maxSkew 1": {
+        "topologySpreadConstraints": [{**SPREAD, "whenUnsatisfiable": "DoNotSchedule"}]
+    },
+}
+
+
+def start_beside_databases():
+    cluster = start()
+    pods = (pod(f"db-{n}", labels={"app": "db"}, nodeName=f"node-{n}") for n in (1, 2, 3))
+    set_up(cluster, *pods)
+    return cluster
+
+
+@pytest.mark.parametrize("words", mark_others(list(ADMISSIONS), "sweep", keep=3))
+def test_the_rule_that_admits_a_node_is_named(words):
+    cluster = start_beside_databases()
+    if "taint" in words:
+        set_up(cluster, "taint node node-1 gpu=yes:NoSchedule")
+    set_up(cluster, pod("web", labels={"app": "web"}, **ADMISSIONS[words]))
+    view = read_filter_step(cluster)
+    assert words in view.told and "requests fit" not in view.picture().svg(), view.told
+
+
+def test_the_rule_that_rejects_a_node_comes_first_and_other_apps_are_no_peers():
+    cluster = start_beside_databases()
+    for name in ("one", "two"):
+        set_up(cluster, pod(name, labels={"app": "web"}, affinity=NEAR | APART))
+    view = read_filter_step(cluster)
+    assert view.frame["needs"][1]["text"].startswith("must not share")
+    assert "has db-" in view.picture().svg() and "1 peer" not in view.picture().svg()

@@ -183,13 +183,41 @@ def test_a_preview_of_a_preemption_numbers_the_earlier_replicas():
     assert "vip 1 · 300" in text and "vip-" not in text
 
 
-def test_a_replica_whose_number_has_changed_names_the_one_on_the_track():
+def test_a_replica_has_the_number_that_is_on_the_track():
     view = start(*(f"scale deployment web --replicas={count}" for count in (0, 12, 3)))
     track = view.state()["head"]["chapters"]
     label = track["items"][track["at"]][0]
-    assert view.frame["shown"]["number"] == 3 and label != "Pod 3"
-    assert f"Pod 3 was {label.lower()} at the time." in drawn_text(view, "deleted")
+    assert label == f"Pod {view.frame['shown']['number']}" != "Pod 3"
     assert audit_of(view) == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_preempted", [True, False])
+def test_a_replica_keeps_its_number_when_another_leaves(is_preempted):
+    cluster = Cluster()
+    cluster.settle()
+    cluster.kubectl("create priorityclass high --value=100")
+    size = {"resources": {"requests": {"cpu": "3"}}}
+    cluster.apply(cast.deployment("web", 3, **size))
+    cluster.settle()
+    rows = views.scheduler(cluster.fork()).frame["replicas"]
+    numbers = {one["key"]: one["number"] for one in rows}
+    assert sorted(numbers.values()) == [1, 2, 3]
+    if is_preempted:
+        vip = cast.pod("vip", priorityClassName="high")
+        vip["spec"]["nodeSelector"] = {"kubernetes.io/hostname": rows[0]["node"]}
+        vip["spec"]["containers"][0] |= size
+        cluster.apply(vip)
+    else:
+        cluster.kubectl(f"delete pod {rows[0]['key'].partition('/')[2]}")
+    cluster.run(40)
+    view = views.scheduler(cluster, by="chapter").replay()
+    for _ in range(14):
+        replicas = [one for one in view.step().frame["replicas"] if "/web-" in one["key"]]
+        assert len({one["number"] for one in replicas}) == len(replicas)
+        for one in replicas:
+            assert numbers.setdefault(one["key"], one["number"]) == one["number"]
+    assert len(numbers) == 4
 
 
 def test_a_preview_says_what_it_leaves_out():

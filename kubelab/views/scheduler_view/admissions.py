@@ -1,0 +1,87 @@
+"""Say which of a pod's own rules the nodes that pass the filters meet.
+
+The scheduler records only rejections. However, a node that has passed a filter meets every rule
+that the filter checks, so the rules can be read from the pod.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from kubelab.api.helpers.tolerations import is_tolerated, parse_taints
+from kubelab.api.objects import get
+from kubelab.api.selectors import Requirement
+from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
+from kubelab.control_plane.scheduler.plugins.interpodaffinity import term_selects_pod
+from kubelab.explain.readers.rejections import format_selector, shorten_key
+from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
+from kubelab.views.scheduler_view.nodes import Scene
+from kubelab.views.scheduler_view.record import DecisionRecord
+from kubelab.views.scheduler_view.requirements import name_domain
+
+MAX_NAMES = 2
+
+
+def explain_admissions(scene: Scene, record: DecisionRecord) -> dict[str, str]:
+    """Return a clause for each filter that has run and that a rule of the pod has satisfied."""
+    pod, ran = scene.requirements.pod, record.get("ran") or ()
+    if pod is None or not record.get("feasible") or scene.hides_causes:
+        return {}
+    clauses = {"TaintToleration": _describe_tolerated(scene, record, pod)}
+    if not record.get("refused"):
+        # Otherwise the rejections are the point, and they name the rule.
+        clauses["InterPodAffinity"] = ", and ".join(_iter_pod_rules(scene, pod))
+        clauses["NodeAffinity"] = _describe_node_rules(pod)
+        clauses["PodTopologySpread"] = _describe_spread(pod)
+    return {plugin: text for plugin, text in clauses.items() if text and plugin in ran}
+
+
+def _describe_tolerated(scene: Scene, record: DecisionRecord, pod: PodInfo) -> str:
+    passed = record.get("totals") or filter(None, [record.get("node")])
+    taints = [
+        (name, shorten_key(taint.key))
+        for name in sorted(passed, key=get_natural_sort_key)
+        for taint in parse_taints(get(scene.nodes.get(name), "spec", "taints"))
+        # The scheduler's cache may not have had a taint yet.
+        if taint.effect != "PreferNoSchedule" and is_tolerated(pod.tolerations, taint)
+    ]
+    if not taints:
+        return ""
+    nodes, keys = (list(dict.fromkeys(column)) for column in zip(*taints, strict=True))
+    where = format_count(len(nodes), "node") if nodes[MAX_NAMES:] else join_names(nodes)
+    noun = "taints" if keys[1:] else "taint"
+    return f"the pod tolerates the {noun} {join_names(keys, MAX_NAMES)} on {where}"
+
+
+def _iter_pod_rules(scene: Scene, pod: PodInfo) -> Iterator[str]:
+    for term in pod.affinity[:1]:
+        rule = f"the pod must share a {name_domain(term.topology_key)} with "
+        rule += format_selector(term.selector)
+        others = (parse_pod(one) for pods in scene.pods.values() for one in pods)
+        # The filter makes an exception for the first of the pods that attract each other.
+        if term_selects_pod(term, pod) and not any(term_selects_pod(term, one) for one in others):
+            yield f"{rule}, but as the first such pod it may go anywhere"
+        else:
+            yield f"{rule}, and each has such a pod"
+    for term in pod.anti_affinity[:1]:
+        domain, selector = name_domain(term.topology_key), format_selector(term.selector)
+        if pod.affinity:
+            yield f"no {domain} has one with {selector}, which it must avoid"
+        else:
+            yield f"the pod must not share a {domain} with {selector}, and none has such a pod"
+
+
+def _describe_node_rules(pod: PodInfo) -> str:
+    rules = [format_selector([Requirement(key, "In", (one,))]) for key, one in pod.node_selector]
+    terms = (format_selector(one.expressions + one.fields) for one in pod.node_terms or ())
+    rules += filter(None, [" or ".join(terms)])
+    return f"the pod requires {' and '.join(rules)}, which each node matches" if rules else ""
+
+
+def _describe_spread(pod: PodInfo) -> str:
+    for rule in (one for one in pod.constraints if one.hard):
+        domain = name_domain(rule.topology_key)
+        return (
+            f"the pod must spread by {domain}, and no choice would exceed maxSkew {rule.max_skew}"
+        )
+    return ""

@@ -96,7 +96,8 @@ class EndingBuilder:
         ending = ending._replace(stalls=list_stalls(story, clients, has_failed=has_failed))
         if story.now.problems.has_api:
             ending = ending._replace(homes=find_homes(story.now.problems.stored.moment))
-        ending = ending._replace(clues=find_clues(story, ending.headline))
+        ending = ending._replace(missed=repairs.find_missed_repair(story, ending))
+        ending = ending._replace(clues=find_clues(story, ending.missed or ending.headline))
         ending = ending._replace(other_clues=find_other_clues(story, ending))
         ending = ending._replace(
             api_failure=repairs.find_api_failure(story, is_repair=is_repair),

@@ -250,6 +250,7 @@ class Ending(NamedTuple):
         api_failure: Why the user's writes fail, although the action suggests that they work.
         first_repair: The fault that has to be repaired before that of the headline.
         replaces_partition: Whether the action has reconnected what an earlier partition cut off.
+        missed: The earlier problem of an app that the action may have been meant to end.
     """
 
     change: Change
@@ -268,6 +269,7 @@ class Ending(NamedTuple):
     api_failure: Stall | None = None
     first_repair: Problem | None = None
     replaces_partition: bool = False
+    missed: Effect | None = None
 
     @property
     def headline(self) -> Finding:

@@ -71,6 +71,7 @@ SYMPTOMS = {
 class Need(IntEnum):
     """How much a sentence is needed. The one that comes last here is dropped first."""
 
+    ROOT = auto()
     SETTING = auto()
     CAUSE = auto()
     UNREPAIRED = auto()
@@ -123,7 +124,7 @@ def _fit_sentences(sentences: list[Sentence], room: int) -> str:
 
 def describe_cause(ending: Ending) -> str:
     """Return what explains the headline, unless the headline explains itself."""
-    needs = Need.SETTING, Need.CAUSE, Need.QUOTATION
+    needs = Need.ROOT, Need.SETTING, Need.CAUSE, Need.QUOTATION
     causes = [one for one in _list_sentences(ending)[1] if one[0] in needs]
     if ending.clues:
         return _fit_sentences(causes, MAX_REASON_LENGTH)
@@ -165,7 +166,13 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
         title, cause = ending.preemption.describe(), headline
     if ending.leads_with_outage and (traffic := ending.clients.traffic):
         title, cause = describe_requests(traffic).rstrip("."), headline
-    parts = [(Need.CAUSE, cause), *details, *_iter_clues(ending), *_iter_results(ending)]
+    if ending.missed and (stuck := ending.missed.problem):
+        app = name_app(ending.missed.subject, ending.homes)
+        details.insert(0, (Need.ROOT, explain(stuck, f"{app} is still stuck")))
+    # The setting of a probe that only fails says what its error says, and what would be right.
+    is_restated = ending.root_cause is not None and ending.root_cause.reason == "probe fails"
+    parts = [(Need.CAUSE if is_restated else Need.ROOT, cause), *details]
+    parts += [*_iter_clues(ending), *_iter_results(ending)]
     parts += [(Need.OUTAGE, describe_fact(one)) for one in ending.change.access]
     parts += _iter_unrepaired(ending)
     if ending.replaces_partition:
@@ -177,7 +184,7 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     if ending.headline.rank not in (Rank.RESPONSE, Rank.INTERRUPTION):
         parts += _iter_clients(ending)
     parts += _iter_failed_nodes(ending)
-    others = _list_other_problems(ending)
+    others = _join_terminating(_list_other_problems(ending))
     # The failed pods of further apps would crowd out the fault that has evicted them.
     minor = [one for one in others if one.reason == "left over"][1:]
     parts += [(Need.DETAIL if one in minor else Need.PROBLEM, one.text) for one in others]
@@ -467,7 +474,7 @@ def _iter_clients(ending: Ending) -> Iterator[Sentence]:
         is_elsewhere = traffic.origin.is_indirect and not isinstance(headline, Connection)
         is_told = headline.problem is not None and not is_elsewhere
         # Beside the deciding setting, failing requests matter more than the symptom in between.
-        need = Need.SETTING if any(one.name == "setting" for one in ending.clues) else Need.OUTAGE
+        need = Need.ROOT if any(one.name == "setting" for one in ending.clues) else Need.OUTAGE
         yield need, describe_requests(traffic, "" if is_told else traffic.origin.reason)
         return
     if traffic and traffic.failed and clients.interruption:
@@ -626,6 +633,25 @@ def _list_other_problems(ending: Ending, *earlier: Problem) -> list[Problem]:
             # The text of a fault does not include its cause.
             told += [problem] if problem.names else problem.chain
     return others
+
+
+def _join_terminating(problems: list[Problem]) -> list[Problem]:
+    """Count the pods of several apps together, if one fault keeps them Terminating."""
+    groups: dict[object, list[Problem]] = {}
+    for index, one in enumerate(problems):
+        is_alike = one.reason == "unconfirmed" and "pods" in one.values
+        groups.setdefault((one.values["status"], one.root.brief) if is_alike else index, []).append(
+            one
+        )
+    return [_count_together(group) if group[1:] else group[0] for group in groups.values()]
+
+
+def _count_together(group: list[Problem]) -> Problem:
+    count, first = sum(cast("int", one.values["pods"]) for one in group), group[0]
+    names = [str(one.values["app"]) for one in group]
+    apps = f"{len(names)} workloads" if names[MAX_LISTED:] else join_names(names)
+    text = f"{count} pods of {apps} are {first.values['status']}"
+    return first._replace(text=explain(first, text))
 
 
 def _is_among(problem: Problem, others: list[Problem]) -> bool:

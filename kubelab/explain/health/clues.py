@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterator
+from itertools import product
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, controller_of, get, key_of, labels_of, name_of, namespace_of
@@ -31,6 +32,14 @@ from kubelab.sim.records.reasons import Subject
 
 # The reasons for which a container's command and log are the evidence.
 EXITS = ("crash back-off", "restarts", "init container", "failed")
+# The reasons that a missing key leads to, and the fields that refer to keys.
+NEEDS_KEYS = ("cannot start", "mount")
+KEY_FIELDS = {
+    "configMapKeyRef": "ConfigMap",
+    "configMap": "ConfigMap",
+    "secretKeyRef": "Secret",
+    "secret": "Secret",
+}
 MAX_COMMAND_LENGTH, MAX_VOLUMES, MAX_NAMES = 300, 3, 6
 
 
@@ -43,7 +52,8 @@ def list_clues(problems: Problems, root: Problem) -> list[str]:
     if obj["kind"] == "Pod":
         return list(_iter_pod_clues(problems, root, obj))
     if root.reason == "no matching pods":
-        return list_near_pods(stored, obj)
+        labels = [] if _is_task(problems) else list_near_labels(stored, obj)
+        return list_near_pods(stored, obj) or labels
     if root.reason == "first consumer":
         return _list_pinned_users(stored, obj)
     if root.reason == "no volume":
@@ -79,6 +89,11 @@ def _iter_pod_clues(problems: Problems, root: Problem, pod: Obj) -> Iterator[str
         yield from list_default_requests(pod)
     elif root.reason == "forbidden":
         yield from list_near_bindings(problems.stored, pod)
+    elif root.reason in NEEDS_KEYS and not _is_task(problems):
+        for source in list_sources_without_key(problems.stored, pod):
+            keys = _list_keys(source)
+            names = f"only the key{'s' * bool(keys[1:])} {join_names(keys, MAX_NAMES)}"
+            yield f"{source['kind']} {name_of(source)} has {names if keys else 'no keys'}"
     elif root.reason == "pull failed":
         if root.values.get("state") == "ErrImageNeverPull":
             yield "its imagePullPolicy is Never, and the node does not have the image"
@@ -88,6 +103,36 @@ def _iter_pod_clues(problems: Problems, root: Problem, pod: Obj) -> Iterator[str
         yield _describe_probe(problems.cluster, pod, container, str(root.values["probe"]))
     elif root.reason in EXITS and root.values.get("exit_code") == 0:
         yield "its program finishes, and restartPolicy Always restarts it even so"
+
+
+def _is_task(problems: Problems) -> bool:
+    """Check for a task, even if `diagnose` reveals its other settings."""
+    return problems.cluster.history.hides_causes
+
+
+def _list_keys(source: Obj) -> list[str]:
+    return sorted({*(source.get("data") or ()), *(source.get("binaryData") or ())})
+
+
+def list_sources_without_key(stored: Stored, pod: Obj) -> list[Obj]:
+    """Return the ConfigMaps and Secrets that exist, but lack a key that a pod requires."""
+    spec = pod["spec"]
+    containers = (*(spec.get("initContainers") or ()), *spec["containers"])
+    holders = [one.get("valueFrom") for each in containers for one in each.get("env") or ()]
+    for volume in spec.get("volumes") or ():
+        holders += [volume, *(get(volume, "projected", "sources") or ())]
+    sources = {}
+    for holder, (field, kind) in product(holders, KEY_FIELDS.items()):
+        if (ref := get(holder, field)) and not ref.get("optional"):
+            subject = Subject(
+                kind, f"{namespace_of(pod)}/{ref.get('secretName') or ref.get('name')}"
+            )
+            wanted = {one["key"] for one in ref.get("items") or [ref] if "key" in one}
+            if (source := find_subject(stored.moment, subject)) and wanted - set(
+                _list_keys(source)
+            ):
+                sources[subject] = source
+    return list(sources.values())
 
 
 def _lacks_room(root: Problem) -> bool:
@@ -199,6 +244,20 @@ def list_near_pods(stored: Stored, service: Obj) -> list[str]:
         where = join_names(sorted(others))
         return [f"pods in {where} match, but a Service selects only in its own namespace, {space}"]
     return []
+
+
+def list_near_labels(stored: Stored, service: Obj) -> list[str]:
+    """Tell of the pods' labels that have a key or a value of a Service's selector."""
+    selector, space = get(service, "spec", "selector"), namespace_of(service)
+    if not selector or find_selected_workload(stored, service):
+        return []
+    pods = [pod for pod in stored.list_kind("Pod") if namespace_of(pod) == space]
+    labels = {item for pod in pods for item in labels_of(pod).items()}
+    near = [
+        f"{key}={value}" for key, value in labels if key in selector or value in selector.values()
+    ]
+    names = join_names(sorted(near), MAX_NAMES)
+    return [f"pods in this namespace are labeled {names}"] if near else []
 
 
 def compare_volumes(claim: Obj, volumes: list[Obj]) -> list[str]:

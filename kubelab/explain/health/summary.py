@@ -119,7 +119,11 @@ def list_troubles(problems: Problems) -> list[Problem]:
             text = f"{who.replace(' pod', ' failed pod', 1)} {verb} still listed ({status})"
             troubles.append(first._replace(text=text, reason="left over"))
         else:
-            troubles.append(first._replace(text=explain(first, f"{who} {verb} {status}")))
+            counted = (
+                {"pods": len(group), "app": name, "status": status} if get_workload(pod) else {}
+            )
+            text = explain(first, f"{who} {verb} {status}")
+            troubles.append(first._replace(text=text, values={**first.values, **counted}))
     return troubles + [one._replace(text=explain(one)) for one in others]
 
 

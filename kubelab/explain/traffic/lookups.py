@@ -187,7 +187,9 @@ class LookupRecord:
             count = OTHER_SEARCH_NAMES
         if not values:
             alias = str(end["found"][-1]).removesuffix(".")
-            return Caption(f"{self.name} is an alias for {alias}, which has no such record", count)
+            wanted = "address" if "A" in kind.split("+") else f"{kind} record"
+            lack = f"for which the upstream server knows no {wanted}"
+            return Caption(f"{self.name} is an alias for {alias}, {lack}", count)
         service, why = f"Service {shorten(source.get('service', ''))}", ""
         if source.get("external_name"):
             why = f"{service} is an alias for {source['external_name']}."

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
 from kubelab.api.selectors import selector_from_set
-from kubelab.explain.health.clues import list_near_pods, name_open_ports
+from kubelab.explain.health.clues import list_near_labels, list_near_pods, name_open_ports
 from kubelab.explain.health.doubts import (
     describe_unmapped_ports,
     iter_loopback_servers,
@@ -91,20 +91,15 @@ def diagnose_service(case: Case, service: Obj) -> Answer:
 
 
 def _explain_selector(case: Case, service: Obj) -> Answer:
-    selector, space = service["spec"]["selector"], namespace_of(service)
+    selector = service["spec"]["selector"]
     text = ",".join(f"{key}={value}" for key, value in selector.items())
     headline = (
         f"{format_name(service)} has no endpoints because no pod matches the selector {text}."
     )
     if workload := find_selected_workload(case.stored, service):
         return Answer(format_about(service), "NoPods", headline, parts=case.follow(workload))
-    pods = case.stored.list_kind("Pod")
-    labels = [item for pod in pods if namespace_of(pod) == space for item in labels_of(pod).items()]
-    near = {
-        f"{key}={value}" for key, value in labels if key in selector or value in selector.values()
-    }
-    advice = [f"Pods in this namespace are labeled {join_names(sorted(near), 6)}."] if near else []
-    advice += [join_sentences([one]) for one in list_near_pods(case.stored, service)]
+    near = *list_near_labels(case.stored, service), *list_near_pods(case.stored, service)
+    advice = [join_sentences([one]) for one in near]
     return Answer(format_about(service), "NoPods", headline, advice=tuple(advice))
 
 

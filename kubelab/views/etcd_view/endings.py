@@ -182,7 +182,7 @@ def _describe_last_write(story: StoryKeys, own: list[Entry]) -> tuple[str, str] 
         return None
     last, name = writes[-1], partial(name_key, story.journal)
     action = _name_changes(dict(zip(last.keys, last.changes, strict=True)), "key", name)
-    why = f"This is revision {last.revision}, the last of {len(writes)} writes."
+    why = f"This is etcd revision {last.revision}, the last of {len(writes)} writes."
     return f"{'You' if story.is_by_user(last) else 'etcd'} {action}", why
 
 

@@ -233,7 +233,7 @@ def test_a_write_says_what_it_means_and_whom_it_wakes():
     c.kubectl("label pods -l app=web tier=front")
     c.run(1)
     labeled = views.etcd(c, "/registry/pods/default/", by="decision").told
-    assert "You set labels.tier=front on" in labeled and "This is revision" in labeled
+    assert "You set labels.tier=front on" in labeled and "This is etcd revision" in labeled
     assert "kubelet" not in labeled
 
 

@@ -56,7 +56,7 @@ def test_the_headline_names_the_last_of_several_writes_to_a_key():
     view = views.etcd(cluster)
     assert list_pills(view) == ["color: blue", "created", "x=y", "deleted"]
     assert Screen(view).sentence == (
-        f"You deleted ConfigMap b. This is revision {cluster.revision}, the last of 4 writes."
+        f"You deleted ConfigMap b. This is etcd revision {cluster.revision}, the last of 4 writes."
     )
     first = cluster.revision - 3
     assert "finds nothing" in drawn_text(view.use("read", str(first)), "verdict")

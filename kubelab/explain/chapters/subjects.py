@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import ENDING, Chapter
 from kubelab.explain.past import find_object
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 
 
 def list_pods(chapter: Chapter) -> list[str]:
@@ -20,12 +21,18 @@ def find_followed_pod(cluster: ClusterLike, chapters: Sequence[Chapter]) -> str:
     The story stays with a pod until a chapter is only about other pods.
     """
     followed: list[str] = []
-    for pods in filter(None, map(list_pods, chapters)):
+    for pods in filter(None, map(_list_candidates, chapters)):
         known = (pod for pod in followed if pod in pods)
         followed.insert(0, next(known, pods[0]))
     if chapters[-1].kind == ENDING:
         return _find_final_pod(cluster, chapters[-1], followed)
     return followed[0] if followed else ""
+
+
+def _list_candidates(chapter: Chapter) -> list[str]:
+    """Like `list_pods`, but with the pods of an image pull, whose subject is a node."""
+    pulls = (one.target for one in chapter.milestones if one.kind is MilestoneKind.IMAGE_PULL)
+    return list_pods(chapter) or [one.key for one in pulls if one.kind == "Pod"]
 
 
 def _find_final_pod(cluster: ClusterLike, chapter: Chapter, followed: list[str]) -> str:

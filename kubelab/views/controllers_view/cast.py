@@ -175,7 +175,10 @@ def _add_holds(cluster: ClusterLike, cursor: Cursor, told: Sequence[Hold], cast:
         part = cast.parts.get(get_slot(get_holder(hold), hold.subject))
         if part is None or _has_outlasted(part, hold):
             continue
-        is_free = not is_secret and cursor.shows != CHAPTER and part.has_gap
+        is_open = cursor.shows != CHAPTER and part.has_gap
+        is_free = is_open and not is_secret
+        # Even if its reason is secret, a controller that waits has seen the gap.
+        part.is_answered |= is_open and is_secret and get_reason(hold).blocks
         is_told = (hold.subject, hold.reason) in known
         if part.hold is None and get_reason(hold).blocks and (is_told or is_free):
             part.hold = hold

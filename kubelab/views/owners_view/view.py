@@ -579,7 +579,7 @@ def _describe_state(kind: str, obj: Any) -> tuple[str, str]:
     word = word.replace("ready", "done") if kind == "Job" else word
     state = "ready" if desired is None or ready == desired else "working"
     if get(obj, "metadata", "deletionTimestamp"):
-        return "leaving", word
+        return "leaving", "Terminating"
     return ("stopped" if desired == 0 else state), word
 
 

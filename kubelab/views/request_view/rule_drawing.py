@@ -119,15 +119,17 @@ def _add_rules(picture: Picture, origin: RuleOrigin, box: Box) -> None:
         note += f" and {len(matches) - 1} more"
     status = "out of date" * is_stale
     body = draw_panel(box.w, box.h, tone="alarm" * is_stale, dashed=True)
-    body += draw_label(
-        12, 22, title, box.w - 30 - measure_text(status, 12, True), size=14, bold=True
-    )
+    # Addresses and ports cannot be shortened, so a long line of them sends the badge up.
+    is_crowded = not status and measure_text(note, 13) > box.w - 30 - measure_badge(mark)
+    upper, lower = (mark, "") if is_crowded else ("", mark)
+    taken = measure_text(status, 12, True) + measure_badge(upper)
+    body += draw_label(12, 22, title, box.w - 30 - taken, size=14, bold=True)
     if status:
         body += draw_label(
             box.w - 12, 22, status, 80, size=12, bold=True, fill="deep-alarm", anchor="end"
         )
-    body += draw_label(12, 40, note, box.w - 30 - measure_badge(mark), fill="muted")
-    body += draw_badge(box.w - 12, 36, mark)
+    body += draw_label(12, 40, note, box.w - 30 - measure_badge(lower), fill="muted")
+    body += draw_badge(box.w - 12, 18 if is_crowded else 36, mark)
     if matches and not origin["rules"]:
         body += draw_label(12, 62, "no endpoint to send a packet to", box.w - 24, fill="muted")
     picture.put(

@@ -137,6 +137,10 @@ def _read_origin(
     may_be_stale = is_stopped or is_cut_off or was_behind
     expected = compute_rules(now, node, key, mode) if may_be_stale else rules
     moments = [then, *(cluster.at(event=one.events[0].id) for one in updates), now]
+    # A stale rule can outlive its pod's endpoint, so only an earlier moment has the pod's name.
+    earlier = next(iter_syncs(cluster, node, cluster.history.begins, story.start - 1), None)
+    if earlier and compute_rules(then, node, key, mode) != versions[0]:
+        moments.insert(0, cluster.at(event=earlier.id))
     rows, wrong = _list_rows(moments, key, versions, expected)
     matches = [[port.match for port in one.values()] or None for one in versions]
     service = find_object(now, "Service", key)

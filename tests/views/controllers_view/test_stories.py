@@ -283,6 +283,12 @@ def test_the_setup_of_an_incident_leaves_no_rows_behind():
     assert "Garbage collector" not in repr(views.controllers(cluster))
 
 
+def test_a_secret_wait_is_neither_explained_nor_denied():
+    cluster = play(["set image deployment web nginx=ngnix:nope", 30])
+    cluster.history.hidden_until, cluster.history.hides_causes = len(cluster.trace), True
+    assert views.controllers(cluster).frame["rows"][0]["action"] == "has more to do"
+
+
 def test_the_rows_do_not_point_to_a_hidden_change_in_kube_system():
     cluster = play(["delete pod -n kube-system -l k8s-app=kube-dns --wait=false", 20])
     cluster.history.hidden_until = len(cluster.trace)

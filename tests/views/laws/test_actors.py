@@ -126,6 +126,17 @@ def test_whoever_is_marked_as_acting_is_named(name):
     check_subjects_are_marked(owners)
 
 
+def test_the_kubelet_view_draws_the_pod_whose_image_is_pulled():
+    cluster = fork_settled(3)
+    cluster.kubectl("create deployment web --image=nginx")
+    cluster.settle()
+    cluster.delete("Pod", cluster.list("Pod", "default")[0]["metadata"]["name"])
+    cluster.settle()
+    steps = walk(views.kubelet(cluster, by="chapter").replay())
+    drawn = [step.frame["pod"] for step in steps if step.label == "Image pull"]
+    assert drawn == [f"default/{cluster.list('Pod', 'default')[0]['metadata']['name']}"]
+
+
 def test_the_map_lights_the_proxies_that_a_chapter_names():
     cluster = fork_settled(3)
     cluster.faults.stop("kube-proxy/node-2")

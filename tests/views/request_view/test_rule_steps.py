@@ -182,6 +182,18 @@ def test_a_stopped_kube_proxy_leaves_a_stale_rule_and_a_missing_one():
     assert notes == ["stale", "rule"] and "out of date" in view.picture().svg()
 
 
+def test_a_stale_rule_keeps_the_name_of_its_pod_in_a_later_story():
+    view = views.traffic(act(*CHANGES["restarted"]))
+    assert [row["text"][:4] for row in view.frame["origin"]["rules"]] == ["web-", "web-"]
+
+
+def test_a_new_node_port_is_drawn_in_full():
+    c = act("""patch service web -p '{"spec": {"type": "NodePort"}}'""")
+    spec = c.get("Service", "web")["spec"]
+    text = f"{spec['clusterIP']}:80/TCP, node port {spec['ports'][0]['nodePort']}<"
+    assert text in views.traffic(c).picture().piece("rules").body
+
+
 @pytest.mark.parametrize("url", [None, URL])
 def test_the_buttons_replay_the_requests_and_the_change_between_them(url):
     c = act("curl", *CHANGES["scale"], "curl")

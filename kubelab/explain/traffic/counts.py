@@ -134,9 +134,15 @@ def list_failure_periods(cluster: ClusterLike, until: int) -> list[tuple[int, in
         repairs = (
             one.ns for one in list_later_changes(cluster, load, last, until) if _may_repair(one)
         )
-        until_ns = next((ns for ns in repairs if since_ns < ns <= last_ns + SECOND), last_ns)
+        sent_ns = max(last_ns + SECOND - measure_delay_ns(load, last), since_ns + SECOND)
+        is_over = trace[until - 1].ns - last_ns >= MAX_FAILURE_GAP_NS
+        until_ns = next(
+            (ns for ns in repairs if since_ns < ns <= last_ns + SECOND),
+            sent_ns if is_over else last_ns,
+        )
         if periods and since_ns <= periods[-1][1]:
-            since_ns = periods.pop()[0]
+            earlier = periods.pop()
+            since_ns, until_ns = min(since_ns, earlier[0]), max(until_ns, earlier[1])
         periods.append((since_ns, until_ns))
     return periods
 

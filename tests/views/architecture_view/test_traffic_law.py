@@ -149,3 +149,15 @@ def test_the_red_bar_lasts_from_a_power_cut_until_the_endpoint_is_removed():
     [removal] = [one[4] for one in track["items"] if one[0] == "Endpoints"]
     assert since < 1
     assert until == pytest.approx(removal, abs=0.05)
+
+
+def test_a_count_from_before_a_new_target_port_is_left_out():
+    c = start(3, "web")
+    c.kubectl("""patch service web -p '{"spec":{"ports":[{"port":80,"targetPort":81}]}}'""")
+    c.run(5)
+    view = views.architecture(c, by="chapter")
+    page, claims = Page(view), []
+    for number in range(len(view.chapters)):
+        page.ask("chapter", index=number)
+        claims.append(check_step(page, "web"))
+    assert claims[-2:] == [None, "all"]

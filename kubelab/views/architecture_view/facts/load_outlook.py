@@ -162,6 +162,12 @@ def _list_starting(endpoints: Endpoints, targets: list[Obj], changes: list[Event
     }
 
 
+def _replaces_all_endpoints(sync: Event) -> bool:
+    """Check for rules that keep no address and port, as after a change of `targetPort`."""
+    rules = sync.detail["changed"].values()
+    return any(rule["before"] and set(rule["before"]).isdisjoint(rule["after"]) for rule in rules)
+
+
 def find_outlook(endpoints: Endpoints, load: Load, tick: Event, results: Results) -> Outlook:
     """Judge a load by its latest `tick`, by the `results` of its flows, and by the picture."""
     story, outages, detail = endpoints.story, endpoints.outages, tick.detail
@@ -202,11 +208,13 @@ def find_outlook(endpoints: Endpoints, load: Load, tick: Event, results: Results
     if (down and changes) or detail.get("failed_at"):
         # Only the servers know whether they can do without the pods that they call.
         return Outlook(Reach.UNTESTED, node, failing)
+    answers = {pod: has_failed for (_, pod), has_failed in reversed(results.items()) if pod in pods}
     if not errors:
-        return Outlook(None, node, failing)
+        later = [one for one in changes if one.id > tick.id and one.target != "faults"]
+        is_untried = later and (not answers or any(map(_replaces_all_endpoints, later)))
+        return Outlook(Reach.UNTESTED if is_untried else None, node, failing)
 
     # The way has changed since requests failed. What the remaining pods have answered still holds.
-    answers = {pod: has_failed for (_, pod), has_failed in reversed(results.items()) if pod in pods}
     failed = {
         pod
         for pod, has_failed in answers.items()

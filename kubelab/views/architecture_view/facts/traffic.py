@@ -192,6 +192,8 @@ def _correct_flows(flows: list[Flow], outlook: Outlook) -> list[Flow]:
     """Make a load's flows fail at the pods at which its requests fail now."""
     if outlook.fails_lookup:
         return [one for one in flows if not one["server"]["value"]]
+    if outlook.reach is Reach.UNTESTED and not outlook.failing:
+        return []
     corrected: list[Flow] = []
     for flow in flows:
         if flow["server"]["value"] in outlook.failing:

@@ -37,7 +37,7 @@ def test_a_card_does_not_repeat_a_comparison_that_is_out_of_date():
 @pytest.mark.slow
 def test_an_old_action_is_marked_in_the_table_and_is_not_highlighted():
     view = views.controllers(build_cluster("create namespace shop"), "serviceaccount")
-    assert "earlier: create 1" in repr(view)
+    assert "earlier: create ServiceAccount default" in repr(view)
     assert not view.picture().piece("loop/serviceaccount").ring
 
 

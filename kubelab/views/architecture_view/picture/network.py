@@ -322,6 +322,7 @@ def _draw_endpoints(
     flows = {flow["server"]["value"]: flow for flow in reversed(data["flows"])}
     links: dict[tuple[Point, ...], list[Frame]] = {}
     endpoints, bottom = set(service["endpoints"]), layout.network.y - 2 * GAP
+    down = {node["name"] for node in data["nodes"] if node["failed"]}
     for node in data["nodes"]:
         home = layout.nodes.get(node["name"]) or layout.fleet
         for pod in (one for one in node["pods"] if one["name"] in endpoints) if home else ():
@@ -338,7 +339,10 @@ def _draw_endpoints(
             )
             continue
         has_failed = any(flow["failed"] for flow in used)
-        if has_failed:
+        if has_failed and not branch and pods[0]["node"] in down:
+            # The cross stays on the edge of the node, clear of the line that gives its status.
+            points[3:] = [(x, bottom + 1)]
+        elif has_failed:
             points[3:] = [(x, y if branch or y >= bottom else y + 12)]
         facts = (used[0]["client"], used[0]["server"])
         add_flow(picture, pods[0]["name"], points, has_failed=has_failed, facts=facts)

@@ -127,6 +127,7 @@ SAMPLE = [
     "architecture-pod-tab-unsettled",
     "cluster-scale-alone-settled",
     "controllers-delete-alone-settled",
+    "controllers-scale+create-alone-unsettled",
     "owners-scale-tab-settled",
     "kubelet-pod-alone-unsettled",
     "traffic-request-alone-settled",
@@ -137,7 +138,7 @@ SAMPLE = [
 @pytest.mark.parametrize("scene", mark_others(SCENES, "sweep", keep=SAMPLE))
 def test_step_back_end_replay_and_the_track_agree(scene):
     view, is_finished = open_view(scene), scene.endswith("-settled")
-    page = Buttons(view)
+    page, opened_at = Buttons(view), len(view.cluster.trace)
     assert page.head["is_at_end"] or not is_finished, "a finished story offers Step through"
     first = page.replay() if page.head["is_at_end"] else page.step_to_end()
     # An unfinished story may open on a summary, which is no step.
@@ -146,8 +147,10 @@ def test_step_back_end_replay_and_the_track_agree(scene):
 
     page.press("finish")
     steps, remaining = page.replay(), iter(taken)
+    # The first pass of an unfinished story begins after the commands, and what came between them.
+    earlier = 0 if is_finished else max(sum(one.end <= opened_at for one in view.chapters), 1)
     # A replay may leave out what came before the view's own turn.
-    assert [one for one in steps[not is_finished :] if one not in remaining] == []
+    assert [one for one in steps[earlier:] if one not in remaining] == []
     assert len(page.head["chapters"]["items"]) == len(steps)
     for index, step in enumerate(steps):
         page.press("finish")

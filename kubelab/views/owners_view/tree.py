@@ -423,7 +423,7 @@ def _draw_service(
     shade = "alarm" if state == "failed" else tone
     fill, stroke = diagram.get_tint(shade), diagram.get_deep_shade(shade or "edge")
     body = draw_service_outline(w, h, fill=fill, stroke=stroke, is_active=bool(tone))
-    body += _draw_title("Service", lines[0], w, service["mark"])
+    body += _draw_title("Service", lines[0], w, "" if service.get("is_gone") else service["mark"])
     picture.put(
         f"svc/{service['name']}",
         x,

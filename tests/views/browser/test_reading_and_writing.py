@@ -106,6 +106,16 @@ def test_the_suggestion_stays_while_it_is_followed(stage):
 
 
 @pytest.mark.sweep
+def test_the_error_of_a_suggested_write_leaves_the_player_free(stage):
+    bench = Bench(stage.show(learn.what_if("etcd/leader-dies", tabs=False), "bench").root)
+    bench.press("Skip").finish().use("stop-etcd-1")
+    assert "deadline exceeded" in bench.press("Write").error
+    error, player = (stage.root.locator(one).bounding_box() for one in (".kl-refusal", ".kl-bar"))
+    assert error["y"] + error["height"] <= player["y"]
+    assert bench.finish().error == ""
+
+
+@pytest.mark.sweep
 def test_a_refused_edit_keeps_its_text_and_its_object(stage, view):
     bench = Bench(stage.show(view.select("Deployment", "default/web"), "bench").root)
     field = bench.press("Edit YAML…").root.get_by_label("File contents")

@@ -5,7 +5,8 @@ import { button, listen, make } from "./dom.js";
 const clamp = (value, least, most) => Math.max(Math.min(value, most), least);
 
 // Put a box below or beside a rectangle, within the part of the view that is on the screen.
-export function placeBox(box, at, isBeside = false) {
+// It goes above the rectangle if it would otherwise reach below `floor`.
+export function placeBox(box, at, isBeside = false, floor = Infinity) {
   const root = box.closest(".kl");
   const frame = root.getBoundingClientRect();
   const pane = root.closest(".jp-WindowedPanel-outer")?.getBoundingClientRect();
@@ -16,7 +17,8 @@ export function placeBox(box, at, isBeside = false) {
   let [x, y] = [at.left, at.bottom + 4];
   if (isBeside)
     [x, y] = [at.right + width + 14 < frame.right ? at.right + 8 : at.left - width - 8, at.top];
-  else if (y + height > bottom && at.top - height - 4 > top) y = at.top - height - 4;
+  else if (y + height > Math.min(bottom, floor) && at.top - height - 4 > top)
+    y = at.top - height - 4;
   box.style.left = `${clamp(x - frame.left, 6, frame.width - width - 8)}px`;
   box.style.top = `${clamp(y, top, bottom - height) - frame.top + root.scrollTop}px`;
 }

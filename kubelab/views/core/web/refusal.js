@@ -32,6 +32,12 @@ export function createRefusal(root, parts, send) {
     };
     for (const [name, value] of Object.entries(lengths)) box.style.setProperty(name, `${value}px`);
   }
+  // Step and End tell why a command has failed, so the error keeps clear of them.
+  function placeNear(anchor) {
+    const at = anchor.getBoundingClientRect();
+    const playerTop = root.querySelector(".kl-bar")?.getBoundingClientRect().top;
+    placeBox(box, at, false, at.bottom <= playerTop ? playerTop : Infinity);
+  }
   function show({ text, offers, request }) {
     const choices = offers.map(([label, where]) =>
       button(label, () => send({ ...request, where })),
@@ -49,7 +55,7 @@ export function createRefusal(root, parts, send) {
     box.toggleAttribute("data-over-headline", isOverHeadline);
     box.removeAttribute("style");
     if (isOverHeadline) coverHeadline();
-    else placeBox(box, anchor.getBoundingClientRect());
+    else placeNear(anchor);
     choices[0]?.focus({ preventScroll: true });
   }
   return { box, show, hide };

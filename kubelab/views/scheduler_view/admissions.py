@@ -9,10 +9,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kubelab.api.helpers.tolerations import is_tolerated, parse_taints
-from kubelab.api.objects import get
+from kubelab.api.objects import EMPTY, get, labels_of
 from kubelab.api.selectors import Requirement
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
+from kubelab.control_plane.scheduler.framework.selectors import AffinityTerm
 from kubelab.control_plane.scheduler.plugins.interpodaffinity import term_selects_pod
+from kubelab.explain.past import find_object
 from kubelab.explain.readers.rejections import format_selector, shorten_key
 from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
 from kubelab.views.scheduler_view.nodes import Scene
@@ -30,8 +32,11 @@ def explain_admissions(scene: Scene, record: DecisionRecord) -> dict[str, str]:
     clauses = {"TaintToleration": _describe_tolerated(scene, record, pod)}
     if not record.get("refused"):
         # Otherwise the rejections are the point, and they name the rule.
-        clauses["InterPodAffinity"] = ", and ".join(_iter_pod_rules(scene, pod))
-        clauses["NodeAffinity"] = _describe_node_rules(pod)
+        # Nothing is known about the nodes that the scheduler has not checked.
+        node = "node" if record.get("looked") == record.get("total") else "checked node"
+        rules = ". It ".join(_iter_pod_rules(scene, pod, node))
+        clauses["InterPodAffinity"] = rules and f"the pod {rules}"
+        clauses["NodeAffinity"] = _describe_node_rules(pod, node)
         clauses["PodTopologySpread"] = _describe_spread(pod)
     return {plugin: text for plugin, text in clauses.items() if text and plugin in ran}
 
@@ -53,29 +58,34 @@ def _describe_tolerated(scene: Scene, record: DecisionRecord, pod: PodInfo) -> s
     return f"the pod tolerates the {noun} {join_names(keys, MAX_NAMES)} on {where}"
 
 
-def _iter_pod_rules(scene: Scene, pod: PodInfo) -> Iterator[str]:
+def _iter_pod_rules(scene: Scene, pod: PodInfo, node: str) -> Iterator[str]:
+    def selects(term: AffinityTerm, other: PodInfo) -> bool:
+        namespace = find_object(scene.moment, "Namespace", other.namespace)
+        return term_selects_pod(term, other, labels_of(namespace) if namespace else EMPTY)
+
     for term in pod.affinity[:1]:
-        rule = f"the pod must share a {name_domain(term.topology_key)} with "
-        rule += format_selector(term.selector)
+        domain = name_domain(term.topology_key)
+        rule = f"must share a {domain} with {format_selector(term.selector)}"
         others = (parse_pod(one) for pods in scene.pods.values() for one in pods)
         # The filter makes an exception for the first of the pods that attract each other.
-        if term_selects_pod(term, pod) and not any(term_selects_pod(term, one) for one in others):
+        if selects(term, pod) and not any(selects(term, one) for one in others):
             yield f"{rule}, but as the first such pod it may go anywhere"
         else:
-            yield f"{rule}, and each has such a pod"
+            yield f"{rule}, and every {node} has such a pod{_locate(domain)}"
     for term in pod.anti_affinity[:1]:
         domain, selector = name_domain(term.topology_key), format_selector(term.selector)
-        if pod.affinity:
-            yield f"no {domain} has one with {selector}, which it must avoid"
-        else:
-            yield f"the pod must not share a {domain} with {selector}, and none has such a pod"
+        yield f"must not share a {domain} with {selector}, and no {node} has one{_locate(domain)}"
 
 
-def _describe_node_rules(pod: PodInfo) -> str:
+def _locate(domain: str) -> str:
+    return "" if domain == "node" else f" in its {domain}"
+
+
+def _describe_node_rules(pod: PodInfo, node: str) -> str:
     rules = [format_selector([Requirement(key, "In", (one,))]) for key, one in pod.node_selector]
     terms = (format_selector(one.expressions + one.fields) for one in pod.node_terms or ())
     rules += filter(None, [" or ".join(terms)])
-    return f"the pod requires {' and '.join(rules)}, which each node matches" if rules else ""
+    return f"the pod requires {' and '.join(rules)}, which each {node} matches" if rules else ""
 
 
 def _describe_spread(pod: PodInfo) -> str:

@@ -67,10 +67,10 @@ NEAR, APART = build_rule("podAffinity", "db"), build_rule("podAntiAffinity", "we
 SPREAD = {"maxSkew": 1, "topologyKey": "kubernetes.io/hostname"}
 ADMISSIONS = {
     "tolerates the taint gpu on node-1": {"tolerations": [{"key": "gpu", "operator": "Exists"}]},
-    "with app=db, and each has such a pod": {"affinity": NEAR},
-    "no node has one with app=web": {"affinity": NEAR | APART},
+    "with app=db, and every node has such a pod": {"affinity": NEAR},
+    "It must not share a node with app=web": {"affinity": NEAR | APART},
     "as the first such pod": {"affinity": build_rule("podAffinity", "web")},
-    "and none has such a pod": {"affinity": APART},
+    "and no node has one": {"affinity": APART},
     "requires os=linux": {"nodeSelector": {"kubernetes.io/os": "linux"}},
     "exceed maxSkew 1": {
         "topologySpreadConstraints": [{**SPREAD, "whenUnsatisfiable": "DoNotSchedule"}]

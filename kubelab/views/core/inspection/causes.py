@@ -122,7 +122,9 @@ def split_sentence(text: str) -> dict[str, str]:
             named = any(sign in first for sign in "/-.:")
             named = named or any(word.startswith(first) for word in what.split())
             named = not first or (named and first not in COMMON_WORDS)
-            why = begin + why if begin or named else why[:1].upper() + why[1:]
+            # A reason that ends in its own consequence is a sentence already.
+            opening = "" if ", so " in why else begin
+            why = opening + why if opening or named else why[:1].upper() + why[1:]
             return {"what": f"{what.removesuffix(',')}.", "why": why}
     return {"what": text, "why": ""}
 

@@ -11,6 +11,7 @@ from kubelab.api.objects import get, name_of
 from kubelab.explain.health.inference import Stored
 from kubelab.explain.index import index_of
 from kubelab.explain.past import inspect_at
+from kubelab.explain.records.load_counts import find_second, list_later_changes
 from kubelab.explain.records.outages import PERMANENT, Outages
 from kubelab.explain.sentences import to_lower
 from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
@@ -243,7 +244,6 @@ def iter_failing_loads(cluster: ClusterLike, event: int) -> Iterator[Fault]:
         return
     # Imported lazily, because most clusters have no load.
     from kubelab.addons.load.client import get_loads
-    from kubelab.explain.traffic.counts import find_second, list_later_changes
 
     trace = cluster.trace
     for load in get_loads(cluster.world).values():

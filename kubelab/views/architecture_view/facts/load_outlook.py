@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, NamedTuple
 from kubelab.api.objects import Obj, get, key_of, labels_of, namespace_of
 from kubelab.explain.endings.record import Reach
 from kubelab.explain.past import find_object
+from kubelab.explain.records.load_counts import DNS_SERVICE, find_second, list_later_changes
 from kubelab.explain.records.outages import Outages
-from kubelab.explain.traffic.counts import DNS_SERVICE, find_second, list_later_changes
 from kubelab.explain.traffic.loads import find_target
 from kubelab.network.addresses import is_address
 from kubelab.sim.kernel import Event, format_timestamp

@@ -15,7 +15,7 @@ from kubelab.explain.endings.record import Connection, Reach
 from kubelab.explain.health.problems import Problem
 from kubelab.explain.index import Index
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
-from kubelab.explain.traffic.counts import DNS_SERVICE as DNS_SERVICE
+from kubelab.explain.records.load_counts import DNS_SERVICE as DNS_SERVICE
 from kubelab.explain.traffic.loads import get_host, read_switches
 from kubelab.network.podclient import OUTSIDE
 from kubelab.sim.kernel import SECOND, Event

@@ -26,11 +26,11 @@ from kubelab.explain.endings.wording import (
 from kubelab.explain.health.summary import Summary, summarize
 from kubelab.explain.readers.milestone_kinds import DETAIL
 from kubelab.explain.records.holds import describe_hold
+from kubelab.explain.records.load_counts import are_failures_outdated, list_failure_periods
 from kubelab.explain.records.outages import find_last_link_change, list_faults_until
 from kubelab.explain.records.waits import DEADLINES, Wait, format_duration, list_pending_waits
 from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper
 from kubelab.explain.story import find_latest_start, find_story_span, get_story
-from kubelab.explain.traffic.counts import are_failures_outdated, list_failure_periods
 from kubelab.explain.wording.decisions import describe_actor
 from kubelab.explain.wording.naming import name_leader
 from kubelab.explain.wording.titles import MAX_REASON_LENGTH

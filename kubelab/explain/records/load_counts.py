@@ -11,8 +11,7 @@ from typing import TYPE_CHECKING
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.index import index_of
-from kubelab.explain.traffic.loads import find_target
-from kubelab.explain.traffic.packets import find_service
+from kubelab.explain.past import split_name
 from kubelab.sim.kernel import SECOND, Event
 
 if TYPE_CHECKING:
@@ -74,29 +73,30 @@ def list_later_changes(
             event = trace[number - 1]
             if event.ns < since_ns:
                 break
-            if topic == NETWORK or _is_rerouted(cluster, load, tick, event):
+            if topic == NETWORK or _is_rerouted(load, tick, event):
                 changes.append(event)
     return sorted(changes, key=lambda one: one.id)
 
 
-def _is_rerouted(cluster: ClusterLike, load: Load, tick: Event, sync: Event) -> bool:
+def _is_rerouted(load: Load, tick: Event, sync: Event) -> bool:
     """Check whether a Service that a load needs has lost an endpoint, or gained its first."""
-    # One more endpoint does not end the failures at the others.
-    services = {
-        name.partition(":")[0]
-        for name, rule in sync.detail["changed"].items()
-        if not rule["before"] or set(rule["before"]) - set(rule["after"])
-    }
-    if not services:
-        return False
-    if tick.detail.get("failure") == "dns" and DNS_SERVICE in services:
-        return True
-    moment = cluster.at(event=sync.id)
-    target, _ = find_target(moment, load.spec)
-    if target and target.key in services:
-        return True
-    backend = tick.detail.get("failed_at")
-    return bool(backend and find_service(moment, backend, 0)[0] in services)
+    host = tick.detail["host"]
+    name, _, namespace = host.partition(".svc")[0].partition(".")
+    home = split_name(load.spec.source)[0] or load.spec.namespace
+    services = {f"{namespace or home}/{name}"}
+    if tick.detail.get("failure") == "dns":
+        services.add(DNS_SERVICE)
+    addresses = {host, tick.detail.get("failed_at")} - {"", None}
+    for port, rule in sync.detail["changed"].items():
+        # One more endpoint does not end the failures at the others.
+        if rule["before"] and set(rule["before"]) <= set(rule["after"]):
+            continue
+        matches = filter(None, sync.detail.get("matches", {}).get(port, ()))
+        if port.partition(":")[0] in services or any(
+            one.rpartition(":")[0].strip("[]") in addresses for one in matches
+        ):
+            return True
+    return False
 
 
 def are_failures_outdated(cluster: ClusterLike, event: int) -> bool:

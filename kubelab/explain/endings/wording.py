@@ -26,6 +26,7 @@ from kubelab.explain.endings.record import (
 )
 from kubelab.explain.endings.texts import CAUSES, TEXTS
 from kubelab.explain.endings.traffic import measure_traffic
+from kubelab.explain.health.clues import EXITS
 from kubelab.explain.health.faults import COMPONENT
 from kubelab.explain.health.problems import Problem
 from kubelab.explain.health.summary import explain
@@ -169,9 +170,7 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     if ending.missed and (stuck := ending.missed.problem):
         app = name_app(ending.missed.subject, ending.homes)
         details.insert(0, (Need.ROOT, explain(stuck, f"{app} is still stuck")))
-    # The setting of a probe that only fails says what its error says, and what would be right.
-    is_restated = ending.root_cause is not None and ending.root_cause.reason == "probe fails"
-    parts = [(Need.CAUSE if is_restated else Need.ROOT, cause), *details]
+    parts = [(Need.CAUSE if _is_symptom(ending) else Need.ROOT, cause), *details]
     parts += [*_iter_clues(ending), *_iter_results(ending)]
     parts += [(Need.OUTAGE, describe_fact(one)) for one in ending.change.access]
     parts += _iter_unrepaired(ending)
@@ -199,6 +198,11 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     passages = [(need, join_sentences([text])) for need, text in parts if text]
     sentences = [(need, one) for need, text in passages for one in SENTENCE_END.split(text)]
     return to_upper(title), sentences
+
+
+def _is_symptom(ending: Ending) -> bool:
+    """Check for an exit or a failing probe, whose cause is the setting or request behind it."""
+    return ending.root_cause is not None and ending.root_cause.reason in (*EXITS, "probe fails")
 
 
 def _iter_clues(ending: Ending) -> Iterator[Sentence]:
@@ -474,7 +478,8 @@ def _iter_clients(ending: Ending) -> Iterator[Sentence]:
         is_elsewhere = traffic.origin.is_indirect and not isinstance(headline, Connection)
         is_told = headline.problem is not None and not is_elsewhere
         # Beside the deciding setting, failing requests matter more than the symptom in between.
-        need = Need.ROOT if any(one.name == "setting" for one in ending.clues) else Need.OUTAGE
+        beside = Need.SETTING if _is_symptom(ending) else Need.ROOT
+        need = beside if any(one.name == "setting" for one in ending.clues) else Need.OUTAGE
         yield need, describe_requests(traffic, "" if is_told else traffic.origin.reason)
         return
     if traffic and traffic.failed and clients.interruption:

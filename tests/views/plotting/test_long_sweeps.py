@@ -86,7 +86,9 @@ def test_piped_output_has_no_progress(wait, capsys):
 
 
 def test_the_grader_shows_no_progress(wait, monkeypatch):
-    monkeypatch.setitem(sys.modules, "IPython.core.interactiveshell", None)
+    # The grader would start a shell, which would outlive this test.
+    for module in ("IPython", "IPython.core.interactiveshell"):
+        monkeypatch.setitem(sys.modules, module, None)
     terminal, c = use_terminal(monkeypatch), fork_settled(1, dns=False)
     make_cell_runner({"c": c, "wait": wait})("c.sweep(wait, [5, 5], 0)")
     assert terminal.getvalue() == ""

@@ -156,8 +156,8 @@ class Objects:
         index: dict[tuple[str, ...], list[Obj]] = defaultdict(list)
         for kind in ("Pod", "EndpointSlice"):
             for one in self.list_kind(kind):
-                for label in labels_of(one).items():
-                    index[(kind, namespace_of(one), *label)].append(one)
+                for name, value in labels_of(one).items():
+                    index[kind, namespace_of(one), name, value].append(one)
         return index
 
 

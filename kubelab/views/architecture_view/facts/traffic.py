@@ -166,7 +166,7 @@ def read_traffic(story: StoryState, index: Index) -> Traffic:
     for name in dict.fromkeys(one.detail.get("load") for one in requests):
         own = [one for one in requests if one.detail.get("load") == name]
         found = find_flows(own)
-        if name in loads and "flows" in own[0].detail:
+        if name is not None and name in loads and "flows" in own[0].detail:
             results = {_get_ends(one): one["failed"] for one in found}
             outlook = find_outlook(endpoints, loads[name], own[0], results)
             if is_reported and outlook.reach in (Reach.ALL, Reach.UNTESTED):

@@ -120,6 +120,12 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         group_for_xdist(items)
 
 
+def pytest_sessionfinish() -> None:
+    """Collect garbage once, because pytest, IPython and Python would each scan a gigabyte again."""
+    gc.collect()
+    gc.freeze()
+
+
 def pytest_terminal_summary(terminalreporter, config: pytest.Config) -> None:
     if config.getoption("time_by_folder"):
         reports = [report for group in terminalreporter.stats.values() for report in group]

@@ -47,9 +47,10 @@ def folder(tmp_path, monkeypatch):
 @pytest.mark.promise
 @pytest.mark.native
 @pytest.mark.slow
-def test_the_hand_ins_keep_their_marks(folder):
+def test_the_hand_ins_keep_their_marks(folder, capsys):
     hand_ins = str(GRADING / "hand-ins")
     assert not main(["grade", str(GRADING / "assignment.yaml"), hand_ins, "-o", "out"])
+    assert " share work on " not in capsys.readouterr().out
     now, then = read_grades(folder / "out"), read_grades(GRADING)
     assert now.keys() == then.keys()
     for name, row in then.items():

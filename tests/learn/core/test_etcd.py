@@ -3,6 +3,7 @@
 import pytest
 
 from kubelab import learn
+from kubelab.views.core.controls.control import Refused
 from kubelab.views.raft_view.drawing import describe_quorum
 from tests.learn.core.lesson import read_cells, run_cell
 from tests.learn.core.playing import press_end
@@ -116,6 +117,9 @@ def test_the_task_needs_five_running_members():
     size = len(task.cluster.trace)
     assert page.use("add-member").endswith("Press End, and try again.")
     assert len(task.cluster.trace) == size
+    # Python has no End button.
+    with pytest.raises(Refused, match=r"unhealthy cluster$"):
+        task.view.use("add-member")
     press_end(page)
     assert not task.check().good
     assert page.use("add-member") == ""

@@ -118,6 +118,16 @@ def test_without_a_player_clicks_lead_to_their_outcome_and_replay():
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("task")
+def test_a_reopened_task_has_the_outcome_of_its_last_click():
+    task = learn.challenge("tour/spread")
+    click(Page(task.view), "power-node-2", True)
+    reopened = learn.challenge("tour/spread")
+    assert reopened.cluster is not task.cluster and reopened.cluster.now == task.cluster.now
+    assert "NotReady" not in str(reopened.cluster.kubectl("get nodes"))
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("task")
 def test_without_a_player_a_click_never_passes_a_slow_timer():
     page = Page(learn.challenge("tour/spread").view)
     assert "Press End" not in page.use("power-node-1", False)

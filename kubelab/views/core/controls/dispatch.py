@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import sys
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 from weakref import ref
@@ -197,9 +197,12 @@ def open_journal(view: View) -> Journal:
 
 
 def run_control(
-    view: View, control: Control, value: Value, where: str, *, has_player: bool = True
+    view: View, control: Control, value: Value, where: str, *, has_player: bool | None = None
 ) -> tuple[View, str]:
-    """Run a control's commands. Return the view that they ran in, and any error that was kept."""
+    """Run a control's commands. Return the view that they ran in, and any error that was kept.
+
+    `has_player` says whether the page shows Step and End. It is None for a call from Python.
+    """
     commands = control.build_commands(value)
     view.end_preview()
     view = choose_target(view, where)
@@ -213,31 +216,34 @@ def run_control(
     def is_look() -> bool:
         return journal.was_look and not (control.seconds or control.then)
 
-    try:
-        with view.player.looking(is_look):
-            error = journal.run(
-                commands, keeps_failure=control.keeps_failure, restore_view=remember_place(view)
-            )
-    except Refused as refusal:
-        if journal.is_task and has_player and _works_after_end(view, commands):
-            raise Refused(f"{refusal}\n{TOO_EARLY}") from None
-        raise
-    if is_look():
-        if has_player:
-            note_if_ahead(view, start)
-        return view, error
-    if control.seconds:
-        view.cluster.run(control.seconds)
-    if control.then is None:
-        show_action(view, start)
-    else:
-        control.then(view.now(), start)
-        view.position.is_stepping = False
-    if has_changes(view.cluster, start):
-        view.position.remember_passed(seen)
-    if not has_player:
-        _run_to_outcome(view)
-        _catch_up(view)
+    lacks_player = has_player is False
+    # A task that is opened again has to show the outcome too.
+    with journal.deferring_changes() if lacks_player else nullcontext():
+        try:
+            with view.player.looking(is_look):
+                error = journal.run(
+                    commands, keeps_failure=control.keeps_failure, restore_view=remember_place(view)
+                )
+        except Refused as refusal:
+            if journal.is_task and has_player and _works_after_end(view, commands):
+                raise Refused(f"{refusal}\n{TOO_EARLY}") from None
+            raise
+        if is_look():
+            if not lacks_player:
+                note_if_ahead(view, start)
+            return view, error
+        if control.seconds:
+            view.cluster.run(control.seconds)
+        if control.then is None:
+            show_action(view, start)
+        else:
+            control.then(view.now(), start)
+            view.position.is_stepping = False
+        if has_changes(view.cluster, start):
+            view.position.remember_passed(seen)
+        if lacks_player:
+            _run_to_outcome(view)
+            _catch_up(view)
     return view, error
 
 

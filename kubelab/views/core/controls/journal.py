@@ -470,6 +470,16 @@ class Journal:
         finally:
             self.on_change()
 
+    @contextmanager
+    def deferring_changes(self) -> Iterator[None]:
+        """Call `on_change` only once, after the block."""
+        on_change, self.on_change = self.on_change, lambda: None
+        try:
+            yield
+        finally:
+            self.on_change = on_change
+            on_change()
+
     def _forget_look(self) -> None:
         """Once a command has ended as a look, let Undo and Redo mean the last change again.
 

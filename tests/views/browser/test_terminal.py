@@ -49,6 +49,7 @@ def test_a_message_is_wrapped_and_a_table_keeps_its_columns(notebook):
     for command, text, is_wrapped in (
         ("kubectl describe node node-1", "kubelet is posting ready status", True),
         ("kubectl get nodes -o wide", "CONTAINER-RUNTIME", False),
+        ("etcdctl endpoint status -w table", "RAFT APPLIED INDEX", False),
     ):
         cell.get_by_label("Command line").fill(command)
         cell.get_by_label("Command line").press("Enter")

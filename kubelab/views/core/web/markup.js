@@ -25,4 +25,5 @@ export function renderTask(text) {
 
 // A wide table scrolls, so that its columns line up. A line that ends in a message is wrapped.
 export const isTableRow = (line, gap = 3) =>
+  /^(\+-[-+]*\+|\| .* \|)$/.test(line.trimEnd()) ||
   new RegExp(`\\S {${gap},}\\S+( \\S+)?$`).test(line.trimEnd());

@@ -54,6 +54,15 @@ def test_a_task_catches_up_after_a_dropped_connection(notebook):
     assert "mine" in Bench(view).type("kubectl get configmaps").root.text_content()
 
 
+@pytest.mark.sweep
+def test_a_practice_task_catches_up_after_a_dropped_connection(notebook):
+    cell = notebook.cell(
+        "from kubelab.learn import practice\npractice('tour/spread', resume=False)"
+    )
+    lose_reply(notebook, lambda: type_line(cell, "kubectl create configmap mine"))
+    cell.get_by_role("log").get_by_text("configmap/mine created").wait_for()
+
+
 def type_line(view, line, key="Enter"):
     field = view.get_by_label("Command line")
     field.fill(line)

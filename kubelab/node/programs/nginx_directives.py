@@ -74,10 +74,11 @@ def check_directives(
 ) -> Iterator[str]:
     """Yield a notice for each directive that has no effect. Raises BadConfiguration."""
     servers = [directive for directive in body if directive.name == "server"]
-    if context == "upstream" and is_round_robin(body):
-        yield from _check_servers(servers)
-    elif context == "upstream" and servers[1:]:
-        yield f"kubelab: only the first server of the upstream in {servers[0].place} is used"
+    if context == "upstream" and servers[1:]:
+        if is_round_robin(body):
+            yield from _check_servers(servers)
+        else:
+            yield f"kubelab: only the first server of the upstream in {servers[0].place} is used"
     for directive in body:
         name = directive.name
         if problem := _find_problem(directive, context):
@@ -98,26 +99,27 @@ def is_round_robin(upstream: Sequence[Directive]) -> bool:
 
 
 def _check_servers(servers: Sequence[Directive]) -> Iterator[str]:
-    """Yield a notice for each parameter without effect. Raises BadConfiguration."""
+    """Yield a notice for each address or parameter without effect.
+
+    An invalid parameter does not stop this nginx, because saved clusters may be running with it.
+    """
     for server in servers:
-        if not server.words:
-            problem = 'invalid number of arguments in "server" directive'
-            raise BadConfiguration(f"{problem} in {server.place}")
-        for word in server.words[1:]:
-            if SERVER_PARAMETER.fullmatch(word):
-                continue
-            if not IGNORED_SERVER_PARAMETER.fullmatch(word):
-                raise BadConfiguration(f'invalid parameter "{word}" in {server.place}')
-            if servers[1:]:
+        sockets = [word for word in server.words[:1] if word.startswith("unix:")]
+        for word in (*sockets, *server.words[1:]):
+            if word in sockets or IGNORED_SERVER_PARAMETER.fullmatch(word):
                 yield f'kubelab: "{word}" in {server.place} is not simulated and has no effect'
+            elif not SERVER_PARAMETER.fullmatch(word):
+                problem = f'invalid parameter "{word}" in {server.place}'
+                yield f"kubelab: a real nginx would not start: {problem}"
 
 
 def read_servers(upstream: Sequence[Directive]) -> tuple[UpstreamServer, ...]:
-    """Return the servers of a checked `upstream` block, except for those that are `down`."""
+    """Return the servers of an `upstream` block, except for sockets and those that are `down`."""
     servers = []
-    for address, *words in (one.words for one in upstream if one.name == "server"):
-        weights = [int(word.partition("=")[2]) for word in words if word.startswith("weight=")]
-        if "down" not in words:
+    for address, *words in (one.words for one in upstream if one.name == "server" and one.words):
+        valid = list(filter(SERVER_PARAMETER.fullmatch, words))
+        weights = [int(word.partition("=")[2]) for word in valid if word.startswith("weight=")]
+        if "down" not in words and not address.startswith("unix:"):
             servers.append(UpstreamServer(address, (1, *weights)[-1], "backup" in words))
     return tuple(servers)
 

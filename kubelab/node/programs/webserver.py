@@ -200,9 +200,10 @@ class WebServer(Server):
         }
         self.balanced = {}
         for block in inner:
-            if block.name == "upstream" and block.body and is_round_robin(block.body):
+            if block.name == "upstream" and find_directive(block.body, "server"):
                 name, servers = block.words[0], read_servers(block.body)
-                if [one.address for one in servers] != [self.upstreams.get(name)]:
+                addresses = [one.address for one in servers]
+                if is_round_robin(block.body) and addresses != [self.upstreams[name]]:
                     self.balanced[name] = Upstream(servers)
         self.sites = tuple(
             ServerBlock(

@@ -102,12 +102,32 @@ def test_another_method_uses_the_first_server_and_says_so(original):
 @pytest.mark.parametrize(
     ("servers", "line"),
     [
-        ("a weight=0;b", 'invalid parameter "weight=0"'),
-        ("a server b", 'invalid parameter "server"'),
-        ("a;", 'invalid number of arguments in "server"'),
+        ("a weight=0;b", 'would not start: invalid parameter "weight=0"'),
+        ("a;unix:/run/b", 'kubelab: "unix:/run/b" in'),
         ("a;nothing", 'host not found in upstream "nothing"'),
         ("a max_fails=3;b", 'kubelab: "max_fails=3" in'),
     ],
 )
 def test_a_mistake_or_an_ignored_parameter_is_logged(original, servers, line):
     assert line in start(original, servers).kubectl("logs front")
+
+
+@pytest.mark.parametrize(
+    ("servers", "order"),
+    mark_others(
+        [("a weight=x;b weight=0", "ab"), ("a server b", "aa"), ("a;unix:/b", "aa"), ("a;", "aa")],
+        "sweep",
+        keep=1,
+    ),
+)
+def test_a_block_with_which_earlier_releases_started_still_serves(original, servers, order):
+    assert call(start(original, servers), 2) == order
+
+
+def test_an_upstream_without_servers_stops_nginx(original):
+    c = original.fork()
+    text = "upstream pool { keepalive 2; } server { location / { proxy_pass http://pool; } }"
+    script = f'echo "{text}" > /etc/nginx/conf.d/default.conf; exec nginx -g "daemon off;"'
+    c.kubectl(f"run front --image=nginx --command -- sh -c '{script}'")
+    c.run(8)
+    assert "[emerg]" in c.kubectl("logs front")

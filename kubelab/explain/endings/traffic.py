@@ -15,6 +15,7 @@ from kubelab.explain.endings.record import Fact, Traffic
 from kubelab.explain.health.inference import count_restarts, is_active
 from kubelab.explain.readers.milestones import Milestone, read_object
 from kubelab.explain.readers.transitions import list_ready_endpoints
+from kubelab.explain.records.load_counts import list_later_changes
 from kubelab.explain.traffic.loads import find_target
 from kubelab.explain.traffic.packets import find_service
 from kubelab.explain.traffic.probes import DNS_SERVICE
@@ -49,6 +50,17 @@ class LoadResult(NamedTuple):
 def measure_traffic(cluster: ClusterLike, start: int, end: int) -> Traffic | None:
     """Return how the requests of the loads fared between two events, if there were any."""
     return _sum_up(list(_iter_results(cluster, start, end)))
+
+
+def are_failures_outdated(cluster: ClusterLike, end: int) -> bool:
+    """Check whether each load with recent failures has been rerouted since it sent them."""
+    for load in getattr(cluster.world.components.get("load"), "loads", {}).values():
+        last = bisect_right(load.recorder.seconds, end, key=lambda one: one.event)
+        latest = load.recorder.seconds[max(last - RECENT_SECONDS, 0) : last]
+        failing = [one for one in latest if one.failures and one.event > cluster.trace.begins]
+        if failing and load.is_running and not list_later_changes(cluster, load, failing[-1], end):
+            return False
+    return True
 
 
 def split_traffic(story: Comparison) -> tuple[Traffic | None, Traffic | None]:

@@ -99,18 +99,6 @@ def _is_rerouted(load: Load, tick: Event, sync: Event) -> bool:
     return False
 
 
-def are_failures_outdated(cluster: ClusterLike, event: int) -> bool:
-    """Check whether loads have just counted failures, and have all been rerouted since."""
-    loads = getattr(cluster.world.components.get("load"), "loads", {}).values()
-    failing = [
-        (load, second)
-        for load in loads
-        if (second := find_second(load, event))
-        if second.failures and second.event > cluster.trace.begins
-    ]
-    return bool(failing) and all(list_later_changes(cluster, *one, event) for one in failing)
-
-
 def list_failure_periods(cluster: ClusterLike, until: int) -> list[tuple[int, int]]:
     """Return the first and last time of each period in which the requests being sent failed."""
     trace = cluster.trace

@@ -151,6 +151,17 @@ def test_the_red_bar_lasts_from_a_power_cut_until_the_endpoint_is_removed():
     assert until == pytest.approx(removal, abs=0.05)
 
 
+def test_timeouts_that_arrive_after_the_endpoint_is_removed_make_no_headline():
+    c = start(3, "web")
+    c.faults.stop_node("node-1")
+    c.run(30)
+    assert "of the requests to web fail" in views.architecture(c).told
+    c.run(20)
+    for _ in range(4):
+        c.run(1)
+        assert "of the requests to web fail" not in views.architecture(c).told
+
+
 def test_a_count_from_before_a_new_target_port_is_left_out():
     c = start(3, "web")
     c.kubectl("""patch service web -p '{"spec":{"ports":[{"port":80,"targetPort":81}]}}'""")

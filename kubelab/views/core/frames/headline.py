@@ -14,7 +14,7 @@ from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.chapters.chapter import CHAPTER, ENDING, STEP, WAIT, Chapter
 from kubelab.explain.chapters.grouping import MAX_TOLD_WORKLOADS
 from kubelab.explain.endings.record import Rank
-from kubelab.explain.endings.traffic import is_own_outage, measure_traffic
+from kubelab.explain.endings.traffic import are_failures_outdated, is_own_outage, measure_traffic
 from kubelab.explain.endings.wording import (
     MAX_LENGTH,
     MAX_SENTENCES,
@@ -26,7 +26,7 @@ from kubelab.explain.endings.wording import (
 from kubelab.explain.health.summary import Summary, summarize
 from kubelab.explain.readers.milestone_kinds import DETAIL
 from kubelab.explain.records.holds import describe_hold
-from kubelab.explain.records.load_counts import are_failures_outdated, list_failure_periods
+from kubelab.explain.records.load_counts import list_failure_periods
 from kubelab.explain.records.outages import find_last_link_change, list_faults_until
 from kubelab.explain.records.waits import DEADLINES, Wait, format_duration, list_pending_waits
 from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper

@@ -211,7 +211,8 @@ def describe_decision(scene: Scene, record: DecisionRecord, part: int | None) ->
 def _order_rules(scene: Scene, record: DecisionRecord) -> list[dict[str, Any]]:
     """Put an anti-affinity that rejects nodes first, because only the first chips may fit."""
     rules, rejections = scene.requirements, (record.get("rejected") or {}).values()
-    if any(REASON_ANTI_AFFINITY in one.get("reasons", ()) for one in rejections):
+    repels = any(REASON_ANTI_AFFINITY in one.get("reasons", ()) for one in rejections)
+    if repels and not scene.hides_causes:
         return sorted(rules.summary, key=lambda one: one not in rules.repelling)
     return rules.summary
 

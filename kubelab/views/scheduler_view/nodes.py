@@ -175,7 +175,7 @@ def describe_node(
     # A count of peers reads as one of replicas, so the pods of other apps are named instead.
     has_others = scene.pod is not None and any(one != name_app(scene.pod) for one in apps)
     return {
-        **({"peer_apps": apps} if has_others else {}),
+        **({"peer_apps": apps} if has_others and not scene.hides_causes else {}),
         "name": name,
         "labels": _describe_labels(node, scene.requirements) if node else [],
         **describe_usage(scene, record, name, resource),

@@ -102,3 +102,8 @@ def test_the_rule_that_rejects_a_node_comes_first_and_other_apps_are_no_peers():
     view = read_filter_step(cluster)
     assert view.frame["needs"][1]["text"].startswith("must not share")
     assert "has db-" in view.picture().svg() and "1 peer" not in view.picture().svg()
+    cluster = cluster.fork()
+    cluster.history.hides_causes = True
+    view = read_filter_step(cluster)
+    assert view.frame["needs"][1]["text"].startswith("must share")
+    assert "has db-" not in view.picture().svg()

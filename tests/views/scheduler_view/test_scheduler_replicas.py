@@ -270,3 +270,12 @@ def test_a_lost_node_leads_to_the_pod_that_was_placed_instead():
     cluster.faults.stop_node("node-1")
     view = open_tab(cluster).end()
     assert view.frame["event"] > size and set(list_nodes(view)) == {"node-2", "node-3"}
+
+
+@pytest.mark.slow
+def test_jobs_whose_names_differ_in_a_number_count_their_pods_apart():
+    cluster = build_web().fork()
+    for name in ("job-1", "job-2"):
+        cluster.kubectl(f"create job {name} --image=busybox -- sleep 600")
+        cluster.run(3)
+    assert views.scheduler(cluster).frame["shown"]["name"] == "job-2 1"

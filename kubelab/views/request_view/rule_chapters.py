@@ -54,6 +54,7 @@ from kubelab.views.request_view.watch_chapters import Update, Watcher, insert_up
 
 # A story is told for at most this many of the Services that it concerns.
 MAX_SERVICES = 20
+API_SERVICE = "default/kubernetes"
 # The milestones that can add a pod to the picture, remove one, or change whether it is Ready.
 POD_CHANGES = frozenset(
     MilestoneKind[name]
@@ -149,7 +150,8 @@ def _read(cluster: ClusterLike, story: Story, pod: str, url: str) -> RuleStory |
         for key in dict.fromkeys(filter(None, keys))
         if any(get_service_ports(find_object(one, "Service", key)) for one in (now, then))
     ][:MAX_SERVICES]
-    services = [one for one in services if not one.startswith(SYSTEM)] or services
+    if not url:
+        services = _drop_built_in(cluster, story, node, services)
     services = [
         one for one in services if read_rules(cluster, node, one, Cut(story.seen)) is not None
     ]
@@ -164,9 +166,18 @@ def _read(cluster: ClusterLike, story: Story, pod: str, url: str) -> RuleStory |
     # An action may have yet to reach the pods, as in scaling a Deployment.
     is_aimed = bool(services) and services[0] in _list_topic_services(cluster, story)
     service = next((one for one in services if one in touched), services[0] if is_aimed else "")
-    chapters = _select_chapters(chapters, changed, service)
+    is_drawn = bool(service and find_object(then, "Service", service))
+    chapters = _select_chapters(chapters, changed, service, is_drawn=is_drawn)
     is_new = bool(find_object(now, "Pod", pod)) and not find_object(then, "Pod", pod)
     return RuleStory(node, service, chapters, updates, bool(touched), is_new)
+
+
+def _drop_built_in(cluster: ClusterLike, story: Story, node: str, services: list[str]) -> list[str]:
+    """Prefer the user's Services, and leave out those whose rules come with the cluster's boot."""
+    if own := [one for one in services if not one.startswith(SYSTEM) and one != API_SERVICE]:
+        return own
+    aimed, start = _list_topic_services(cluster, story), Cut(story.start - 1)
+    return [one for one in services if one in aimed or read_rules(cluster, node, one, start)]
 
 
 def _choose_node(cluster: ClusterLike, moments: Sequence[SnapshotLike], pod: str) -> str:
@@ -190,7 +201,7 @@ def _list_services(cluster: ClusterLike, story: Story, syncs: Sequence[Event]) -
     if not keys and story.reader.has_fault:
         # A stopped kube-proxy concerns all of them alike.
         keys = [key_of(one) for one in cluster.at(event=story.seen).list("Service")]
-    return sorted(keys, key=lambda key: key == "default/kubernetes")
+    return sorted(keys, key=lambda key: key == API_SERVICE)
 
 
 def _find_target(moment: SnapshotLike, pod: str, url: str) -> str:
@@ -236,35 +247,46 @@ def _iter_changed_services(
     """Yield the first Service whose picture each chapter changes, or an empty string."""
     then = cluster.at(event=story.start - 1)
 
-    def summarize(cut: Cut) -> dict[str, object]:
+    def summarize(cut: Cut) -> dict[str, tuple[object, dict[str, str]]]:
         stored, outages = Stored(cut.read_store(cluster), 0), Outages(cluster, cut.end)
         proxy = f"kube-proxy/{node}" in outages.stopped, outages.is_cut_off(node)
-        return {key: (proxy, _summarize(then, stored, key)) for key in services}
+        summaries = {key: _summarize(then, stored, key) for key in services}
+        return {key: ((proxy, objects), pods) for key, (objects, pods) in summaries.items()}
 
     before = summarize(Cut(story.start - 1)) if services else {}
     for index, chapter in enumerate(chapters):
         after = before
         if services and chapter.kind != WAIT:
             after = summarize(find_cut(cluster.trace, story, chapters, index))
-        yield next((key for key in services if before[key] != after[key]), "")
+        keys = [key for key in services if before[key] != after[key]]
+        if chapter.milestones and all(one.is_pod for one in chapter.milestones):
+            # A Service can change during a chapter about a pod that is not in its picture.
+            pods = {one.subject.key for one in chapter.milestones}
+            keys = [key for key in keys if pods & {*before[key][1], *after[key][1]}]
+        yield next(iter(keys), "")
         before = after
 
 
-def _summarize(then: SnapshotLike, stored: Stored, key: str) -> object:
-    """Return what the picture shows of a Service's objects."""
+def _summarize(then: SnapshotLike, stored: Stored, key: str) -> tuple[object, dict[str, str]]:
+    """Return what the picture shows of a Service's objects, and of its pods."""
     now = stored.moment
     pods = list_selected_pods(stored, find_object(now, "Service", key))
-    return read_stored_service(then, now, key), describe_ports(now, key), pods
+    return (read_stored_service(then, now, key), describe_ports(now, key)), pods
 
 
-def _select_chapters(chapters: list[Chapter], changed: list[str], service: str) -> list[Chapter]:
-    """Keep the chapters that change the picture or send a request, and the waits before them."""
+def _select_chapters(
+    chapters: list[Chapter], changed: list[str], service: str, *, is_drawn: bool
+) -> list[Chapter]:
+    """Keep the chapters that change the picture or send a request, and the waits before them.
+
+    The first action also stays if the Service `is_drawn` by then, because it exists.
+    """
     kept: list[Chapter] = []
     waits: list[Chapter] = []
     for chapter, key in zip(chapters, changed, strict=True):
         if chapter.kind == WAIT:
             waits = [chapter]
-        elif key or (service and not kept) or any(map(_is_request, chapter.milestones)):
+        elif key or (is_drawn and not kept) or any(map(_is_request, chapter.milestones)):
             subject = Subject("Service", key or service) if service else chapter.subject
             kept += [one._replace(subject=kept[-1].subject) for one in waits if kept]
             kept.append(chapter._replace(subject=subject))

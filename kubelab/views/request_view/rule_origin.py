@@ -34,7 +34,12 @@ from kubelab.views.request_view.node_rules import (
     list_targets,
     read_rules,
 )
-from kubelab.views.request_view.rule_chapters import RuleStory, changes_rules, read_rule_story
+from kubelab.views.request_view.rule_chapters import (
+    API_SERVICE,
+    RuleStory,
+    changes_rules,
+    read_rule_story,
+)
 from kubelab.views.request_view.scene import Client, list_endpoints
 from kubelab.views.request_view.stored_service import (
     Row,
@@ -230,6 +235,7 @@ def _list_rows(
     history, wanted = [_group_ports(one) for one in versions], _group_ports(expected)
     latest = {address: ports for one in history for address, ports in one.items()}
     rows, wrong = [], []
+    unnamed = "API server" if key == API_SERVICE else "no known pod"
     for address, ports in (latest | wanted | history[-1]).items():
         pod, before, after = (
             pods.get(address, ""),
@@ -244,9 +250,7 @@ def _list_rows(
             # The rule has gone and come back.
             mark = NEW
         note = f"{host}:{before} → {after}" if mark == CHANGED else f"{host}:{ports}"
-        row = Row(
-            text=name or "no known pod", note=note, mark=mark, key=pod if name and after else ""
-        )
+        row = Row(text=name or unnamed, note=note, mark=mark, key=pod if name and after else "")
         if after != wanted.get(address):
             row["note"] = f"{note}, stale" if after else "has no rule"
             wrong.append(row)

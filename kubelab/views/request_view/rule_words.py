@@ -22,7 +22,7 @@ def describe_updates(node: str, updates: list[Update]) -> tuple[Caption, str]:
         action, news = _describe_update(updates[0])
     why = f"Its watch reports {news}. {ON_EVERY_NODE}"
     if updates[0].events[0].detail["full"]:
-        why = "It runs a full sync, which catches up with all Services and EndpointSlices."
+        why = "After a start or a change of settings, it writes the rules for every Service."
     return Caption(f"kube-proxy on {node} {action}", why), "kube-proxy"
 
 

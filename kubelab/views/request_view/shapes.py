@@ -64,7 +64,7 @@ def start_picture(pod: str, tone: str, width: float, *, is_preview: bool = False
     picture = Picture(height=HEIGHT, width=width)
     height = 72 if width < STACK_BELOW else 50
     picture.put("card", 0, 0, width, height, draw_panel(width, height, dashed=is_preview))
-    if pod != OUTSIDE:
+    if pod and pod != OUTSIDE:
         body = draw_heptagon(17, 17, r=16, tone=tone)
         y = 3 if width < STACK_BELOW else 8
         picture.put("card/pod", 9, y, 34, 34, body, kind="Pod", name=pod, label=f"Pod {pod}")

@@ -17,7 +17,7 @@ from urllib.parse import urlsplit
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, get, key_of
-from kubelab.api.references import NameOrObject
+from kubelab.api.references import CLIENT, NameOrObject
 from kubelab.explain.captions import Caption
 from kubelab.explain.chapters.chapter import STEP
 from kubelab.explain.index import index_of
@@ -49,6 +49,7 @@ from kubelab.views.core.view import Kind, View
 from kubelab.views.entries import describe_hop, get_last_rule_change
 from kubelab.views.request_view import play
 from kubelab.views.request_view.chapters import PROGRAMS, get_request_stages
+from kubelab.views.request_view.default_client import choose_sender
 from kubelab.views.request_view.episodes import list_requests_and_changes
 from kubelab.views.request_view.hops import (
     OUTSIDE,
@@ -91,7 +92,7 @@ BATCH_SIZE = 100
 
 def traffic(
     cluster: ClusterLike,
-    pod: NameOrObject = "client",
+    pod: NameOrObject | None = None,
     url: str | None = None,
     protocol: str = "TCP",
     *,
@@ -104,7 +105,8 @@ def traffic(
 
     Args:
         cluster: The cluster.
-        pod: The client pod, or `internet` for a host outside the cluster.
+        pod: The client pod, or `internet` for a host outside the cluster. The default is `client`,
+            or else the pod that sent your latest request, or else a running pod.
         url: The URL to request. By default, the view follows the requests that the pod sends.
         protocol: `TCP`, `UDP` or `SCTP`.
         namespace: The namespace of the pod, if its name does not include one.
@@ -122,8 +124,11 @@ def traffic(
     Example:
         >>> view = views.traffic(c, "pod/client", "http://web").back()
     """
+    if pod is None and hasattr(cluster, "moment"):
+        sender = choose_sender(cluster, namespace, will_send=bool(url))
+        pod = sender if sender == OUTSIDE else f"pod/{sender}"
     if pod != OUTSIDE or namespace is not None:
-        pod = resolve_pod_name(cluster, pod, namespace, running=True)
+        pod = resolve_pod_name(cluster, CLIENT if pod is None else pod, namespace, running=True)
     protocol = require_one_of(str(protocol).upper(), ("TCP", "UDP", "SCTP"), "protocol")
     return View(
         cluster,
@@ -237,8 +242,8 @@ def build_subject_frame(
 
 def draw(data: dict[str, Any], width: float) -> Picture:
     if "origin" in data:
-        return draw_rule_origin(data["origin"], data["pod"], width)
-    return draw_scene(data["scene"], width)
+        return draw_rule_origin(data["origin"], "" if "lacks_pod" in data else data["pod"], width)
+    return draw_scene(data["scene"], width, has_client="lacks_pod" not in data)
 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
@@ -269,6 +274,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     node = get(pod, "spec", "nodeName", default="")
     if root is None and f"kernel/{node}" in list_stopped_components(cluster, cursor.event):
         data["is_node_off"] = True
+    if root is None and not pod and options["pod"] != OUTSIDE:
+        data["lacks_pod"] = True
     packets: list[Event] = []
     lookup: list[Event] = []
     result = None
@@ -525,6 +532,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
         hint = "Enter a URL to send a request."
         if data["url"]:
             hint = "The request is still to come. Press Step to send it."
+        elif data.get("lacks_pod"):
+            hint = "Enter a pod and a URL to send a request."
         return describe_rule_origin(data["origin"], "" if data["sent"] else hint)
     pod, url = data["pod"], data["url"] or "anything"
     if not data["sent"]:
@@ -533,6 +542,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
         if data.get("is_node_off"):
             alt = f"{pod} cannot request {url} because {data['node']} is powered off."
             hint = "Use a running pod."
+        elif data.get("lacks_pod"):
+            alt, hint = f"There is no pod {pod} to send a request.", "Enter a running pod."
         return Words(alt=alt, sentence=f"{alt} {hint}")
     alt = f"Request from {pod} to {url}: {plural(len(data['hops']), 'hop')} so far."
     if data["end"]:
@@ -584,8 +595,10 @@ def build_inputs(view: View, data: dict[str, Any]) -> list[Control]:
     """Return the controls for the URL and the client, and the button that sends many requests."""
     pod = view.options["pod"]
     batch = join_command("send_requests", pod, data["url"], BATCH_SIZE)
+    # The default name is only a convention, so the field is empty until there is such a pod.
+    is_unset = "lacks_pod" in data and pod == f"default/{CLIENT}"
     controls = {
-        "pod": Control("pod", "", "text", pod, title="From pod"),
+        "pod": Control("pod", "", "text", "" if is_unset else pod, title="From pod"),
         "url": Control("url", "requests", "text", data["url"]),
         # The point of a batch is its totals, so the view stays at the last request.
         "send": Control("hundred", f"Send {BATCH_SIZE}", run=batch, then=lambda view, _: view),

@@ -44,9 +44,11 @@ MAX_TABLE_ROWS = 5
 SPREAD = 8
 
 
-def draw_scene(scene: Scene, width: float, *, has_last_line: bool = True) -> Picture:
+def draw_scene(
+    scene: Scene, width: float, *, has_last_line: bool = True, has_client: bool = True
+) -> Picture:
     """Draw a request for a page of the given width."""
-    picture = start_picture(scene["pod"], scene["tones"][scene["pod"]], width)
+    picture = start_picture(scene["pod"] if has_client else "", scene["tones"][scene["pod"]], width)
     top, is_outside = get_top(width), scene["pod"] == OUTSIDE
     is_on_other_node = scene["client_node"] not in ("", scene["node"])
     is_apart = is_outside or is_on_other_node
@@ -63,11 +65,13 @@ def draw_scene(scene: Scene, width: float, *, has_last_line: bool = True) -> Pic
         rules, client = (196, top + 28, edge - 208), (8, top + 40)
         pods = edge + 140, top, width - edge - 140
         gates = {"client": (6, top + 166)}
-    add_node(picture, "home", scene["node"], node, "a node" if is_outside else "not scheduled")
+    hint = "not scheduled" if has_client and not is_outside else "a node"
+    add_node(picture, "home", scene["node"], node, hint)
     if is_on_other_node:
         add_node(picture, "client-node", scene["client_node"], origin)
     look = scene["tones"][scene["pod"]], scene["is_client_ready"]
-    add_client(picture, Client(scene["pod"], scene["client"], *look), *client, scene["lookup"])
+    if has_client:
+        add_client(picture, Client(scene["pod"], scene["client"], *look), *client, scene["lookup"])
     _add_rules(picture, scene, *rules)
     _add_proxy(picture, scene, node[0] + 12, node[1] + node[3] - 25, node[2] - 24)
     left = 0 if width < STACK_BELOW else node[0] + node[2] + 8

@@ -1,0 +1,34 @@
+"""Choose the client that the traffic view follows if the user names none."""
+
+from __future__ import annotations
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import controller_of, namespace_of
+from kubelab.api.references import CLIENT, choose_client, list_clients
+from kubelab.explain.past import find_object
+from kubelab.explain.records.actions import get_action_log
+from kubelab.views.request_view.chapters import PROGRAMS
+from kubelab.views.request_view.hops import OUTSIDE
+
+
+def choose_sender(cluster: ClusterLike, namespace: str | None, *, will_send: bool) -> str:
+    """Return `client` if it exists, or else the sender of the latest request, or a running pod."""
+    moment, home = cluster.moment(), namespace or "default"
+    default = f"{home}/{CLIENT}"
+    if find_object(moment, "Pod", default):
+        return default
+    running = list_clients(moment.list("Pod", namespace))
+    log = get_action_log(cluster)
+    for event in (log.events[one] for one in reversed(log.actions)):
+        if event.verb not in PROGRAMS:
+            continue
+        sender = str(event.detail.get("pod") or event.target.partition("/")[2])
+        if sender in running or (sender == OUTSIDE and not namespace):
+            return sender
+        # A pod that is gone still has a request to show, but cannot send another.
+        is_pod = "/" in sender.strip("/")
+        if is_pod and not will_send and namespace in (None, sender.partition("/")[0]):
+            return sender
+    # The pods of a workload are usually the servers, and come and go during the story.
+    bare = (k for k, pod in running.items() if namespace_of(pod) == home and not controller_of(pod))
+    return next(bare, choose_client(moment, namespace) if will_send else default)

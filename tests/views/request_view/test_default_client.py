@@ -1,0 +1,60 @@
+"""With default arguments, the traffic view draws only pods and Services that the user has."""
+
+import pytest
+
+from kubelab import Cluster, views
+from tests.views.request_view.test_rule_steps import act, iter_steps, read_headlines
+
+pytestmark = pytest.mark.slow
+
+CREATE = "create deployment shop --image=nginx"
+EXPOSE = "expose deployment shop --port=80"
+VISITOR = "run visitor --image=busybox -- sleep infinity"
+
+
+def start(*lines):
+    """Run commands on a cluster that is still booting."""
+    c = Cluster(nodes=1)
+    for line in lines:
+        c.kubectl(line)
+    c.settle()
+    return c
+
+
+def list_pods(view):
+    return {piece.name for piece in view.picture().pieces if piece.kind == "Pod"}
+
+
+def test_the_view_follows_the_pod_that_sent_the_latest_request():
+    c = start(CREATE, EXPOSE, VISITOR, VISITOR.replace("visitor", "walker"))
+    assert views.traffic(c).frame["pod"] == "default/visitor"
+    for pod in ("visitor", "walker", "visitor"):
+        c.curl(pod, "http://shop/")
+        view = views.traffic(c)
+        assert view.frame["pod"] == f"default/{pod}" and "HTTP 200" in view.told
+    c.kubectl("delete pod visitor --force")
+    c.settle()
+    assert views.traffic(c, url="http://shop/").frame["pod"] == "default/walker"
+
+
+def test_a_pod_named_client_remains_the_default():
+    c = act(VISITOR)
+    c.curl("visitor", "http://web/")
+    assert views.traffic(c).frame["pod"] == "default/client"
+
+
+@pytest.mark.parametrize("lines", [[], [CREATE, EXPOSE]])
+def test_no_client_is_drawn_if_there_is_none(lines):
+    view = views.traffic(start(*lines))
+    assert "default/client" not in list_pods(view) and "has not requested" not in view.told
+    assert "not scheduled" not in view.picture().svg()
+
+
+@pytest.mark.parametrize("lines", [[CREATE, VISITOR, EXPOSE], [CREATE, EXPOSE, VISITOR]])
+def test_the_boot_and_the_client_are_no_steps_of_a_service(lines):
+    view = views.traffic(start(*lines))
+    for page in iter_steps(view):
+        origin, text = view.frame["origin"], page.head["sentence"]["what"]
+        assert origin["key"] == "default/shop" and origin["exists"]
+        assert not any(word in text for word in ("pod visitor", "Services", "kubernetes")), text
+    assert any(one.startswith("kube-proxy on node-1 adds") for one in read_headlines(view))

@@ -226,12 +226,19 @@ def _describe_work(
     return "acting", action
 
 
+def _awaits_completion(part: Part) -> bool:
+    return part.slot.actor == "job" and part.gauge is not None and part.gauge.is_due
+
+
 def _describe_rest(parts: Sequence[Part]) -> tuple[State, str]:
     """Say where a row stands whose controller does not act in this step."""
     gaps = [one for one in parts if one.has_gap]
     if (refusal := _describe_refusal(parts)) and not parts[0].is_lit:
         return "failed", refusal
     unanswered = [one for one in gaps if not (one.is_answered or one.hold)]
+    if unanswered and all(_awaits_completion(one) for one in unanswered):
+        # The numbers agree, so the words have to say what is left to do.
+        return "gap", "has yet to mark it Complete"
     if unanswered:
         return "gap", "has not acted yet"
     if hold := next((one.hold for one in parts if one.hold), None):

@@ -309,3 +309,10 @@ def test_a_view_without_arguments_opens_on_the_ending(name):
     cluster, steps = record(name)
     opening = look(views.controllers(cluster.fork()))
     assert (opening.text, list_lines(opening)) == (steps[-1].text, list_lines(steps[-1]))
+
+
+def test_a_job_whose_pod_has_succeeded_says_what_is_left_to_do():
+    cluster = play(["create job report --image=busybox -- sleep 5", 30])
+    steps = replay(views.controllers(cluster, by="chapter"))
+    actions = [row["action"] for step in steps for row in step.frame["rows"]]
+    assert actions[:3] == ["has not acted yet", "create 1 pod", "has yet to mark it Complete"]

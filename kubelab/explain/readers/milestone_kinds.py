@@ -316,7 +316,7 @@ class MilestoneKind(Enum):
     )
     RUNNING = Row(
         "Running",
-        "{actor} start{v} {who}",
+        {"is_start_told": "{actor} report{v} {who} Running", "": "{actor} start{v} {who}"},
         {
             "has_exits": "A pod is Running as long as one of its containers runs",
             "": "A running pod is not Ready until its probes succeed",

@@ -42,6 +42,7 @@ class HoldReason(NamedTuple):
         telling: When it gets a chapter of its own.
         setting: The value that its rule quotes. A wait with another such value is told again.
         lag_seconds: How long after the time that it names its holder acts. No countdown shows this.
+        countdown: How to say how much of it is left.
     """
 
     label: str
@@ -55,6 +56,11 @@ class HoldReason(NamedTuple):
     telling: Telling = Telling.IF_OPEN
     setting: str = ""
     lag_seconds: int = 0
+    countdown: str = "{left} left"
+
+
+# The first probe comes with the first period that ends after the delay, which can be much later.
+FIRST_PROBE = "first probe in {left}, set by periodSeconds"
 
 
 def _retry(
@@ -475,6 +481,7 @@ HOLD_REASONS = {
         "Probes run at fixed intervals, but not in the first {seconds} s (initialDelaySeconds).",
         telling=Telling.IF_SHORT,
         setting="seconds",
+        countdown=FIRST_PROBE,
     ),
     "liveness delay": _timer(
         "Probe delay",
@@ -482,7 +489,7 @@ HOLD_REASONS = {
         "before the first liveness probe",
         "Probes run at fixed intervals, but not in the first {seconds} s (initialDelaySeconds).",
         setting="seconds",
-    ),
+    )._replace(countdown=FIRST_PROBE),
     # The container is not ready or has not started, and stays so until a probe succeeds.
     "probe fails": HoldReason(
         "Probe",

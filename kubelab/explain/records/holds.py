@@ -91,7 +91,8 @@ def describe_hold(hold: Hold, now_ns: int = 0) -> str:
     if not 0 < now_ns < due_ns:
         return text
     left = format_duration(due_ns - now_ns)
-    return f"{text} (next try in {left})" if reason.is_retry else f"{text} ({left} left)"
+    countdown = "next try in {left}" if reason.is_retry else reason.countdown
+    return f"{text} ({countdown.format(left=left)})"
 
 
 def format_duration(ns: int, exact_below: int = 1000) -> str:

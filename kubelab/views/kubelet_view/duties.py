@@ -51,7 +51,7 @@ def add_duties(
 def _insert(
     chapters: list[Chapter], duties: list[Milestone], followed: Sequence[str]
 ) -> list[Chapter]:
-    """Tell each duty before the next chapter about its pod, and leave all chapters as they are."""
+    """Tell each duty before the next chapter about its pod, and leave all chapters in place."""
     result = chapters[:1]
     for chapter, pod in zip(chapters[1:], followed, strict=False):
         if duties and chapter.kind != ACTION:
@@ -67,8 +67,21 @@ def _insert(
                     result.append(added)
                     duties = duties[len(group) :]
             duties = [one for one in duties if one.event > max(own, default=0)]
-        result.append(chapter)
+        result.append(_retell_start(chapter, result))
     return result
+
+
+def _retell_start(chapter: Chapter, earlier: Sequence[Chapter]) -> Chapter:
+    """Tell the phase Running as a report, if the start of the pod's container has been told."""
+    milestones = chapter.milestones
+    if len(milestones) != 1 or milestones[0].kind is not MilestoneKind.RUNNING:
+        return chapter
+    told = (one for other in earlier for one in other.milestones)
+    started = (one.subject for one in told if one.kind is MilestoneKind.CONTAINER_STARTED)
+    if milestones[0].subject not in started:
+        return chapter
+    report = milestones[0]._replace(values=Obj({**milestones[0].values, "is_start_told": True}))
+    return chapter._replace(title=write_title([report]))
 
 
 def _build_chapter(group: list[Milestone], previous: Chapter) -> Chapter:

@@ -325,7 +325,9 @@ def _list_messages(
         if not own or own[-1].actor.partition("/")[0] != "kubelet":
             return []
         event = trace[own[-1].event - 1]
-        if own[-1].kind is MilestoneKind.MOUNTED:
+        # A hold can begin with the runtime's reply to a call that an earlier step has told.
+        is_late_reply = own[-1].is_passive and event.verb == "cri_answered" and own[-1].hold
+        if own[-1].kind is MilestoneKind.MOUNTED or is_late_reply:
             return []
         if event.target.startswith(("kubelet/", "runtime/")):
             return build_messages(event)

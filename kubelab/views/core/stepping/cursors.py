@@ -141,3 +141,8 @@ def _find_previous_step(view: View, focus: int) -> tuple[int, int]:
         return view.cluster.trace.begins, 0
     last = view.stops.find_last_stop(focus - 1)
     return (find_step_end(view, last), last) if last else (focus - 1, 0)
+
+
+def is_same_stage(before: Cursor, after: Cursor) -> bool:
+    """Check whether a move has left a stage on the screen, although time may have passed."""
+    return after.shows == STEP and (after.focus, after.part) == (before.focus, before.part)

@@ -74,7 +74,7 @@ def step(view: View) -> Stepping:
     origin, size = view.cursor, len(view.cluster.trace)
     arrival = yield from view.player.stepper.step()
     has_run = len(view.cluster.trace) > size
-    is_same_stage = arrival.cursor.shows == STEP and arrival.cursor.focus == origin.focus
+    is_same_stage = cursors.is_same_stage(origin, arrival.cursor)
     if has_run and arrival.notice == THE_END and is_same_stage and view.is_plain:
         # The last stage stays on the screen, so nothing else shows what the press has done.
         return arrival._replace(notice=RAN_TO_END)

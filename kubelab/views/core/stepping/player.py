@@ -315,9 +315,12 @@ class Player:
         self._show(arrival, is_news=pending.was_present or has_run or is_latest)
         self.is_fresh, self.has_moved = arrival.is_animated, True
         self.position.is_stepping = move is moves.step and not arrival.notice
+        origin = pending.origin.cursor
+        # If the story ends while its last stage stays on the screen, Back has no step to retrace.
+        is_last_step = arrival.is_over and not cursors.is_same_stage(origin, arrival.cursor)
         if move is not moves.step:
             self._trail.restart(self.arrival)
-        elif not arrival.notice or arrival.is_over or arrival.cursor == pending.origin.cursor:
+        elif not arrival.notice or is_last_step or arrival.cursor == origin:
             self._trail.add(pending.origin, self.arrival)
 
     def _extend(self, steps: Stepping, move: Callable[[View], Stepping]) -> Stepping:

@@ -349,6 +349,8 @@ def _infer_container(stored: Stored, pod: Obj, status: Obj) -> Inference | None:
     if started := get(status, "state", "running", "startedAt"):
         if (
             status.get("restartCount", 0) < 2
+            # The runtime gives this reason for a container that went down with its node.
+            or ended.get("reason") == "Unknown"
             or stored.now_ns - parse_timestamp(started) > STABLE_NS
         ):
             return None

@@ -126,6 +126,23 @@ def test_what_is_on_its_way_needs_no_attention() -> None:
     assert view.now().frame["attention"] == []
 
 
+@pytest.mark.slow
+def test_a_pod_that_is_back_after_two_power_cuts_needs_no_attention() -> None:
+    cluster = Cluster(nodes=1, dns=False)
+    cluster.apply(deployment("web", 1))
+    cluster.settle()
+    for _ in range(2):
+        cluster.faults.stop_node("node-1")
+        cluster.run(5)
+        cluster.faults.start_node("node-1")
+        cluster.run(3)
+    (status,) = cluster.list("Pod", "default")[0]["status"]["containerStatuses"]
+    assert (status["ready"], status["restartCount"]) == (True, 2)
+    view = views.dashboard(cluster)
+    assert view.frame["attention"] == []
+    assert "repeatedly" not in view.state()["head"]["sentence"]["text"]
+
+
 def test_a_stopped_server_of_names_is_seen() -> None:
     """CoreDNS is shown as stopped, although the API server still reports its pods as Running."""
     cluster = Cluster(nodes=2)

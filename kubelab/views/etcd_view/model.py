@@ -8,7 +8,7 @@ from functools import lru_cache
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.chapters.chapter import ACTION, STEP
+from kubelab.explain.chapters.chapter import ACTION, REPEAT, STEP
 from kubelab.explain.past import read_key_at
 from kubelab.explain.records.actions import USER_CLIENTS
 from kubelab.explain.records.writers import get_author, get_request
@@ -250,6 +250,10 @@ def _add_chapter(scene: Scene, data: dict[str, Any]) -> None:
     if not (chapter and data["current"] and scene.cursor.focus in chapter.events):
         return
     data["is_one_of_many"] = len(scene.journal.by_event.keys() & chapter.events) > 1
+    is_passive = any(one.is_passive for one in chapter.milestones[:1])
+    if (is_passive or chapter.kind == REPEAT) and not scene.experiment:
+        # The title tells of a container or of several steps, and does not say who writes.
+        data["needs_writer"] = True
     # A status report records no reason, and one write's reason does not explain the others.
     is_report = any(one["path"].startswith("status.") for one in data["fields"][:1])
     is_decided = any(one.decision and one.row.uses_decision for one in chapter.milestones)

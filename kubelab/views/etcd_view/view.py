@@ -159,7 +159,10 @@ def _describe_write(data: dict[str, Any]) -> Caption | None:
     write = "The highlighted write" if data["is_one_of_many"] else "This"
     woken = describe_woken((name for group in groups for name in group), write)
     why = data["chapter_reason"] or why
-    text = join_sentences(why, woken or f"{write} is etcd revision {current['revision']}.")
+    note = woken or f"{write} is etcd revision {current['revision']}."
+    if data.get("needs_writer"):
+        note = f"{current['writer']} made the highlighted write."
+    text = join_sentences(why, note)
     # After a long reason, the panel alone says whom the write wakes.
     return Caption(title, why if why and len(text) > MAX_WHY_LENGTH else text)
 

@@ -1,7 +1,8 @@
 """In every step by chapter, the words name each component that the picture marks as acting.
 
 The API server, etcd, the runtimes and the nodes' networks only carry or store a request. The views
-of the controllers and of traffic have this law among their own tests.
+of the controllers and of traffic have this law among their own tests. On etcd, the writer of the
+highlighted write counts as acting.
 """
 
 import re
@@ -71,6 +72,20 @@ def list_acting_on_kubelet(step):
         yield "kubelet"
 
 
+def list_acting_on_etcd(step):
+    # An ending sums up an object, and its highlighted write is no step.
+    if step.kind != ENDING and "history" in step.frame:
+        history = step.frame["history"]
+        for cell in (one for one in history["cells"] if one["is_current"]):
+            yield history["columns"][cell["column"]]["writer"].removesuffix("s")
+
+
+def list_acting_on_dns(step):
+    card = step.picture.get("server", (0, 0, ""))[2].partition(">")[0]
+    if "--kl-deep-dns" in card:
+        yield "CoreDNS"
+
+
 def find_unnamed(steps, list_acting):
     return [
         f"{step.label}: {pattern!r} is not in {step.words!r}"
@@ -116,6 +131,8 @@ def test_whoever_is_marked_as_acting_is_named(name):
     unnamed = find_unnamed(owners, list_acting_on_owners)
     on_map = walk(views.architecture(cluster, by="chapter").replay())
     unnamed += find_unnamed(on_map, list_acting_on_map)
+    in_etcd = walk(views.etcd(cluster, by="chapter").replay())
+    unnamed += find_unnamed(in_etcd, list_acting_on_etcd)
     pods = [one.name for step in on_map for one in step.cursor.chapter.milestones if one.is_pod]
     for pod in pods[:1]:
         view = views.kubelet(cluster, pod, by="chapter").replay()
@@ -124,6 +141,21 @@ def test_whoever_is_marked_as_acting_is_named(name):
     check_each_step_changes_the_picture(owners)
     check_cards_stay(owners)
     check_subjects_are_marked(owners)
+
+
+def test_the_dns_view_names_coredns_when_it_marks_it():
+    cluster = stories.build_cluster()
+    cluster.kubectl("run client --image=busybox -- sleep infinity")
+    cluster.settle()
+    for name in ("example.com", "nosuch"):
+        cluster.terminal(f"kubectl exec client -- nslookup {name}")
+    cluster.kubectl("expose deployment web --name=front --port=80")
+    cluster.settle()
+    cluster.dns.resolve("front", pod="client")
+    steps = walk(views.dns(cluster, by="chapter").replay())
+    assert sum(len(list(list_acting_on_dns(step))) for step in steps) > 2
+    unnamed = find_unnamed(steps, list_acting_on_dns)
+    assert not unnamed, "\n".join(unnamed)
 
 
 def test_the_kubelet_view_draws_the_pod_whose_image_is_pulled():

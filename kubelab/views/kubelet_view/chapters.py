@@ -62,6 +62,11 @@ def _select_waves(cluster: ClusterLike, story: Story, pod: str, node: str) -> li
     return waves
 
 
+def is_about_routing(chapter: Chapter) -> bool:
+    """Check for a chapter that tells only of endpoints and rules, which this view does not draw."""
+    return {one.row.topic for one in chapter.milestones} == {NETWORK}
+
+
 def describe_pod(cluster: ClusterLike, pod: str) -> str | Caption:
     """Say how a pod stands now, for the ending of a story."""
     if not pod:

@@ -48,7 +48,7 @@ from kubelab.views.core.inspection.decisions import is_decision
 from kubelab.views.core.inspection.topic import Topic
 from kubelab.views.core.view import Kind, View
 from kubelab.views.kubelet_view import lives, station, strip
-from kubelab.views.kubelet_view.chapters import describe_pod, list_pod_chapters
+from kubelab.views.kubelet_view.chapters import describe_pod, is_about_routing, list_pod_chapters
 from kubelab.views.kubelet_view.containers import stop_container
 from kubelab.views.kubelet_view.duties import add_duties
 from kubelab.views.kubelet_view.events import list_pod_events
@@ -624,9 +624,12 @@ def format_title(data: dict[str, Any]) -> str:
 def list_chapters(
     cluster: ClusterLike, story: Story, options: Mapping[str, object]
 ) -> list[Chapter]:
-    """Return the chapters for one pod, or the whole story if no pod was chosen."""
+    """Return the chapters for one pod, or for all pods if none was chosen."""
     pod = str(options["pod"] or "")
     chapters = list_pod_chapters(cluster, story, pod) if pod else story.list_chapters(cluster)
+    # A question has chosen this tab for the whole of its story.
+    if not get_desk(cluster).experiment:
+        chapters = [one for one in chapters if not is_about_routing(one)]
     known = story.outline.duties
     if pod not in known or known[pod][:2] != (story.seen, chapters):
         known[pod] = story.seen, chapters, add_duties(cluster, story, chapters, pod)

@@ -235,6 +235,19 @@ def test_a_redraw_keeps_the_step_that_python_has_taken():
     assert page.press("fit", width=700) == page.press("select", kind="", name="") == told
 
 
+@pytest.mark.parametrize(("action", "pod"), [("scale", None), ("pod", "solo-web")])
+def test_the_kubelet_view_opens_on_the_ending_and_leaves_out_the_endpoints(action, pod):
+    c = prepare(action, "settled").fork()
+    view = views.kubelet(c, pod)
+    page = Buttons(view)
+    opening = page.headline
+    steps = page.replay()
+    assert opening == steps[-1] and "is Ready on" in opening
+    assert not [one for one in steps if "EndpointSlice" in one]
+    told = [one.label for one in views.architecture(c).chapters]
+    assert ("Endpoints" in told) == (action == "scale")
+
+
 def start_members():
     members = EtcdCluster(members=3, seed=0)
     members.run(3)

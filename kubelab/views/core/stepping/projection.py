@@ -73,7 +73,9 @@ def project(view: View, shared: Cursor) -> Cursor:
         return _project_event(view, shared)
     if shared.shows == STATE and not (shared.chapter or shared.pod):
         cursor = cursors.at_event(view, shared.event)
-        if view.kind.summarizes and cursor.shows == STEP and _has_finished(view, shared.event):
+        # A picture of one pod can end on a message that is still fresh, but tells no result.
+        has_summary = view.kind.summarizes or (view.is_plain and view.kind.choose_pod)
+        if has_summary and cursor.shows == STEP and _has_finished(view, shared.event):
             cursor = cursor._replace(shows=STATE)
         return cursor._replace(ns=shared.ns) if cursor.shows == STATE else cursor
     if view.kind.retell:

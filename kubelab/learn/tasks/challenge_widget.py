@@ -109,6 +109,8 @@ class Challenge(Renderable):
     """A task, its cluster and the workbench on it."""
 
     def __init__(self, sitting: PracticeSession, tab: str = "", resume: bool = True) -> None:
+        from kubelab.views.dashboard_view.tabs import FALSE_LEADS
+
         self.sitting, self.item, self.id = sitting, sitting.item, sitting.item.id
         self.cluster: Cluster = sitting.stage.cluster
         self.session = TaskSession(sitting, in_workbench=True)
@@ -121,7 +123,7 @@ class Challenge(Renderable):
         self.results: list[str] = []
         # The checklist outlasts `results`, because the learner reads it while fixing a file.
         self._last_check: list[CheckResult] = []
-        self.journal.task_tab = tab
+        self.journal.is_false_lead = FALSE_LEADS.get(tab)
         self.session.open(resume=resume and not is_static())
         self._show_opened()
         self.session.on_change, self.session.on_request = self._on_action, self._on_request

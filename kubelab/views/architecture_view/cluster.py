@@ -17,6 +17,7 @@ from kubelab.views.architecture_view.facts.store import get_pod_name
 from kubelab.views.architecture_view.frame import Frame, count_nodes
 from kubelab.views.architecture_view.steps import is_write
 from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter
+from kubelab.views.core.arguments import require_cluster
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection.decisions import is_decision
@@ -55,6 +56,7 @@ def cluster(
     Example:
         >>> view = views.cluster(c).back()
     """
+    require_cluster(cluster, KIND.name)
     return View(cluster, KIND, {}, by=by, python_by="decision", play=play, projector=projector)
 
 

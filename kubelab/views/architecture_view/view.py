@@ -18,6 +18,7 @@ from kubelab.views.architecture_view.picture.drawing import build_layout, draw
 from kubelab.views.architecture_view.picture.fleet import place_tiles
 from kubelab.views.architecture_view.picture.nodes_only import draw_nodes_only
 from kubelab.views.architecture_view.steps import build_step_filter
+from kubelab.views.core.arguments import require_cluster
 from kubelab.views.core.drawing.picture import Picture
 from kubelab.views.core.drawing.rule_table import describe_table
 from kubelab.views.core.frames.words import Table, Words, plural
@@ -51,6 +52,7 @@ def architecture(
     Example:
         >>> view = views.architecture(c).mine().step(3)
     """
+    require_cluster(cluster, KIND.name)
     return View(cluster, KIND, {}, by=by, python_by="decision", play=play, projector=projector)
 
 

@@ -57,7 +57,7 @@ def controllers(
     Example:
         >>> view = views.controllers(c).back()
     """
-    parts = require_cluster(cluster).world.components
+    parts = require_cluster(cluster, KIND.name).world.components
     own = [name[len(OPERATOR) :] for name in parts if name.startswith(OPERATOR)]
     known = sorted([*ACTORS, *own])
     if controller is not None and controller not in known:
@@ -103,7 +103,6 @@ KIND = Kind(
     before=_build_frame_before_step,
     lands_ns=LANDS_NS,
     conclusion=find_concluding_reconciliation,
-    draws_chapters=True,
     retell=retell,
     open_at=focus_on_chapter,
 )

@@ -14,8 +14,6 @@ from kubelab.api.errors import ApiError
 from kubelab.api.moments import resolve_moment
 from kubelab.sim.interface.plurals import join_names
 
-# The views that support a standalone etcd cluster.
-ETCD_VIEWS = ("raft", "etcd", "timeline")
 POD_RESOURCE_NAMES = ("pod", "pods", "po")
 
 
@@ -28,11 +26,14 @@ class Misuse(ValueError):
 
 
 def require_cluster(given: Any, kind: str = "") -> Any:
-    """Return the argument if it is a cluster that the view supports, or raise `Misuse`."""
+    """Return the argument if it is a cluster that the view supports, or raise `Misuse`.
+
+    A view that cannot show a standalone etcd cluster passes its name as `kind`.
+    """
     if not hasattr(given, "world") or not hasattr(given, "trace") or isinstance(given, type):
         advice = "create one with c = Cluster(), then call views.cluster(c)"
         raise Misuse(f"expected a cluster, got {_format_value(given)}; {advice}")
-    if kind and kind not in ETCD_VIEWS and "apiserver-1" not in given.world.components:
+    if kind and "apiserver-1" not in given.world.components:
         raise Misuse(
             f"views.{kind} needs a Cluster; use views.raft or views.etcd for an EtcdCluster"
         )

@@ -6,7 +6,6 @@ from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, Protocol
 
 from kubelab.api.objects import Obj
-from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.health.summary import summarize
 from kubelab.explain.sentences import to_upper
 from kubelab.views.core.controls.journal import get_journal
@@ -87,18 +86,11 @@ def add_experiment(head: dict[str, Any], view: View, words: Words) -> None:
         head["headline"] = headline.color_sentence(step)
 
 
-def _is_about_endpoints(view: View) -> bool:
-    chapter = view.position.chapter
-    subject = chapter.subject if chapter and chapter.is_failure else None
-    return subject is not None and subject.kind == "Service" and not is_system(subject)
-
-
 def _hide_cause(head: dict[str, Any], view: View, words: Words) -> None:
     """Open a task with its symptom alone, because finding the cause is the learner's job."""
     journal = get_journal(view.cluster)
     if journal.is_task and view.is_present and journal.is_at_start and not view.desk.selection:
-        if journal.task_tab == "dns" and _is_about_endpoints(view):
-            # A Service's name resolves without endpoints, so that is no symptom of this task.
+        if journal.is_false_lead and journal.is_false_lead(view.position.chapter):
             counts = to_upper(summarize(view.cluster, view.cursor.event).counts)
             what = words.summary or counts
             head["sentence"] = headline.Headline(what.removesuffix(".")).to_sentence()

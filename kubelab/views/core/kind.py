@@ -99,9 +99,6 @@ class Kind:
     explain: Callable[[Any, Cursor, dict[str, Any]], str] | None = None
     # Whether the view always opens on a summary of the present, for which `frame` gets no focus.
     summarizes: bool = False
-    # Whether `frame` draws a chapter and its messages from the chapter itself, and not from a stop.
-    # Between chapters, it then shows the state or the ending, however recent its last stop is.
-    draws_chapters: bool = False
     # A picture with its own time axis has a slider instead of the time track.
     has_chapters: bool = True
     # Assigns a stop to the view's own chapters. By default, the view tells the cluster's story.
@@ -116,7 +113,7 @@ class Kind:
     # Returns how many simulated seconds Play covers per second, for a frame. Play then does not
     # pause at each step, so the picture should show what is in flight at the cursor's time.
     pace: Callable[[dict[str, Any]], float] | None = None
-    # For a view with stages, returns the cursor with which a tab shows a position in the story.
+    # Returns the cursor with which the view shows a position in the story, instead of a stop's.
     open_at: Callable[[View, Cursor], Cursor] | None = None
     # Returns the stop that describes a moment after the latest stop, if another does so better.
     find_result: Callable[[View, Cursor], int] | None = None
@@ -133,6 +130,14 @@ class Kind:
     draw_small: Callable[[dict[str, object], float], Picture] | None = None
     # Lists what an output's steps cover, given its last picture and whether to include its chips.
     list_episodes: Callable[[View, Cursor, bool], Sequence[Episode | Story]] | None = None
+
+    @property
+    def draws_chapters(self) -> bool:
+        """Whether `frame` draws a chapter from the chapter itself, and not from a stop or a stage.
+
+        Between chapters, it then shows the state or the ending, however recent its last stop is.
+        """
+        return self.open_at is not None and self.stages is None
 
     @property
     def has_stages_of_story(self) -> bool:

@@ -146,7 +146,7 @@ class View(Nesting, PublicApi):
             # A quiz asks about the small steps.
             button_size = Size(python_by) if play else Size(BY_CHAPTER, is_plain=True)
         check_detail_level(kind, button_size.by)
-        self.cluster: Any = require_cluster(cluster, kind.name)
+        self.cluster: Any = require_cluster(cluster)
         self.kind = kind
         self.options = options
         self.alert = ""

@@ -9,6 +9,8 @@ from kubelab import views
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.references import list_clients
+from kubelab.explain.chapters.chapter import Chapter
+from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.past import find_object
 from kubelab.views.core.controls.traffic import get_service_url
 from kubelab.views.core.cursor import Cursor
@@ -27,6 +29,15 @@ TABS = (*MAIN_TABS, *HOMES, *OTHER_TABS)
 SUBJECT_TABS = ("scheduler", "etcd", "kubelet", "node")
 # In a question, and in an export with `steps`, these tabs go decision by decision.
 DECISION_TABS = ("etcd", "owners", "controllers")
+
+
+def _is_about_endpoints(chapter: Chapter | None) -> bool:
+    subject = chapter.subject if chapter and chapter.is_failure else None
+    return subject is not None and subject.kind == "Service" and not is_system(subject)
+
+
+# The failures with which a task about a tab does not open. A name resolves without endpoints.
+FALSE_LEADS = {"dns": _is_about_endpoints}
 
 
 def list_tabs(

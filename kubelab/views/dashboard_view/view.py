@@ -22,7 +22,7 @@ from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.views.architecture_view.picture.drawing import draw
 from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter
 from kubelab.views.architecture_view.view import KIND as ARCHITECTURE
-from kubelab.views.core.arguments import Misuse, require_one_of
+from kubelab.views.core.arguments import Misuse, require_cluster, require_one_of
 from kubelab.views.core.controls import additions, dispatch
 from kubelab.views.core.controls.control import Control, Value
 from kubelab.views.core.controls.journal import get_journal
@@ -75,6 +75,7 @@ def dashboard(
         >>> view = views.dashboard(c).back()
     """
     size = "decision" if by is None else by
+    require_cluster(cluster, KIND.name)
     bench = Workbench(cluster, KIND, {}, by=size, play=play, projector=projector)
     bench.steps_by_chapter = by is None and not play
     bench._host = get_journal(cluster).cluster

@@ -33,7 +33,7 @@ from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import EMPTY
 from kubelab.views.architecture_view.facts.pod_rows import get_pod_state
-from kubelab.views.core.arguments import find_similar_pods, resolve_pod_name
+from kubelab.views.core.arguments import find_similar_pods, require_cluster, resolve_pod_name
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.desk import get_desk
@@ -107,6 +107,7 @@ def kubelet(
         >>> view = views.kubelet(c, "pod/client").back()
     """
     name = None if pod is None else resolve_pod_name(cluster, pod, namespace)
+    require_cluster(cluster, KIND.name)
     return View(cluster, KIND, {"pod": name}, by=by, play=play, projector=projector)
 
 

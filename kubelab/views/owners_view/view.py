@@ -35,7 +35,7 @@ from kubelab.views.architecture_view.facts.story_state import (
     read_kind,
 )
 from kubelab.views.architecture_view.facts.traffic import is_primary_slice
-from kubelab.views.core.arguments import require_string
+from kubelab.views.core.arguments import require_cluster, require_string
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute
 from kubelab.views.core.drawing.marks import GONE
@@ -117,6 +117,7 @@ def owners(
     Example:
         >>> view = views.owners(c, "default").back()
     """
+    require_cluster(cluster, KIND.name)
     return View(
         cluster,
         KIND,

@@ -32,6 +32,7 @@ from kubelab.views.comparing import sweeps
 from kubelab.views.core.arguments import (
     Misuse,
     parse_pod_name,
+    require_cluster,
     require_one_of,
     require_string,
     resolve_pod_name,
@@ -130,6 +131,7 @@ def traffic(
     if pod != OUTSIDE or namespace is not None:
         pod = resolve_pod_name(cluster, CLIENT if pod is None else pod, namespace, running=True)
     protocol = require_one_of(str(protocol).upper(), ("TCP", "UDP", "SCTP"), "protocol")
+    require_cluster(cluster, KIND.name)
     return View(
         cluster,
         KIND,

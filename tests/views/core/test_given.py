@@ -30,6 +30,7 @@ def cluster() -> Any:
         (lambda c: views.etcd("c"), "create one with c = Cluster()"),
         (lambda c: views.controllers(Cluster), "create one with c = Cluster()"),
         (lambda c: views.owners(EtcdCluster(1)), "views.owners needs a Cluster"),
+        (lambda c: views.traffic(EtcdCluster(1), "client"), "views.traffic needs a Cluster"),
         (lambda c: views.kubelet(c, 7), "expected a pod as a string, got 7"),
         (lambda c: views.scheduler(c, "a/b/c"), "'a/b/c' is not a pod name"),
         (lambda c: views.dns(c, "web", type="B"), "one of A, AAAA, SRV, PTR, CNAME"),
@@ -53,6 +54,38 @@ def test_a_slip_is_one_sentence(wrong: Callable[[Any], Any], said: str, cluster:
     with pytest.raises(Misuse, match=re.escape(said)) as caught:
         wrong(cluster)
     assert caught.value._render_traceback_() == [f"{caught.value}."]
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "cluster",
+        "architecture",
+        "dashboard",
+        "controllers",
+        "owners",
+        "kubelet",
+        "scheduler",
+        "dns",
+        "load",
+    ],
+)
+def test_a_view_of_kubernetes_refuses_a_standalone_etcd(name):
+    with pytest.raises(Misuse, match=f"views.{name} needs a Cluster"):
+        getattr(views, name)(EtcdCluster(1))
+
+
+def test_the_earlier_check_still_knows_the_views_of_a_standalone_etcd():
+    from kubelab.views.stage.given import OF_ETCD, cluster_of
+
+    from kubelab.views.core.arguments import ETCD_VIEWS
+
+    members = EtcdCluster(1)
+    assert OF_ETCD == ETCD_VIEWS == ("raft", "etcd", "timeline")
+    for name in OF_ETCD:
+        assert cluster_of(members, name) is getattr(views, name)(members).cluster
+    with pytest.raises(Misuse, match=r"views\.owners needs a Cluster"):
+        cluster_of(members, "owners")
 
 
 @pytest.mark.parametrize("name", ["client", "default/client", "pod/client", "pods/default/client"])

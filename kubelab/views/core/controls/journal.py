@@ -25,6 +25,7 @@ from weakref import ref
 from kubelab.api import etcdctl_lines
 from kubelab.api.client import verbs
 from kubelab.api.clusterlike import ClusterLike, TerminalLike
+from kubelab.explain.chapters.chapter import Chapter
 from kubelab.explain.records.actions import has_actions, has_changes
 from kubelab.sim.kernel import Event
 from kubelab.sim.running import time_skip
@@ -140,7 +141,7 @@ class Journal:
         is_task: Whether the cluster belongs to a task, whose workbench has no start screen.
         task_folder: The folder of that task's manifests, which the editor applies together.
         task_key: That task and its seed, under which the browser keeps the editor's drafts.
-        task_tab: The tab that the task is about, if it names one.
+        is_false_lead: Checks for a failure that is no symptom on the tab that the task is about.
         input_start: Where `current_cluster` stood at the last input, after its pause.
         was_look: Whether the last input changed nothing, did not wait, and began no story.
     """
@@ -157,7 +158,8 @@ class Journal:
         self.undo_refusal = ""
         self.has_command_line = cluster.has_terminal
         self.downloads = self.is_task = False
-        self.task_folder = self.task_key = self.task_tab = ""
+        self.task_folder = self.task_key = ""
+        self.is_false_lead: Callable[[Chapter | None], bool] | None = None
         self.screen = self.last_command = self.last_output = self.last_error = ""
         self.prompt, self.saved_as = "$ ", ""
         # The path and the text of the file that a typed command wants to edit.

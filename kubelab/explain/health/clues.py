@@ -252,7 +252,7 @@ def list_near_labels(stored: Stored, service: Obj) -> list[str]:
     if not selector or find_selected_workload(stored, service):
         return []
     pods = [pod for pod in stored.list_kind("Pod") if namespace_of(pod) == space]
-    labels = {item for pod in pods for item in labels_of(pod).items()}
+    labels = dict.fromkeys(item for pod in pods for item in labels_of(pod).items())
     near = [
         f"{key}={value}" for key, value in labels if key in selector or value in selector.values()
     ]

@@ -28,6 +28,7 @@ RELEASES = {
     "2aaac4d": TABLE,
     "d3f7de2": TABLE,
     "2db9b8f": TABLE,
+    "ab7a3c9": TABLE,
 }
 FOLDERS = ("kubelab", "generators")
 

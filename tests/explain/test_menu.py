@@ -58,7 +58,7 @@ def test_a_story_matches_its_transcript(question, update_golden):
     assert transcript == get_path(question).read_text(encoding="utf-8")
 
 
-@pytest.mark.parametrize("question", CASES)
+@pytest.mark.parametrize("question", mark_others(CASES, "sweep", keep=18))
 def test_no_logic_reads_a_label_or_a_sentence(question, monkeypatch):
     cluster = play(question).cluster
     story = get_story(cluster, len(cluster.trace))

@@ -27,7 +27,7 @@ def test_narration_matches_the_golden_file(path, update_golden):
     assert played.splitlines() == written.splitlines()
 
 
-@pytest.mark.parametrize("path", STORIES, ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", mark_others(STORIES, "sweep", keep=4), ids=lambda path: path.stem)
 def test_every_sentence_is_complete_and_has_no_internal_names(path):
     cluster = read_and_played(path)[2]
     for event in cluster.trace:

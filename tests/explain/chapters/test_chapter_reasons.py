@@ -4,6 +4,7 @@ import pytest
 
 from kubelab import Cluster, views
 from tests.explain.hold_checker import check_story
+from tests.support.tiers import mark_others
 from tests.views.core.stepping.test_chapters import assert_tells, get_sentence, step_until
 from tests.views.stories import CLAIM, build_cluster, manifest, prepare, service
 
@@ -111,7 +112,7 @@ def test_an_assembled_cluster_starts_etcd_from_its_manifest():
     assert "`" not in str(view.chapters)
 
 
-@pytest.mark.parametrize("count", [2, 20])
+@pytest.mark.parametrize("count", mark_others([2, 20], "sweep", keep=1))
 def test_many_workloads_and_actions_still_fit_in_one_story(count):
     c = prepare()
     for number in range(count):
@@ -180,7 +181,9 @@ LINKS = {
 }
 
 
-@pytest.mark.parametrize(("objects", "change", "phrases"), LINKS.values(), ids=LINKS)
+@pytest.mark.parametrize(
+    ("objects", "change", "phrases"), mark_others(LINKS.values(), "sweep", keep=4), ids=LINKS
+)
 def test_a_story_tells_each_link_in_a_title_that_fits(objects, change, phrases):
     c = prepare(*objects)
     if isinstance(change, str):

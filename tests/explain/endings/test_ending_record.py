@@ -14,6 +14,7 @@ from kubelab.explain.records.hold_reasons import HOLD_REASONS
 from kubelab.explain.story import get_story
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Subject
+from tests.support.tiers import mark_others
 from tests.views.core.stepping.test_chapters import step_until
 from tests.views.stories import manifest, resource
 
@@ -91,7 +92,7 @@ def test_an_earlier_problem_does_not_take_the_headline(c, pod):
     assert finish(c, "label pod broken a=b")[0].change.fate is Fate.IN_EFFECT
 
 
-@pytest.mark.parametrize("seconds", [16, 21, 26, 31])
+@pytest.mark.parametrize("seconds", mark_others([16, 21, 26, 31], "sweep", keep=2))
 def test_the_service_of_a_crash_loop_is_no_news_in_any_phase(c, seconds):
     c.apply(manifest("flaky", 1, image="busybox", command=["sh", "-c", "sleep 6; exit 1"]))
     c.kubectl("expose deployment flaky --port=80")

@@ -21,7 +21,7 @@ def open_page():
     return Page(cases.build_cluster("clean", 0).fork().show())
 
 
-@pytest.mark.parametrize("plot", mark_others(list(histories.PLOTS), "sweep", keep=3))
+@pytest.mark.parametrize("plot", mark_others(list(histories.PLOTS), "sweep", keep=1))
 def test_the_endings_of_a_plot_last(plot):
     run = play(plot)
     assert not run.faults and run.endings[-1].has_looked_ahead, run.report()

@@ -21,7 +21,7 @@ def check(*chosen):
     assert not reports, "\n\n".join(reports)
 
 
-@pytest.mark.parametrize("name", QUICK)
+@pytest.mark.parametrize("name", mark_others(QUICK, "sweep", keep=3))
 def test_a_quick_sample(name):
     run = Run(cases.Case.parse(name)).play()
     assert run.endings and not run.faults, run.report()
@@ -30,16 +30,20 @@ def test_a_quick_sample(name):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "words"),
-    [
-        ("clean:0:app/resources", "no room for the requested"),
-        ("clean:0:app/autoscale", "300 s before it scales"),
-        ("clean:0:node/fill-memory", "before it clears the pressure condition"),
-        ("clean:0:app/pause:app/image:app/replicas", "4 pods instead of 2"),
-        ("crash-loop:0:node/drain", "node-3 is cordoned"),
-        ("crash-loop:1:node/drain", "Pod client is gone"),
-        ("clean:1:controller-manager/isolate:pod/force", "cuts the controller manager off"),
-        ("clean:1:typed/create+typed/expose", "creates 2 new pods of api"),
-    ],
+    mark_others(
+        [
+            ("clean:0:app/resources", "no room for the requested"),
+            ("clean:0:app/autoscale", "300 s before it scales"),
+            ("clean:0:node/fill-memory", "before it clears the pressure condition"),
+            ("clean:0:app/pause:app/image:app/replicas", "4 pods instead of 2"),
+            ("crash-loop:0:node/drain", "node-3 is cordoned"),
+            ("crash-loop:1:node/drain", "Pod client is gone"),
+            ("clean:1:controller-manager/isolate:pod/force", "cuts the controller manager off"),
+            ("clean:1:typed/create+typed/expose", "creates 2 new pods of api"),
+        ],
+        "sweep",
+        keep=3,
+    ),
 )
 def test_a_story_obeys_the_laws_and_tells_a_fact(name, words):
     run = Run(cases.Case.parse(name)).play()
@@ -79,13 +83,16 @@ def test_the_scheduler_may_not_end_on_another_pod_or_omit_a_replica():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("actions", ["typed/create+typed/scale", "app/replicas+service/port"])
+@pytest.mark.parametrize(
+    "actions",
+    mark_others(["typed/create+typed/scale", "app/replicas+service/port"], "sweep", keep=1),
+)
 def test_replay_after_a_second_action_skips_no_step_of_the_first(actions):
     check(cases.Case("clean", 1, (actions,)))
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("number", mark_others(range(600 if EVERY else 12), "sweep", keep=3))
+@pytest.mark.parametrize("number", mark_others(range(600 if EVERY else 12), "sweep", keep=1))
 def test_a_random_case(number):
     check(cases.draw_case(number))
 

@@ -133,7 +133,14 @@ def says(words, text):
     return bool(re.search(words, text, re.IGNORECASE))
 
 
-@pytest.mark.parametrize("name", mark_others(sorted(SHUFFLED[:100]), "sweep", SAMPLE))
+@pytest.mark.parametrize(
+    "name",
+    mark_others(
+        sorted(SHUFFLED[:100]),
+        "sweep",
+        ["manager-power-power-load", "scheduler-manager-manager-idle"],
+    ),
+)
 def test_an_ending_says_what_still_fails_after_a_repair(name):
     first, second, repaired, load = CASES[name]
     _, last_repair, words = FAULTS[second if repaired == first else first]

@@ -19,7 +19,7 @@ TELLING = ("cka/fast-disks", "incident-2")
 
 
 @pytest.mark.parametrize(
-    "name", mark_others(list(dict.fromkeys([*TELLING, *RELEASED])), "sweep", keep=2)
+    "name", mark_others(list(dict.fromkeys([*TELLING, *RELEASED])), "sweep", keep=1)
 )
 def test_wrong_attempts_reveal_no_further_setting(name):
     named = find_named_settings(Stage(load_item(name)))

@@ -115,7 +115,7 @@ STORIES = [("kubelet", "create"), ("none", "nodes"), ("manager", "scale")]
 STORIES = list(dict.fromkeys([*STORIES, *product(SETBACKS, CHANGES)]))
 
 
-@pytest.mark.parametrize(("setback", "change"), mark_others(STORIES, "sweep", keep=3))
+@pytest.mark.parametrize(("setback", "change"), mark_others(STORIES, "sweep", keep=1))
 def test_a_change_during_a_fault_has_its_true_number_of_ready_pods(setback, change):
     cluster = cases.build_cluster("clean", 0).fork()
     lines = [cases.fill_in(cluster, one) for one in (SETBACKS[setback], CHANGES[change]) if one]

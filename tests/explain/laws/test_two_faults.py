@@ -70,17 +70,12 @@ ACTIONS = {
 }
 SAMPLE = (
     "single-manager-power-first",
-    "single-manager-power-last",
-    "single-manager-kill-first",
     "single-etcd-shutdown-first",
     "single-proxy-power-first",
-    "single-proxy-scale-first",
     "single-cut-scheduler-scale-first",
     "single-off-power-first",
     "single-disk-scale-last",
-    "single-kubelets-power-first",
     "replicated-cut-etcd-power-first",
-    "replicated-mixed-power-first",
     "replicated-member-scale-first",
 )
 PAIRS = {

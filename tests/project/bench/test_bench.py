@@ -11,7 +11,7 @@ pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize(
-    "benchmark", mark_others(benchmarks(), "sweep", keep=10), ids=lambda each: each.name
+    "benchmark", mark_others(benchmarks(), "sweep", keep=4), ids=lambda each: each.name
 )
 def test_small_benchmark_run_is_repeatable(benchmark, monkeypatch):
     monkeypatch.setattr(Watch, "exact", False)

@@ -11,6 +11,7 @@ from kubelab.sim.links import get_role
 from kubelab.tools.kubectl.errors import KubectlError
 from kubelab.views.architecture_view.steps import is_write
 from kubelab.views.core.drawing.picture import HEIGHT
+from tests.support.tiers import mark_others
 from tests.views import worlds
 from tests.views.truth import Audit, find_problems, frames
 from tests.views.worlds import random_world, seeds
@@ -163,7 +164,7 @@ def test_requests_flow_and_failed_ones_are_marked():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("nodes", [0, 8, 50, 150])
+@pytest.mark.parametrize("nodes", mark_others([0, 8, 50, 150], "sweep", keep=2))
 def test_every_pod_is_visible_at_any_size(nodes):
     cluster = Cluster(nodes=nodes, dns=False)
     cluster.kubectl(f"create deployment web --image=nginx --replicas={min(nodes * 2, 100)}")

@@ -4,6 +4,7 @@ import pytest
 
 from kubelab import Cluster, views
 from tests.support import campus
+from tests.support.tiers import mark_others
 from tests.views.browser.cast import deployment, pod, service
 from tests.views.browser.test_reading_and_writing import find_out_of_sight, find_overlaps
 
@@ -49,7 +50,9 @@ def test_a_realistic_app_fits_and_has_whole_names_in_tooltips(stage, name):
     assert whole in pod.get_attribute("aria-label")
 
 
-@pytest.mark.parametrize("name", ["architecture", "cluster", "dashboard", "owners"])
+@pytest.mark.parametrize(
+    "name", mark_others(["architecture", "cluster", "dashboard", "owners"], "sweep", keep=2)
+)
 def test_a_quiz_fits_before_and_after_the_answer(stage, busy_cluster, name):
     cluster = busy_cluster.fork()
     cluster.kubectl("scale deployment db --replicas=3")
@@ -69,7 +72,7 @@ def test_a_quiz_fits_before_and_after_the_answer(stage, busy_cluster, name):
     assert stage.layout_problems() == []
 
 
-@pytest.mark.parametrize("name", ["cluster", "dashboard"])
+@pytest.mark.parametrize("name", mark_others(["cluster", "dashboard"], "sweep", keep=1))
 def test_details_cover_nothing_and_the_legend_stays_inside_the_cell(stage, busy_cluster, name):
     view = OPENERS[name](busy_cluster.fork()).compare(100)
     stage.show(view).click("node-1")

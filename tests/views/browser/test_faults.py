@@ -160,7 +160,7 @@ def test_texts_are_seen_whole(page: Any, cluster: Any, name: str) -> None:
     assert found == []
 
 
-@pytest.mark.parametrize("name", mark_others(VIEWS, "sweep", keep=3))
+@pytest.mark.parametrize("name", mark_others(VIEWS, "sweep", keep=1))
 def test_a_step_lands_in_its_still(page: Any, cluster: Any, name: str) -> None:
     """The picture is unchanged while messages move, and matches a fresh render afterward."""
     view = VIEWS[name](cluster)

@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.support.tiers import mark_others
 from tests.views import request_stories as stories
 from tests.views.browser.stage import SCREENS
 
@@ -17,7 +18,7 @@ CASES = [
 ]
 
 
-@pytest.mark.parametrize(("kind", "name"), CASES)
+@pytest.mark.parametrize(("kind", "name"), mark_others(CASES, "sweep", keep=2))
 def test_the_picture_fits(stage, kind, name):
     view = getattr(stories, kind)[name](stories.shop().fork())
     for screen in ("cell", "phone", "projector"):

@@ -119,7 +119,7 @@ def test_the_dashboard_explains_restarts_with_the_liveness_probe():
     assert "liveness" in view.frame["panel"]["verdict"].lower()
 
 
-@pytest.mark.parametrize("zones", [1, 3, 9])
+@pytest.mark.parametrize("zones", mark_others([1, 3, 9], "sweep", keep=1))
 def test_a_mosaic_is_true_and_fits(zones):
     nodes = [
         {

@@ -3,6 +3,7 @@
 import pytest
 
 from tests.support.page import Page
+from tests.support.tiers import mark_others
 from tests.views.core.controls.test_pauses import LOOK, enter
 from tests.views.laws.sessions import build_cluster
 from tests.views.laws.test_subject import read_picture
@@ -36,7 +37,10 @@ def test_a_command_in_a_pod_shows_its_file_and_its_app(page):
     assert "cart: wants 2" in draw(page, "kubectl exec deploy/cart -- touch /tmp/x")
 
 
-@pytest.mark.parametrize(("host", "app"), [("cart", "cart"), ("billing.shop:80", "billing")])
+@pytest.mark.parametrize(
+    ("host", "app"),
+    mark_others([("cart", "cart"), ("billing.shop:80", "billing")], "sweep", keep=1),
+)
 def test_clients_come_and_go_with_their_load(page, host, app):
     picture = draw(page, f"load http://{host}/ 5")
     assert "Clients" in picture and f"{app}: wants 2" in picture

@@ -90,7 +90,7 @@ def list_milestones(view):
     return [one for wave in view.position.story.waves for one in wave.milestones]
 
 
-@pytest.mark.parametrize("seed", mark_others(range(12), "sweep", keep=2))
+@pytest.mark.parametrize("seed", mark_others(range(12), "sweep", keep=1))
 def test_the_screen_keeps_up_with_a_user_who_never_presses_end(seed):
     session, checked = Session(seed), Counter()
     session.cluster.kubectl(CLIENT)

@@ -80,7 +80,7 @@ def list_news(cluster, namespace):
     return cluster.list("Pod", namespace, "app=news")
 
 
-@pytest.mark.parametrize("seed", mark_others(range(20), "sweep", keep=[0, 1, 15]))
+@pytest.mark.parametrize("seed", mark_others(range(20), "sweep", keep=[0]))
 def test_a_preview_equals_the_deployment_of_the_changed_manifest(seed):
     chance, session = Random(seed), Session(seed, tabs=("map", "scheduler"))
     list(session.play(1))

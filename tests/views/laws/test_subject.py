@@ -29,7 +29,7 @@ def list_subjects(session):
     return apps or re.findall(r"node-\d|colors\d+", what)
 
 
-@pytest.mark.parametrize("seed", mark_others(range(10), "sweep", keep=[2, 5]))
+@pytest.mark.parametrize("seed", mark_others(range(10), "sweep", keep=[2]))
 def test_the_open_tab_draws_what_the_headline_names(seed):
     session, checked = Session(seed, interrupts=True), Counter()
     # The etcd tab's endings only count objects, so a session may need more actions to name one.

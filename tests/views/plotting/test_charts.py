@@ -97,7 +97,7 @@ def test_a_figure_has_a_line_for_each_row(cluster: Any) -> None:
 
 @pytest.mark.native
 @pytest.mark.slow
-@pytest.mark.parametrize("name", FIGURES)
+@pytest.mark.parametrize("name", mark_others(FIGURES, "sweep", keep=2))
 def test_a_figure_is_stored_as_an_image_and_its_data(cluster: Any, name: str) -> None:
     from IPython.core.formatters import DisplayFormatter
 

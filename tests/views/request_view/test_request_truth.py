@@ -6,6 +6,7 @@ from functools import cache
 import pytest
 
 from kubelab import views
+from tests.support.tiers import mark_others
 from tests.views import request_stories as stories
 from tests.views.browser.cast import service
 from tests.views.truth import Audit, frames
@@ -118,7 +119,7 @@ def list_arrows(view):
 STORIES = [(kind, name) for kind in ("DNS", "TRAFFIC") for name in getattr(stories, kind)]
 
 
-@pytest.mark.parametrize(("kind", "name"), STORIES)
+@pytest.mark.parametrize(("kind", "name"), mark_others(STORIES, "sweep", keep=23))
 def test_every_frame_of_a_story_is_true(kind, name, check_picture):
     view, audit = play(kind, name), Audit()
     check_picture(view)

@@ -276,7 +276,7 @@ def passes(before: Any, waiting: dict[str, Any], changes: list[str], short: int 
     return "node-1" in said and not any(said["node-1"].values())
 
 
-@pytest.mark.parametrize("scene", mark_others(SCENES, "sweep", keep=8))
+@pytest.mark.parametrize("scene", mark_others(SCENES, "sweep", keep=["cpu", "memory", "label"]))
 def test_what_would_help_helps_and_less_does_not(empty: Any, scene: str) -> None:
     before, waiting = SCENES[scene]
     cluster = empty.fork()

@@ -11,6 +11,7 @@ from kubelab.views.core.controls import pauses
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import get_time_ns
 from tests.support.page import Page
+from tests.support.tiers import mark_others
 from tests.views.core.controls.test_controls import read_state
 
 WEB = "kubectl create deployment web --image=nginx --replicas=3"
@@ -71,7 +72,9 @@ def press(page, command):
     return page.head["sentence"]["what"]
 
 
-@pytest.mark.parametrize(("lines", "expected"), TUTORIALS.values(), ids=TUTORIALS)
+@pytest.mark.parametrize(
+    ("lines", "expected"), mark_others(TUTORIALS.values(), "sweep", keep=3), ids=TUTORIALS
+)
 def test_the_steps_of_a_tutorial_work_as_typed(page, lines, expected):
     assert expected in enter(page, *lines)
 
@@ -126,7 +129,10 @@ def test_the_clock_stands_during_stepping(page):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("id", ["tour/delete-pods", "scheduler/too-big", "dns/service-name"])
+@pytest.mark.parametrize(
+    "id",
+    mark_others(["tour/delete-pods", "scheduler/too-big", "dns/service-name"], "sweep", keep=1),
+)
 def test_the_clock_stands_until_the_verdict_which_then_stays(id):
     page = Page(learn.what_if(id))
     for note, move in ((pauses.UNANSWERED, "guess"), (pauses.UNDECIDED, "finish")):
@@ -185,7 +191,9 @@ def test_a_forward_says_how_to_stay_open_and_starts_even_during_stepping(page):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("job", ["true", TICKS, f"{FORWARD} &", "sleep 7 &"])
+@pytest.mark.parametrize(
+    "job", mark_others(["true", TICKS, f"{FORWARD} &", "sleep 7 &"], "sweep", keep=2)
+)
 def test_undo_takes_back_the_pause_and_a_look_keeps_redo(page, c, job):
     enter(page, WEB, job)
     before = read_state(c)

@@ -13,6 +13,7 @@ from kubelab.views.core.controls.control import format_value
 from kubelab.views.core.exports import still
 from kubelab.views.core.exports.export import record_states
 from kubelab.views.core.frames.headline import Headline, color_sentence
+from tests.support.tiers import mark_others
 from tests.views.stand_in import story
 
 
@@ -84,7 +85,9 @@ def test_a_still_says_where_its_buttons_are():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["etcd", "dns", "scheduler", "kubelet", "traffic", "raft"])
+@pytest.mark.parametrize(
+    "name", mark_others(["etcd", "dns", "scheduler", "kubelet", "traffic", "raft"], "sweep", keep=2)
+)
 def test_a_still_shows_the_values_of_controls_and_nothing_to_press(name: str) -> None:
     cluster = Cluster(nodes=2)
     cluster.kubectl("create deployment web --image=nginx --replicas=2")

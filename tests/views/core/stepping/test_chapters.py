@@ -254,7 +254,7 @@ def test_an_export_has_one_frame_for_each_chapter():
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "seed", mark_others(range(60 if os.environ.get("KUBELAB_EVERY") else 8), "sweep", keep=3)
+    "seed", mark_others(range(60 if os.environ.get("KUBELAB_EVERY") else 8), "sweep", keep=1)
 )
 def test_the_controls_work_in_any_order(seed):
     chance = random.Random(seed)

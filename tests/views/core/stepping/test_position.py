@@ -10,6 +10,7 @@ import pytest
 from kubelab import Cluster, learn, views
 from kubelab.explain.story import Story
 from tests.support.page import Page
+from tests.support.tiers import mark_others
 
 TABS = ("scheduler", "etcd", "dns", "node", "map")
 
@@ -88,7 +89,7 @@ def test_a_look_between_steps_stays_in_place_and_says_when_the_cluster_is_ahead(
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("tab", TABS)
+@pytest.mark.parametrize("tab", mark_others(TABS, "sweep", keep=2))
 def test_back_retraces_step_and_the_end_stands(page, tab):
     press(page, "finish")
     page.select("tab", tab)
@@ -144,12 +145,20 @@ def test_the_etcd_tab_folds_status_reports_and_reaches_the_ending(page):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("tab", "fault", "headline"),
-    [
-        ("scheduler", "stop scheduler", "The scheduler is stopped"),
-        ("dns", "kubectl -n kube-system scale deploy coredns --replicas=0", "CoreDNS has no pods"),
-        ("etcd", "stop etcd-1", "etcd is stopped"),
-        ("node", "stop kubelet/node-1", "The kubelet on node-1 is stopped"),
-    ],
+    mark_others(
+        [
+            ("scheduler", "stop scheduler", "The scheduler is stopped"),
+            (
+                "dns",
+                "kubectl -n kube-system scale deploy coredns --replicas=0",
+                "CoreDNS has no pods",
+            ),
+            ("etcd", "stop etcd-1", "etcd is stopped"),
+            ("node", "stop kubelet/node-1", "The kubelet on node-1 is stopped"),
+        ],
+        "sweep",
+        keep=2,
+    ),
 )
 def test_a_tab_says_first_that_its_component_is_broken(page, tab, fault, headline):
     press(page, "finish")

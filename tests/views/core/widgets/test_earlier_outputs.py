@@ -9,6 +9,7 @@ from kubelab import Cluster
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.frames.rendering import Renderer
 from kubelab.views.core.widgets.bookmark import GONE
+from tests.support.tiers import mark_others
 from tests.views.core.widgets.notebook import Notebook
 
 pytest.importorskip("anywidget")
@@ -85,7 +86,12 @@ def test_a_preview_stays_in_the_past_until_it_is_applied(notebook):
 
 
 @pytest.mark.parametrize(
-    "shown", ["views.architecture(c)", "views.etcd(c, noise=True, by='message')", "views.dns(c)"]
+    "shown",
+    mark_others(
+        ["views.architecture(c)", "views.etcd(c, noise=True, by='message')", "views.dns(c)"],
+        "sweep",
+        keep=1,
+    ),
 )
 def test_a_finished_story_stops_at_any_step_size(notebook, shown):
     first, size = notebook.run(WEB, shown), len(notebook.c.trace)
@@ -148,7 +154,11 @@ def test_outputs_with_no_action_between_them_move_together(notebook):
 
 @pytest.mark.parametrize(
     ("action", "wait"),
-    [(POWER_CUT, "c.run(10)"), (CREATE_WEB, "c.settle()"), (CREATE_WEB, "c.step(50)")],
+    mark_others(
+        [(POWER_CUT, "c.run(10)"), (CREATE_WEB, "c.settle()"), (CREATE_WEB, "c.step(50)")],
+        "sweep",
+        keep=1,
+    ),
 )
 def test_a_cell_that_only_runs_the_cluster_has_its_own_picture(notebook, action, wait):
     first = notebook.run(action, MAP)

@@ -56,7 +56,7 @@ def read_alone(cluster, shown):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", mark_others(list(range(40)), "sweep", keep=2))
+@pytest.mark.parametrize("seed", mark_others(list(range(40)), "sweep", keep=1))
 def test_later_cells_leave_an_output_alone(seed, monkeypatch):
     monkeypatch.delenv("KUBELAB_STILL", raising=False)
     random, cells = Random(seed), []

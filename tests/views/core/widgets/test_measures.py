@@ -11,6 +11,7 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.sim.trace import Trace
 from kubelab.views.core.widgets.widget import LiveView
+from tests.support.tiers import mark_others
 from tests.views.browser.cast import client, deployment, service
 from tests.views.core.widgets.test_stage import Page
 from tests.views.stand_in import StandIn, node, pod
@@ -50,7 +51,7 @@ def looking(cluster: Any) -> list[Any]:
     ]
 
 
-@pytest.mark.parametrize("number", range(11))
+@pytest.mark.parametrize("number", mark_others(range(11), "sweep", keep=4))
 def test_a_step_is_small(built: Any, number: int) -> None:
     """Step and Back send at most 50 kB in every view."""
     view = looking(built.fork())[number]

@@ -117,8 +117,12 @@ class Outcome(ExtendedTuple, _OutcomeItems):
 
     def _list_explained_owners(self) -> set[str]:
         """Return the owners whose trouble the lines about pods already describe."""
-        groups = (*self.waiting, *self.unreplaced, *self.unready)
-        return {*(one.owner for one in groups), *self.lost}
+        return {
+            *(one.owner for one in self.waiting),
+            *(one.owner for one in self.unreplaced),
+            *(one.owner for one in self.unready),
+            *self.lost,
+        }
 
     def text(self) -> str:
         """Format the outcome for a terminal."""

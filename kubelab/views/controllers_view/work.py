@@ -116,10 +116,10 @@ def read_chapter(trace: Trace, chapter: Chapter) -> list[Work]:
             key = work.event.id, work.subject
             earlier = merged[key].requests if key in merged else ()
             merged[key] = work._replace(requests=(*earlier, *work.requests))
-    work = [merged[key] for key in sorted(merged)]
+    ordered = [merged[key] for key in sorted(merged)]
     # Retries are refused again and again, and the latest stands for all of them.
-    retries = {one.subject: one for one in work if one.refusal}
-    return [one for one in work if not one.refusal or retries[one.subject] is one]
+    retries = {one.subject: one for one in ordered if one.refusal}
+    return [one for one in ordered if not one.refusal or retries[one.subject] is one]
 
 
 def _read_milestone(trace: Trace, milestone: Milestone) -> Work | None:

@@ -36,8 +36,8 @@ from kubelab.views.owners_view.view import KIND as OWNERS
 from kubelab.views.owners_view.view import OWNER_KINDS
 from kubelab.views.raft_view.view import KIND as RAFT
 from kubelab.views.request_view.chapters import PROGRAMS
+from kubelab.views.request_view.hops import parse_host_port
 from kubelab.views.request_view.traffic import KIND as TRAFFIC
-from kubelab.views.request_view.traffic import parse_host_port
 from kubelab.views.scheduler_view.view import KIND as SCHEDULER
 
 # The maximum number of events to search for the last one about the selection.

@@ -223,8 +223,9 @@ def draw(data: Row, width: float) -> Picture:
             picture.add(f"owns/{slot.key}", 0, 0, _draw_line(route), layer=LINES)
         elif slot.owner and card.body:
             # The lines to its former siblings pass close by, and must not seem to lead to it.
-            x, y = get_port(card, "left")
-            picture.add(f"released/{slot.key}", 0, 0, diagram.draw_verdict(x - 6, y, passed=False))
+            left, middle = get_port(card, "left")
+            cross = diagram.draw_verdict(left - 6, middle, passed=False)
+            picture.add(f"released/{slot.key}", 0, 0, cross)
     _draw_services(picture, data, layout, holders, is_small=pitch == SMALL)
     _draw_top_row(picture, data, layout, holders)
     return picture

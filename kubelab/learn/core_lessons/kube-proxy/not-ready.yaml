@@ -25,4 +25,4 @@ options:
   when: {shows: '0/1 +Running +0 .*Endpoints: +([\d.]+:8080,?){2}$'}
   because: Its endpoint is marked as not ready, and kube-proxy removes it from every node's rules. The pod keeps running.
 conclusion: A pod that is not Ready keeps running, but gets no new connections.
-try: Type `kubectl exec web-1 -- rm /tmp/unready`. Does the traffic return?
+try: Type `kubectl exec web-1 -- rm /tmp/unready`, and then `skip 5s`. Does the traffic return?

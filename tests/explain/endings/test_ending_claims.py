@@ -8,7 +8,6 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.explain.endings.wording import list_details
 from tests.support.page import Page
-from tests.support.tiers import mark_others
 from tests.views.stories import build_cluster
 
 
@@ -51,17 +50,13 @@ def test_a_recovery_includes_the_wait_for_the_autoscaler():
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "repair"),
-    mark_others(
-        [
-            ("partition node-2", "heal"),
-            (
-                "stop_node node-2",
-                "kubectl taint node node-2 node.kubernetes.io/out-of-service:NoExecute",
-            ),
-        ],
-        "sweep",
-        keep=1,
-    ),
+    [
+        ("partition node-2", "heal"),
+        (
+            "stop_node node-2",
+            "kubectl taint node node-2 node.kubernetes.io/out-of-service:NoExecute",
+        ),
+    ],
 )
 def test_the_removal_of_a_terminating_pod_is_a_change(fault, repair):
     c = build_cluster()

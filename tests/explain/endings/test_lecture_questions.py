@@ -86,7 +86,7 @@ def test_a_task_omits_the_earlier_cause(first, cause):
     assert "cordon" not in text
 
 
-@pytest.mark.parametrize("is_task", mark_others([False, True], "sweep", keep=1))
+@pytest.mark.parametrize("is_task", [False, True])
 def test_a_task_names_only_one_of_the_faults_that_cost_an_app_its_pods(is_task):
     c = boot().fork()
     c.history.hides_causes = is_task

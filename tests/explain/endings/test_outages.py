@@ -94,7 +94,7 @@ def boot(kind):
     return c
 
 
-@pytest.mark.parametrize("name", mark_others(CASES, "sweep", ["advice", "no-etcd", "two-nodes"]))
+@pytest.mark.parametrize("name", mark_others(CASES, "sweep", SAMPLE))
 def test_the_ending_answers(name):
     kind, lines, words = CASES[name]
     assert words in tell_ending(boot(kind).fork(), *lines)

@@ -5,7 +5,6 @@ import pytest
 from kubelab.explain.endings.wording import list_details
 from tests.explain.laws.attempts import read_ending
 from tests.explain.laws.test_one_cause import build_cluster, make_mistake
-from tests.support.tiers import mark_others
 from tests.views.stories import manifest
 
 pytestmark = pytest.mark.slow
@@ -48,18 +47,10 @@ def test_a_corefile_without_the_reload_plugin_is_the_last_to_be_loaded(c):
 
 @pytest.mark.parametrize(
     ("script", "blamed", "spared"),
-    mark_others(
-        [
-            ("/^ *ready$/d; s/lameduck 5s/lameduck 6s/", "ready plugin", "health plugin"),
-            (
-                r"s/health {/health :8099 {/; s/^\( *\)ready$/\1ready :8181/",
-                "health plugin",
-                "ready p",
-            ),
-        ],
-        "sweep",
-        keep=1,
-    ),
+    [
+        ("/^ *ready$/d; s/lameduck 5s/lameduck 6s/", "ready plugin", "health plugin"),
+        (r"s/health {/health :8099 {/; s/^\( *\)ready$/\1ready :8181/", "health plugin", "ready p"),
+    ],
 )
 def test_a_probe_blames_only_its_own_plugin(c, script, blamed, spared):
     edit_corefile(c, script)

@@ -30,20 +30,16 @@ def test_a_quick_sample(name):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "words"),
-    mark_others(
-        [
-            ("clean:0:app/resources", "no room for the requested"),
-            ("clean:0:app/autoscale", "300 s before it scales"),
-            ("clean:0:node/fill-memory", "before it clears the pressure condition"),
-            ("clean:0:app/pause:app/image:app/replicas", "4 pods instead of 2"),
-            ("crash-loop:0:node/drain", "node-3 is cordoned"),
-            ("crash-loop:1:node/drain", "Pod client is gone"),
-            ("clean:1:controller-manager/isolate:pod/force", "cuts the controller manager off"),
-            ("clean:1:typed/create+typed/expose", "creates 2 new pods of api"),
-        ],
-        "sweep",
-        keep=3,
-    ),
+    [
+        ("clean:0:app/resources", "no room for the requested"),
+        ("clean:0:app/autoscale", "300 s before it scales"),
+        ("clean:0:node/fill-memory", "before it clears the pressure condition"),
+        ("clean:0:app/pause:app/image:app/replicas", "4 pods instead of 2"),
+        ("crash-loop:0:node/drain", "node-3 is cordoned"),
+        ("crash-loop:1:node/drain", "Pod client is gone"),
+        ("clean:1:controller-manager/isolate:pod/force", "cuts the controller manager off"),
+        ("clean:1:typed/create+typed/expose", "creates 2 new pods of api"),
+    ],
 )
 def test_a_story_obeys_the_laws_and_tells_a_fact(name, words):
     run = Run(cases.Case.parse(name)).play()
@@ -83,10 +79,7 @@ def test_the_scheduler_may_not_end_on_another_pod_or_omit_a_replica():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "actions",
-    mark_others(["typed/create+typed/scale", "app/replicas+service/port"], "sweep", keep=1),
-)
+@pytest.mark.parametrize("actions", ["typed/create+typed/scale", "app/replicas+service/port"])
 def test_replay_after_a_second_action_skips_no_step_of_the_first(actions):
     check(cases.Case("clean", 1, (actions,)))
 

@@ -5,7 +5,6 @@ import pytest
 from nbformat.v4 import new_code_cell, new_markdown_cell, new_notebook
 
 from kubelab import Cluster, views
-from tests.support.tiers import mark_others
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
@@ -44,15 +43,11 @@ def test_only_unused_keys_leave_a_view(stage):
 
 @pytest.mark.parametrize(
     ("source", "selector"),
-    mark_others(
-        [
-            ("views.etcd(Cluster(nodes=1))", ".kl"),
-            ("views.terminal(Cluster(nodes=1))", ".kt-screen textarea"),
-            ("from kubelab import learn\nlearn.predict('07.a')", ".klq input"),
-        ],
-        "sweep",
-        keep=1,
-    ),
+    [
+        ("views.etcd(Cluster(nodes=1))", ".kl"),
+        ("views.terminal(Cluster(nodes=1))", ".kt-screen textarea"),
+        ("from kubelab import learn\nlearn.predict('07.a')", ".klq input"),
+    ],
 )
 def test_in_jupyterlab_letters_leave_the_cell_alone_and_shift_enter_runs_it(
     notebook, source, selector

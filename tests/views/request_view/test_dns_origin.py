@@ -7,7 +7,6 @@ import pytest
 from kubelab import diy, views
 from kubelab.network.dns.corefile import DEFAULT_COREFILE
 from tests.support.page import Page
-from tests.support.tiers import mark_others
 from tests.views.core.stepping.test_position import get_label, press, type_line
 from tests.views.request_stories import cut_off_coredns
 from tests.views.request_view.test_dns_controls import build_scene
@@ -33,23 +32,15 @@ def step_to_record(page, line):
 
 @pytest.mark.parametrize(
     ("command", "title", "marks"),
-    mark_others(
-        [
-            ("create service clusterip db --tcp=80", "adds the name db, for 10.", ["new"]),
-            ("create service clusterip db --clusterip=None", "knows Service db, but has no", []),
-            (
-                "-n shop create svc externalname a --external-name b.c",
-                "adds the name a.shop",
-                ["new"],
-            ),
-            ("delete service api", "removes the name api", ["gone"]),
-            ("delete pod kv-2 --wait=false", "drops kv-2 from the name", ["", "", "gone"]),
-            ("exec kv-1 -- touch /tmp/unready", "drops kv-1 from the name", ["", "gone", ""]),
-            ("delete service api kv", "removes the records of 2 Services", ["gone"]),
-        ],
-        "sweep",
-        keep=3,
-    ),
+    [
+        ("create service clusterip db --tcp=80", "adds the name db, for 10.", ["new"]),
+        ("create service clusterip db --clusterip=None", "knows Service db, but has no", []),
+        ("-n shop create svc externalname a --external-name b.c", "adds the name a.shop", ["new"]),
+        ("delete service api", "removes the name api", ["gone"]),
+        ("delete pod kv-2 --wait=false", "drops kv-2 from the name", ["", "", "gone"]),
+        ("exec kv-1 -- touch /tmp/unready", "drops kv-1 from the name", ["", "gone", ""]),
+        ("delete service api kv", "removes the records of 2 Services", ["gone"]),
+    ],
 )
 def test_the_object_changes_one_step_before_the_record(page, command, title, marks):
     assert step_to_record(page, f"kubectl {command}").startswith(f"CoreDNS {title}")
@@ -134,9 +125,7 @@ def build_overridden(override):
     return cluster
 
 
-@pytest.mark.parametrize(
-    "override", mark_others(OVERRIDES, "sweep", keep=["the hosts plugin", "your DNS server"])
-)
+@pytest.mark.parametrize("override", OVERRIDES)
 def test_no_record_is_drawn_for_a_name_that_something_else_answers(override):
     page = Page(build_overridden(override).show().select("tab", "dns"))
     title = f"The answer for api is up to {override}."

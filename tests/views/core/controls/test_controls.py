@@ -79,19 +79,15 @@ def test_every_control_works_with_its_defaults(c, kind):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("control", "value", "outcome"),
-    mark_others(
-        [
-            ("crash", "", "container web keeps exiting"),
-            ("init", "", "container setup keeps exiting"),
-            ("unready", "", "The readiness probe fails"),
-            ("leak", "", "OOMKilled"),
-            ("needs-config", "", "ConfigMap settings does not exist"),
-            ("node-selector", "", "no node fits: 3 nodes lack the label disk=ssd"),
-            ("resources", {"cpu_requests": "9"}, "no room for the requested 9 CPU"),
-        ],
-        "sweep",
-        keep=3,
-    ),
+    [
+        ("crash", "", "container web keeps exiting"),
+        ("init", "", "container setup keeps exiting"),
+        ("unready", "", "The readiness probe fails"),
+        ("leak", "", "OOMKilled"),
+        ("needs-config", "", "ConfigMap settings does not exist"),
+        ("node-selector", "", "no node fits: 3 nodes lack the label disk=ssd"),
+        ("resources", {"cpu_requests": "9"}, "no room for the requested 9 CPU"),
+    ],
 )
 def test_a_bad_version_has_the_effect_that_its_label_promises(page, control, value, outcome):
     page.select(*WEB)
@@ -365,8 +361,7 @@ def test_the_commands_of_one_action_share_a_story(c):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("fault", "outcome"),
-    mark_others([("fill_disk", "disk-pressure"), ("stop_node", "unreachable")], "sweep", keep=1),
+    ("fault", "outcome"), [("fill_disk", "disk-pressure"), ("stop_node", "unreachable")]
 )
 def test_a_second_end_continues_a_fault_just_before_the_last_action(c, page, fault, outcome):
     page.select(*NODE)

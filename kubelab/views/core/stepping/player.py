@@ -316,8 +316,9 @@ class Player:
         self.is_fresh, self.has_moved = arrival.is_animated, True
         self.position.is_stepping = move is moves.step and not arrival.notice
         origin = pending.origin.cursor
-        # If the story ends while its last stage stays on the screen, Back has no step to retrace.
-        is_last_step = arrival.is_over and not cursors.is_same_stage(origin, arrival.cursor)
+        # A view's own request ends with its result, so the time after that is no step to retrace.
+        is_idle = not view.follows_story and cursors.is_same_stage(origin, arrival.cursor)
+        is_last_step = arrival.is_over and not is_idle
         if move is not moves.step:
             self._trail.restart(self.arrival)
         elif not arrival.notice or is_last_step or arrival.cursor == origin:

@@ -8,7 +8,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.helpers.podresources import get_pod_requests, parse_amounts, to_node_units
-from kubelab.api.objects import Obj, get, key_of, name_of
+from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import CORDONED
 from kubelab.control_plane.scheduler.backend.cache import ZONE_LABELS
 from kubelab.control_plane.scheduler.config.configuration import load_settings
@@ -173,7 +173,7 @@ def describe_node(
     peers = list(filter(scene.requirements.is_peer, scene.pods.get(name, ())))
     apps = sorted(set(map(name_app, peers)))
     # A count of peers reads as one of replicas, so the pods of other apps are named instead.
-    has_others = scene.pod is not None and any(one != name_app(scene.pod) for one in apps)
+    has_others = scene.pod is not None and not all(_is_replica(one, scene.pod) for one in peers)
     return {
         **({"peer_apps": apps} if has_others and not scene.hides_causes else {}),
         "name": name,
@@ -295,3 +295,8 @@ def _explain_shortage(resource: str, numbers: Mapping[str, int]) -> str:
 def format_reasons(reasons: list[str]) -> str:
     """Join a filter's reasons, as they appear in the FailedScheduling message."""
     return ", ".join(reason.removeprefix("node(s) ") for reason in reasons)
+
+
+def _is_replica(pod: Obj, other: Obj) -> bool:
+    """Check whether two pods belong to one app. Pods without a workload have only their labels."""
+    return name_app(pod) == name_app(other) or labels_of(pod) == labels_of(other)

@@ -73,9 +73,10 @@ def _join_replicas(cluster: ClusterLike, event: Event, stages: Stages) -> Stages
             return ""
         return key if other.id <= end or find_story_span(cluster, other.id)[0] == start else ""
 
-    pods = replicas.list_replicas(cluster, moment, pod)
+    owned = replicas.list_owned(moment, pod)
+    pods = replicas.order_replicas(cluster, owned, pod)
     if replicas.follows_another(cluster, pods, stages.pod, event.id):
-        index = replicas.assign_places(cluster, moment, pod)[stages.pod]
+        index = replicas.assign_places(cluster, owned, pod)[stages.pod]
         label = f"Pod {replicas.get_number(pod, index)}"
         stages = stages._replace(labels=[one if one == PREEMPT else label for one in stages.labels])
     return stages._replace(series=get_replica)

@@ -15,7 +15,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption
 from kubelab.explain.chapters.chapter import ENDING, STATE, STEP, Chapter
 from kubelab.explain.chapters.subjects import find_followed_pod, list_pods
-from kubelab.explain.cut import Cut, find_cut
+from kubelab.explain.cut import Cut, find_cut_with_before
 from kubelab.explain.records.actions import has_actions, has_changes
 from kubelab.explain.story import Story, find_story_span, get_story
 from kubelab.sim.kernel import SECOND
@@ -216,7 +216,7 @@ def build_chapter_cursor(
         shows=chapter.position[2],
         ns=chapter.ns if chapter.kind == ENDING else 0,
         chapter=chapter,
-        cut=find_cut(cluster.trace, story, chapters, index) if chapter.events else None,
+        cut=find_cut_with_before(cluster.trace, story, chapters, index) if chapter.events else None,
         pod=find_followed_pod(cluster, chapters[: index + 1]),
     )
 

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 import difflib
 from dataclasses import dataclass, field
-from functools import cache
+from functools import cache, lru_cache
 from typing import NamedTuple
 
 from kubelab.sim.tree import Arr, Obj
@@ -358,6 +358,8 @@ def resolve(word: str) -> Kind | None:
     return _BY_NAME.get(word.lower())
 
 
+# Views keep asking for custom kinds, such as HTTPRoute, and each request first fails as a built-in.
+@lru_cache(maxsize=128)
 def suggest_resource(word: str) -> str | None:
     """Return the resource whose name is closest to an unknown name, if any."""
     near = difflib.get_close_matches(word.lower(), list(_BY_NAME), n=1)

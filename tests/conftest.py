@@ -22,15 +22,15 @@ from hypothesis import settings
 from kubelab.learn.packs.loading import lesson_file
 from kubelab.learn.packs.results.progress import ProgressStore
 from tests.support import tiers
+from tests.support.gc_thresholds import GC_THRESHOLDS
 
 # Property tests use the same examples in every run, and have no deadline.
 settings.register_profile("kubelab", derandomize=True, deadline=None, database=None)
 settings.load_profile("kubelab")
 
-# With the default thresholds, scanning clusters and their forks takes a tenth of the tests' time.
-# Pyodide keeps them, because it has little memory.
+# Pyodide keeps the default thresholds, because it has little memory.
 if sys.platform != "emscripten":
-    gc.set_threshold(200_000, 2, 5)
+    gc.set_threshold(*GC_THRESHOLDS)
 
 # These tests need sockets, processes, threads or POSIX even to be imported.
 NATIVE_ONLY = [
@@ -118,6 +118,12 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
                 item.add_marker(pytest.mark.skip(reason="no processes or sockets in a browser"))
     if config.pluginmanager.hasplugin("xdist"):
         group_for_xdist(items)
+
+
+def pytest_collection_finish() -> None:
+    """Leave the modules and the collected tests, which are never freed, out of later scans."""
+    gc.collect()
+    gc.freeze()
 
 
 def pytest_sessionfinish() -> None:

@@ -6,6 +6,7 @@ from pathlib import Path
 import nbformat
 import pytest
 
+from tests.support.gc_thresholds import GC_THRESHOLDS
 from tests.support.make_outputs import get_output_text
 
 EXTENSION = "tests.project.notebook_run.extension"
@@ -26,8 +27,11 @@ def call_in_kernel(item, function, *arguments):
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_call(item):
-    if item.cell_num == 0 and item.config.getoption("deck"):
-        call_in_kernel(item, "record_slides")
+    if item.cell_num == 0:
+        code = f"__import__('gc').set_threshold(*{GC_THRESHOLDS})"
+        item.parent.kernel.kc.execute_interactive(code, silent=True, timeout=600)
+        if item.config.getoption("deck"):
+            call_in_kernel(item, "record_slides")
     yield
     item.cell.outputs = [nbformat.from_dict(output) for output in item.test_outputs]
     for number in CHECKED_QUESTION.findall(item.cell.source):

@@ -121,7 +121,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
 
 def pytest_collection_finish() -> None:
-    """Leave the modules and the collected tests, which are never freed, out of later scans."""
+    """Exclude the modules and collected tests, which are never freed, from garbage collection."""
     gc.collect()
     gc.freeze()
 

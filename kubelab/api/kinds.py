@@ -358,7 +358,8 @@ def resolve(word: str) -> Kind | None:
     return _BY_NAME.get(word.lower())
 
 
-# Views keep asking for custom kinds, such as HTTPRoute, and each request first fails as a built-in.
+# Views often look up custom kinds, such as HTTPRoute. Each lookup tries the built-in kinds first,
+# and builds an error with a suggestion.
 @lru_cache(maxsize=128)
 def suggest_resource(word: str) -> str | None:
     """Return the resource whose name is closest to an unknown name, if any."""

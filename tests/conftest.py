@@ -120,12 +120,6 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         group_for_xdist(items)
 
 
-def pytest_collection_finish() -> None:
-    """Exclude the modules and collected tests, which are never freed, from garbage collection."""
-    gc.collect()
-    gc.freeze()
-
-
 def pytest_sessionfinish() -> None:
     """Collect garbage once, because pytest, IPython and Python would each scan a gigabyte again."""
     gc.collect()

@@ -110,8 +110,12 @@ def _set_sizes(view: View, tab: str) -> None:
     if not view.kind.has_chapters:
         return
     by = "decision" if tab in DECISION_TABS else BY_CHAPTER
+    experiment = view.desk.experiment
+    if experiment and experiment.tab == tab == "controllers":
+        # Its own question has a step for each gap, rather than for each reconciliation.
+        by = BY_CHAPTER
     # Links, slides and recordings number the steps of a question, so its buttons keep that size.
-    view.by = by if view.desk.experiment else BY_CHAPTER
+    view.by = by if experiment else BY_CHAPTER
     view.player.python_by = by
     view.player.follow()
 

@@ -29,6 +29,7 @@ RELEASES = {
     "d3f7de2": TABLE,
     "2db9b8f": TABLE,
     "ab7a3c9": TABLE,
+    "52a03f7": TABLE,
 }
 FOLDERS = ("kubelab", "generators")
 

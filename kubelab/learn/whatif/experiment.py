@@ -32,7 +32,7 @@ from kubelab.learn.packs.results.verdicts import fork_cluster
 from kubelab.learn.whatif import cell_script, setup_code
 from kubelab.learn.whatif.cell_text import CellCommand
 from kubelab.learn.whatif.files import is_question, read_files, read_script_files
-from kubelab.learn.whatif.subject import Options, choose_subject, rehearse_pod
+from kubelab.learn.whatif.subject import Options, choose_subject, rehearse_pod, rehearse_service
 from kubelab.learn.workspace import latest
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.running.history import EventLimitReached
@@ -163,6 +163,7 @@ class QuestionExperiment:
             self.commands = _format_commands(runner, script)
         self.since = stage.since
         self.announced_pod = None if is_edited else rehearse_pod(runner, self.item)
+        self.announced_service = "" if is_edited else rehearse_service(runner, self.item)
         self.choice = self.answer = self.problem = ""
         # The number of the cluster's inputs at the start, and after the commands.
         self.start = len(stage.cluster.history.inputs)

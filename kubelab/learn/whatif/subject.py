@@ -8,6 +8,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj
 from kubelab.explain.past import find_object
 from kubelab.explain.records.actions import REQUEST_VERBS, get_action_log
+from kubelab.explain.story import get_story
 from kubelab.learn.packs.items import Item, Script
 from kubelab.learn.packs.playing.runner import Runner
 from kubelab.sim.kernel import Event
@@ -34,6 +35,19 @@ def rehearse_pod(rehearsal: Runner, item: Item) -> Obj | None:
     return None
 
 
+def rehearse_service(rehearsal: Runner, item: Item) -> str:
+    """Run a question's commands, and return the Service whose rules are all that they show."""
+    if item.view != "request":
+        return ""
+    cluster, start = rehearsal.cluster, len(rehearsal.cluster.trace)
+    cluster.history.note_action_start()
+    for step in item.broken.steps:
+        rehearsal.run(Script("", (step,)), strict=False)
+        if any(map(_is_request, _list_actions(cluster, start))):
+            return ""
+    return _find_changed_service(cluster, _list_actions(cluster, start), item.subject)
+
+
 def choose_subject(
     cluster: ClusterLike, after: int, tab: str, asked: Options
 ) -> tuple[str, Options]:
@@ -41,10 +55,10 @@ def choose_subject(
 
     The question's own `tab` and options, `asked`, are kept as far as the commands bear them out.
     """
-    log = get_action_log(cluster)
-    ids = sorted({one for one in (*log.actions, *log.effects) if one > after})
-    events = [cluster.trace[one - 1] for one in ids]
+    events = _list_actions(cluster, after)
     match tab:
+        case "request" if _find_changed_service(cluster, events, asked):
+            return tab, asked
         case "dns" | "request":
             return _choose_request(cluster, events, tab)
         case "scheduler" | "node" | "kubelet":
@@ -53,7 +67,30 @@ def choose_subject(
             return _choose_keys(events, asked)
         case "raft" if not any(map(_involves_etcd, events)):
             return MAP, {}
+        case "controllers" if not any(map(_list_keys, events)):
+            return MAP, {}
     return (MAP, {}) if asked else (tab, {})
+
+
+def _list_actions(cluster: ClusterLike, after: int) -> list[Event]:
+    log = get_action_log(cluster)
+    ids = sorted({one for one in (*log.actions, *log.effects) if one > after})
+    return [cluster.trace[one - 1] for one in ids]
+
+
+def _is_request(event: Event) -> bool:
+    return event.verb in REQUEST_VERBS and bool(event.detail.get("pod"))
+
+
+def _find_changed_service(cluster: ClusterLike, events: list[Event], asked: Options) -> str:
+    """Return the Service whose rules the user's actions change, unless one is a request."""
+    # Imported here, so that other questions open without loading the traffic view.
+    from kubelab.views.request_view.rule_chapters import read_rule_story
+
+    if not events or any(map(_is_request, events)):
+        return ""
+    story = read_rule_story(cluster, get_story(cluster, events[0].id), {"pod": "", **asked})
+    return story.service if story and story.is_news else ""
 
 
 def _involves_etcd(event: Event) -> bool:
@@ -64,7 +101,7 @@ def _involves_etcd(event: Event) -> bool:
 
 
 def _choose_request(cluster: ClusterLike, events: list[Event], tab: str) -> tuple[str, Options]:
-    sent = {one.id: one for one in events if one.verb in REQUEST_VERBS and one.detail.get("pod")}
+    sent = {one.id: one for one in events if _is_request(one)}
     if not sent:
         return MAP, {}
     requests = [one.detail for one in sent.values() if one.verb != "resolve"]

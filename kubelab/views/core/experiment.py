@@ -32,6 +32,8 @@ class Experiment(Protocol):
     has_given_verdict: bool
     # The pod in `subject`, without a node or a status, if the commands have yet to create it.
     announced_pod: Obj | None
+    # The key of the Service whose rules the commands change, if they send no request.
+    announced_service: str
 
     def is_open(self, view: View) -> bool:
         """Check whether the cluster still waits for the question's commands."""

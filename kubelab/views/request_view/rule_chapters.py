@@ -140,7 +140,7 @@ def _read(cluster: ClusterLike, story: Story, pod: str, url: str) -> RuleStory |
         # A request changes nothing, and has its own steps.
         return None
     then, now = cluster.at(event=story.start - 1), cluster.at(event=story.seen)
-    node = _choose_node(cluster, (now, then), pod)
+    node = choose_node(cluster, (now, then), pod)
     syncs = list(iter_syncs(cluster, node, story.start, story.seen))[::-1]
     keys = _list_services(cluster, story, syncs)
     if url:
@@ -180,7 +180,7 @@ def _drop_built_in(cluster: ClusterLike, story: Story, node: str, services: list
     return [one for one in services if one in aimed or read_rules(cluster, node, one, start)]
 
 
-def _choose_node(cluster: ClusterLike, moments: Sequence[SnapshotLike], pod: str) -> str:
+def choose_node(cluster: ClusterLike, moments: Sequence[SnapshotLike], pod: str) -> str:
     """Return the client's node or, without a client in the cluster, the first with a kube-proxy."""
     nodes = (get(find_object(one, "Pod", pod), "spec", "nodeName") for one in moments)
     proxies = (name for name in cluster.world.components if name.startswith("kube-proxy/"))

@@ -13,11 +13,13 @@ from kubelab.explain.chapters.chapter import STEP
 from kubelab.explain.health.inference import Stored
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestones import WORKLOAD_KINDS
+from kubelab.explain.records.actions import has_changes
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.story import Story, get_story
 from kubelab.explain.traffic.packets import shorten
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing.evidence import Fact, cite
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
 from kubelab.views.core.drawing.workload_colors import get_workload_tone
@@ -38,6 +40,7 @@ from kubelab.views.request_view.rule_chapters import (
     API_SERVICE,
     RuleStory,
     changes_rules,
+    choose_node,
     read_rule_story,
 )
 from kubelab.views.request_view.scene import Client, list_endpoints
@@ -107,6 +110,13 @@ def read_rule_origin(
     """Describe the Service that a step by chapter is about, or return None if it has none."""
     if not options.get("by_stage") or options.get("is_prediction") or not cursor.event:
         return None
+    pod, experiment = str(options["pod"]), get_desk(cluster).experiment
+    if experiment and experiment.announced_service and not cursor.focus:
+        if not has_changes(cluster, experiment.since, cursor.event):
+            # The question opens on the rules that its commands will change.
+            node = choose_node(cluster, [cursor.read_store(cluster)], pod)
+            unchanged = RuleStory(node, experiment.announced_service, [], [], False, False)
+            return _read_origin(cluster, cursor, None, unchanged, pod)
     story = get_story(cluster, cursor.event)
     if cursor.focus >= story.start:
         return None
@@ -120,17 +130,18 @@ def read_rule_origin(
         return None
     subject = cursor.chapter.subject if cursor.chapter and not cursor.is_ending else None
     key = subject.key if subject and subject.kind == "Service" else told.service
-    return _read_origin(cluster, cursor, story, told._replace(service=key), str(options["pod"]))
+    return _read_origin(cluster, cursor, story, told._replace(service=key), pod)
 
 
 def _read_origin(
-    cluster: ClusterLike, cursor: Cursor, story: Story, told: RuleStory, pod: str
+    cluster: ClusterLike, cursor: Cursor, story: Story | None, told: RuleStory, pod: str
 ) -> RuleOrigin | None:
     key, node, cut = told.service, told.node, cursor.get_cut()
     rules, outages = read_rules(cluster, node, key, cut), Outages(cluster, cursor.event)
     if rules is None:
         return None
-    then, now = cluster.at(event=story.start - 1), cursor.read_store(cluster)
+    before = story.start - 1 if story else cursor.event
+    then, now = cluster.at(event=before), cursor.read_store(cluster)
     updates = [one for one in told.updates if one.key == key and cut.includes(one.events[0].id)]
     versions: list[Rules] = [*(dict(one.before) for one in updates), rules]
     syncs = iter_syncs(cluster, node, 0, cursor.event)
@@ -143,7 +154,7 @@ def _read_origin(
     expected = compute_rules(now, node, key, mode) if may_be_stale else rules
     moments = [then, *(cluster.at(event=one.events[0].id) for one in updates), now]
     # A stale rule can outlive its pod's endpoint, so only an earlier moment has the pod's name.
-    earlier = next(iter_syncs(cluster, node, cluster.history.begins, story.start - 1), None)
+    earlier = next(iter_syncs(cluster, node, cluster.history.begins, before), None)
     if earlier and compute_rules(then, node, key, mode) != versions[0]:
         moments.insert(0, cluster.at(event=earlier.id))
     rows, wrong = _list_rows(moments, key, versions, expected)
@@ -167,7 +178,7 @@ def _read_origin(
         selector=",".join(f"{name}={value}" for name, value in selector.items()),
         ports=describe_ports(now, key),
         pods=_list_pods(cluster, then, now, key),
-        workload=_find_workload(cluster, cursor, story, key),
+        workload=_find_workload(cluster, cursor, story, key) if story else None,
         matches=next(filter(None, reversed(matches)), []),
         match_mark=choose_mark(matches[0], matches[-1]) if rules or not updates else GONE,
         rules=rows,

@@ -39,6 +39,7 @@ from kubelab.views.core.arguments import (
 )
 from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing.evidence import Fact, cite, compute
 from kubelab.views.core.drawing.palette import get_label
 from kubelab.views.core.drawing.picture import Picture
@@ -239,7 +240,8 @@ def build_subject_frame(
     if cursor.chapter and cursor.is_ending:
         # An ending that has found a failure says more than the rules do, unless they are at fault.
         explains = origin["is_stale"] or not cursor.chapter.is_failure
-    return data | {"origin": origin, "explains": explains}
+    is_question = get_desk(cluster).experiment is not None
+    return data | {"origin": origin, "explains": explains, "is_question": is_question}
 
 
 def draw(data: dict[str, Any], width: float) -> Picture:
@@ -532,7 +534,10 @@ def describe_frame(data: dict[str, Any]) -> Words:
     """Return the sentence, the alt text and the tables of a frame."""
     if "origin" in data:
         hint = "Enter a URL to send a request."
-        if data["url"]:
+        if data["is_question"]:
+            # Step sends nothing in a question, whose verdict suggests what to try.
+            hint = ""
+        elif data["url"]:
             hint = "The request is still to come. Press Step to send it."
         elif data.get("lacks_pod"):
             hint = "Enter a pod and a URL to send a request."

@@ -34,8 +34,15 @@ def test_two_loops_react_to_one_change():
     assert len(try_suggestion(page)) == 1
 
 
-def test_the_map_names_the_loop_that_is_acting():
+def test_one_change_opens_a_gap_in_both_rows():
     page = run_cell("controllers/two-loops")
+    assert "≠" not in page.live.view.picture().svg()
+    page.ask("guess", value="a")
+    assert page.live.view.picture().svg().count(">≠<") == 2
+
+
+def test_the_map_names_the_loop_that_is_acting():
+    page = Page(learn.what_if("controllers/two-loops").select("tab", "map"))
     for controller in ("Deployment controller", "ReplicaSet controller"):
         while not page.head["sentence"]["what"].startswith(f"The {controller}"):
             assert "answer" not in page.head["experiment"]

@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab import learn
-from tests.learn.core.lesson import run_cell
+from tests.learn.core.lesson import iter_steps, run_cell
 from tests.learn.core.playing import (
     assert_in_order,
     follow_suggestion,
@@ -27,12 +27,23 @@ def test_the_pod_sees_the_client_and_the_rules_choose_at_random():
 
 
 def test_the_news_of_a_failed_probe_reaches_the_rules():
-    page, headlines = take_page("kube-proxy/not-ready")
-    assert_in_order(headlines, "The kubelet", "The EndpointSlice controller", "kube-proxy updates")
-    assert "2 endpoints" in page.live.view.picture().svg()
+    page = run_cell("kube-proxy/not-ready")
+
+    def count_ready():
+        origin = page.live.view.frame["origin"]
+        pods = sum(pod["state"] == "ready" for pod in origin["pods"])
+        endpoints = sum(row["note"] == "ready" for row in origin["endpoints"])
+        return pods, endpoints, len(origin["targets"])
+
+    assert count_ready() == (3, 3, 3)
+    counts, headlines = zip(
+        *((count_ready(), head["sentence"]["text"]) for head in iter_steps(page)), strict=True
+    )
+    assert counts == ((3, 3, 3), (2, 3, 3), (2, 2, 3), (2, 2, 2), (2, 2, 2))
+    assert_in_order(headlines, "The kubelet", "The EndpointSlice controller", "removes the rule")
     follow_suggestion(page)
-    press_end(page)
-    assert "3 endpoints" in page.live.view.picture().svg()
+    ending = press_end(page)
+    assert "to 3 endpoints" in ending and "Press Step" not in ending
 
 
 def test_a_wrong_port_fails_with_three_ready_endpoints():

@@ -88,6 +88,9 @@ def test_an_edited_name_is_in_the_view(id, tmp_path, monkeypatch):
         ("dns/service-name", "client", "missing", "architecture", "Ready", "looks up"),
         ("etcd/leader-dies", "$leader", "etcd-2", "raft", "etcd-2", "You stop etcd-3"),
         ("kube-proxy/request", "10.96.0.80", "web", "traffic", "request to web", "no DNS lookup"),
+        ("kube-proxy/not-ready", "web-1", "web-2", "traffic", "removes the rule", "web-1"),
+        ("kube-proxy/not-ready", "unready", "other", "architecture", "/tmp/other", "rule"),
+        ("controllers/two-loops", "=1", "=5", "controllers", "to 5", "to 1"),
     ],
 )
 def test_the_view_follows_the_commands(id, old, new, kind, told, untold):

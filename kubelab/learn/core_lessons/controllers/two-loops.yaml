@@ -1,6 +1,7 @@
 kind: Question
 title: What if I scale a Deployment's ReplicaSet?
 ask: The Deployment web wants 3 pods, and you scale its ReplicaSet to 1. How many pods are there in the end?
+view: controllers
 start:
   do: |
     kubectl create deployment web --image=nginx:1.27 --replicas=3

@@ -1,8 +1,10 @@
 kind: Question
 title: What if a readiness probe fails?
 ask: The pod web-1 starts to fail its readiness probe. What does Kubernetes do with it?
+view: request
+subject: {pod: client, url: "http://web/"}
 start:
-  apply: [web.yaml]
+  apply: [web.yaml, client.yaml]
   do: |
     kubectl create service clusterip web --tcp=80:8080
     settle
@@ -25,4 +27,4 @@ options:
   when: {shows: '0/1 +Running +0 .*Endpoints: +([\d.]+:8080,?){2}$'}
   because: Its endpoint is marked as not ready, and kube-proxy removes it from every node's rules. The pod keeps running.
 conclusion: A pod that is not Ready keeps running, but gets no new connections.
-try: Type `kubectl exec web-1 -- rm /tmp/unready`, and then `skip 5s`. Does the traffic return?
+try: Type `kubectl exec web-1 -- rm /tmp/unready`, and then `skip 5s`. Does its rule return?

@@ -211,7 +211,8 @@ class StageStepper(_OwnStepper):
         view, list_episodes = self.view, self.view.kind.list_episodes
         if list_episodes is None or not self.tells_story:
             return False
-        stop = view.stops.next(cursor.event) or 0
+        # A question's commands may make a change and send no request at all.
+        stop = view.stops.next(cursor.event) or len(view.cluster.trace) + 1
         listed = list_episodes(view, cursors.at_present(view), False)
         return any(isinstance(one, Story) and cursor.event < one.start < stop for one in listed)
 

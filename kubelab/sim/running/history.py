@@ -58,6 +58,8 @@ class History:
     trim_step = 0
     # The end of an incident's setup. The learner must find the settings that changed until then.
     hidden_until = -1
+    # The end of the setup of any task or question, whose requests the learner did not send.
+    setup_end = 0
     # Whether the cluster belongs to a task, an incident or an exam, whose endings stop at symptoms.
     hides_causes = False
     # The end of what a tool such as minikube did to create the cluster, which the user did not do.
@@ -339,6 +341,7 @@ class History:
         twin = History(self.world.fork())
         twin.hidden_until, twin.created_at = self.hidden_until, self.created_at
         twin.hides_causes, twin.action_starts = self.hides_causes, self.action_starts
+        twin.setup_end = self.setup_end
         twin.fork_points = self.fork_points | {len(self.world.trace)}
         twin.inputs, twin.user_waits = self.inputs.fork(), self.user_waits
         twin.snapshots = list(self.snapshots)

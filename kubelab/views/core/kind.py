@@ -144,6 +144,11 @@ class Kind:
         """Whether a change leads to the view's stages, rather than a request of their own."""
         return self.stages is not None and self.action is None
 
+    @property
+    def has_one_request(self) -> bool:
+        """Whether the view's only stops are the stages of one request, which may be a mere read."""
+        return self.stages is not None and self.list_episodes is None
+
 
 def get_detail_levels(kind: Kind) -> tuple[str, ...]:
     """Return the levels of detail that a type of view supports."""

@@ -90,7 +90,7 @@ class Stage:
             raise SetupError(f"{item.id} cannot be started: {error}") from None
         # The learner's own work has no event limit.
         self.cluster.history.end = float("inf")
-        self.since = len(self.cluster.trace)
+        self.since = self.cluster.history.setup_end = len(self.cluster.trace)
         if self.broke or item.kind == INCIDENT:
             self.cluster.history.hidden_until = self.since
         self.cluster.history.hides_causes = not item.is_prediction or in_exam

@@ -41,6 +41,7 @@ OTHER_CLUSTER = (
     "kubectl now uses another cluster, which this view does not show. "
     "`kubectl config use-context kubelab` returns to the first one."
 )
+EARLIER_REQUEST = "That line sent no request for this view, which still shows the earlier one."
 TOO_EARLY = "The cluster needs more time for this. Press End, and try again."
 FOLLOWED = "This view follows a real cluster, which kubelab never changes."
 
@@ -214,6 +215,8 @@ def run_control(
     journal, seen = open_journal(view), view.player.find_last_seen()
 
     def is_look() -> bool:
+        if view.kind.has_one_request:
+            return False
         return journal.was_look and not (control.seconds or control.then)
 
     lacks_player = has_player is False
@@ -304,6 +307,9 @@ def type_input(
         view.alert = "" if journal.current_cluster is view.cluster else OTHER_CLUSTER
         return False
     start = journal.input_start.events
+    if view.kind.has_one_request and not view.pinned:
+        _show_request(view, start, has_player=has_player)
+        return False
     has_effect, is_ahead = len(view.cluster.trace) > start, False
     # A request through a forwarded port is a look, which leaves a user who is stepping in place.
     keeps_place = view.pinned or (journal.was_look and note)
@@ -327,6 +333,16 @@ def type_input(
         journal.screen += note
         return True
     return is_ahead
+
+
+def _show_request(view: View, start: int, *, has_player: bool) -> None:
+    """Turn to the request that a typed line has sent, even if it only reads."""
+    view.now()
+    if view.stops.next(start):
+        if has_player:
+            show_action(view, start)
+    elif view.stops.ids:
+        view.alert = EARLIER_REQUEST
 
 
 def _catch_up(view: View) -> None:

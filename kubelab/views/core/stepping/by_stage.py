@@ -49,7 +49,7 @@ def step(view: View, cursor: Cursor) -> Stepping:
             return arrival._replace(is_over=bool(cursor.focus and view.kind.action))
         return (yield from finish_stage(view, arrival.cursor.focus))
     cluster, size = view.cluster, len(view.cluster.trace)
-    if notice := _explain_end(view):
+    if notice := explain_end(view):
         return stay_at_end(cursor, view.player.shared, notice)
     if not search.has_ended(cluster):
         yield from search.run_work(
@@ -66,7 +66,7 @@ def _ends_with_story(view: View) -> bool:
     return search.can_run_ahead(view.cluster) and not has_own_requests
 
 
-def _explain_end(view: View) -> str:
+def explain_end(view: View) -> str:
     explain = view.kind.explain_end
     return explain(view.cluster, view.options) if explain else ""
 
@@ -89,7 +89,7 @@ def finish_stage(view: View, stop: int, part: int = 0) -> Stepping:
 
 def skip_to_end(view: View, cursor: Cursor) -> Stepping:
     """Finish the story, and go to the view's last stage in it."""
-    if not (search.has_ended(view.cluster) or _explain_end(view)):
+    if not (search.has_ended(view.cluster) or explain_end(view)):
         yield from search.run_story(view.cluster, lambda: False)
     while stop := _find_next_stop(view, cursor):
         cursor = cursors.at_stop(view, stop)
@@ -112,7 +112,7 @@ def is_over(view: View, cursor: Cursor) -> bool:
         # Step sends one request, so its response is the end.
         is_answer = cursor.focus in view.stops and read_stages(view, cursor.focus).is_answer
         return is_answer and not by_stop.starts_request(view)
-    return bool(_explain_end(view)) or search.has_ended(view.cluster)
+    return bool(explain_end(view)) or search.has_ended(view.cluster)
 
 
 def find_previous(view: View, cursor: Cursor) -> Arrival | None:

@@ -114,6 +114,9 @@ def go_back(view: View) -> Arrival | None:
 
 def find_beginning(view: View, start: int) -> Arrival | None:
     """Return the first step of what the user did after an event."""
+    if view.kind.has_one_request:
+        stop = view.stops.next(start)
+        return Arrival(cursors.at_first_part(view, stop)) if stop else None
     if view.by != BY_CHAPTER:
         stop = _find_own_stop(view, start) if has_actions(view.cluster, start) else None
         if not stop:
@@ -187,6 +190,9 @@ def can_start_over(view: View) -> bool:
     cluster = view.cluster
     if not view.kind.has_chapters or is_exercise(view):
         return False
+    if view.kind.has_one_request:
+        # A read, a dry run or a request with a wrong token is no action.
+        return bool(view.stops.ids)
     return has_actions(cluster, cluster.history.hidden_until)
 
 

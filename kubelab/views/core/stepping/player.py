@@ -8,7 +8,7 @@ from copy import copy
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.explain.chapters.chapter import STATE, STEP
-from kubelab.explain.story import find_latest_start, following_earlier_work
+from kubelab.explain.story import following_earlier_work
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.running import time_skip
 from kubelab.sim.running.budget import Budget, BudgetSpent
@@ -415,14 +415,14 @@ class Player:
         """Turn a tab to the new subject, if an action has been taken or undone."""
         if self.view.pinned:
             return
-        if self.narrow and self._action != find_latest_start(self.view.cluster):
+        if self.narrow and self._action != self.stepper.find_latest_change():
             self.follow_subject()
 
     def follow_subject(self) -> None:
         view = self.view
         if self.narrow is None:
             return
-        self._action = find_latest_start(view.cluster)
+        self._action = self.stepper.find_latest_change()
         options = self.narrow(view)
         if any((view.options.get(name) or None) != (new or None) for name, new in options.items()):
             view.change(**options)

@@ -1,7 +1,8 @@
-"""The three ways in which a view goes through chapters. Each view gets its stepper once.
+"""The ways in which a view goes through chapters. Each view gets its stepper once.
 
 Most views tell the cluster's story. A view with stages follows one thing at a time, such as a
-lookup, and a view with its own time axis has no chapters. Smaller steps are the same for all.
+lookup, or keeps to one request. A view with its own time axis has no chapters. Smaller steps are
+the same for all.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP, Chapter
 from kubelab.explain.records.actions import is_user_action
-from kubelab.explain.story import Story, get_story
+from kubelab.explain.story import Story, find_latest_start, get_story
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.kind import BY_CHAPTER
@@ -25,6 +26,8 @@ COMMAND_NS = SECOND // 100
 
 
 def choose_stepper(view: View) -> StoryStepper:
+    if view.kind.has_one_request:
+        return RequestStepper(view)
     if view.kind.stages:
         return StageStepper(view)
     return StoryStepper(view) if view.kind.has_chapters else AxisStepper(view)
@@ -55,6 +58,10 @@ class StoryStepper:
     def is_bystander(self) -> bool:
         """Whether this is a tab whose component has had no part in the story so far."""
         return False
+
+    def find_latest_change(self) -> int:
+        """Return the last event that may have given the view another subject."""
+        return find_latest_start(self.view.cluster)
 
     def step(self) -> Stepping:
         return by_story.step(self.view, self.view.cursor)
@@ -287,6 +294,45 @@ class StageStepper(_OwnStepper):
 
     def _at_stage(self, chapter: Chapter) -> Cursor:
         return cursors.at_stop(self.view, chapter.end)._replace(part=chapter.part)
+
+
+class RequestStepper(StageStepper):
+    """Steps through the stages of one request that has been sent. It never runs the cluster."""
+
+    @property
+    def tells_story(self) -> bool:
+        return False
+
+    def find_latest_change(self) -> int:
+        return len(self.view.cluster.trace)
+
+    def step(self) -> Stepping:
+        return self.step_from(self.view.cursor)
+
+    def step_from(self, cursor: Cursor) -> Stepping:
+        yield from ()
+        for chapter in self._list_chapters():
+            if (chapter.end, chapter.part) > (cursor.focus, cursor.part):
+                return Arrival(self._at_stage(chapter))
+        return stay_at_end(cursors.at_present(self.view), notice=by_stage.explain_end(self.view))
+
+    def skip_to_end(self) -> Stepping:
+        yield from ()
+        return Arrival(cursors.at_present(self.view), is_animated=False)
+
+    def is_over(self) -> bool:
+        return bool(self.view.cursor.focus) and by_stage.is_last(self.view, self.view.cursor)
+
+    def find_chapter(self, index: int) -> Arrival:
+        return Arrival(self._at_stage(self._list_chapters()[index]))
+
+    def _list_chapters(self) -> list[Chapter]:
+        return by_stage.list_chapters(self.view, cursors.at_present(self.view))
+
+    def _at_stage(self, chapter: Chapter) -> Cursor:
+        cursor = super()._at_stage(chapter)
+        # The last step leads back to the present, where the user can send the next request.
+        return cursors.at_present(self.view) if by_stage.is_last(self.view, cursor) else cursor
 
 
 def show_chapter(arrival: Arrival) -> Arrival:

@@ -43,6 +43,8 @@ class CycleDetector:
         self._known: set[object] = set()
         self._rounds: Counter[object] = Counter()
         self.repeated: Milestone | None = None
+        # The objects whose later retries the story leaves out.
+        self.muted: set[Subject] = set()
         self._refusals: Counter[object] = Counter()
         self._runs: Counter[Subject] = Counter()
         self._kills: Counter[Subject] = Counter()
@@ -95,6 +97,7 @@ class CycleDetector:
     def is_echo(self, milestone: Milestone) -> bool:
         """Check for a retry that will go on forever, such as a node's refused request."""
         if milestone.row.is_minor and self._rounds[_identify(milestone)] >= MAX_RETRIES:
+            self.muted.add(milestone.subject)
             return True
         if milestone.kind is not MilestoneKind.REFUSED or "/" not in milestone.actor:
             return False

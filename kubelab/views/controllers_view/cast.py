@@ -11,8 +11,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP, WAIT
 from kubelab.explain.endings.comparison import is_system
-from kubelab.explain.index import index_of
-from kubelab.explain.readers.milestones import SYSTEM
+from kubelab.explain.index import MAX_SCANNED_EVENTS, index_of
+from kubelab.explain.readers.milestones import NEW, OLD, SYSTEM
 from kubelab.explain.records.holds import get_reason, list_holds
 from kubelab.explain.story import Story, find_latest_start
 from kubelab.sim.records.reasons import Hold
@@ -28,6 +28,7 @@ from kubelab.views.controllers_view.rows import Part
 from kubelab.views.controllers_view.work import (
     Work,
     get_holder,
+    get_pod_verb,
     get_slot,
     group_by_slot,
     read_reconciliation,
@@ -73,6 +74,8 @@ class Cast:
     def read_gauges(self, gauges: Gauges) -> None:
         for slot in chapters.list_gaps(gauges):
             self.add(slot)
+        for slot in chapters.list_siblings(gauges, self.parts):
+            self.add(slot)
         for slot, part in self.parts.items():
             part.before, part.gauge = part.gauge, gauges.get(slot)
             part.is_answered &= part.has_gap
@@ -92,9 +95,7 @@ def follow_story(
 ) -> list[Part]:
     """Return the parts at a cursor, of which those that its headline names are lit."""
     cast, chapter = Cast(options), cursor.chapter
-    # The setup of an incident is the learner's to find out, until a headline tells a step of it.
-    if cursor.shows != CHAPTER or cursor.event > cluster.history.hidden_until:
-        scenes = [one for one in scenes if one.chapter.end > cluster.history.hidden_until]
+    scenes = [one for one in scenes if one.chapter.end > _get_hidden_until(cluster, cursor)]
     for scene in scenes:
         if scene.chapter.position < cursor.order and scene.chapter != chapter:
             cast.add_scene(scene)
@@ -121,7 +122,46 @@ def follow_story(
     if not cast.parts and cursor.shows == STATE and not (chapter and chapter.kind == WAIT):
         _add_resting_rows(cluster, story, cursor, gauges, cast)
     _add_holds(cluster, cursor, told, cast)
+    _add_results(cluster, story, cursor, cast)
+    _add_pending_work(scenes, cursor, cast)
+    _mark_revisions(cast)
     return list(cast.parts.values())
+
+
+def _add_results(cluster: ClusterLike, story: Story, cursor: Cursor, cast: Cast) -> None:
+    results, cut = chapters.get_results(cluster, story), cursor.get_cut()
+    hidden_until = _get_hidden_until(cluster, cursor)
+    is_read = story.seen - story.start < MAX_SCANNED_EVENTS
+    for slot, part in cast.parts.items():
+        own = results.get(slot, ())
+        part.results = [one for one in own if one.event > hidden_until and cut.includes(one.event)]
+        part.has_all_results = is_read and story.cycles.muted.isdisjoint(one.subject for one in own)
+
+
+def _get_hidden_until(cluster: ClusterLike, cursor: Cursor) -> int:
+    """Return the end of an incident's setup, which is secret until a headline tells of it."""
+    end = cluster.history.hidden_until
+    return 0 if cursor.shows == CHAPTER and cursor.event <= end else end
+
+
+def _add_pending_work(scenes: Sequence[Scene], cursor: Cursor, cast: Cast) -> None:
+    """Find the decisions about pods that have been made, but that a later chapter tells."""
+    cut = cursor.get_cut()
+    later = (one for one in scenes if one.chapter.position > cursor.order)
+    for work in (one for scene in later for one in chapters.list_lit_work(scene)):
+        part = cast.parts.get(work.slot)
+        if part and part.is_measured and get_pod_verb([work]) and cut.includes(work.event.id):
+            if not any(one.decision == work.decision for one in part.results):
+                part.pending = part.pending or work._replace(requests=())
+
+
+def _mark_revisions(cast: Cast) -> None:
+    """Call a Deployment's ReplicaSets old and new, if an old one is in the picture."""
+    measured = [(part, part.gauge) for part in cast.parts.values() if part.gauge]
+    rollouts = {gauge.deployment for _, gauge in measured if gauge.is_outdated}
+    for part, gauge in measured:
+        if gauge.deployment in rollouts:
+            part.age = OLD if gauge.is_outdated else NEW
 
 
 def _list_recent_actions(cluster: ClusterLike, story: Story, until: int) -> list[Work]:

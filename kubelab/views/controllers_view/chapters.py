@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 from weakref import WeakKeyDictionary
@@ -10,6 +10,7 @@ from weakref import WeakKeyDictionary
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import ACTION, CHANGE, ENDING, WAIT, Chapter
 from kubelab.explain.cut import Cut, find_cut
+from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.story import Story
 from kubelab.sim.records.reasons import Hold
 from kubelab.views.controllers_view.gauges import AUTOSCALER, Gauges, Slot, measure_all
@@ -21,6 +22,7 @@ from kubelab.views.controllers_view.work import (
     get_pod_verb,
     get_slot,
     group_by_slot,
+    group_results,
     read_chapter,
 )
 
@@ -40,7 +42,8 @@ class Scene(NamedTuple):
     def list_slots(self) -> list[Slot]:
         """Return the rows that take part: those that act or wait, and then those with a gap."""
         held = [get_slot(get_holder(one), one.subject) for one in self.holds]
-        return [*(one.slot for one in self.work), *held, *list_gaps(self.gauges)]
+        slots = [*(one.slot for one in self.work), *held, *list_gaps(self.gauges)]
+        return [*slots, *list_siblings(self.gauges, slots)]
 
 
 class Script(NamedTuple):
@@ -49,6 +52,8 @@ class Script(NamedTuple):
     outline: object
     scenes: list[Scene]
     kept: dict[object, list[Chapter]]
+    # Each row's writes, including those for which the outline has no room.
+    results: dict[Slot, list[Milestone]]
 
 
 class Measurements:
@@ -62,6 +67,12 @@ class Measurements:
 def list_gaps(gauges: Gauges) -> list[Slot]:
     # An autoscaler's status is its last result, so only the controller itself can open that gap.
     return [slot for slot, gauge in gauges.items() if gauge.has_gap and slot.actor != AUTOSCALER]
+
+
+def list_siblings(gauges: Gauges, slots: Iterable[Slot]) -> list[Slot]:
+    """Return the ReplicaSets that must be shown with these, to add up to their Deployment's row."""
+    owners = {gauges[one].deployment for one in slots if one in gauges} - {""}
+    return [slot for slot, one in gauges.items() if one.deployment in owners and one.desired.value]
 
 
 def measure(cluster: ClusterLike, story: Story, cut: Cut, *, has_system: bool = False) -> Gauges:
@@ -85,12 +96,19 @@ def list_scenes(cluster: ClusterLike, story: Story) -> list[Scene]:
     return _get_script(cluster, story).scenes
 
 
+def get_results(cluster: ClusterLike, story: Story) -> dict[Slot, list[Milestone]]:
+    return _get_script(cluster, story).results
+
+
 def _get_script(cluster: ClusterLike, story: Story) -> Script:
     outline, known = story.outline, cluster.caches.of(Measurements).scripts
     if story not in known or known[story].outline is not outline:
         scenes = [_build_scene(cluster, story, index) for index in range(len(outline.chapters))]
         scenes[1:] = [_sum_up_passes(scene, before.gauges) for before, scene in pairwise(scenes)]
-        known[story] = Script(outline, scenes, {})
+        # Like the steps, the totals leave out kube-system unless the story is about it.
+        has_system = any(one.is_system for each in outline.chapters for one in each.milestones)
+        milestones = (one for one in story.milestones if has_system or not one.is_system)
+        known[story] = Script(outline, scenes, {}, group_results(cluster.trace, milestones))
     return known[story]
 
 
@@ -108,6 +126,9 @@ def _sum_up_passes(scene: Scene, before: Gauges) -> Scene:
     The row shows that gap, but each reconciliation has recorded only the part that it saw.
     """
     for slot, work in group_by_slot(list_lit_work(scene)).items():
+        if len({one.subject for one in work}) > 1:
+            # The garbage collector's row has several objects, each of which it reconciles once.
+            continue
         gauge = before.get(slot)
         if len(work) > 1 and get_pod_verb(work) and gauge and gauge.has_gap and not gauge.old.value:
             why = describe_passes(work, gauge.desired.value, gauge.current.value)

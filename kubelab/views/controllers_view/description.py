@@ -13,13 +13,17 @@ def format_current(comparison: Comparison) -> str:
     return f"{current} new, {old} old" if old else current
 
 
+def _name_subject(row: Row) -> str:
+    return f"{row['subject']} ({row['note']})" if row["note"] else row["subject"]
+
+
 def describe_row(row: Row) -> str:
     """Put a row into one line."""
     state = row["saw"]
     if comparison := row["comparison"]:
         desired, current = comparison["captions"]
         state = f"{desired} {comparison['desired']}, {current} {format_current(comparison)}"
-    clauses = filter(None, (row["subject"], state, row["action"], row["refusal"]))
+    clauses = filter(None, (_name_subject(row), state, row["action"], row["refusal"]))
     return f"{row['label']}: {', '.join(clauses)}"
 
 
@@ -39,7 +43,7 @@ def describe_frame(frame: Frame) -> Words:
     cells = tuple(
         (
             row["label"],
-            row["subject"],
+            _name_subject(row),
             row["comparison"]["desired"] if row["comparison"] else "",
             format_current(row["comparison"]) if row["comparison"] else row["saw"],
             row["action"],

@@ -83,7 +83,8 @@ class Amount(NamedTuple):
         if self.path == ("endpoints",):
             return compute("ready endpoints", *facts)
         total = compute("sum", *(compute("or zero", one) for one in facts))
-        # A Job wants fewer pods than its parallelism when little work is left.
+        # A Job wants fewer pods than its parallelism when little work is left, and its status
+        # counts a success a moment late.
         rest = total["value"] - self.value
         return count_rest(total, rest) if rest else total
 
@@ -98,6 +99,10 @@ class Gauge(NamedTuple):
         old: What still has an earlier pod template, and so is not part of `current`.
         is_due: Whether the controller has work to do that the numbers do not show.
         refusal: Why the API server rejected the controller's last attempt.
+        deployment: For a ReplicaSet, the UID of its Deployment.
+        is_outdated: Whether that Deployment has another pod template by now.
+        succeeded: For a Job, its successful pods.
+        completions: How many of those the Job needs, if it says so.
     """
 
     desired: Amount
@@ -105,6 +110,10 @@ class Gauge(NamedTuple):
     old: Amount = NOTHING
     is_due: bool = False
     refusal: str = ""
+    deployment: str = ""
+    is_outdated: bool = False
+    succeeded: Amount | None = None
+    completions: Amount | None = None
 
     @property
     def reading(self) -> tuple[int, int, int, bool]:
@@ -150,6 +159,13 @@ class Objects:
     def list_labeled(self, kind: str, namespace: str, labels: dict[str, str]) -> list[Obj]:
         candidates = self._labeled.get((kind, namespace, *next(iter(labels.items()))), [])
         return [one for one in candidates if labels.items() <= labels_of(one).items()]
+
+    def find_deployment(self, replica_set: Obj) -> Obj | None:
+        return self._deployments.get(get(controller_of(replica_set), "uid"))
+
+    @cached_property
+    def _deployments(self) -> dict[str, Obj]:
+        return {uid_of(one): one for one in self.list_kind("Deployment")}
 
     @cached_property
     def _labeled(self) -> dict[tuple[str, ...], list[Obj]]:
@@ -206,7 +222,11 @@ def _measure_replica_set(objects: Objects, owner: Obj) -> Gauge:
         # A pod stops counting when its labels change, although its owner reference stays a moment.
         selector = compile_selector(owner["spec"].get("selector"))
         pods = [one for one in pods if selector.matches(labels_of(one))]
-    return Gauge(_sum_replicas(owner), _count(pods), refusal=get_replica_failure(owner))
+    gauge = Gauge(_sum_replicas(owner), _count(pods), refusal=get_replica_failure(owner))
+    if deployment := objects.find_deployment(owner):
+        is_outdated = rolling.find_new_replica_set(deployment, [owner]) is None
+        return gauge._replace(deployment=uid_of(deployment), is_outdated=is_outdated)
+    return gauge
 
 
 def _measure_stateful_set(objects: Objects, owner: Obj) -> Gauge:
@@ -249,7 +269,14 @@ def _measure_job(objects: Objects, job: Obj) -> Gauge:
     desired = 0 if is_over else get_desired_pods(job, tally)
     is_due = not (is_over or desired or tally.active) and bool(tally.succeeded)
     amount = Amount(desired, (job,), ("spec", "parallelism"))
-    return Gauge(amount, _count(tally.active), is_due=is_due)
+    needed = job["spec"].get("completions")
+    return Gauge(
+        amount,
+        _count(tally.active),
+        is_due=is_due,
+        succeeded=Amount(tally.succeeded, (job,), ("status", "succeeded")),
+        completions=Amount(needed, (job,), ("spec", "completions")) if needed else None,
+    )
 
 
 def _measure_service(objects: Objects, service: Obj) -> Gauge | None:

@@ -24,7 +24,7 @@ from kubelab.views.core.drawing.evidence import constant, count_rest
 from kubelab.views.core.drawing.fonts import clip_text, measure_text
 from kubelab.views.core.drawing.picture import HEIGHT, STACK_BELOW, Picture, draw_text
 
-API_HEIGHT, MARGIN = 28, 40
+API_HEIGHT, MARGIN, NOTE_GAP = 28, 40, 8
 # Where the watch event and the request run through the margin.
 WATCH_X, REQUEST_X = 10, 24
 # The color of each state's words.
@@ -120,7 +120,7 @@ def _draw_row(picture: Picture, row: Row, layout: Layout, top: float) -> None:
     x, y, room = layout.name
     ink = "deep-controllers" if is_lit else "muted" if is_stopped else "ink"
     body += draw_label(x, y + 19, row["label"], room, size=14, bold=True, fill=ink)
-    body += draw_label(x, y + 37, row["subject"], room, fill="muted")
+    body += _draw_subject(row, layout.name)
     if row["comparison"]:
         body += _draw_comparison(row["comparison"], layout.comparison, is_lit=is_lit)
     else:
@@ -143,6 +143,17 @@ def _draw_row(picture: Picture, row: Row, layout: Layout, top: float) -> None:
         facts=tuple(row["facts"]),
         stands_for=("controller-manager*", f"operator/{row['name']}"),
     )
+
+
+def _draw_subject(row: Row, box: Box) -> str:
+    """Draw a row's objects and its note. A long name leaves the note its room."""
+    x, y, room = box
+    if not row["note"]:
+        return draw_label(x, y + 37, row["subject"], room, fill="muted")
+    room -= measure_text(row["note"], 13, True) + NOTE_GAP
+    end = x + min(measure_text(row["subject"], 13), room)
+    subject = draw_label(x, y + 37, row["subject"], room, fill="muted")
+    return subject + draw_text(end + NOTE_GAP, y + 37, row["note"], size=13, bold=True)
 
 
 def _draw_comparison(comparison: Comparison, box: Box, *, is_lit: bool) -> str:

@@ -9,6 +9,7 @@ from typing import Literal, NamedTuple, TypedDict
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import key_of
 from kubelab.control_plane.controllers.narration import ACTORS
+from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.records.holds import fill_hold_text, get_reason
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Hold, Subject
@@ -22,7 +23,8 @@ from kubelab.views.controllers_view.gauges import (
     measure_one,
 )
 from kubelab.views.controllers_view.loops import OPERATOR
-from kubelab.views.controllers_view.work import Work
+from kubelab.views.controllers_view.totals import sum_up
+from kubelab.views.controllers_view.work import Work, get_pod_verb
 from kubelab.views.core.drawing.evidence import (
     Fact,
     cite,
@@ -52,6 +54,8 @@ class Row(TypedDict):
     name: str
     label: str
     subject: str
+    # What follows the subject: `old`, `new`, or a Job's successes so far.
+    note: str
     comparison: Comparison | None
     saw: str
     action: str
@@ -75,6 +79,10 @@ class Part:
         hold: The hold that keeps it waiting now.
         held: The objects of its latest hold, if that is more recent than its latest action.
         look: The latest reconciliation of a user's controller, which alone knows its numbers.
+        results: Its writes in the story so far.
+        has_all_results: False if the story has stopped reading them, as it does in a cycle.
+        pending: A decision that it has made, whose writes the picture does not have yet.
+        age: `NEW` or `OLD`, for the ReplicaSets of a rollout.
     """
 
     slot: Slot
@@ -87,6 +95,10 @@ class Part:
     held: list[Subject] = field(default_factory=list)
     is_lit: bool = False
     look: Event | None = None
+    results: list[Milestone] = field(default_factory=list)
+    has_all_results: bool = True
+    pending: Work | None = None
+    age: str = ""
 
     @property
     def has_gap(self) -> bool:
@@ -104,6 +116,8 @@ class Part:
         if self.held and not self.lit:
             return self.held
         subjects = [one.subject for one in self.lit or self.work]
+        if not self.lit:
+            subjects += [one.source for one in self.results if one.source]
         return subjects or [Subject(self.slot.kind, self.slot.key)]
 
 
@@ -121,9 +135,20 @@ def build_row(cluster: ClusterLike, key: str, parts: Sequence[Part], *, is_stopp
     work = [one for part in parts for one in part.lit]
     name = parts[0].slot.actor.removeprefix(OPERATOR)
     subjects = list(dict.fromkeys(one for part in parts for one in part.list_subjects()))
-    values = [one for part in parts if (one := _read_values(cluster, part))]
-    comparison, facts = _compare(parts[0].slot.actor, values)
-    state, action = _describe_work(parts, work, comparison) if work else _describe_rest(parts)
+    comparison, facts = _compare_completions(parts)
+    note = ""
+    if comparison is None:
+        values = [one for part in parts if (one := _read_values(cluster, part))]
+        comparison, facts = _compare(parts[0].slot.actor, values)
+        note, note_facts = _build_note(parts)
+        facts += note_facts
+    if work:
+        state, action = _describe_work(parts, work, comparison)
+    else:
+        results = [one for part in parts for one in part.results]
+        total = sum_up(results, is_complete=all(one.has_all_results for one in parts))
+        state, action = _describe_rest(parts, total.text)
+        facts += total.facts
     if is_stopped and not work:
         state, action = "stopped", "stopped"
     told = work or [one for part in parts for one in part.work]
@@ -132,6 +157,7 @@ def build_row(cluster: ClusterLike, key: str, parts: Sequence[Part], *, is_stopp
         "name": name,
         "label": ACTORS.get(parts[0].slot.actor, f"Controller {name}"),
         "subject": wording.name_subjects(subjects),
+        "note": note,
         "comparison": comparison,
         "saw": "" if comparison else _describe_sight(parts, work),
         "action": action,
@@ -141,6 +167,32 @@ def build_row(cluster: ClusterLike, key: str, parts: Sequence[Part], *, is_stopp
         "event": told[-1].event.id if told else 0,
         "facts": [*facts, *_cite_words(parts, told, len(subjects))],
     }
+
+
+def _build_note(parts: Sequence[Part]) -> tuple[str, list[Fact]]:
+    gauge = parts[0].gauge
+    if len(parts) > 1 or gauge is None:
+        return "", []
+    if gauge.succeeded is None:
+        return parts[0].age, []
+    facts = [one.cite() for one in (gauge.succeeded, gauge.completions) if one]
+    return f"{' of '.join(str(one['value']) for one in facts)} succeeded", facts
+
+
+def _compare_completions(parts: Sequence[Part]) -> tuple[Comparison | None, list[Fact]]:
+    """Compare the successes of Jobs that neither want nor have pods, which would read 0 = 0."""
+    values = []
+    for part in (one for one in parts if one.gauge or one.lit):
+        gauge = part.gauge
+        if not (gauge and gauge.completions and gauge.succeeded):
+            return None, []
+        if gauge.desired.value or gauge.current.value or get_pod_verb(part.lit):
+            return None, []
+        values.append(Values(gauge.completions.cite(), gauge.succeeded.cite(), constant(0)))
+    comparison, facts = _compare("job", values)
+    if comparison:
+        comparison["captions"] = list(wording.COMPLETION_CAPTIONS)
+    return comparison, facts
 
 
 def _describe_refusal(parts: Sequence[Part]) -> str:
@@ -230,13 +282,13 @@ def _awaits_completion(part: Part) -> bool:
     return part.slot.actor == "job" and part.gauge is not None and part.gauge.is_due
 
 
-def _describe_rest(parts: Sequence[Part]) -> tuple[State, str]:
+def _describe_rest(parts: Sequence[Part], total: str) -> tuple[State, str]:
     """Say where a row stands whose controller does not act in this step."""
     gaps = [one for one in parts if one.has_gap]
     if (refusal := _describe_refusal(parts)) and not parts[0].is_lit:
         return "failed", refusal
     unanswered = [one for one in gaps if not (one.is_answered or one.hold)]
-    if unanswered and all(_awaits_completion(one) for one in unanswered):
+    if gaps and all(_awaits_completion(one) and not one.hold for one in gaps):
         # The numbers agree, so the words have to say what is left to do.
         return "gap", "has yet to mark it Complete"
     if unanswered:
@@ -245,13 +297,15 @@ def _describe_rest(parts: Sequence[Part]) -> tuple[State, str]:
         return "waiting", f"waits {fill_hold_text(get_reason(hold).purpose, hold)}"
     if gaps:
         return "gap", "has more to do"
+    if pending := next((one.pending for one in parts if one.pending), None):
+        # Another controller has closed the gap since this one looked.
+        return "gap", f"has already decided to {wording.describe_work([pending])}"
     part = parts[-1]
-    if part.is_measured:
-        return "idle", wording.IDLE_TEXT
     if part.look and "error" in part.look.detail:
         return "failed", str(part.look.detail["act"])
-    has_looked_again = part.look and part.work and part.look.id > part.work[-1].event.id
-    if has_looked_again or not part.work:
+    if total:
+        return "idle", total
+    if not part.work or part.work[-1].refusal or part.work[-1].decision is None:
         return "idle", wording.IDLE_TEXT
     return "idle", f"earlier: {wording.describe_work(part.work)}"
 
@@ -278,6 +332,7 @@ def _cite_words(parts: Sequence[Part], work: Sequence[Work], count: int) -> list
     if len(work) > 1:
         facts.append(count_events(one.event.id for one in work))
     facts.append(count_events(request.id for one in work for request in one.requests))
+    facts += [cite(one.pending.event, "decision_record") for one in parts if one.pending]
     refused = (one.gauge.desired.objects[0] for one in parts if one.gauge and one.gauge.refusal)
     facts += [cite_object(one, "status", "conditions") for one in refused]
     return [*facts, constant(count), constant(wording.count_pods(work))]

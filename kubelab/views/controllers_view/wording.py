@@ -25,6 +25,7 @@ COMPARISON_CAPTIONS = {
     "endpointslice": ("Ready pods", "ready endpoints"),
     **dict.fromkeys(("replicaset", "replication", "statefulset"), ("pods wanted", "pods it has")),
 }
+COMPLETION_CAPTIONS = ("completions", "pods succeeded")
 # What a controller saw, by the reason of its decision, where the reason's own clause is too long.
 SIGHTS = {
     "delete-ownerless": "owner {owner} is gone",

@@ -122,6 +122,15 @@ def read_chapter(trace: Trace, chapter: Chapter) -> list[Work]:
     return [one for one in ordered if not one.refusal or retries[one.subject] is one]
 
 
+def group_results(trace: Trace, milestones: Iterable[Milestone]) -> dict[Slot, list[Milestone]]:
+    """Group the milestones that controllers have brought about by their rows."""
+    groups: dict[Slot, list[Milestone]] = {}
+    for milestone in milestones:
+        if work := _read_milestone(trace, milestone):
+            groups.setdefault(work.slot, []).append(milestone)
+    return groups
+
+
 def _read_milestone(trace: Trace, milestone: Milestone) -> Work | None:
     # A hold is recorded in passing, so its event may have a decision about something else.
     if milestone.hold or milestone.is_user:

@@ -156,8 +156,8 @@ def test_a_liveness_loop_is_not_done_between_restarts():
 @pytest.mark.slow
 def test_an_old_reconciliation_is_marked():
     view = views.controllers(break_cluster("stop_node node-2", 60))
-    assert "earlier: " in view.state()["picture"].piece("loop/node-lifecycle").label
-    assert "earlier: " not in view.replay().step(2).picture().piece("loop/node-lifecycle").label
+    assert "marked it NotReady" in view.state()["picture"].piece("loop/node-lifecycle").label
+    assert "marked" not in view.replay().step(2).picture().piece("loop/node-lifecycle").label
 
 
 @pytest.mark.slow

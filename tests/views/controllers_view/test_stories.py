@@ -59,7 +59,9 @@ def count_states(store):
     for one in store.list("Job", "default"):
         pods = list_owned(store, "Pod", one)
         left = 1 - sum(pod["status"]["phase"] == "Succeeded" for pod in pods)
-        states[f"Job {one['metadata']['name']}"] = left, len(list_active(pods)), 0
+        # When no work is left, the row compares the completions.
+        current = len(list_active(pods)) if left else 1
+        states[f"Job {one['metadata']['name']}"] = 1, current, 0
     conditions = (
         condition
         for pod in list_active(store.list("Pod", "default", "app=web"))
@@ -143,10 +145,10 @@ def test_a_deleted_pod_opens_two_gaps_that_close_one_after_the_other():
     assert rows == [
         [(3, 2, "has not acted yet"), (2, 3, "has not acted yet")],
         [(3, 2, "create 1 pod"), (2, 3, "has not acted yet")],
-        [(3, 3, "nothing to do"), (2, 3, "remove 1 endpoint")],
-        [(3, 3, "nothing to do"), (3, 2, "has not acted yet")],
-        [(3, 3, "nothing to do"), (3, 2, "add 1 endpoint")],
-        [(3, 3, "nothing to do"), (3, 3, "nothing to do")],
+        [(3, 3, "created 1 pod"), (2, 3, "remove 1 endpoint")],
+        [(3, 3, "created 1 pod"), (3, 2, "has not acted yet")],
+        [(3, 3, "created 1 pod"), (3, 2, "add 1 endpoint")],
+        [(3, 3, "created 1 pod"), (3, 3, "removed 1 endpoint, added 1 endpoint")],
     ]
     labels = [piece.label for piece in steps[1].picture.pieces if piece.kind == "message"]
     assert labels == ["watch: Pod changed", "create Pod"]
@@ -204,7 +206,7 @@ def test_the_pods_of_a_deleted_node_are_marked_and_then_deleted():
         "mark 1 pod Failed",
         "delete 1 pod",
     ]
-    assert set(actions[3:]) == {"earlier: delete 1 pod"}
+    assert set(actions[3:]) == {"deleted it"}
 
 
 def test_an_action_says_what_it_counts():
@@ -247,7 +249,7 @@ def test_a_controller_of_your_own_has_a_row():
     lines = [list_lines(one) for one in record("own controller")[1]]
     assert lines[1:] == [
         ["Controller mirror: ConfigMap a, desired 1, current 0, create Secret"],
-        ["Controller mirror: ConfigMap a, desired 1, current 1, nothing to do"],
+        ["Controller mirror: ConfigMap a, desired 1, current 1, created 1 Secret"],
     ]
 
 

@@ -1,7 +1,7 @@
 """Replies are dispatched by name, so the type checker cannot see a misspelled one."""
 
 import ast
-from collections import defaultdict
+from collections import Counter, defaultdict
 
 import pytest
 
@@ -15,7 +15,8 @@ PARAMETERS = ("reply", "then")
 def test_every_reply_string_names_a_method():
     methods, positions, calls = defaultdict(set), defaultdict(set), []
     for path in (ROOT / "kubelab").rglob("*.py"):
-        package = path.relative_to(ROOT).parts[1]
+        group, *inner = path.relative_to(ROOT).parts[1:]
+        package = inner[0] if group in ("api", "control_plane") else group
         for node in ast.walk(ast.parse(path.read_text("utf-8"))):
             if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute):
                 calls.append((path, package, node))
@@ -25,7 +26,7 @@ def test_every_reply_string_names_a_method():
                     for i, parameter in enumerate(method.args.args[1:]):
                         if parameter.arg in PARAMETERS:
                             positions[package, method.name].add(i)
-    checked, missing = 0, []
+    checked, missing = Counter(), []
     for path, package, call in calls:
         indexes = positions[package, call.func.attr]
         if package == "controllers" and getattr(call.func.value, "attr", "") != "process":
@@ -38,8 +39,9 @@ def test_every_reply_string_names_a_method():
             text = value.value if isinstance(value, ast.Constant) else None
             name = text.rpartition(".")[2] if isinstance(text, str) else ""
             if name.isidentifier() and name.islower():
-                checked += 1
+                checked[package] += 1
                 if name not in methods[package] and name not in methods["client"]:
                     missing.append(f"{path.relative_to(ROOT)}:{call.lineno}: {text}")
-    assert checked > 50
+    # If one of these packages moves, its names must not silently drop out.
+    assert methods["client"] and checked["controllers"] > 30 and checked.total() > 120, checked
     assert not missing, "\n".join(missing)

@@ -12,9 +12,7 @@ import shutil
 import sys
 from collections.abc import Callable
 from functools import cache
-from pathlib import Path
 from typing import Any
-from zlib import crc32
 
 import pytest
 from hypothesis import settings
@@ -65,7 +63,6 @@ elif sys.platform == "win32":
 
 # These folders run whole clusters for a long time, and take four fifths of the suite's time.
 LONG = ("learn", "node/kubeadm", "project/bench", "stories", "views")
-LONG_SHARE_FACTOR = 4
 
 
 def is_long(file: str) -> bool:
@@ -91,21 +88,6 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption(
         "--time-by-folder", action="store_true", help="print how long each folder's tests took"
     )
-    parser.addoption(
-        "--share",
-        default="0/1",
-        metavar="I/N",
-        help=f"run the I-th of N shares of the test files ({LONG_SHARE_FACTOR}N for long folders)",
-    )
-
-
-def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """Skip the test files that `--share` excludes."""
-    index, shares = (int(part) for part in config.getoption("share").split("/"))
-    file = collection_path.relative_to(config.rootpath).as_posix()
-    if shares > 1 and is_long(file):
-        shares *= LONG_SHARE_FACTOR
-    return (file.endswith(".py") and crc32(file.encode()) % shares != index % shares) or None
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:

@@ -131,11 +131,16 @@ def write_archive(path: Path, folder: Path, files: list[Path]) -> None:
             archive.writestr(row, file.read_bytes(), zipfile.ZIP_DEFLATED)
 
 
+def list_questions(*, draft: bool) -> list[str]:
+    """List the questions to record. A draft leaves out those that only the gallery lists."""
+    names = {*front_page.LEADS, *gallery.OLD_PAGES.values(), *(() if draft else gallery.QUESTIONS)}
+    return sorted(names.union(*map(lessons.list_experiments, lessons.LESSONS)))
+
+
 def front(site: Path, work: Path) -> None:
     """Build the front page, the gallery and the lessons' pages, which share their recordings."""
     write_assets(site)
-    names = set(gallery.QUESTIONS).union(*map(lessons.list_experiments, lessons.LESSONS))
-    recorded = {name: recordings.publish(site, name) for name in sorted(names)}
+    recorded = {name: recordings.publish(site, name) for name in list_questions(draft=is_draft())}
     gallery.build(site, recorded)
     lessons.build(site, recorded)
     front_page.build(site, recorded)

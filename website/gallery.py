@@ -31,8 +31,8 @@ OLD_PAGES = {
 
 
 def build(site: Path, recordings: Mapping[str, Recording]) -> None:
-    """Write the gallery."""
-    for name in QUESTIONS:
+    """Write the gallery of the questions that have been recorded."""
+    for name in sorted(QUESTIONS.keys() & recordings.keys()):
         _write_question(site / "gallery" / name, recordings[name])
     _write_index(site, recordings)
     for name, target in {"index": "", **OLD_PAGES}.items():
@@ -83,7 +83,8 @@ def _write_index(site: Path, recordings: Mapping[str, Recording]) -> None:
     links, sections = [], []
     for group in GROUPS.values():
         title, colors = escape(group.title), format_colors(group)
-        cards = "".join(_render_card(recordings[name]) for name in group.questions)
+        names = [name for name in group.questions if name in recordings]
+        cards = "".join(_render_card(recordings[name]) for name in names)
         links.append(f'<a href="#{group.color}" {colors}>{title}</a>')
         sections.append(
             f'<section id="{group.color}" class="cards group" {colors}>'

@@ -1,5 +1,6 @@
 """The work files and notebooks of every earlier release restore with their files and marks."""
 
+import json
 import shutil
 import sys
 import zipfile
@@ -14,9 +15,15 @@ from kubelab.learn.packs.results import progress
 from kubelab.learn.tasks import attempts
 from kubelab.learn.workspace import student
 from tests.learn.grading.hand_ins import read_grades
+from tests.support.tiers import mark_promises
 
 HERE = Path(__file__).parent
 WORK_FILES = sorted(HERE.glob("*/grading/hand-ins/*.zip"))
+# Each release's own test grades all of its files, so CI grades only these again after a restore.
+ONE_PER_FORMAT = [
+    HERE / f"{release}/grading/hand-ins/{name}.zip"
+    for release, name in (("d0e8e25", "cat"), ("2aaac4d", "hal"), ("d3f7de2", "eve"))
+]
 NOTEBOOKS = [
     path
     for path in sorted(HERE.glob("*/grading/hand-ins/*.ipynb"))
@@ -43,11 +50,13 @@ def read_work(path):
         names = [n for n in archive.namelist() if "kubelab-" not in n and "/versions/" not in n]
         entries = progress.parse_entries(archive.read(progress.FILE))
         entries.pop(student.SEED_ENTRY, None)
-        return {name: archive.read(name) for name in names}, entries
+        metadata = json.loads(archive.read("kubelab-work.json"))
+        del metadata["version"]
+        return {name: archive.read(name) for name in names}, entries, metadata
 
 
 @pytest.mark.parametrize("path", WORK_FILES, ids=name_case)
-def test_a_work_file_is_saved_again_with_the_same_files_and_progress(path):
+def test_a_work_file_is_saved_again_with_the_same_files_progress_and_seed(path):
     assert learn.restore_work(path) and learn.restore_work(path) and learn.save_work("../new.zip")
     assert read_work("../new.zip") == read_work(path)
 
@@ -69,11 +78,11 @@ def test_a_notebook_brings_its_solved_attempts(path):
     assert solved <= set(attempts.read_progress(progress.get_progress_store().entries))
 
 
-@pytest.mark.promise
+@pytest.mark.sweep
 @pytest.mark.slow
 @pytest.mark.native
 @pytest.mark.skipif(sys.platform == "win32", reason="grading needs Unix")
-@pytest.mark.parametrize("path", WORK_FILES, ids=name_case)
+@pytest.mark.parametrize("path", mark_promises(WORK_FILES, ONE_PER_FORMAT), ids=name_case)
 def test_a_restored_work_file_gets_the_points_of_its_release(path, tmp_path):
     grading = shutil.copytree(path.parents[1], tmp_path / "grading")
     for other in (grading / "hand-ins").iterdir():

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 import struct
 from html import unescape
@@ -96,7 +97,12 @@ def test_each_page_has_its_own_preview_and_no_broken_link(site):
     index = (top / "gallery/index.html").read_text("utf-8")
     previews = [top / "preview.png"]
     public = re.search(r'og:image" content="(.*?)preview\.png"', pages[0].read_text("utf-8"))[1]
-    for name in (name for group in GROUPS.values() for name in group.questions):
+    names = [name for group in GROUPS.values() for name in group.questions]
+    if os.environ.get("KUBELAB_SITE_DRAFT") or not os.environ.get("KUBELAB_TEST_SITE"):
+        from website.__main__ import list_questions
+
+        names = sorted(set(names) & set(list_questions(draft=True)))
+    for name in names:
         assert f'href="{name}/"' in index
         markup, item = (top / f"gallery/{name}/index.html").read_text("utf-8"), load(name)
         tags = dict(re.findall(r'property="og:(\w+)" content="(.*?)"', markup))

@@ -16,7 +16,12 @@ from statistics import fmean, stdev
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from kubelab.addons.load.client import get_loads
-from kubelab.addons.load.statistics import LoadStats
+from kubelab.addons.load.statistics import (
+    TIMEOUTS_NOTE,
+    LoadStats,
+    SecondStats,
+    has_unanswered_requests,
+)
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.control_plane.scheduler.framework.plugin_errors import collect_first_plugin_error
 from kubelab.node.runtime.work import STAND_IN_NOTE, describe_sampling
@@ -157,6 +162,23 @@ class Futures(Tabular, ResultList[Future]):
             groups.setdefault(index if row.seed is None else row._position, []).append(index)
         return list(groups.values())
 
+    def _list_load_seconds(self) -> list[SecondStats]:
+        return [
+            second
+            for row in self
+            for load in get_loads(row.cluster.world).values()
+            for second in load.recorder.get_seconds_since(
+                (self._get_start(row)[1] - row.cluster.world.epoch) / SECOND
+            )
+        ]
+
+    def _describe_timeouts(self) -> list[str]:
+        """Warn of unanswered requests, because any of the user's own columns may be a latency."""
+        has_own_columns = self._list_measures() or self._list_returned()
+        if has_own_columns and has_unanswered_requests(self._list_load_seconds()):
+            return [TIMEOUTS_NOTE]
+        return []
+
     def _list_notes(self, spread: str) -> list[str]:
         """Explain how the runs were combined, and what limits the comparison of their loads."""
         sizes = sorted({len(group) for group in self._group_runs()})
@@ -165,14 +187,7 @@ class Futures(Tabular, ResultList[Future]):
             # The last value of an interrupted sweep has fewer runs.
             count = f"{sizes[0]} to {sizes[-1]}" if len(sizes) > 1 else sizes[0]
             notes.append(f"{spread} of {count} runs with different seeds.")
-        seconds = [
-            second
-            for row in self
-            for load in get_loads(row.cluster.world).values()
-            for second in load.recorder.get_seconds_since(
-                (self._get_start(row)[1] - row.cluster.world.epoch) / SECOND
-            )
-        ]
+        seconds = self._list_load_seconds()
         if sampled := sum(second.sampled for second in seconds):
             notes.append(describe_sampling(sampled, sum(second.requests for second in seconds)))
         if any(second.reaches_stand_in for second in seconds):
@@ -229,6 +244,7 @@ class Futures(Tabular, ResultList[Future]):
             rows.append(list(cells.values()))
         notes = self._list_notes("Mean ± standard deviation") + self._describe_equal_seeds()
         notes += self._describe_late_changes() + self._describe_dropped_numbers()
+        notes += self._describe_timeouts()
         return Table([self._label, *columns[1:]], rows, below=notes)
 
     def _describe_late_changes(self) -> list[str]:
@@ -258,8 +274,8 @@ class Futures(Tabular, ResultList[Future]):
 
         Args:
             state: `Ready` or a pod status draws the number of such pods over time, with a line
-                for each value, until shortly after the last change. The name of a measure (with
-                or without its unit, and in any letter case), `settled` or `events` draws a curve
+                for each value, until shortly after the last change. The name of a column (with
+                or without its unit, and in any letter case), or `settled`, draws a curve
                 over numeric values, or a bar for each value. The default is the first number that
                 `measure` returned. Without one, it is the first of `Ready`, the other statuses and
                 `settled` in which the values differ.
@@ -316,7 +332,8 @@ class Futures(Tabular, ResultList[Future]):
         )
         if name in columns:
             return columns[name]
-        others = _index_columns(returned, {})
+        counts = {f"pods {state}": f"pods {state}" for row in self for state in row.pods}
+        others = counts | _index_columns(returned, {})
         folded = {short.casefold(): column for short, column in (others | columns).items()}
         column = others.get(name) or folded.get(name.casefold())
         if column is None:

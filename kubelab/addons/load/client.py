@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import re
 import warnings
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from kubelab.addons.load import generator as generators
 from kubelab.addons.load.generator import MAX_RUNNING_LOADS, NAME, LoadGenerator, get_rate_at
 from kubelab.addons.load.state import Load, LoadSpec, Rate
-from kubelab.addons.load.statistics import LoadStats, TracedRequest, summarize
+from kubelab.addons.load.statistics import LoadStats, SecondStats, TracedRequest, summarize
 from kubelab.api.references import NameOrObject, to_text
 from kubelab.network.podclient import OUTSIDE
 from kubelab.node.runtime.work import MAX_CONNECTIONS, MAX_RPS, MAX_TIMEOUT_SECONDS, check_url
@@ -223,7 +223,7 @@ class LoadClient(PublicApi):
         Args:
             name: The load. The default is the one named `default`, or else the newest one.
             last: Include only this many seconds before the present. The default is all of them
-                since the load got its current URL.
+                since the load got its current URL, even if it has been stopped and started again.
 
         Returns:
             The numbers of requests and errors, the latencies, and the reasons for failures.
@@ -259,6 +259,7 @@ class LoadClient(PublicApi):
             if problem and not load.spec.workers:
                 warnings.warn(f"the load {load.name} is not sending: {problem}", stacklevel=2)
             seconds, kinds = load.recorder.get_seconds_since(start), load.recorder.failures
+            note = f"{note} {_describe_earlier_run(load, seconds, now)}".strip()
             return summarize(load.name, load.spec.url, seconds, kinds, problem, note)
 
     def samples(self, name: str | None = None) -> RecordList[TracedRequest]:
@@ -304,6 +305,21 @@ class LoadClient(PublicApi):
             for load in loads
         ]
         return f"<kubelab loads: {', '.join(described) or 'none running'}>"
+
+
+def _describe_earlier_run(load: Load, seconds: Sequence[SecondStats], now: float) -> str:
+    """Say that a period reaches back before a load's restart, if it does, and how to avoid that."""
+    if load.restarted_at is None:
+        return ""
+    # The second of the restart can have requests of both runs.
+    latest_run = load.recorder.get_seconds_since(load.restarted_at + 0.999)
+    if len(seconds) <= len(latest_run):
+        return ""
+    advice = "give each run its own name="
+    if latest_run:
+        last = int(round(now - latest_run[0].time, 6)) + 1
+        advice = f"pass last={last}, or {advice}"
+    return f"These numbers include an earlier run. To leave it out, {advice}."
 
 
 def _with_rate(spec: LoadSpec, rps: Rate) -> LoadSpec:

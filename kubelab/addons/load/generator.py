@@ -27,6 +27,7 @@ from kubelab.addons.load import apps, narration
 from kubelab.addons.load.paths import is_running
 from kubelab.addons.load.player import RequestPlayer
 from kubelab.addons.load.routing import (
+    DIRECT_LOOKUP,
     Client,
     NotReady,
     Route,
@@ -384,6 +385,9 @@ class LoadGenerator(Component):
             load.reaches_app, load.budget = False, apps.BUDGET
         if spec.url != load.spec.url:
             load.previous_url, load.url_since = load.spec.url, self.seconds
+            load.restarted_at = None
+        elif not load.is_running:
+            load.restarted_at = self.seconds
         load.spec, load.since, load.cause = spec, self.seconds, self.world.current
         load.is_running, load.problem = True, ""
         self._update_rate(load)
@@ -549,7 +553,10 @@ class LoadGenerator(Component):
         if isinstance(result, Resolution):
             self.catch_up()
             self.note(name=token[2], addresses=list(result.addresses), reply=result.reply)
-            self.router.on_resolved(token[1], token[2], token[3], result)
+            if token[0] == DIRECT_LOOKUP:
+                self.router.on_resolved_directly(token[1], token[2], token[3], result)
+            else:
+                self.router.on_resolved(token[1], token[2], token[3], result)
             if any(iter_live_programs(self.world)):
                 for name in self.running:
                     self.get_route(self.loads[name])

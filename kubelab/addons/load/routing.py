@@ -15,6 +15,7 @@ from itertools import accumulate, pairwise
 from typing import TYPE_CHECKING, NamedTuple
 from urllib.parse import urlsplit
 
+from kubelab._compat.corrections import use_correction
 from kubelab.addons.ingress import proxy as ingress
 from kubelab.addons.ingress import routes as ingress_routes
 from kubelab.addons.load.paths import (
@@ -37,7 +38,8 @@ from kubelab.node.runtime.pod_clients import A_AND_AAAA
 from kubelab.node.runtime.process import Forward, NoAnswer, Process, Refuse
 from kubelab.node.runtime.work import SAMPLE_AGENT, Behavior, LiveProgram, OutboundCall, RequestWork
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.tree import EMPTY, Obj
+from kubelab.sim.rng import Rng
+from kubelab.sim.tree import EMPTY, Obj, with_
 
 if TYPE_CHECKING:
     from kubelab.addons.load.generator import LoadGenerator
@@ -56,6 +58,8 @@ PATH_SECONDS = 30
 RESPONSE_SECONDS = {True: 10, False: 1}
 # The error of a target that kubelab cannot put under load, such as the API server.
 UNSUPPORTED = "not simulated"
+# Marks the token of a lookup that goes straight to a DNS pod, and not through its Service.
+DIRECT_LOOKUP = "direct lookup"
 
 
 class NotReady(Exception):
@@ -170,10 +174,12 @@ class CachedLookup(NamedTuple):
     resolution: Resolution | None
     asked_ns: int
     expires_ns: int
-    # Whether only some of the DNS servers could be reached when the latest lookup began.
+    # Whether only some of the DNS servers could be reached during the latest lookup.
     is_unreliable: bool = False
     # The node of the client, while its lookup is under way.
     node: str = ""
+    # Whether a reachable DNS pod has been asked as well, in case the lookup under way is lost.
+    has_asked_directly: bool = False
 
 
 def parse_destination(
@@ -333,6 +339,8 @@ class Router:
             self.generator.ask_tools(
                 client.node, "resolve", token, *client.identity, host, A_AND_AAAA
             )
+        if lookup.node and not lookup.has_asked_directly:
+            lookup = self.lookups[key] = self._skip_unreachable_dns(client, host, domain, lookup)
         if lookup.resolution is not None:
             return lookup.resolution
         known = self.known_names.get((domain, host))
@@ -344,6 +352,42 @@ class Router:
         if known is None:
             raise NotReady
         return known
+
+    def _skip_unreachable_dns(
+        self, client: Client, host: str, domain: str, lookup: CachedLookup
+    ) -> CachedLookup:
+        """Keep a lookup that is under way from failing all requests if only some DNS pods are down.
+
+        Such a lookup needs an earlier answer to fall back on, or else one from a reachable pod.
+        """
+        fallback = lookup.resolution or self.known_names.get((domain, host))
+        has_fallback = fallback is not None and bool(fallback.addresses)
+        if has_fallback and lookup.is_unreliable:
+            return lookup
+        server = self._find_surviving_dns_pod(client)
+        if not server or not use_correction(since=(0, 11)):
+            return lookup
+        if has_fallback:
+            return lookup._replace(is_unreliable=True)
+        direct = client._replace(resolv_conf=with_(client.resolv_conf, ("nameservers",), [server]))
+        token = (DIRECT_LOOKUP, client.address, host, domain)
+        self.generator.ask_tools(client.node, "resolve", token, *direct.identity, host, A_AND_AAAA)
+        return lookup._replace(
+            asked_ns=self.generator.now, is_unreliable=True, has_asked_directly=True
+        )
+
+    def _find_surviving_dns_pod(self, client: Client) -> str:
+        """Return the IP address of a DNS pod that a client reaches, if it cannot reach another."""
+        # This check must not use up the load's random numbers, which decide its results.
+        finder = PathFinder(self.generator.world, Rng(0, DIRECT_LOOKUP))
+        paths = [
+            path
+            for server in client.resolv_conf.get("nameservers", ())
+            for path in finder.find(client.node, client.address, server, 53, "UDP")
+        ]
+        if not any(path.error for path in paths):
+            return ""
+        return next((path.address for path in paths if not path.error and path.port == 53), "")
 
     def _is_dns_unreliable(self, client: Client) -> bool:
         """Return whether some, but not all, of the paths to a client's DNS server are broken."""
@@ -371,6 +415,19 @@ class Router:
             self.known_names[domain, host] = resolution
         if lookup:
             self._notify_proxies(lookup.node, address, resolution)
+        self.forget_routes()
+
+    def on_resolved_directly(
+        self, address: str, host: str, domain: str, resolution: Resolution
+    ) -> None:
+        """Use the answer of a reachable DNS pod until the client's own lookup has a better one."""
+        lookup = self.lookups.get((address, host))
+        if lookup is None or resolution.rcode not in ("NOERROR", "NXDOMAIN"):
+            return
+        self.lookups[address, host] = lookup._replace(resolution=resolution)
+        if resolution.addresses:
+            self.known_names[domain, host] = resolution
+        self._notify_proxies(lookup.node, address, resolution)
         self.forget_routes()
 
     def _notify_proxies(self, node: str, address: str, resolution: Resolution) -> None:

@@ -64,6 +64,8 @@ class Load:
         self.cause: int | None = None
         # The URL that it had before this one, if any, and when that was replaced.
         self.previous_url, self.url_since = "", now
+        # When it was last started again on this URL after it had stopped.
+        self.restarted_at: float | None = None
         # The rate for the current second.
         self.rps = 0.0
         # Why the load stopped by itself, if it did.

@@ -31,6 +31,7 @@ MIN_LATENCY = 1e-5
 MAX_FAILURES_SHOWN = 5
 # The number of seconds that a load keeps even if the history of that time is discarded.
 MIN_KEPT_SECONDS = 900
+TIMEOUTS_NOTE = "A load's latencies leave out timeouts and other requests that got no response."
 
 
 class FailureKind(NamedTuple):
@@ -283,6 +284,11 @@ def _get_first_failure(time: float, latency: float, result: RequestResult) -> Fa
     return FailureKind(result.error, result.reason, origin.pod if origin else "", 0, time, exchange)
 
 
+def has_unanswered_requests(seconds: Iterable[SecondStats]) -> bool:
+    """Check whether any request is missing from the latencies, because it got no response."""
+    return any(second.requests > sum(count for _, count in second.by_pod) for second in seconds)
+
+
 def get_merged_histogram(seconds: Iterable[SecondStats]) -> list[tuple[float, int]]:
     """Return the buckets of several seconds, from the shortest latency."""
     return sorted(bucket for second in seconds for bucket in second.iter_buckets())
@@ -399,6 +405,8 @@ class LoadStats(Tabular):
         below = [repr(failure) for failure in self.failures[:MAX_FAILURES_SHOWN]]
         if len(self.failures) > MAX_FAILURES_SHOWN:
             below.append(f"… ({len(self.failures)} kinds of failure in .failures)")
+        if self.by_pod and has_unanswered_requests(self.history):
+            below.append(TIMEOUTS_NOTE)
         if self.sampled:
             below.append(describe_sampling(self.sampled, self.requests))
         if any(second.reaches_stand_in for second in self.history):

@@ -104,6 +104,8 @@ def draw(data: Frame, width: float) -> Picture:
     _draw_markers(picture, charts["requests"], y - GAP, data)
     _draw_time_axis(picture, charts["pods"])
     _draw_notes(picture, y + 16, data)
+    if "ended" in data:
+        _draw_end_note(picture, charts["pods"], data)
     return picture
 
 
@@ -152,6 +154,9 @@ def _draw_chart(picture: Picture, chart: Chart, name: str, data: Frame) -> None:
             curves += _draw_curve(chart, columns, amounts, tone, dash=dash)
     else:
         units = {"requests": "{} a second", "cpu": "{:.2f} cores", "pods": "{} in the pool"}
+        if "ended" in data:
+            # The headline can describe a much later moment than the load's last figures.
+            units[name] = f"{{:g}} at {format_elapsed_time(data['ended'])}"
         body += draw_label(0, 28, units[name].format(values[name]), chart.x - 6, fill="muted")
         amounts = [column[name] for column in columns]
         curves = _draw_curve(chart, columns, amounts, tone, fill=get_tint(tone))
@@ -162,7 +167,8 @@ def _draw_chart(picture: Picture, chart: Chart, name: str, data: Frame) -> None:
         limits = [column["limit"] or None for column in columns]
         curves += _draw_curve(chart, columns, limits, "muted", dash="4 3")
         curves += draw_label(chart.w + 5, 26, "╌ limit", 49, size=12, fill="muted")
-    picture.add(f"value/{name}", 0, chart.y, body, facts=tuple(latest.values()))
+    dates = [constant(format_elapsed_time(data["ended"]))] if "ended" in data else []
+    picture.add(f"value/{name}", 0, chart.y, body, facts=(*latest.values(), *dates))
     picture.add(f"series/{name}", chart.x, chart.y, curves, layer=LINES)
 
 
@@ -283,11 +289,21 @@ def _draw_time_axis(picture: Picture, chart: Chart) -> None:
     picture.add("axis", chart.x, chart.y + chart.h, body)
 
 
+def _draw_end_note(picture: Picture, chart: Chart, data: Frame) -> None:
+    """Say that a stopped load no longer counts the replicas, and how to keep counting them."""
+    note = f"the results end at {format_elapsed_time(data['ended'])}"
+    if data["is_adjustable"] and picture.width >= STACK_BELOW:
+        note += "; to keep measuring, use c.load.set_rate(0) instead of stop()"
+    w = min(measure_text(note, 12) + 10, chart.w)
+    body = draw_rect(0, 0, w, 15, fill="soft") + draw_label(4, 11, note, w - 4, size=12)
+    x, y = chart.x + chart.w - w, chart.y + chart.h - 15
+    picture.add("note/ended", x, y, body, facts=(constant(note),))
+
+
 def _draw_notes(picture: Picture, y: float, data: Frame) -> None:
     """Draw the caveats of the charts, and the main kind of failure or the selected one."""
     w, lines = picture.width, 5 if picture.width < STACK_BELOW else 2
-    ended = f"the results end at {format_elapsed_time(data['ended'])}; " if "ended" in data else ""
-    note = f"{ended}{describe_caveats(data)}answered requests only, not timeouts"
+    note = f"{describe_caveats(data)}answered requests only, not timeouts"
     chart = picture.piece("chart/latency")
     assert chart is not None
     body = draw_label(6, 13, note, chart.w - 8, size=12, fill="muted")

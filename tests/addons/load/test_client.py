@@ -2,6 +2,7 @@
 
 import functools
 import pickle
+import re
 
 import pytest
 
@@ -200,3 +201,33 @@ def test_the_results_of_another_url_are_not_mixed_in(c, stops):
     assert "requests to http://missing/ are left out" in str(stats)
     assert "includes the earlier requests to http://missing/" in str(both)
     assert "missing" not in str(c.load.stats(last=2))
+
+
+@pytest.mark.parametrize(("pause", "after"), [(0, 0), (3, 0), (3, 7.3)])
+def test_a_restarted_load_says_how_to_leave_out_its_earlier_run(c, pause, after):
+    c.load.start(URL, rps=50)
+    c.run(3.5)
+    c.load.set_rate(60)
+    assert "earlier run" not in str(c.load.stats())
+    c.load.stop()
+    c.run(pause)
+    c.load.start(URL, rps=0)
+    assert "its own name=" in str(c.load.stats())
+    c.run(4.2)
+    c.load.stop()
+    c.run(after)
+    both = c.load.stats()
+    last = int(re.search(r"include an earlier run.* last=(\d+)", str(both))[1])
+    latest = c.load.stats(last=last)
+    assert both.requests > 100 and latest.requests == 0 and latest.seconds >= 3
+    assert "earlier run" not in str(latest) and "earlier run" in str(c.load.stats(last=60))
+
+
+def test_tables_say_when_their_latencies_leave_out_timeouts(c):
+    def start(fork, rps):
+        fork.load.start(URL, rps, timeout=0.1)
+
+    for rps, has_timeouts in ((5, False), (5000, True)):
+        runs = c.sweep(start, [rps], 2, measure=lambda fork: fork.load.stats())
+        for table in (runs, runs[0].cluster.load.stats()):
+            assert ("leave out timeouts" in str(table)) == has_timeouts

@@ -140,6 +140,33 @@ def test_losing_one_of_two_dns_pods_fails_no_requests(seed):
     assert c.load.stats().errors == 0
 
 
+@pytest.mark.parametrize("seed", mark_others([3, 0, 1, 2, 4, 5, 6, 7], "sweep", keep=1))
+@pytest.mark.parametrize("node", mark_others(["node-2", "node-1", "node-3"], "sweep", keep=1))
+def test_an_unlucky_lookup_does_not_decide_for_all_requests(seed, node):
+    base = Cluster(3, seed=seed)
+    base.kubectl("create deployment web --image=nginx --replicas=6")
+    base.kubectl("expose deployment web --port=80")
+    base.settle()
+    base.run(5)
+
+    def measure_loss(head_start):
+        c = base.fork()
+        if head_start is None:
+            c.faults.stop_node(node)
+        c.load.start("http://web/", rps=30)
+        if head_start is not None:
+            c.run(head_start)
+            c.faults.stop_node(node)
+        c.run(40)
+        stats = c.load.stats()
+        assert "dns" not in [failure.error for failure in stats.failures], stats
+        return stats.error_rate
+
+    # The fault comes before the first lookup, during it, and during the one that refreshes it.
+    losses = [measure_loss(head_start) for head_start in (None, 0, 11)]
+    assert losses[:2] == [pytest.approx(measure_loss(1), abs=0.06)] * 2
+
+
 def test_headless_services_and_load_balancers(c):
     c.kubectl("expose deployment web --name=all --port=8080 --cluster-ip=None")
     c.kubectl(

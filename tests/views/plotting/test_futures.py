@@ -172,6 +172,15 @@ def test_a_latency_is_charted_by_its_name_in_the_statistics(loaded: Any) -> None
     assert loaded.chart("p95").axes[0].get_ylabel() == "p95 latency (ms)"
 
 
+def test_every_column_is_charted_by_its_own_name(loaded: Any) -> None:
+    pytest.importorskip("matplotlib")
+    assert "pods Ready" in loaded.table()[0]
+    for name in loaded.table()[0][1:]:
+        bars = loaded.chart(name).axes[0].patches
+        numbers = [row[name] for row in loaded.to_records()]
+        assert [bar.get_height() for bar in bars] == pytest.approx(numbers)
+
+
 def test_loads_of_different_lengths_get_a_note(loaded: Any) -> None:
     assert "continued for 4 to 10 s after the change" in str(loaded)
 

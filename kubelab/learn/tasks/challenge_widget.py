@@ -6,7 +6,6 @@ import base64
 import os
 import re
 import shlex
-import sys
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import cached_property, partial
@@ -35,7 +34,7 @@ from kubelab.learn.tasks.session import TaskSession
 from kubelab.learn.workspace import latest, student
 from kubelab.views.core.controls.dispatch import open_journal, remember_place, show_action
 from kubelab.views.core.controls.journal import Action
-from kubelab.views.core.stepping import moves
+from kubelab.views.core.stepping import outcome
 from kubelab.views.core.view import View
 from kubelab.views.core.widgets.task_pane import TaskPane
 from kubelab.views.core.widgets.widget import get_widget_class
@@ -46,7 +45,7 @@ PAGE_LABELS = (
     "check", "check_again", "check_outdated", "test", "hint", "again", "files", "your_answer",
     "more", "edit_files", "step_through", "whole_workbench", "new_file", "file_name", "create_file",
     "no_files", "file_saved", "file_unsaved", "file_unapplied", "apply", "leave_fork",
-    "typing_in_fork", "back_to_task",
+    "typing_in_fork", "back_to_task", "still_changing", "continue_running", "wait_for_timer",
 )  # fmt: skip
 
 
@@ -263,15 +262,8 @@ class Challenge(Renderable):
 
     def _finish_story(self) -> None:
         view = self.view.innermost
-        if view.cluster is not self.cluster:
-            return
-        if view.player.max_events is not None:
-            # The page would not continue a search that it has not asked for. Its budget remains.
-            view.player.max_events = sys.maxsize
-        if view.is_past:
-            view.now()
-        if not moves.is_over(view):
-            view.end()
+        if view.cluster is self.cluster:
+            outcome.finish_story(view)
 
     def _open_failure(self) -> None:
         if failed := next((one for one in self._last_check if not one.holds), None):

@@ -94,10 +94,18 @@ class FolderJournal(Journal):
         return super().run(commands, keeps_failure=keeps_failure, restore_view=restore_view)
 
     def type(
-        self, kind: str, text: str | None, *, in_notebook: bool = False, stops_clock: bool = False
+        self,
+        kind: str,
+        text: str | None,
+        *,
+        in_notebook: bool = False,
+        stops_clock: bool = False,
+        pauses_after: bool = False,
     ) -> None:
         self.load_files(text or "")
-        super().type(kind, text, in_notebook=in_notebook, stops_clock=stops_clock)
+        super().type(
+            kind, text, in_notebook=in_notebook, stops_clock=stops_clock, pauses_after=pauses_after
+        )
 
     def perform(self, kind: str, text: str | None, mode: str = "") -> tuple[str, int]:
         if kind == TASK_FILES:

@@ -165,12 +165,20 @@ class TaskJournal(FolderJournal):
         return super().run(commands, keeps_failure=keeps_failure, restore_view=restore_view)
 
     def type(
-        self, kind: str, text: str | None, *, in_notebook: bool = False, stops_clock: bool = False
+        self,
+        kind: str,
+        text: str | None,
+        *,
+        in_notebook: bool = False,
+        stops_clock: bool = False,
+        pauses_after: bool = False,
     ) -> None:
         if kind == "feed" and self.terminal.is_idle:
             self._require_allowed(text or "")
         self._requests = {}
-        super().type(kind, text, in_notebook=in_notebook, stops_clock=stops_clock)
+        super().type(
+            kind, text, in_notebook=in_notebook, stops_clock=stops_clock, pauses_after=pauses_after
+        )
 
     def enter(self, kind: str, text: str | None) -> None:
         """Handle an input to the terminal widget of `practice`."""

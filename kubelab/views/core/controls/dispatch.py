@@ -5,14 +5,13 @@ from __future__ import annotations
 import json
 import sys
 from collections.abc import Callable
-from contextlib import nullcontext, suppress
+from contextlib import nullcontext
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 from weakref import ref
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.records.actions import has_changes
-from kubelab.sim.running.budget import BudgetSpent
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls import pauses
 from kubelab.views.core.controls.control import (
@@ -27,7 +26,7 @@ from kubelab.views.core.controls.objects import list_selection_controls
 from kubelab.views.core.controls.plain import add_plain_control
 from kubelab.views.core.drawing.picture import Picture, Piece
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP
-from kubelab.views.core.stepping import budgets, moves, search
+from kubelab.views.core.stepping import moves, outcome, search
 from kubelab.views.core.stepping.verdicts import Verdict, find_verdict
 
 if TYPE_CHECKING:
@@ -245,7 +244,7 @@ def run_control(
         if has_changes(view.cluster, start):
             view.position.remember_passed(seen)
         if lacks_player:
-            _run_to_outcome(view)
+            outcome.run_briefly(view)
             _catch_up(view)
     return view, error
 
@@ -265,14 +264,6 @@ def _try_commands(fork: ClusterLike, commands: list[str]) -> bool:
     """Run commands on a fork, and return whether all of them succeed."""
     terminal = get_terminal(fork)
     return not any(run_command(fork, terminal, command)[1] for command in commands)
-
-
-def _run_to_outcome(view: View) -> None:
-    """Let an action take effect, on a page that has no End button."""
-    cluster = view.cluster
-    budget = budgets.create_budget(cluster)
-    with suppress(BudgetSpent), search.batch(cluster), view.player.enforce(budget):
-        search.complete(search.run_until_slow_wait(cluster))
 
 
 def explain_stopped_clock(view: View) -> str:
@@ -295,12 +286,16 @@ def type_input(
     seen, note = player.find_last_seen(), explain_stopped_clock(view)
     before_ns, was_over = view.cluster.world.now, moves.is_over(view)
     was_current = journal.current_cluster is view.cluster
+    pane = view.outermost.task_pane
+    pauses_after = not (has_player or pane is None or pane.has_only_terminal)
 
     def has_paused() -> bool:
         return bool(journal.input_start.ns > before_ns)
 
     with player.looking(lambda: journal.was_look and not has_paused()):
-        journal.type(kind, text, in_notebook=in_notebook, stops_clock=bool(note))
+        journal.type(
+            kind, text, in_notebook=in_notebook, stops_clock=bool(note), pauses_after=pauses_after
+        )
     if not was_current or journal.current_cluster is not view.cluster:
         # The workbench goes along with kubectl, but a single view stays with its cluster.
         view.now()
@@ -326,7 +321,10 @@ def type_input(
         player.pass_to_present(seen, was_over=was_over)
     elif journal.was_look and has_player:
         is_ahead = note_if_ahead(view, start)
-    if not (has_player or verdict):
+    if pauses_after and not verdict and journal.entries[-1].kind == pauses.PAUSE:
+        # Even if the action is the only chapter, the picture goes on to its ending or its wait.
+        player.pass_to_present(None, was_over=False)
+    elif not (has_player or verdict):
         _catch_up(view)
     has_gone_on = journal.entries[-1].has_waited or has_changes(view.cluster, start)
     if note and has_effect and not has_gone_on:

@@ -32,7 +32,15 @@ from kubelab.sim.running import time_skip
 from kubelab.sim.running.history import ExternalInput
 from kubelab.views.core.controls import manifest_files
 from kubelab.views.core.controls.control import Refused, join_command
-from kubelab.views.core.controls.pauses import PAUSE, format_seconds, pace_line, parse_seconds
+from kubelab.views.core.controls.pauses import (
+    JOB_START_SECONDS,
+    PAUSE,
+    TYPING_SECONDS,
+    awaits_command,
+    format_seconds,
+    pace_line,
+    parse_seconds,
+)
 from kubelab.views.core.desk import Click, get_desk
 from kubelab.views.core.stepping import budgets
 
@@ -268,34 +276,69 @@ class Journal:
         return ""
 
     def type(
-        self, kind: str, text: str | None, *, in_notebook: bool = False, stops_clock: bool = False
+        self,
+        kind: str,
+        text: str | None,
+        *,
+        in_notebook: bool = False,
+        stops_clock: bool = False,
+        pauses_after: bool = False,
     ) -> None:
         """Handle a key or a line from the command line, which in a notebook can name its files.
 
-        Time passes before a line, unless the caller `stops_clock`.
+        Time passes before a line, unless the caller `stops_clock`. With `pauses_after`, a change is
+        followed by the next line's pause, as part of the same action.
         """
         session = self.get_session()
         if kind not in KEYBOARD_INPUTS or not self.has_command_line or session is None:
             raise Refused("This view does not accept typed commands.")
 
-        def enter_line() -> None:
-            with pace_line(session, text or "", self.pause, stops_clock=stops_clock):
-                self._copy_named_files(session, text if in_notebook else None)
-                self._perform_within_budget(kind, text)
+        def enter_input() -> None:
+            if kind == "feed":
+                skips_pause = stops_clock or self._has_paused_ahead()
+                with pace_line(session, text or "", self.pause, stops_clock=skips_pause):
+                    self._copy_named_files(session, text if in_notebook else None)
+                    self._perform_within_budget(kind, text)
+            else:
+                self.perform(kind, text)
+            is_complete = pauses_after and awaits_command(session)
+            if is_complete and has_changes(self.current_cluster, self.input_start.events):
+                self.pause(TYPING_SECONDS)
             if note := self._take_busy_note():
                 self.print_output(note)
 
         if kind == "feed" and session.is_idle and (text or "").strip():
             with self._record_action(text or "", None):
-                enter_line()
+                enter_input()
             return
         self.forget_rewound()
-        if kind == "feed":
-            enter_line()
-        else:
-            self.perform(kind, text)
+        enter_input()
         self._forget_look()
         self.on_change()
+
+    def _has_paused_ahead(self) -> bool:
+        """Check whether the next line's pause has already passed, after a change.
+
+        The entries tell, so the answer is also right after Undo and in resumed work.
+        """
+        ns = self.cluster.world.now
+        for entry in reversed(self.entries):
+            if entry.end.ns != ns:
+                # A button has run the cluster since, which has absorbed the pause.
+                return False
+            if entry.kind == PAUSE:
+                return parse_seconds(entry.text) > JOB_START_SECONDS
+            # A `skip` has no pause of its own, so it leaves this one to the command after it.
+            is_skip = (entry.text or "").strip().partition(" ")[0] == "skip"
+            if entry.kind != TASK_FILES and (not is_skip or self.has_sent(entry.start)):
+                return False
+            ns = entry.start.ns
+        return False
+
+    @property
+    def has_changed_cluster(self) -> bool:
+        """Whether any input has changed the cluster, including those of resumed work."""
+        return any(self.has_changes(one.start.inputs, one.end.inputs) for one in self.entries)
 
     @property
     def has_running_clock(self) -> bool:

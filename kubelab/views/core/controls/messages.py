@@ -12,6 +12,7 @@ from kubelab.views.core.controls import dispatch, long_wait
 from kubelab.views.core.controls.cell import format_cell
 from kubelab.views.core.controls.control import Control, Refused, Value
 from kubelab.views.core.controls.journal import Journal, get_journal
+from kubelab.views.core.stepping import outcome
 from kubelab.views.core.widgets.editing import close_editor
 
 if TYPE_CHECKING:
@@ -32,6 +33,9 @@ def on_control(live: LiveView, content: Content) -> None:
     # During a drag, the control that was just drawn saves computing the frame a second time.
     control = view.drawn_controls.get(name) if phase else None
     control = control or dispatch.find_control(view, name)
+    if control and control.run is not None and phase == "open" and _is_in_past_of_task(live):
+        # A form has to offer the present values, or it would overwrite later changes.
+        control = dispatch.find_control(view.now(), name)
     if control is None:
         raise Misuse("That control no longer applies, because the cluster has changed.")
     if phase in ("open", "hint"):
@@ -49,8 +53,17 @@ def on_control(live: LiveView, content: Content) -> None:
     live.reply["used"] = name
 
 
+def _is_in_past_of_task(live: LiveView) -> bool:
+    # The playground's tasks have no pane. They still ask, because old links replay the answer.
+    view = live.view.owner
+    return bool(live.root.task_pane and get_journal(view.cluster).is_task and view.is_past)
+
+
 def run_control(live: LiveView, control: Control, content: Content) -> None:
     value, where = content.get("value", ""), str(content.get("where", ""))
+    if not where and _is_in_past_of_task(live):
+        # Only the present counts in a task, and typed commands go there too.
+        where = dispatch.NOW
     if isinstance(control.run, str) and _begin_long_wait(live, control.run, where):
         return
     owner = live.view.owner
@@ -154,6 +167,14 @@ def _continue_wait(live: LiveView, events: int) -> None:
             live.wait = None
         live.view.owner.now()
     live.refresh()
+
+
+def on_continue(live: LiveView, content: Content) -> None:
+    """Let a task's cluster go on, and record the time that has passed."""
+    view = live.view.owner
+    view.end_preview()
+    with get_journal(view.cluster).deferring_changes():
+        outcome.run_pending(view)
 
 
 def on_complete(live: LiveView, content: Content) -> None:

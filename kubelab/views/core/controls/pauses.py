@@ -5,6 +5,9 @@ A journal records each pause with its length, so these numbers do not affect a r
 Background jobs run during a pause. There is none before a control, `skip` or `settle`, while the
 user steps through a story, or while a question waits for its verdict. Python, magics and a pack's
 scripts have their own timing.
+
+In a task without a player, a change is followed at once by the pause of the next command, so that
+the picture shows its effect. The two commands are as far apart as anywhere else.
 """
 
 from __future__ import annotations
@@ -41,15 +44,19 @@ def format_seconds(ns: int) -> str:
     return f"{ns // SECOND}.{ns % SECOND:09}".rstrip("0").rstrip(".")
 
 
+def awaits_command(session: TerminalLike) -> bool:
+    """Check whether the next line begins a command, in the terminal's shell or a remote one."""
+    return session.prompt not in (None, "> ")
+
+
 @contextmanager
 def pace_line(
     session: TerminalLike, line: str, pause: Callable[[float], None], *, stops_clock: bool
 ) -> Iterator[None]:
     """Let time pass before the block types a line, and afterward for the jobs that it starts."""
-    begins_command = session.prompt not in (None, "> ")
     # `skip 10s` takes exactly ten seconds.
     is_wait = line.strip().partition(" ")[0] in verbs.TIME_USAGE
-    if begins_command and not (is_wait or stops_clock):
+    if awaits_command(session) and not (is_wait or stops_clock):
         pause(TYPING_SECONDS)
     jobs = session.list_jobs()
     yield

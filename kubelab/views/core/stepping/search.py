@@ -131,17 +131,22 @@ def run_until_slow_wait(cluster: ClusterLike) -> Search:
         # A recurring timer, such as a back-off, is neither worth waiting for nor harmful to pass.
         waits = [one for one in list_pending_waits(world) if not one.timer.recurs]
         is_quiet = world.now > max(story.wave_ends_ns, start_ns) + MIN_WAIT_NS
-        if (is_quiet or chapters[-1].kind == WAIT) and all(map(_is_slow, waits)):
+        if (is_quiet or chapters[-1].kind == WAIT) and all(map(is_slow, waits)):
             return
-        # The slow timer of an earlier action may be about to expire.
-        until_ns = world.now + SECOND
-        if any(_is_slow(one) and one.until_ns <= until_ns for one in waits):
+        if find_due_slow_wait(cluster):
             return
-        cluster.history.run_to(until_ns)
+        cluster.history.run_to(world.now + SECOND)
         yield
 
 
-def _is_slow(wait: Wait) -> bool:
+def find_due_slow_wait(cluster: ClusterLike) -> Wait | None:
+    """Return a slow timer that expires within a second, which may be an earlier action's."""
+    world = cluster.world
+    due = (one for one in list_pending_waits(world) if one.until_ns <= world.now + SECOND)
+    return next((one for one in due if is_slow(one) and not one.timer.recurs), None)
+
+
+def is_slow(wait: Wait) -> bool:
     since_ns = wait.hold.since_ns if wait.hold else wait.since_ns
     return wait.until_ns - since_ns > MAX_BRIEF_WAIT_NS + SECOND
 

@@ -56,7 +56,11 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
   // A lesson can name the task's tab, so a button stands for it wherever the tabs are not shown.
   const toTab = button(task.tab_link, () => openBench(false), { class: "kl-to-tab" });
   toTab.hidden = !task.tab_link;
-  const links = make("div", { class: "kl-to-bench" }, toBench, toTab);
+  // The second half of a double click must not press the Wait that has replaced Continue.
+  const proceed = button("", (event) => event.detail < 2 && send({ command: "continue" }));
+  const pendingNote = make("span", { role: "status" });
+  const pending = make("div", { class: "kl-pending" }, pendingNote, proceed);
+  const links = make("div", { class: "kl-to-bench" }, pending, toBench, toTab);
   hint.className = "kl-text-link";
   const bar = make("div", { class: "kl-task-bar" }, title, answer, toFiles, hint, menu, check);
   const text = make("div", { class: "kl-task-text", dir: "auto" }, ...renderTask(task.text));
@@ -265,6 +269,17 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     if (news.alert) reveal(alert);
     if (news.files) reveal(versions.box);
   }
+  function drawPending() {
+    const { time, reason = "" } = head.pending ?? {};
+    const note = head.pending ? labels.still_changing : "";
+    if (pendingNote.textContent !== note) pendingNote.textContent = note;
+    if (!head.pending && document.activeElement === proceed) check.focus({ preventScroll: true });
+    proceed.hidden = !head.pending;
+    proceed.textContent = time
+      ? labels.wait_for_timer.replace("{time}", time)
+      : labels.continue_running;
+    proceed.title = reason;
+  }
   function show(next) {
     const hasLeftMap = head && next.tab !== "map" && head.tab !== next.tab;
     // The fork of a failed check is there to be looked at, which needs no player.
@@ -273,7 +288,9 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     arrange();
     if (hasLeftMap || hasOpenedFork) setLayout("bench");
     drawBar();
-    toBench.hidden = !toTab.hidden && !hasStory();
+    drawPending();
+    // There is room for two rows.
+    toBench.hidden = !toTab.hidden && (!hasStory() || !proceed.hidden);
     toBench.textContent = hasStory() ? labels.step_through : labels.whole_workbench;
     files.setShellIdle(head.console?.prompt === "$ ");
   }

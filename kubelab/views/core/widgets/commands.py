@@ -17,7 +17,7 @@ from kubelab.views.core.controls import dispatch, messages
 from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.exports import images
 from kubelab.views.core.kind import BY_CHAPTER
-from kubelab.views.core.stepping import cursors, moves
+from kubelab.views.core.stepping import cursors, moves, outcome
 from kubelab.views.core.stepping.results import Arrival
 from kubelab.views.core.widgets import actions
 
@@ -33,6 +33,7 @@ METHODS = ("replay", "now", "settle", "pin", "rewind")
 MOVES = (
     *("step", "back", "tick", "finish", "replay", "first", "mine", "jump", "zoom", "now"),
     *("act", "run", "settle", "until", "control", "type", "use", "stroke", "undo", "redo"),
+    "continue",
 )
 
 
@@ -177,6 +178,11 @@ def _on_leave(live: LiveView, content: Content) -> None:
 
 def _on_finish(live: LiveView, content: Content) -> None:
     """Go toward the end of the story. While a search is under way, the page asks again."""
+    if not content.get("has_player", True):
+        # This is a task's Apply, with which the learner has not asked to wait for an expiry.
+        outcome.finish_story(live.view)
+        live.refresh()
+        return
     live.view.end()
     live.reply["resume"] = "finish"
 
@@ -229,6 +235,7 @@ COMMANDS: dict[str, Callable[[LiveView, Content], object]] = {
     "control": messages.on_control,
     "type": messages.on_type,
     "task": _on_task,
+    "continue": messages.on_continue,
     "wait": messages.on_wait,
     "stop": lambda live, _: live.stop_waiting(),
     "check": messages.on_check,

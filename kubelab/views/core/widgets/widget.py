@@ -31,6 +31,7 @@ from kubelab.views.core.drawing.picture import Picture, diff_order, diff_pieces
 from kubelab.views.core.errors import describe_internal_error, is_internal
 from kubelab.views.core.exports import still
 from kubelab.views.core.inspection import causes
+from kubelab.views.core.stepping import outcome
 from kubelab.views.core.widgets import commands, earlier_output, page
 from kubelab.views.core.widgets.bookmark import (
     GONE,
@@ -337,6 +338,8 @@ class LiveView:
         head = {**state["head"], "tables": tables, **self.root.describe_tabs()}
         head["is_waiting"] = self.wait is not None
         head["can_leave"] = self._can_leave()
+        if self.root.task_pane and not self.root.task_pane.has_only_terminal:
+            head["pending"] = self._describe_pending()
         if self.is_earlier and self.bookmark is not None:
             self._shows_gone = self.bookmark.is_gone
             if self.view.owner.cluster is self.root.cluster:
@@ -349,6 +352,14 @@ class LiveView:
                 self.view.cluster, before, head["focus"]
             )
         return head
+
+    def _describe_pending(self) -> dict[str, str] | None:
+        """Describe what the learner's changes have yet to do, unless the cluster is running."""
+        view = self.view.owner
+        if self.wait or view.player.pending or not get_journal(view.cluster).has_changed_cluster:
+            return None
+        with lock_of(view.cluster):
+            return outcome.describe_pending(view)
 
     def hold_picture(self, *, redraws: bool) -> None:
         """Keep the present picture in the saved output until the user acts in the view.

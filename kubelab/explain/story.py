@@ -10,7 +10,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator
 from contextlib import contextmanager
-from itertools import islice, pairwise
+from itertools import pairwise, takewhile
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.apps.reach import ActionReach, AppReach
@@ -38,7 +38,7 @@ from kubelab.explain.readers.milestones import (
     Milestone,
 )
 from kubelab.explain.records import waits
-from kubelab.explain.records.actions import get_action_log, is_action
+from kubelab.explain.records.actions import REQUEST_VERBS, get_action_log, has_changes, is_action
 from kubelab.explain.records.hold_reasons import Telling
 from kubelab.explain.records.holds import get_reason, list_hold_changes
 from kubelab.explain.records.invocations import is_same_invocation
@@ -64,6 +64,8 @@ WATCH_NS = 31 * SECOND
 # A story that forks have prolonged this often ends as it stands.
 MAX_EXTENSIONS = 16
 MAX_CACHED_STORIES = 4
+# A change is followed through the stories of this many requests, and of the last one.
+MAX_CHECKS = 20
 # Chapters that finish together each need a moment of their own, among this many later events.
 SPARE_EVENTS = 12
 
@@ -447,6 +449,32 @@ def find_previous_display(cluster: ClusterLike, event: int) -> int:
     return max(*seen[-1:], *forked, history.created_at, history.hidden_until, cluster.trace.begins)
 
 
+def list_stories_since_change(cluster: ClusterLike, event: int) -> list[Story]:
+    """List an event's story. If it only checks a change, begin with the story of that change.
+
+    A cell checks a change with lookups and requests, in whose stories unfinished work goes on.
+    """
+    log, since = get_action_log(cluster), find_previous_display(cluster, event)
+    actions = log.actions[bisect_right(log.actions, since) : bisect_right(log.actions, event)]
+    others = (one for one in reversed(actions) if log.events[one].verb not in REQUEST_VERBS)
+    start, end = find_story_span(cluster, next(others, event))
+    earlier = []
+    if end < event and has_changes(cluster, start - 1, end):
+        earlier = [one for one in _list_starts(cluster) if start <= one <= event][:-1]
+    return [get_story(cluster, one) for one in (*earlier[:MAX_CHECKS], event)]
+
+
+def is_in_cells_wait(cluster: ClusterLike, event: int) -> bool:
+    """Check whether an event happened while a cell let time pass after one of its actions."""
+    log = get_action_log(cluster)
+    at = bisect_right(log.actions, event)
+    if not at or event <= cluster.history.stepped_until:
+        return False
+    action = log.events[log.actions[at - 1]]
+    end_ns = log.events[log.actions[at]].ns if at < len(log.actions) else cluster.world.now
+    return _has_waited(cluster, action, end_ns)
+
+
 def _adds_next_member(last: Event, event: Event) -> bool:
     return (
         (event.verb == "add_member" or event.detail.get("method") == "member_add")
@@ -455,25 +483,25 @@ def _adds_next_member(last: Event, event: Event) -> bool:
     )
 
 
-def _has_waited(cluster: ClusterLike, last: Event, event: Event) -> bool:
-    """Check whether time has passed between two actions, apart from the boot and from reads."""
-    if event.ns - last.ns <= SAME_STORY_NS:
+def _has_waited(cluster: ClusterLike, last: Event, end_ns: int) -> bool:
+    """Check whether time has passed since an action, apart from the boot and from reads."""
+    if end_ns - last.ns <= SAME_STORY_NS:
         return False
-    start_ns = _find_return_time(cluster.trace, last, event)
-    if event.ns - start_ns > MAX_READING_NS:
+    start_ns = _find_return_time(cluster.trace, last, end_ns)
+    if end_ns - start_ns > MAX_READING_NS:
         return True
     inputs = cluster.history.inputs
-    first, end = (bisect_left(inputs, ns, key=lambda one: one.now) for ns in (start_ns, event.ns))
+    first, end = (bisect_left(inputs, ns, key=lambda one: one.now) for ns in (start_ns, end_ns))
     reads = [one.now for one in inputs[first:end] if one.actor == last.actor]
-    times = [start_ns, *reads, event.ns]
+    times = [start_ns, *reads, end_ns]
     return any(later - earlier > SAME_STORY_NS for earlier, later in pairwise(times))
 
 
-def _find_return_time(trace: Trace, action: Event, following: Event) -> int:
+def _find_return_time(trace: Trace, action: Event, end_ns: int) -> int:
     """Return when the user could go on. A request to a new cluster lasts until it has booted."""
-    if action.verb != "ask" or following.ns - trace[0].ns > BOOT_NS:
+    if action.verb != "ask" or end_ns - trace[0].ns > BOOT_NS:
         return action.ns
-    between = islice(trace.iter_from(action.id), following.id - action.id)
+    between = takewhile(lambda one: one.ns <= end_ns, trace.iter_from(action.id))
     responses = (one for one in between if (one.target, one.verb) == (action.target, "response"))
     return next(responses, action).ns
 
@@ -512,4 +540,4 @@ class StoryStarts:
             return False
         if all(one.detail.get("path", "").endswith("/eviction") for one in (last, event)):
             return event.ns - last.ns > EVICTION_RETRY_NS
-        return _has_waited(cluster, last, event)
+        return _has_waited(cluster, last, event.ns)

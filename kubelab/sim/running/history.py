@@ -70,6 +70,8 @@ class History:
     # The length of the trace whenever the user saw a view or acted in one, in ascending order.
     # The next action begins a story, however little time has passed.
     action_starts: tuple[int, ...] = ()
+    # The length of the trace when the user last moved a view or typed. Cells have run the rest.
+    stepped_until = 0
     # The events after which this history, or one that it descends from, was forked.
     fork_points: frozenset[int] = frozenset()
     # The budget of the waits that may end early, which are a terminal's pauses and watches.
@@ -178,6 +180,10 @@ class History:
         """Record that the first action after an event begins a story. The default is now."""
         size = len(self.world.trace) if after is None else after
         self.action_starts = tuple(sorted({*self.action_starts, size}))
+
+    def note_step(self) -> None:
+        """Record that a button or a typed command has brought the cluster to the present."""
+        self.stepped_until = len(self.world.trace)
 
     def note_continuation(self) -> None:
         """Record that the user goes on from here until the work of earlier actions is over."""
@@ -344,6 +350,7 @@ class History:
         twin.setup_end = self.setup_end
         twin.fork_points = self.fork_points | {len(self.world.trace)}
         twin.inputs, twin.user_waits = self.inputs.fork(), self.user_waits
+        twin.stepped_until = self.stepped_until
         twin.snapshots = list(self.snapshots)
         twin.next_snapshot = self.next_snapshot
         return twin
@@ -396,6 +403,7 @@ class History:
             self.world, self.inputs, self.user_waits = past.world, past.inputs, past.user_waits
             self.snapshots, self.next_snapshot = past.snapshots, past.next_snapshot
             self.action_starts = past.action_starts
+            self.stepped_until = past.stepped_until
             size = len(past.world.trace)
             self.fork_points = frozenset(min(one, size) for one in self.fork_points)
             self.copied, self._recalled_past = 0, None
@@ -407,6 +415,7 @@ class History:
             range(one.start, min(one.stop, size + 1)) for one in self.user_waits if one.start < size
         )
         twin.action_starts = tuple(one for one in self.action_starts if one <= size)
+        twin.stepped_until = min(self.stepped_until, size)
         twin.next_snapshot = twin.snapshots[-1][0] + SNAPSHOT_EVENTS
         return twin
 

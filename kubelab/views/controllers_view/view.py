@@ -25,6 +25,7 @@ from kubelab.views.controllers_view.stops import (
 )
 from kubelab.views.core.arguments import Misuse, require_cluster
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.stepping.tour import list_checked_change
 from kubelab.views.core.view import Kind, View
 
 
@@ -105,4 +106,5 @@ KIND = Kind(
     conclusion=find_concluding_reconciliation,
     retell=retell,
     open_at=focus_on_chapter,
+    list_episodes=list_checked_change,
 )

@@ -117,8 +117,8 @@ class Kind:
     open_at: Callable[[View, Cursor], Cursor] | None = None
     # Returns the stop that describes a moment after the latest stop, if another does so better.
     find_result: Callable[[View, Cursor], int] | None = None
-    # For a picture of one pod, returns the pod with which it shows a chapter.
-    choose_pod: Callable[[ClusterLike, Cursor], str] | None = None
+    # Whether a plain view opens on a fresh message only if that is part of an unfinished story.
+    opens_on_result: bool = False
     # Returns a headline if the story has not touched the view's component or subject.
     aside: Callable[[View], str] | None = None
     # Returns whether a tab passes over a stop, unless it steps by message. While steps pass over

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.moments import warn_about_revisions
-from kubelab.explain.chapters.chapter import ENDING, STEP, Chapters
+from kubelab.explain.chapters.chapter import STEP, Chapters
 from kubelab.explain.past import find_object
 from kubelab.network.podclient import OUTSIDE
 from kubelab.sim.interface import notices
@@ -856,9 +856,6 @@ class View(Nesting, PublicApi):
                     continue
                 text = self._describe_step(cursor, BY_CHAPTER)
                 chapters[index] = chapter._replace(title=text["what"][:-1], why=text["why"])
-            if chapters and chapters[-1].kind == ENDING and self.kind.choose_pod:
-                # On the track, the ending is about whichever pod the picture shows.
-                chapters[-1] = steps.find(len(chapters) - 1).cursor.chapter or chapters[-1]
             return chapters
 
     def _describe_step(self, cursor: Cursor, by: str) -> dict[str, str]:

@@ -3,21 +3,29 @@
 from __future__ import annotations
 
 from kubelab.explain.cut import Cut
+from kubelab.explain.story import Story
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.inspection.etcd_journal import Entry
 from kubelab.views.core.stepping.episodes import Episode
+from kubelab.views.core.stepping.tour import list_checked_change
 from kubelab.views.core.view import View
 from kubelab.views.etcd_view.story_keys import StoryKeys, is_default_scope
 from kubelab.views.etcd_view.subjects import awaits_chain, has_ended_unanswered
 from kubelab.views.etcd_view.woken import describe_receivers
 
 
-def list_episodes(view: View, last: Cursor, with_others: bool) -> list[Episode]:
+def list_episodes(view: View, last: Cursor, with_others: bool) -> list[Episode] | list[Story]:
+    """List the writes, or else the change that the cell has checked with a request."""
+    stories = list_checked_change(view, last, with_others)
+    return _list_writes(view, stories[0].seen if stories else last.event) or stories
+
+
+def _list_writes(view: View, end: int) -> list[Episode]:
     """List the user's writes and refusals, back to a display or to a component's write."""
     if not is_default_scope(view.options):
         return []
-    story = StoryKeys(view.cluster, last.event, view.options)
-    own = story.list_own(Cut(last.event))
+    story = StoryKeys(view.cluster, end, view.options)
+    own = story.list_own(Cut(end))
     if not own or story.has_component_writes() or awaits_chain(story):
         return []
     if _wakes_controller(story, own[-1]) and not has_ended_unanswered(story):

@@ -100,7 +100,8 @@ def _describe_problem(problem: Problem, text: str, ending: Ending | None) -> str
         return title
     if root.subject.kind != "Pod" or root == problem.root_cause:
         details += list_evidence(ending)
-    return Caption(title, join_sentences(details), is_failure=True)
+    # A caption that is marked as a failure would replace a refusal, which no pod explains.
+    return Caption(title, join_sentences(details))
 
 
 def _concerns_pod(trace: Trace, milestone: Milestone, pod: str, node: str) -> bool:

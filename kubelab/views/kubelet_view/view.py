@@ -19,7 +19,8 @@ from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
 from kubelab.api.references import NameOrObject
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP, Chapter
+from kubelab.explain.chapters.chapter import CHAPTER, ENDING, STATE, STEP, Chapter
+from kubelab.explain.chapters.subjects import find_final_pod, is_request_step
 from kubelab.explain.cut import Cut
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
@@ -27,7 +28,7 @@ from kubelab.explain.readers.milestones import WORKLOAD_KINDS
 from kubelab.explain.readers.rejections import describe_no_fit_at
 from kubelab.explain.records.holds import list_holds
 from kubelab.explain.records.outages import Outages
-from kubelab.explain.story import Story, get_story
+from kubelab.explain.story import Story, get_story, list_stories_since_change
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.sim.trace import Trace
@@ -46,6 +47,7 @@ from kubelab.views.core.inspection import health
 from kubelab.views.core.inspection.arrivals import find_arrival, list_kubelet_work
 from kubelab.views.core.inspection.decisions import is_decision
 from kubelab.views.core.inspection.topic import Topic
+from kubelab.views.core.stepping.tour import list_checked_change
 from kubelab.views.core.view import Kind, View
 from kubelab.views.kubelet_view import lives, station, strip
 from kubelab.views.kubelet_view.chapters import describe_pod, is_about_routing, list_pod_chapters
@@ -89,8 +91,9 @@ def kubelet(
 
     Args:
         cluster: The cluster.
-        pod: The pod, as `web`, `shop/web` or `deploy/web`. By default, the view opens on a pod
-            that is in trouble, or else on the newest. Each step shows the pod that it is about.
+        pod: The pod, as `web`, `shop/web` or `deploy/web`. By default, the view opens on the pod
+            that your latest change is about, or else on one that is in trouble, or on the newest.
+            Each step shows the pod that it is about.
         namespace: The namespace of the pod, if its name does not include one.
         by: The size of a step: `message`, `decision`, `chapter` or `outcome`. By default, the
             buttons step by chapter, and `step` by message.
@@ -177,11 +180,12 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     pod = options["pod"]
     if pod is None:
         data["pods"] = _list_pods(cluster, cursor, moment, outages)
+        chosen = choose_pod(cluster, cursor)
         subject = cursor.chapter.subject if cursor.chapter and cursor.shows == CHAPTER else None
-        if subject and subject.kind in (*WORKLOAD_KINDS, "Service", "Node") and not cursor.pod:
+        if subject and subject.kind in (*WORKLOAD_KINDS, "Service", "Node") and not chosen:
             return data | {"without_pods": f"{subject.kind} {subject.key.removeprefix('default/')}"}
-        pod = cursor.pod or next(iter(lives.rank_pods(moment, outages)), "")
-        if pod.startswith("kube-system/") and not (cursor.pod or cursor.focus):
+        pod = chosen or next(iter(lives.rank_pods(moment, outages)), "")
+        if pod.startswith("kube-system/") and not (chosen or cursor.focus):
             # On a new cluster, the only pods so far can be those of the boot.
             told = get_story(cluster, cursor.event).milestones
             if own := [one for one in told if one.subject.kind in WORKLOAD_KINDS]:
@@ -640,15 +644,36 @@ def list_chapters(
 def describe_outcome(cluster: ClusterLike, options: Mapping[str, object]) -> str | Caption:
     """Say how the pod that is shown stands now."""
     event = len(cluster.trace)
-    pod = options["pod"] or options.get("followed_pod")
+    pod = options["pod"] or _find_story_pod(cluster, event)
     if not pod:
         pod = next(iter(lives.rank_pods(cluster.at(event=event), Outages(cluster, event))), "")
     return describe_pod(cluster, str(pod))
 
 
 def choose_pod(cluster: ClusterLike, cursor: Cursor) -> str:
-    """Return a pod of what a chapter is about. An ending stays with the pod that was followed."""
-    return cursor.pod if cursor.is_ending and cursor.pod else Topic(cluster, cursor).story_pod
+    """Return a pod of what a chapter is about. A summary has the pod that the steps lead to."""
+    if cursor.is_ending or (cursor.shows == STATE and not (cursor.chapter or cursor.pod)):
+        return _find_story_pod(cluster, cursor.event)
+    return Topic(cluster, cursor).story_pod if cursor.chapter else cursor.pod
+
+
+def _find_story_pod(cluster: ClusterLike, event: int) -> str:
+    """Return the pod that the steps have followed up to an event, or an empty string."""
+    stories = list_stories_since_change(cluster, event)
+    # The steps that set up an incident would give its cause away.
+    if stories[0].start <= cluster.history.hidden_until:
+        return ""
+    told = (one for story in stories for one in list_chapters(cluster, story, {"pod": None}))
+    chapters = [one for one in told if one.start <= event]
+    if len(stories) > 1:
+        # The ending is that of a request, which has only checked the change.
+        chapters = [
+            one for one in chapters if one.kind != ENDING and not is_request_step(cluster, one)
+        ]
+    if not chapters:
+        return ""
+    last = Cursor(min(event, stories[0].seen), 0, shows=STATE, chapter=chapters[-1])
+    return find_final_pod(cluster, chapters, event) or Topic(cluster, last).story_pod
 
 
 def on_click(view: View, kind: str, name: str) -> bool:
@@ -677,5 +702,6 @@ KIND = Kind(
     outage=health.describe_node,
     retell=list_chapters,
     answer=describe_outcome,
-    choose_pod=choose_pod,
+    opens_on_result=True,
+    list_episodes=list_checked_change,
 )

@@ -44,6 +44,7 @@ from kubelab.views.core.drawing.workload_colors import WorkloadColors, get_workl
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection.facts import list_other_owners
 from kubelab.views.core.stepping.stop_filter import StatefulFilter
+from kubelab.views.core.stepping.tour import list_checked_change
 from kubelab.views.core.view import Kind, View
 from kubelab.views.owners_view import acting, hints, places, tree, trial, writes
 
@@ -716,4 +717,5 @@ KIND = Kind(
     use=trial.handle_input,
     before=build_frame_before_step,
     summarizes=True,
+    list_episodes=list_checked_change,
 )

@@ -38,6 +38,7 @@ from kubelab.views.core.kind import BY_CHAPTER, Side
 from kubelab.views.core.stepping import cursors
 from kubelab.views.core.stepping.results import Arrival
 from kubelab.views.core.stepping.stop_filter import StatefulFilter
+from kubelab.views.core.stepping.tour import list_checked_change
 from kubelab.views.core.view import Kind, View
 from kubelab.views.etcd_members import ANY_MEMBER, COLORS, DEMO_KEY, Members
 from kubelab.views.raft_view import drawing, motion
@@ -486,4 +487,5 @@ KIND = Kind(
     pace=motion.get_pace,
     sweep=sweeps.MEMBER_COUNT,
     before=build_frame_before_step,
+    list_episodes=list_checked_change,
 )

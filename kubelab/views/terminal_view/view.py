@@ -164,6 +164,8 @@ def _record(
     journal: Journal, message: Mapping[str, object], start: Mark, *, has_ended: bool
 ) -> None:
     """Record what a message did, so that the work can be graded."""
+    if len(journal.cluster.trace) > start.events:
+        journal.cluster.history.note_step()
     kind = str(message.get("type"))
     if kind in KEYBOARD_INPUTS:
         text = str(message.get("text", "")) if kind in ("line", "save") else None

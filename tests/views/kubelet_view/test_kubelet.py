@@ -331,11 +331,15 @@ def test_termination_counts_down_the_grace_period(cluster, check_picture):
 
 
 @pytest.mark.slow
-def test_without_a_choice_the_view_follows_the_pod_in_trouble(cluster):
+def test_without_a_choice_the_view_follows_the_storys_pod_or_else_one_in_trouble(cluster):
     cluster.kubectl("run healthy --image=nginx")
     cluster.run(8)
     view = views.kubelet(cluster, by="chapter")
-    assert view.frame["pod"] == "default/web" and "web" in view.told
+    assert view.frame["pod"] == "default/healthy" and "healthy" in view.told
+    other = cluster.fork()
+    other.kubectl("create configmap notes")
+    other.run(1)
+    assert views.kubelet(other).frame["pod"] == "default/web"
     # An earlier problem does not take over the ending of another pod's story.
     assert view.step(9).frame["pod"] == "default/healthy" and "healthy is Ready" in view.told
     assert view.use("pod", "web").frame["pod"] == "default/web"

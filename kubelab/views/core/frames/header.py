@@ -96,7 +96,7 @@ def build_header(
         sentence, story = out["sentence"], get_story(cluster, cursor.event)
         is_first = cursor.shows == CHAPTER and view.is_present and not out["chapters"]["at"]
         if is_first and "tone" not in sentence:
-            sentence["why"] = PRESS_STEP
+            sentence["why"] = f"{sentence['why']} {PRESS_STEP}".strip()
         elif (
             cursor.shows == STATE
             and "details" not in sentence
@@ -146,6 +146,7 @@ def _describe_buttons(view: View, track: dict[str, Sized] | None) -> dict[str, b
     can_replay = can_start_over and (has_steps or view.player.has_moved)
     is_finished = can_replay and moves.shows_outcome(view)
     is_at_end = is_finished or (can_replay and moves.opens_on_answer(view))
+    is_at_end = is_at_end or moves.opens_midway(view)
     return {
         "can_start_over": can_start_over,
         "is_at_end": is_at_end,

@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.control_plane.controllers.narration import ACTORS
-from kubelab.explain.chapters.chapter import CHAPTER, ENDING, STEP, WAIT, Chapter
+from kubelab.explain.chapters.chapter import CHANGE, CHAPTER, ENDING, STEP, WAIT, Chapter
 from kubelab.explain.chapters.grouping import MAX_TOLD_WORKLOADS
 from kubelab.explain.endings.record import Rank
 from kubelab.explain.endings.traffic import are_failures_outdated, is_own_outage, measure_traffic
@@ -241,6 +241,12 @@ def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
         if countdown and len(why) > MAX_REASON_LENGTH:
             why = join_sentences([cause, countdown])
         return Headline(to_upper(title), why)
+    changes = [one for one in (*story.outline.chapters, last) if one and one.kind == CHANGE]
+    if changes and moves.opens_midway(view):
+        # The counts of a cluster that is healthy for the moment say nothing about the cell.
+        news = max(changes, key=lambda one: one.end)
+        why = join_sentences([news.why, countdown])
+        return Headline(news.title, why, is_failure=news.is_failure)
     when = "Earlier," if is_over else "Latest:"
     why = f"{when} {to_lower(latest)}." if 0 < len(latest) < MAX_REASON_LENGTH else ""
     return Headline(to_upper(summary.counts), why)

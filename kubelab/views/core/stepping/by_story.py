@@ -24,7 +24,7 @@ MAX_SKIPPED_CHAPTERS = 40
 
 def list_chapters(view: View, cursor: Cursor) -> list[Chapter]:
     """Return all known chapters of the story that a cursor is in."""
-    return projection.tell(view, get_story(view.cluster, cursor.event), cursor.pod)
+    return projection.tell(view, get_story(view.cluster, cursor.event))
 
 
 def arrive(view: View, story: Story, index: int) -> Arrival:

@@ -13,15 +13,16 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, NamedTuple
 
-from kubelab.explain.chapters.chapter import ENDING, STATE, STEP, WAIT, Chapter
+from kubelab.explain.chapters.chapter import CHANGE, ENDING, REPEAT, STATE, STEP, WAIT, Chapter
 from kubelab.explain.records.actions import (
     get_action_log,
     has_actions,
     is_direct_etcd_write,
     is_user_action,
 )
-from kubelab.explain.story import get_story
+from kubelab.explain.story import Story, get_story, is_in_cells_wait, list_stories_since_change
 from kubelab.views.core.arguments import Misuse, require_integer
+from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.stepping import by_stage, by_stop, by_story, cursors, projection, search
@@ -178,6 +179,26 @@ def opens_on_answer(view: View) -> bool:
     return is_last and by_stage.read_stages(view, stop).is_answer
 
 
+def opens_midway(view: View) -> bool:
+    """Check whether an output opens after its cell has waited while components acted."""
+    cluster, player = view.cluster, view.player
+    if player.has_moved or view.position.is_stepping or view.by != BY_CHAPTER or view.is_preview:
+        return False
+    if not (view.is_present and can_start_over(view)) or get_journal(cluster).has_running_clock:
+        return False
+    stories = list_stories_since_change(cluster, len(cluster.trace))
+    has_steps = any(one.end >= stories[0].start for one in list_steps(view).chapters)
+    return has_steps and any(_was_awaited(view, one) for one in stories)
+
+
+def _was_awaited(view: View, story: Story) -> bool:
+    told = [*story.outline.chapters, *projection.retell(view, story)]
+    work = [one.end for one in told if one.kind in (CHANGE, REPEAT)]
+    # A view's own chapters can begin in an earlier story, but a new fault has yet to take effect.
+    has_begun = any(one >= story.start for one in work)
+    return has_begun and any(is_in_cells_wait(view.cluster, one) for one in work)
+
+
 def can_continue(view: View) -> bool:
     """Check whether Step runs the cluster even after the story's ending."""
     ends_with_story = view.player.button_size.by == BY_CHAPTER or view.follows_story
@@ -201,6 +222,8 @@ def locate(view: View) -> tuple[list[Chapter], int]:
 
     The index is one past the end if the view is in a chapter that has no name yet.
     """
+    if seen := view.player.tour.list_seen_chapters():
+        return seen, projection.find_index(view, seen, view.cursor, by_story.get_order(view.cursor))
     index = view.player.tour.find_index()
     return view.player.stepper.locate() if index is None else (list_steps(view).chapters, index)
 
@@ -213,6 +236,8 @@ def list_seen_steps(view: View) -> Steps:
 
 def list_track(view: View) -> Steps:
     """List the steps that the time track shows."""
+    if seen := view.player.tour.list_seen_chapters():
+        return list_steps(view)._replace(chapters=seen)
     if view.player.tour.find_index() is None:
         return Steps(view.player.stepper.locate()[0], view.player.stepper.find_chapter)
     return list_steps(view)

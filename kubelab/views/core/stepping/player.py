@@ -176,6 +176,7 @@ class Player:
             self.is_fresh = False
             yield
             self.has_moved = True
+            view.cluster.history.note_step()
             if view.game is not None and not keeps_quiz:
                 view.game.begin(view)
             view.desk.on_view_moved(view)

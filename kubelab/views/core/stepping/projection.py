@@ -30,18 +30,18 @@ def retell(view: View, story: Story) -> list[Chapter]:
     return story.list_chapters(view.cluster)
 
 
-def tell(view: View, story: Story, pod: str) -> list[Chapter]:
+def tell(view: View, story: Story) -> list[Chapter]:
     """Like `retell`, but with the view's own answer as the title of the ending."""
-    return [_answer(view, story, chapter, pod) for chapter in retell(view, story)]
+    return [_answer(view, story, chapter) for chapter in retell(view, story)]
 
 
-def _answer(view: View, story: Story, chapter: Chapter, pod: str) -> Chapter:
+def _answer(view: View, story: Story, chapter: Chapter) -> Chapter:
     if chapter.kind != ENDING or view.kind.answer is None:
         return chapter
-    title = view.kind.answer(view.cluster, {**view.options, "followed_pod": pod})
+    title = view.kind.answer(view.cluster, view.options)
     is_result = is_refusal(chapter) or is_verdict(chapter)
-    # A failure explains a refusal, such as a stale write, unless it is that of an unrelated pod.
-    is_explained = isinstance(title, Caption) and title.is_failure and not view.kind.choose_pod
+    # A failure explains a refusal, such as a stale write.
+    is_explained = isinstance(title, Caption) and title.is_failure
     if is_result and not is_explained and view.follows_story and not view.desk.experiment:
         return chapter
     if isinstance(title, Caption):
@@ -73,14 +73,22 @@ def project(view: View, shared: Cursor) -> Cursor:
         return _project_event(view, shared)
     if shared.shows == STATE and not (shared.chapter or shared.pod):
         cursor = cursors.at_event(view, shared.event)
-        # A picture of one pod can end on a message that is still fresh, but tells no result.
-        has_summary = view.kind.summarizes or (view.is_plain and view.kind.choose_pod)
-        if has_summary and cursor.shows == STEP and _has_finished(view, shared.event):
+        if cursor.shows == STEP and _prefers_summary(view, cursor):
             cursor = cursor._replace(shows=STATE)
         return cursor._replace(ns=shared.ns) if cursor.shows == STATE else cursor
     if view.kind.retell:
         shared = _match_own_chapter(view, shared)
     return add_focus(view, shared)
+
+
+def _prefers_summary(view: View, cursor: Cursor) -> bool:
+    """Check whether a view shows the state, although its latest message is still fresh."""
+    if not (view.is_plain and view.kind.opens_on_result):
+        return view.kind.summarizes and _has_finished(view, cursor.event)
+    story, focus = get_story(view.cluster, cursor.event), cursor.focus
+    if focus and (focus < story.start or not story.includes(view.cluster.trace[focus - 1])):
+        return True
+    return _has_finished(view, cursor.event)
 
 
 def _has_finished(view: View, event: int) -> bool:
@@ -100,8 +108,10 @@ def project_position(view: View, position: Position) -> Cursor:
     shared, story = position.find_chapter_cursor(), position.story
     cursor, chapters = project(view, shared), story.outline.chapters
     is_older = cursor.shows == STEP and cursor.focus < story.start
-    if view.kind.stages and is_older and chapters and not shared.chapter and retell(view, story):
+    if view.kind.stages and is_older and chapters and not shared.is_ending and retell(view, story):
         # The story has yet to reach the view, so an earlier decision or lookup would mislead.
+        if shared.chapter:
+            return shared
         return shared._replace(focus=0, chapter=chapters[-1], shows=CHAPTER)
     return cursor
 
@@ -133,11 +143,9 @@ def _match_own_chapter(view: View, shared: Cursor) -> Cursor:
 
 def add_focus(view: View, cursor: Cursor) -> Cursor:
     """Complete a cursor in the story with the stop of the view that belongs to it."""
-    if cursor.chapter and view.kind.choose_pod:
-        cursor = cursor._replace(pod=view.kind.choose_pod(view.cluster, cursor))
     if cursor.chapter and cursor.is_ending:
         story = get_story(view.cluster, cursor.event)
-        cursor = cursor._replace(chapter=_answer(view, story, cursor.chapter, cursor.pod))
+        cursor = cursor._replace(chapter=_answer(view, story, cursor.chapter))
     if view.kind.open_at:
         return view.kind.open_at(view, cursor)
     stop = _find_subject_stop(view, cursor) or _find_last_stop(view, cursor)

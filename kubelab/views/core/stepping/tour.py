@@ -13,9 +13,16 @@ from heapq import merge
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.explain.chapters.chapter import ACTION, CHANGE, ENDING, STATE, STEP, Chapter
+from kubelab.explain.chapters.subjects import is_request_step
 from kubelab.explain.records.actions import REQUEST_VERBS, get_action_log, has_actions
 from kubelab.explain.sentences import to_lower
-from kubelab.explain.story import Story, find_previous_display, find_story_span, get_story
+from kubelab.explain.story import (
+    Story,
+    find_previous_display,
+    find_story_span,
+    get_story,
+    list_stories_since_change,
+)
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.frames.words import plural
@@ -83,6 +90,14 @@ class Tour:
         is_summary = self.view.player.shared.shows == STATE and not self.view.kind.stages
         return len(places) - 1 if places and is_summary and self.view.is_present else None
 
+    def list_seen_chapters(self) -> list[Chapter]:
+        """List a checked change's chapters so far, while the user steps on into its future."""
+        view, position = self.view, self.view.position
+        if view.kind.stages or not (view.kind.list_episodes and position.hides_chapters):
+            return []
+        steps = self.steps if list_checked_change(view, position.furthest or view.cursor) else []
+        return [one.chapter for one in steps if position.has_seen(one.chapter)]
+
     def covers_view(self) -> bool:
         """Check whether there is a tour, and the view has not gone back to an earlier output."""
         if not self.steps:
@@ -123,6 +138,14 @@ def is_exercise(view: View) -> bool:
     return bool(view.cluster.history.hides_causes or get_journal(view.cluster).is_task)
 
 
+def list_checked_change(view: View, last: Cursor, with_others: bool = True) -> list[Story]:
+    """List the change that a cell has checked with a request, for a view that draws no requests."""
+    if view.is_tab or not view.is_plain:
+        return []
+    stories = list_stories_since_change(view.cluster, last.event)
+    return stories if len(stories) > 1 else []
+
+
 def _can_tour(view: View) -> bool:
     kind, cluster = view.kind, view.cluster
     if kind.list_episodes is None or view.by != BY_CHAPTER or view.is_preview:
@@ -130,7 +153,7 @@ def _can_tour(view: View) -> bool:
     if view.is_tab and view.follows_story:
         return False
     # A view that can send a request of its own still replays those that the user has sent.
-    if not (kind.action or (kind.is_general and kind.is_general(view.options))):
+    if kind.has_stages_of_story and not (kind.is_general and kind.is_general(view.options)):
         return False
     if is_exercise(view):
         return False
@@ -148,6 +171,8 @@ def _build_steps(view: View, chosen: Arrival | None) -> list[Step]:
     assert view.kind.list_episodes is not None
     last = chosen or _find_opening(view)
     listed = view.kind.list_episodes(view, last.cursor, chosen is None)
+    if not view.kind.stages and (stories := [one for one in listed if isinstance(one, Story)]):
+        return _list_change_steps(view, stories, last)
     steps = _list_steps(view, listed, last.cursor, has_stories=chosen is None) if listed else []
     if not steps:
         return []
@@ -157,6 +182,19 @@ def _build_steps(view: View, chosen: Arrival | None) -> list[Step]:
     event = last.cursor.event
     result = Chapter("Result", "Result", CHANGE, event, event, view.cluster.trace[event - 1].ns)
     return [*steps, Step(last.cursor.chapter or result, last)]
+
+
+def _list_change_steps(view: View, stories: list[Story], last: Arrival) -> list[Step]:
+    """Join the chapters of a checked change. Of the requests, only the last step remains."""
+    told = (step for one in stories for step in _list_story_steps(view, one, (), last.cursor))
+    # A view's own chapters can span several stories, each of which then lists them.
+    steps = list({one.chapter.position: one for one in told}.values())
+    tail, own = last.cursor.chapter, projection.retell(view, stories[-1])
+    # Not every view tells a wait.
+    if tail and own and own[-1].kind == tail.kind:
+        steps.append(Step(tail, last))
+    kept = [one for one in steps[:-1] if not is_request_step(view.cluster, one.chapter)]
+    return kept + steps[-1:]
 
 
 def _list_steps(

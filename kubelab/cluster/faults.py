@@ -17,7 +17,7 @@ from kubelab.control_plane.etcd.status import is_announced
 from kubelab.node.kubelet.hollow.imported_nodes import ImportedNodes
 from kubelab.sim import faults
 from kubelab.sim.faults import LinkFaultInjector, LinkFaults
-from kubelab.sim.interface import arguments
+from kubelab.sim.interface import arguments, notices
 from kubelab.sim.kernel import World, to_datetime
 from kubelab.sim.links import OUTSIDE, get_role
 from kubelab.sim.records.reasons import Subject
@@ -432,6 +432,9 @@ class Faults(LinkFaults):
                 )
             )
         self._inject_fault("partition", tuple(resolved))
+        notice = faults.describe_replacement(self._cluster.trace[-1])
+        if notice and notices.is_called_by_user():
+            self._cluster.caches.of(notices.Notices).show("partition", notice)
 
     def _resolve_group(self, group: Iterable[str]) -> tuple[str, ...]:
         members: list[str] = []

@@ -14,7 +14,7 @@ from typing import Any
 
 from kubelab.sim.interface import arguments
 from kubelab.sim.interface.public import PublicApi
-from kubelab.sim.kernel import SECOND, Component
+from kubelab.sim.kernel import SECOND, Component, Event
 
 
 class LinkFaultInjector(Component):
@@ -65,6 +65,15 @@ class LinkFaultInjector(Component):
         """Expire a member's election timer."""
         self.note(member=name)
         self.send(name, "campaign_now")
+
+
+def describe_replacement(partition: Event) -> str:
+    """Return a notice if a partition has reconnected what an earlier one had separated."""
+    if "reconnects" not in partition.detail:
+        return ""
+    return (
+        "This partition replaces the previous one. To keep both, name everything in one partition."
+    )
 
 
 def get_group_names(group: str | Iterable[str]) -> list[str]:

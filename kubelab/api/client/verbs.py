@@ -9,6 +9,8 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
+from kubelab.sim.faults import describe_replacement
+
 # The verbs that change a cluster, with their arguments.
 USAGE = {
     "stop": "COMPONENT",
@@ -87,8 +89,11 @@ def _parse_node_options(words: Sequence[str]) -> dict[str, str]:
     return options
 
 
-def run_verb(cluster: Any, verb: str, words: Sequence[str], stdin: str = "") -> None:
-    """Run a verb on a cluster or a standalone etcd. Raises ValueError for a bad argument."""
+def run_verb(cluster: Any, verb: str, words: Sequence[str], stdin: str = "") -> str:
+    """Run a verb on a cluster or a standalone etcd, and return a notice for the user, if any.
+
+    Raises ValueError for a bad argument.
+    """
     usage = (USAGE | TIME_USAGE)[verb]
     words = [" ".join(words)] if verb == "skip" and words else words
     least, most = _count_arguments(usage)
@@ -98,6 +103,7 @@ def run_verb(cluster: Any, verb: str, words: Sequence[str], stdin: str = "") -> 
         _dispatch(cluster, verb, words, stdin)
     except TypeError as error:
         raise ValueError(str(error)) from None
+    return describe_replacement(cluster.trace[-1]) if verb == "partition" else ""
 
 
 def _dispatch(cluster: Any, verb: str, words: Sequence[str], stdin: str) -> None:

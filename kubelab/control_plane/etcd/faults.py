@@ -16,7 +16,7 @@ from kubelab.control_plane.etcd.server.member import Member
 from kubelab.control_plane.etcd.status import is_announced
 from kubelab.sim import faults, narration
 from kubelab.sim.faults import LinkFaultInjector, LinkFaults
-from kubelab.sim.interface import arguments
+from kubelab.sim.interface import arguments, notices
 from kubelab.sim.kernel import Event
 
 if TYPE_CHECKING:
@@ -95,6 +95,9 @@ class EtcdFaults(LinkFaults):
         )
         faults.check_groups(member_groups)
         self._inject_fault("partition", member_groups)
+        notice = faults.describe_replacement(self._cluster.trace[-1])
+        if notice and notices.is_called_by_user():
+            self._cluster.caches.of(notices.Notices).show("partition", notice)
 
     def drop(self, sender: str, target: str, share: float = 1.0, **more: float) -> None:
         """Make a link unreliable, as `LinkFaults.drop` does. The fault is active when the call

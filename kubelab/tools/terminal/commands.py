@@ -120,7 +120,8 @@ def run_verb(name: str, script: Script, args: list[str]) -> Any:
     computer = get_computer(script)
     start_ns, size = computer.elapsed_ns, len(computer.cluster.trace)
     try:
-        verbs.run_verb(computer.cluster, name, args, stdin)
+        if notice := verbs.run_verb(computer.cluster, name, args, stdin):
+            script.write(f"{notice}\n")
         if name in verbs.TIME_USAGE:
             computer.waited_ns += computer.elapsed_ns - start_ns
             computer.cluster.history.note_wait(size)

@@ -750,7 +750,6 @@ def _run_without_terminal(store: ClusterLike, command: str) -> tuple[str, int]:
 
         return run_line(store.history, command)
     try:
-        verbs.run_verb(store, verb, words)
+        return verbs.run_verb(store, verb, words), 0
     except ValueError as error:
         return f"{verb}: {error}", 1
-    return "", 0

@@ -13,6 +13,7 @@ from itertools import groupby, takewhile
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.etcd_events import changes_keys
+from kubelab.explain import replication
 from kubelab.explain.captions import Caption
 from kubelab.explain.chapters.chapter import ACTION, CHANGE, ENDING, Chapter
 from kubelab.explain.chapters.outline import MAX_CHAPTERS
@@ -35,6 +36,8 @@ OUTCOMES = (COMMIT, RESULT, FAILURE)
 ROLE_STEPS = {"pre-candidate": TIMEOUT, "candidate": CANDIDACY, "leader": ELECTION}
 FAULT_LABELS = {"spoil": "Bad link", "wake": "Your timeout"}
 MAX_VALUE_LENGTH = 30
+# How far after a commit to look for its response.
+MAX_REPLY_EVENTS = 200
 
 
 def classify(event: Event) -> str:
@@ -180,9 +183,22 @@ def _describe_failure(cluster: ClusterLike, event: Event) -> Caption:
         return Caption(f"Your {noun} fails", f"{event.actor} answers: {error}.", is_failure=True)
     member = call.detail.get("member", event.actor)
     why = f"{member} gets no confirmation from a majority in time."
-    may_commit = " The write may still be committed later." * (noun == "write")
+    may_commit = " The write may still take effect later." * (noun == "write")
     title = f"Your {noun} times out on {member}, without a result"
     return Caption(title, why + may_commit, is_failure=True)
+
+
+def _find_reply(cluster: ClusterLike, commit: Event) -> Event | None:
+    """Return the response that the API server gets for a replicated write."""
+    trace, call = cluster.trace, commit.detail.get("call_event")
+    if "index" not in commit.detail or commit.detail.get("author") != "you":
+        return None
+    for number in range(commit.id, min(commit.id + MAX_REPLY_EVENTS, len(trace))):
+        event = trace[number]
+        if event.verb == "answered" and event.target == commit.detail["client"] and event.cause:
+            if trace[event.cause - 1].detail.get("call_event") == call:
+                return event
+    return None
 
 
 def _find_new_leader(steps: Sequence[Event]) -> str:
@@ -223,6 +239,9 @@ def list_chapters(cluster: ClusterLike, story: Story) -> list[Chapter]:
     steps = [one for one in steps if classify(one) != CANDIDACY]
     runs = groupby(steps, lambda one: one.id if one.actor.startswith("you") else classify(one))
     chapters = [_build_chapter(cluster, list(run)) for _, run in runs][-MAX_CHAPTERS:]
+    # A write through the API server has no step before its commit, which may never come.
+    events = [story.start, story.seen, *(one.id for one in steps)]
+    chapters = _add_replication(cluster, chapters, min(events), max(events))
     latest = get_story(cluster, size).list_chapters(cluster) if after == len(firsts) else []
     if latest and latest[-1].kind == ENDING:
         title, why, is_failure = conclude(cluster)
@@ -233,6 +252,24 @@ def list_chapters(cluster: ClusterLike, story: Story) -> list[Chapter]:
     return chapters
 
 
+def _add_replication(
+    cluster: ClusterLike, chapters: list[Chapter], start: int, end: int
+) -> list[Chapter]:
+    by_end = {one.end: one for one in chapters}
+    for chapter in replication.list_chapters(cluster, start, end):
+        own = by_end.setdefault(chapter.end, chapter)
+        if own.kind == ACTION:
+            # The leader appends a request as it arrives, so one chapter tells both.
+            by_end[own.end] = own._replace(title=chapter.title, why=own.why or chapter.why)
+    return [by_end[event] for event in sorted(by_end)]
+
+
+def find_result(cluster: ClusterLike) -> int:
+    """Return the event at which the user's latest request got its result, or 0."""
+    steps = reversed(list_recent_steps(cluster, len(cluster.trace)))
+    return next((one.id for one in steps if classify(one) in OUTCOMES), 0)
+
+
 def _build_chapter(cluster: ClusterLike, steps: list[Event]) -> Chapter:
     event = steps[-1]
     label = step = classify(event)
@@ -241,6 +278,11 @@ def _build_chapter(cluster: ClusterLike, steps: list[Event]) -> Chapter:
     elif event.actor == USER_CLIENT and event.verb in CALLS:
         label = f"Your {CALLS[event.verb]}"
     caption = describe_step(cluster, event) or Caption(cluster.tell(event).rstrip("."))
+    if step == REQUEST and "forwarded" in event.detail and not caption.why:
+        caption = caption._replace(why="Only the leader can add an entry to the log.")
+    if step == COMMIT and (reply := _find_reply(cluster, event)):
+        title = f"{caption.title}, and {reply.actor} answers the API server"
+        event, caption = reply, caption._replace(title=title)
     kind = ACTION if step in (FAULT, REQUEST) else CHANGE
     chapter = Chapter(caption.title, label, kind, steps[0].id, event.id, event.ns, caption.why)
     return chapter._replace(actor=event.target, is_failure=caption.is_failure)

@@ -314,7 +314,8 @@ def _add_messages(picture: Picture, data: dict[str, Any], layout: Layout) -> Non
     messages = [one for one in (data["message"], data["message"]["dropped"]) if one and one["from"]]
     client = picture.piece("client") or picture.piece("caller")
     taken: dict[float, float] = {}
-    for beat, message in enumerate(messages, 1):
+    # The copies of an entry leave together, so they share a lane.
+    for beat, message in [*((1, one) for one in data["copies"]), *enumerate(messages, 1)]:
         names = message["from"], message["receiver"]["value"]
         source, target = (picture.piece(name) if name in layout.rows else client for name in names)
         if source is None or target is None or source is target:

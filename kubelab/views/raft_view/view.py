@@ -15,8 +15,9 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain import raft as story
+from kubelab.explain import replication
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapters.chapter import STATE, STEP
+from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP
 from kubelab.explain.past import inspect_at
 from kubelab.explain.records.actions import has_actions
 from kubelab.sim.interface.plurals import join_names
@@ -153,12 +154,15 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     """Return the members, their logs, and whether they have a quorum."""
     event = cluster.trace[cursor.focus - 1] if cursor.focus else None
     caption = story.describe_step(cluster, event) if event else None
+    if cursor.shows == CHAPTER and (chapter := cursor.chapter) and chapter.why:
+        caption = Caption(chapter.title, chapter.why, chapter.is_failure)
     if cursor.shows == STATE and cursor.event == len(cluster.trace):
         caption = story.conclude(cluster)
     is_playing = bool(cursor.ns) and cursor.shows == STEP
     message = None
     if event and cursor.shows != STATE and not is_playing and _involves_etcd(event):
         message = _describe_message(cluster, event)
+    events = [*_list_other_copies(cluster, cursor), event] if event and message else []
     data = _describe_members(cluster, cursor.event)
     if event is not None and event.target == "faults" and cursor.event == cursor.focus:
         data |= _forget_roles(data, event.detail.get("started", ()))
@@ -178,12 +182,22 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         ],
         "focus": cursor.focus,
         "message": message,
-        "new": _find_new_entries(event) if event and message else {},
+        "copies": [_describe_message(cluster, one) for one in events[:-1]],
+        "new": {name: new for one in events for name, new in _find_new_entries(one).items()},
+        "result_event": story.find_result(cluster),
         "was": _describe_members(cluster, cursor.since) if is_animated else None,
         "stand_in": get_stand_in_name(cluster, "raft", cursor.event),
         "explains": True,
         "caption": caption and list(caption),
     }
+
+
+def _list_other_copies(cluster: ClusterLike, cursor: Cursor) -> list[Event]:
+    """Return the copies that reach other followers in the same chapter as the focused one."""
+    chapter, part = cursor.chapter, replication.classify(cluster.trace[cursor.focus - 1])
+    if chapter is None or part != replication.COPY:
+        return []
+    return replication.list_events(cluster, chapter.start, cursor.focus - 1, part)
 
 
 def _describe_members(cluster: ClusterLike, event: int) -> dict[str, Any]:
@@ -241,6 +255,8 @@ def _find_new_entries(event: Event) -> dict[str, list[int]]:
     index, count = event.detail.get("index", 0), event.detail.get("entries")
     if event.verb == "append_entries" and count and "declined" not in event.detail:
         return {event.target: list(range(index + 1, index + count + 1))}
+    if replication.classify(event):
+        return {event.target: [event.detail["user_entry"]]}
     return {event.target: [index]} if index and event.verb in ("apply", *story.CALLS) else {}
 
 
@@ -471,6 +487,13 @@ def split_by_line(
     return [name for name in sides if sides[name]], [name for name in sides if not sides[name]]
 
 
+def open_at(view: View, cursor: Cursor) -> Cursor:
+    """Focus on a chapter's last message, which need not be one of the stops."""
+    is_told = cursor.chapter is not None and cursor.shows == CHAPTER
+    stop = cursor.event if is_told else view.stops.find_last_stop(cursor.event)
+    return cursors.focus_on(view, cursor, stop)
+
+
 KIND = Kind(
     "raft",
     format_title,
@@ -482,6 +505,7 @@ KIND = Kind(
     controls=list_controls,
     selection_controls=list_selection_controls,
     cut=split_by_line,
+    open_at=open_at,
     retell=lambda cluster, told, options: story.list_chapters(cluster, told),
     outage=health.describe_etcd,
     pace=motion.get_pace,

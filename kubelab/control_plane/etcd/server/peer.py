@@ -237,7 +237,7 @@ class Peer(PendingCalls):
                 follower = raft.progress.get(message.sender)
                 if follower and message.index <= follower.match:
                     self.note(duplicate=True)
-        last_index = raft.log.last_index
+        last_index, commit = raft.log.last_index, raft.commit
         uncommitted = raft.log.get_entries_after(raft.commit, last_index)
         raft.step(message, self._read_clock())
         if message.kind == kinds.APPEND and raft.outbox:
@@ -245,6 +245,12 @@ class Peer(PendingCalls):
                 self.note(declined=True)
             elif message.entries and raft.log.last_index == last_index and not raft.overwritten:
                 self.note(duplicate=True)
+        if message.entries:
+            kept = raft.overwritten[0] - 1 if raft.overwritten else last_index
+            new = raft.log.get_entries_after(max(kept, raft.commit), len(message.entries))
+            self._note_user_entry(new)
+        elif message.kind == kinds.APPEND_RESULT and raft.commit > commit:
+            self._note_majority(uncommitted[: raft.commit - commit])
         if message.kind == kinds.APPEND and raft.overwritten:
             first, last = raft.overwritten
             self.note(overwritten=[first, last])
@@ -256,6 +262,22 @@ class Peer(PendingCalls):
             ]:
                 self.note(overwritten_writes=own)
         self.ready()
+
+    def _note_user_entry(self, entries: tuple[LogEntry, ...]) -> int:
+        """Record and return the index of the user's last write among some entries, or return 0."""
+        for index, _, entry in reversed(entries):
+            if isinstance(entry, Entry) and entry.is_from_user:
+                self.note(user_entry=index)
+                return index
+        return 0
+
+    def _note_majority(self, committed: tuple[LogEntry, ...]) -> None:
+        """Record how many members the leader has counted, if it commits a write of the user."""
+        if index := self._note_user_entry(committed):
+            raft = self.raft
+            matches = [raft.progress[name].match for name in raft.voters if name != self.name]
+            stored_by = 1 + sum(match >= index for match in matches)
+            self.note(stored_by=stored_by, voter_count=len(raft.voters))
 
     # Each message type has its own verb, which makes the trace easier to read.
     request_pre_vote = pre_vote_result = request_vote = vote_result = receive
@@ -400,6 +422,8 @@ class Peer(PendingCalls):
             self.note(index=raft.log.last_index, term=raft.term)
             if raft.alone:
                 self.note(sole_member=True)
+            else:
+                self._note_user_entry(raft.log.get_entries_after(raft.log.last_index - 1, 1))
         elif raft.leader:
             raft.queue_message(kinds.FORWARD, raft.leader, entries=(LogEntry(0, 0, entry),))
             self.note(forwarded=raft.leader)

@@ -94,6 +94,10 @@ def describe_controls(view: View, frame: dict[str, Any], picture: Picture) -> di
     console = describe_console(
         owner, preview if isinstance(preview, str) else view.previewed_commands
     )
+    sent_after = get_journal(owner.cluster).input_start.events
+    if frame.get("result_event", 0) > max(view.cursor.event, sent_after):
+        # The picture has yet to come to the result of the last command.
+        console |= {"output": "", "error": "", "lines": 0}
     return {
         "controls": rows,
         "console": console if has_commands or owner.has_acted or owner.desk.experiment else None,

@@ -7,6 +7,9 @@ Before 0.9.0, a kubelet forgot its ConfigMaps and Secrets during an outage, and 
 had not read etcd judged requests and kept them indefinitely. A late timeout sent a client back to
 an API server that it had already left. All three can change the names of later pods.
 
+Before 0.11.0, admission policies and webhooks ran before LimitRanger and PodSecurity, and the
+update of a Service or a claim was counted against quotas first.
+
 A record does not tell which release ran a command: new attempts and links have the same version as
 0.6.0's, and an attempt can be continued after an upgrade. New work therefore gets this replay too.
 That is why `getent`, which 0.6.0 lacked, stays on: without it, a check that a name does not resolve

@@ -21,6 +21,7 @@ from kubelab.control_plane.apiserver import discovery, routes
 from kubelab.control_plane.apiserver.crd.discovery import get_version_sort_key
 from kubelab.control_plane.apiserver.crd.lifecycle import SERVICES, SLICES, CRDMixin, with_condition
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
+from kubelab.sim.records.passages import Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -268,6 +269,7 @@ def proxy_request(server: APIServer, pending: PendingRequest) -> bool:
     service = _get_api_service(server, route.kind)
     component = _find_backend(server, service) if service is not None else ""
     server.note(backend=component)
+    pending.progress.enter(Stage.PROXY)
     server.ask_peer(pending, component, VERB, pending.request)
     return True
 

@@ -1,4 +1,4 @@
-"""Narration for the API server, including the stages that a request passes through."""
+"""Narration for the API server."""
 
 from __future__ import annotations
 
@@ -155,7 +155,7 @@ def _derive_values(event: Event) -> dict[str, Any]:
         # The API server's own port passes on the requests that arrive as packets.
         by = "a client on the network"
     code = detail.get("code")
-    writes = bool(detail.get("stores") and detail.get("gates"))
+    writes = bool(detail.get("stores"))
     own = event.target in (event.actor if "again" not in detail else None, detail.get("again"))
     request = "your request" if by == "you" else "its own request" if own else ""
     facts: dict[str, Any] = {
@@ -194,35 +194,6 @@ def describe_action(detail: Any) -> str:
     if subresource in ("status", "scale") and verb == "get":
         words = f"read the {subresource} of {{what}}"
     return words.format(what=_describe_object(detail), all=_describe_collection(detail))
-
-
-def describe_stages(event: Event) -> list[str]:
-    """Describe each stage that a request reached, in order, with one sentence per stage."""
-    detail = event.detail
-    if event.verb not in ("request", "retry"):
-        return []
-    user = detail.get("caller") or detail.get("user") or event.actor
-    sentences = [f"Authentication: the API server identifies the caller as {user}."]
-    if detail.get("impersonates"):
-        sentences[0] = f"Authentication: {user} impersonates {detail['impersonates']}."
-        user = detail["impersonates"]
-    if detail.get("authorized_by") and detail.get("verb"):
-        permission = f"{user} may {detail['verb']} {_describe_object(detail)}"
-        reason = detail["authorized_by"]
-        if reason == "system:masters":
-            reason = "the group system:masters has full access"
-        sentences.append(f"Authorization: {permission} because {reason}.")
-    compared = detail.get("compared") or {}
-    for gate in detail.get("gates") or ():
-        if gate == "authorization":
-            continue
-        title = "Validation" if gate == "validation" else f"Admission, {gate}"
-        sentences.append(f"{title}: {compared.get(gate) or 'passed'}.")
-    if detail.get("stores"):
-        sentences.append(f"Storage: the API server writes {detail['stores']}.")
-    elif detail.get("message"):
-        sentences.append(f"Rejected: {detail['message']}.")
-    return sentences
 
 
 def _describe_object(detail: Any) -> str:

@@ -23,7 +23,7 @@ from typing import Any
 from kubelab._compat.corrections import use_correction
 from kubelab.api import errors, kinds
 from kubelab.api.kinds import CustomKind
-from kubelab.api.objects import EMPTY, Arr, Obj, get
+from kubelab.api.objects import EMPTY, Obj, get
 from kubelab.api.rbac.rule_resolver import RuleResolver
 from kubelab.api.rest import JSON_PATCH, Request, Response
 from kubelab.control_plane.apiserver import aggregation, bootstrap, metrics, routes, unsimulated
@@ -41,6 +41,8 @@ from kubelab.control_plane.apiserver.admission import enabled_plugins as chosen
 from kubelab.control_plane.apiserver.admission.webhooks import WebhookCallNeeded, WebhookMixin
 from kubelab.control_plane.apiserver.handlers import dispatch, get_list_watch, response_forms
 from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite, PendingRequest
+from kubelab.control_plane.apiserver.recording import recorder
+from kubelab.control_plane.apiserver.recording.progress import Progress
 from kubelab.control_plane.apiserver.registry import componentstatus, service_allocator
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.apiserver.storage.cacher import BOOKMARK_SECONDS, CacherMixin
@@ -50,8 +52,8 @@ from kubelab.control_plane.etcd import records
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import is_user_client
 from kubelab.sim.records.metrics import Family, Histogram
+from kubelab.sim.records.passages import CACHE, ETCD, REGISTRY, Outcome, Stage
 from kubelab.sim.records.reasons import Origin
-from kubelab.sim.tree import intern_array, intern_object
 
 logger = logging.getLogger(__name__)
 
@@ -144,6 +146,11 @@ class APIServer(CacherMixin, WebhookMixin):
                 self.send(watcher.client, "closed", watcher.call_id)
         self.stop_streams()
 
+    @property
+    def records_requests(self) -> bool:
+        """Whether to record passages. A mirror does not know what the real server would do."""
+        return not self.watched
+
     def collect_metrics(self) -> list[Family]:
         return metrics.collect(self)
 
@@ -183,9 +190,11 @@ class APIServer(CacherMixin, WebhookMixin):
                 chosen = request.query.get("fieldSelector") or request.query.get("labelSelector")
                 if chosen:
                     self.note(selector=str(chosen)[:120])
+        stage = Stage.AUTHENTICATION
         try:
             request = authentication.authenticate(self, client, request)
-            rbac.authorize(self, client, request, route)
+            stage = Stage.AUTHORIZATION
+            permission = rbac.authorize(self, client, request, route)
         except errors.ApiError as error:
             if not self.has_read_etcd and use_correction(since=(0, 9)):
                 # The account or the role that allows this request may not have been loaded yet.
@@ -194,20 +203,21 @@ class APIServer(CacherMixin, WebhookMixin):
             self.note(code=error.code, reason=error.reason, message=error.status["message"])
             origin = Origin(request.author or client, request.decision, self.world.current or 0)
             self.note(**origin.to_detail())
-            refusal = response_forms.encode_response(
-                request, Response(error.code, EMPTY, error.status)
-            )
+            refusal = Response(error.code, EMPTY, error.status)
+            recorder.record_immediate_response(self, client, request, route, stage, refusal)
+            refusal = response_forms.encode_response(request, refusal)
             self._send_response(client, call_id, request, route, refusal)
             return
         route = route or aggregation.find_passthrough_route(self, request)
         if route is None:
-            self._send_response(
-                client, call_id, request, route, get_list_watch.serve_non_resource(self, request)
-            )
+            answer = get_list_watch.serve_non_resource(self, request)
+            recorder.record_immediate_response(self, client, request, None, Stage.DECODING, answer)
+            self._send_response(client, call_id, request, route, answer)
             return
         self.last_token += 1
         pending = PendingRequest(self.last_token, client, call_id, request, route)
         pending.asked, pending.received_ns = self.world.current, self.now
+        pending.permission = permission
         self.pending[self.last_token] = pending
         pending.warnings += unsimulated.get_deprecation_warnings(route.kind)
         if (
@@ -218,6 +228,8 @@ class APIServer(CacherMixin, WebhookMixin):
             pending.warnings.append(unsimulated.NO_CSI_NODES)
         if not aggregation.proxy_request(self, pending):
             self._process_request(pending)
+        elif pending.token in self.pending:
+            recorder.record_wait(self, pending)
 
     def cancel_request(self, client: str, call_id: int) -> bool:
         """Close a client's watch or stream, and return whether it was open."""
@@ -229,9 +241,17 @@ class APIServer(CacherMixin, WebhookMixin):
 
     def _process_request(self, pending: PendingRequest) -> None:
         """Process a request until it completes or has to wait."""
+        # The handler starts over after every wait.
+        pending.progress = Progress()
+        self._run_stages(pending)
+        if pending.token in self.pending:
+            recorder.record_wait(self, pending)
+
+    def _run_stages(self, pending: PendingRequest) -> None:
         for prefix in dispatch.list_required_caches(pending.route):
             cache = self.caches.get(prefix)
             if (cache is None or not cache.filled) and not self.open_cache(prefix, pending):
+                pending.progress.enter(Stage.STORAGE, CACHE)
                 return
         try:
             outcome = self._run_handler(pending)
@@ -247,6 +267,8 @@ class APIServer(CacherMixin, WebhookMixin):
                 return
             if isinstance(error, errors.StaleVersion):
                 self.note(sent_version=error.sent, stored_version=error.stored)
+                pending.progress.enter(Stage.STORAGE, ETCD)
+                pending.progress.evidence["versions"] = error.sent, str(error.stored)
             self._finish_request(pending, Response(error.code, EMPTY, error.status))
             return
         except (TypeError, KeyError, ValueError, AttributeError, RecursionError) as error:
@@ -307,8 +329,7 @@ class APIServer(CacherMixin, WebhookMixin):
             self.note(
                 reason=response.reason, message=response.message, **pending.origin.to_detail()
             )
-            if pending.gates:
-                self.note(gates=Arr(pending.gates), compared=Obj(pending.compared))
+        recorder.record_response(self, pending, response)
         if not pending.shared:
             response = response_forms.encode_response(pending.request, response)
         self._send_response(
@@ -376,6 +397,7 @@ class APIServer(CacherMixin, WebhookMixin):
     def _commit_write(self, pending: PendingRequest, write: ConditionalWrite) -> None:
         """Write in one transaction, provided that the object has not changed since it was read."""
         if pending.dry:
+            pending.progress.evidence["outcome"] = Outcome.DRY_RUN
             # In a dry run, an existing object keeps its resourceVersion and a new one has none.
             stamp = write.stamp and write.expected
             body = etcd_keys.with_revision(write.answer, write.expected) if stamp else write.answer
@@ -383,6 +405,7 @@ class APIServer(CacherMixin, WebhookMixin):
                 pending, get_list_watch.build_response(self, pending, write.status, body)
             )
             return
+        pending.progress.enter(Stage.STORAGE, ETCD)
         if self.watched:
             error = errors.read_only_cluster()
             self._finish_request(pending, Response(error.code, EMPTY, error.status))
@@ -396,8 +419,10 @@ class APIServer(CacherMixin, WebhookMixin):
         if not etcd_keys.is_heartbeat(pending.route.kind.kind, pending.current, write):
             # A real change counts as foreground work, even if a periodic timer caused it.
             self.promote()
-        gates, compared = intern_array(*pending.gates), intern_object(*pending.compared.items())
-        self.note(gates=gates, compared=compared, stores=write.key)
+        recorder.note_stages(self, pending)
+        self.note(stores=write.key)
+        # A deletion marks the object, and a custom resource is converted to its storage version.
+        pending.progress.add(Stage.STORAGE, REGISTRY, write.obj)
         if not self.stores:
             self.note(etcd_failing=True)
         self.etcd("txn", etcd_keys.build_transaction(write, lease), "on_committed", pending.token)
@@ -420,6 +445,8 @@ class APIServer(CacherMixin, WebhookMixin):
                 gone = write._replace(obj=None, expected=revision, beside=(), removes=False)
                 self._commit_write(pending, gone)
                 return
+            outcome = Outcome.DELETED if write.obj is None else Outcome.STORED
+            pending.progress.evidence.update(outcome=outcome, key=write.key, revision=revision)
             body = etcd_keys.with_revision(write.answer, revision) if write.stamp else write.answer
             self._finish_request(
                 pending, get_list_watch.build_response(self, pending, write.status, body)
@@ -438,6 +465,7 @@ class APIServer(CacherMixin, WebhookMixin):
     def _read_from_etcd(self, pending: PendingRequest) -> None:
         """Read an object from etcd before returning an error that was based on the cache."""
         key = etcd_keys.build_key(pending.route.kind, pending.route.namespace, pending.route.name)
+        pending.progress.enter(Stage.STORAGE, ETCD)
         self.etcd("range", records.RangeRequest(key=key), "on_refreshed", pending.token)
 
     def on_refreshed(self, result: Any, token: int) -> None:

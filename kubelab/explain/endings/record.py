@@ -68,8 +68,8 @@ class Change(NamedTuple):
         is_contested: Whether it keeps being undone and redone.
         is_failed_request: Whether it was a lookup or a request to an app, and has failed.
         request: The event in which that lookup or request began.
-        access: Whether it was stored despite a timeout, and who made it with which permission,
-            unless that was the administrator.
+        access: Whether it was stored despite a timeout or without some fields, and who made it
+            with which permission, unless that was the administrator.
         drain: The budgets and DaemonSets that a drain has met.
     """
 

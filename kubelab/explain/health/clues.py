@@ -25,7 +25,10 @@ from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.readers.transitions import get_container, list_container_statuses
 from kubelab.explain.readers.user_transitions import LIMIT_RANGER
 from kubelab.explain.records.holds import find_subject
+from kubelab.explain.records.origins import explain_refusal
+from kubelab.explain.records.passages import read_latest_run
 from kubelab.explain.records.settings import get_pod_component
+from kubelab.explain.records.writers import iter_causes
 from kubelab.explain.sentences import shorten_note
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.records.reasons import Subject
@@ -62,10 +65,22 @@ def list_clues(problems: Problems, root: Problem) -> list[str]:
         return compare_volumes(obj, unbound)
     if root.reason == "refused":
         account = get(obj, "spec", "template", "spec", "serviceAccountName")
-        return _list_misplaced(problems, obj, "ServiceAccount", account)
+        misplaced = _list_misplaced(problems, obj, "ServiceAccount", account)
+        return misplaced or _list_value_origins(problems.cluster, root)
     if root.reason == "no metrics" and (target := get(obj, "spec", "scaleTargetRef")):
         return _list_misplaced(problems, obj, target["kind"], target["name"])
     return []
+
+
+def _list_value_origins(cluster: ClusterLike, root: Problem) -> list[str]:
+    """Tell who has set the value over which a controller's request was refused."""
+    trace = cluster.trace
+    if root.hold is None or root.hold.event <= trace.begins:
+        return []
+    causes = iter_causes(trace, trace[root.hold.event - 1])
+    verdict = next((one for one in causes if "refused_in" in one.detail), None)
+    origin = explain_refusal(cluster, read_latest_run(cluster, verdict)) if verdict else ""
+    return [origin] if origin else []
 
 
 def _list_misplaced(problems: Problems, user: Obj, kind: str, name: str | None) -> list[str]:

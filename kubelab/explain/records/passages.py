@@ -202,6 +202,18 @@ def read_passage(cluster: ClusterLike, request: int, until: int | None = None) -
     return build_passage(trace[request - 1], [trace[one - 1] for one in ids if one >= request])
 
 
+def read_latest_run(cluster: ClusterLike, event: Event) -> Passage | None:
+    """Return the request that an event of the API server works on, without building the index.
+
+    The event's record has all the steps if the handler ran in it, as it does for a refusal.
+    """
+    requests = list_request_ids(event)
+    if len(requests) != 1 or requests[0] <= cluster.trace.begins:
+        return None
+    start = cluster.trace[requests[0] - 1]
+    return build_passage(start, [start] if start.id == event.id else [start, event])
+
+
 def build_passage(start: Event, events: Iterable[Event]) -> Passage | None:
     """Combine the records that some events, oldest first, have of the request in `start`."""
     records = [

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.credentials.users import SERVICE_ACCOUNT
 from kubelab.api.objects import EMPTY, Obj
 from kubelab.explain.past import split_name
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.passages import PASSAGES_KEY
 
 
 def name_user(user: str) -> str:
@@ -55,3 +57,17 @@ def explain_access(access: Obj) -> str:
     if len(roles) > 1:
         return f"no rule in {join_names(roles)} allows that"
     return f"{binding} grants {role}, which has no rule for that"
+
+
+def explain_review(cluster: ClusterLike, after: int) -> str:
+    """Give the reason for the answer to `kubectl auth can-i`, if it ran once since an event."""
+    if cluster.history.hides_causes:
+        return ""
+    reviews = [
+        record["review"]
+        for event in cluster.trace.iter_from(after)
+        if event.actor == "you"
+        for record in event.detail.get(PASSAGES_KEY, ())
+        if "review" in record
+    ]
+    return explain_access(reviews[0]) if len(reviews) == 1 else ""

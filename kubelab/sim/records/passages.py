@@ -97,6 +97,11 @@ class Change(NamedTuple):
     new: object
 
 
+def format_field(path: FieldPath) -> str:
+    """Format a path as the API's errors do, such as `spec.containers[0].image`."""
+    return "".join(f"[{key}]" if isinstance(key, int) else f".{key}" for key in path)[1:]
+
+
 def is_own_request(client: str, user: str) -> bool:
     """Check whether a request comes from the user, one of their programs or a pod."""
     return client.startswith(("you", "door/", OUTSIDE)) and not user.startswith("system:node:")

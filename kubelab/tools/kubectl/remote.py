@@ -86,6 +86,11 @@ class RemoteClient:
         self.request("GET", "/version")
         return parsedate_to_datetime(self.date)
 
+    @property
+    def local_time(self) -> datetime:
+        """This computer's time, for kubectl's own log. Reading it sends no request."""
+        return datetime.now().astimezone()
+
     def request(self, method: str, path: str, body: Any = None, headers: Any = None) -> Response:
         """Send a request and return the response. Raises OSError if the server is unreachable."""
         assert self.transport is not None

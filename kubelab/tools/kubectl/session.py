@@ -33,6 +33,7 @@ from kubelab.tools.kubectl.errors import (
 )
 from kubelab.tools.kubectl.flags import FALSE, TRUE, Flags, parse_duration
 from kubelab.tools.kubectl.paths import build_resource_path
+from kubelab.tools.kubectl.request_log import RequestLog
 
 AGENT = "kubectl/v1.37.1 (linux/amd64) kubernetes/f78e722"
 DEFAULT_CONTEXT = "kubelab"
@@ -90,6 +91,7 @@ class Session:
             )
         if flags.get_string("dry-run") in DEPRECATED_DRY_RUN_VALUES:
             self._translate_deprecated_dry_run()
+        self.request_log = RequestLog(cluster, flags.get_int("v"), self.warn)
         self.console: Console | None = getattr(cluster, "console", None)
         if self.console is not None:
             self.console.attach(self)
@@ -232,7 +234,7 @@ class Session:
             sent[IGNORED_HEADER] = ",".join(map(str, self._ignored))
         if self.flags.on("record") and method != "GET" and "/scale?" not in path:
             body = self.with_change_cause(body)
-        response = self.cluster.request(method, path, body, sent)
+        response = self.request_log.send(method, path, body, sent)
         self.warnings.read_header(str(response.headers.get("Warning") or ""))
         if self.flags.on("stdin") or self.flags.on("attach"):
             # The user is about to talk to the container.

@@ -128,7 +128,7 @@ def open_stream(
     """Open a stream to a pod's subresource. Raises ApiError or CommandError if that is refused."""
     path = build_resource_path(POD, namespace_of(pod), name_of(pod), door)
     headers = {**UPGRADE, "Sec-WebSocket-Protocol": protocol}
-    response = session.cluster.request("GET", f"{path}?{'&'.join(query)}", None, headers)
+    response = session.request_log.send("GET", f"{path}?{'&'.join(query)}", None, headers)
     if not response.ok:
         if isinstance(response.body, Obj) and response.status == 400 and door != "portforward":
             raise make_command_error(

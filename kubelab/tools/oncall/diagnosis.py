@@ -15,6 +15,7 @@ from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.control_plane.scheduler.whatif.decide import is_running
 from kubelab.explain.health.inference import is_deleted, is_ready
+from kubelab.explain.records.origins import describe_dropped_fields, explain_refusal, iter_writes
 from kubelab.sim.records.reasons import Subject
 from kubelab.tools.imported.agreement import get_unschedulable_message
 from kubelab.tools.oncall import (
@@ -121,12 +122,25 @@ def diagnose(cluster: ClusterLike, what: str, namespace: str = "") -> Answer:
             return _add_faults(case, unregistered)
         kind, obj = find_object(cluster, what, namespace)
         answer = _add_faults(case, case.follow(obj)[0])
+        answer = answer._replace(notes=(*answer.notes, *_explain_last_write(cluster, obj)))
     if cluster.imported is None or kind.kind != POD:
         return answer
     # The answer already says whether the two schedulers agree.
     caveats = cluster.imported.get_pod_caveats(obj)
     more = [one for one in caveats if "reported different reasons" not in one]
     return answer._replace(notes=(*answer.notes, *more))
+
+
+def _explain_last_write(cluster: ClusterLike, obj: Obj) -> list[str]:
+    """Say so if an object is not what the user last sent, because of what the API server did."""
+    if cluster.history.hides_causes:
+        return []
+    write = next(iter_writes(cluster, Subject(obj["kind"], key_of(obj)), len(cluster.trace)), None)
+    if write and write.refusal:
+        origin = explain_refusal(cluster, write)
+        return [f"The last request to change it was refused: {origin}."] if origin else []
+    dropped = describe_dropped_fields(write)
+    return [f"In the last request to write it, {dropped}."] if dropped else []
 
 
 def _diagnose_unregistered_node(case: Case, what: str, namespace: str) -> Answer | None:

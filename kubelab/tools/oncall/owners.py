@@ -92,6 +92,9 @@ def _explain_controller(
             clues = (
                 list_clues(case.problems, problem.root) if problem.root.reason == "refused" else []
             )
+            # An imported cluster has no record of the controller's own request.
+            if rejection.origin and not (clues or case.cluster.history.hides_causes):
+                clues = [rejection.origin]
             return (), (
                 Answer(
                     about, "FailedCreate", many, (rejection.message, *clues), rejection.remedies

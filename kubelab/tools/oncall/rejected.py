@@ -23,6 +23,8 @@ from kubelab.control_plane.scheduler.whatif.max_request import (
     get_requested_amounts,
 )
 from kubelab.control_plane.scheduler.whatif.trial import Spec
+from kubelab.explain.records.origins import explain_refusal
+from kubelab.explain.records.passages import read_latest_run
 from kubelab.tools.imported.rejections import build_original_error
 from kubelab.tools.oncall.remedies import Remedy, build_patch, get_target_and_patch
 from kubelab.tools.oncall.steps import DRY, CreateStep, PatchStep, Step
@@ -41,17 +43,24 @@ SECURE = {
 
 
 class PodRejection(NamedTuple):
-    """The reason that a pod is rejected, and the changes that would fix it."""
+    """The reason that a pod is rejected, its remedies, and where the rejected value comes from."""
 
     message: str
     remedies: tuple[Remedy, ...]
+    origin: str = ""
 
 
 def diagnose_rejection(cluster: ClusterLike, owner: Obj, missing: int) -> PodRejection | None:
     """Return why the owner's next pod is rejected, or None. `cluster` must be a copy."""
+    start = len(cluster.trace)
     message = _dry_run_pod(cluster, owner, ())
     if not message:
         return None
+    verdicts = (one for one in cluster.trace.iter_from(start) if "refused_in" in one.detail)
+    passages = (read_latest_run(cluster, one) for one in verdicts)
+    origin = explain_refusal(
+        cluster, next((one for one in passages if one and one.is_dry_run), None)
+    )
     remedies = []
     # A fix cannot be tested against a webhook or policy that only the real cluster has.
     tries = (
@@ -66,7 +75,7 @@ def diagnose_rejection(cluster: ClusterLike, owner: Obj, missing: int) -> PodRej
         command = " && ".join(step.command for step in steps)
         remedies.append(Remedy(words, target, patch, command, (), cost, tuple(steps)))
     return PodRejection(
-        _extract_reason(message), tuple(sorted(remedies, key=lambda one: one.cost)[:3])
+        _extract_reason(message), tuple(sorted(remedies, key=lambda one: one.cost)[:3]), origin
     )
 
 
@@ -77,7 +86,8 @@ def format_rejection_message(cluster: ClusterLike, owner: Obj) -> str:
 
 def _extract_reason(message: str) -> str:
     message = build_original_error(message) or message
-    return message.partition("is forbidden: ")[2] or message
+    # The start of the message names the pod of the dry run, which the user has never seen.
+    return re.split("is forbidden: |is invalid: ", message, maxsplit=1)[-1]
 
 
 def _is_fixed_by(cluster: ClusterLike, owner: Obj, steps: list[Step]) -> bool:

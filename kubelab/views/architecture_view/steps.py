@@ -28,6 +28,7 @@ from kubelab.explain.records.writers import (
 from kubelab.explain.story import get_story
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.links import get_role
+from kubelab.sim.records.passages import Stage
 from kubelab.sim.trace import Trace
 from kubelab.views.core.drawing.evidence import Fact, cite
 from kubelab.views.core.inspection.arrivals import find_arrival, list_kubelet_work
@@ -48,6 +49,14 @@ BRIEF_LABELS = {
     "eviction": "evict",
     # After the arrow's number, the code would read as a part of it.
     "200 response": "response",
+}
+# The label that stands for each stage in the API server's bar.
+BAR_LABELS = {
+    Stage.AUTHENTICATION: "authentication",
+    Stage.AUTHORIZATION: "authorization",
+    Stage.MUTATING: "admission",
+    Stage.VALIDATION: "validation",
+    Stage.VALIDATING: "admission",
 }
 
 
@@ -253,30 +262,21 @@ def get_api_stages(trace: Trace, event: Event, messages: list[Event]) -> tuple[s
         return _find_original_message(trace, messages[-1]).actor, {"watch cache": "used"}
     if not is_error_response(event) and not any(one.verb == "request" for one in messages):
         return "", {}
-    server, passed, authorized = "", set(), False
+    server, passed = "", set()
     for cause in iter_causes(trace, event):
         if get_role(cause.target) != "apiserver":
             continue
         server = server or cause.target
-        gates = set(cause.detail.get("gates") or ())
-        passed |= gates & {"validation"}
-        if "binding" in gates:
-            # This one stage covers both the admission and the validation of a binding.
-            passed.add("validation")
-        # A deletion records no admission plugins, but is stored only if they admit it.
-        if gates - {"authorization", "validation", "nothing to change"} or "stores" in cause.detail:
-            passed.add("admission")
+        passed |= set(cause.detail.get("stages", ()))
         if cause.verb == "request":
-            authorized = bool(cause.detail.get("authorized_by"))
-            passed |= {"authentication"} if cause.detail.get("user") else set()
-            passed |= {"authorization"} if authorized else set()
+            # A successful read records no stages, but only who was allowed to make it.
+            if "authorized_by" in cause.detail:
+                passed |= {Stage.AUTHENTICATION, Stage.AUTHORIZATION}
             break
-    stages = dict.fromkeys(sorted(passed), "passed")
-    forbidden = "admission" if authorized else "authorization"
-    failed = {401: "authentication", 403: forbidden, 422: "validation"}
-    if event.detail.get("code") in failed:
-        stages[failed[event.detail["code"]]] = "failed"
-    return server, stages
+    stages = {label: "passed" for stage, label in BAR_LABELS.items() if stage in passed}
+    if failed := BAR_LABELS.get(event.detail.get("refused_in", "")):
+        stages[failed] = "failed"
+    return server, dict(sorted(stages.items()))
 
 
 def get_event_handler(event: Event) -> Fact:

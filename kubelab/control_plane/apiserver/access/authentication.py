@@ -41,12 +41,15 @@ HEADER_SEPARATOR = "\n"
 def authenticate(server: APIServer, client: str, request: Request) -> Request:
     """Return the request with its user and groups filled in, or raise ApiError 401 or 403."""
     if request.user == EXPIRED_CERTIFICATE_USER:
+        server.note(credential="certificate")
         raise errors.new_unauthorized()
     if request.user and not is_user_client(client) and not client.startswith("door/"):
         # A component's connection supplies its identity and groups.
         return request
     scheme, _, token = get_header(request, "Authorization").partition(" ")
-    if scheme.lower() == "bearer" and token.strip():
+    has_token = scheme.lower() == "bearer" and token.strip()
+    server.note(credential="token" if has_token else "certificate" if request.user else "none")
+    if has_token:
         bootstrap_user = _authenticate_bootstrap_token(server, token.strip())
         identity = (
             (bootstrap_user[0], "", EMPTY)

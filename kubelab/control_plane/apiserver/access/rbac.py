@@ -65,12 +65,25 @@ def get_authorizer_attributes(route: Route, request: Request | None = None) -> A
     )
 
 
-def authorize(server: APIServer, client: str, request: Request, route: Route | None) -> None:
-    """Raise ApiError 403 unless the user is allowed to make the request."""
+def get_request_attributes(request: Request, route: Route | None) -> AccessAttributes:
+    """Return the authorization attributes of any request, even for a path that is not served."""
+    if route is not None:
+        return get_authorizer_attributes(route, request)
+    unknown = routes.parse_unknown_resource(request)
+    if unknown is not None:
+        return AccessAttributes(*unknown)
+    verb = NON_RESOURCE_VERBS.get(request.method.lower(), request.method.lower())
+    return AccessAttributes(verb, path=request.path)
+
+
+def authorize(
+    server: APIServer, client: str, request: Request, route: Route | None
+) -> tuple[str, Obj | None]:
+    """Return the reason and the rule that allow a request, or raise ApiError 403."""
     if client == server.name or MASTERS in request.groups:
         # The server's loopback client and superusers are always allowed.
         server.note(user=request.user, authorized_by=MASTERS)
-        return
+        return MASTERS, None
     # Stories name the bindings of the user and of apps, whose requests come through a `door/`.
     is_told = client.startswith(("you", "door/")) and request.user != ADMIN
     is_told = is_told and NODES not in request.groups
@@ -90,21 +103,14 @@ def authorize(server: APIServer, client: str, request: Request, route: Route | N
         )
         if cached is not None:
             server.note(user=request.user, authorized_by=cached[0], rule=cached[1])
-            return
+            return cached
     server.note(user=request.user)
-    unknown = routes.parse_unknown_resource(request) if route is None else None
-    if unknown is not None:
-        ask = AccessAttributes(*unknown)
-    elif route is None:
-        verb = NON_RESOURCE_VERBS.get(request.method.lower(), request.method.lower())
-        ask = AccessAttributes(verb, path=request.path)
-    else:
-        ask = get_authorizer_attributes(route, request)
-    reason, rule = require_permission(server, request, ask)
+    reason, rule = require_permission(server, request, get_request_attributes(request, route))
     if rule is None:
         server.note(authorized_by=reason)
     else:
         server.note(authorized_by=reason, rule=rule)
+    return reason, rule
 
 
 def require_permission(

@@ -13,10 +13,11 @@ from kubelab.api.credentials.users import MASTERS
 from kubelab.api.objects import EMPTY, Arr, Obj, get, merge_fields, without
 from kubelab.api.rbac.rules import AccessAttributes
 from kubelab.api.rest import Response
-from kubelab.control_plane.apiserver.access import authentication, rbac, tokens
+from kubelab.control_plane.apiserver.access import authentication, grant_records, rbac, tokens
 from kubelab.control_plane.apiserver.handlers import decoding, field_manager
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 from kubelab.sim.kernel import format_timestamp
+from kubelab.sim.records.passages import Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -25,11 +26,12 @@ if TYPE_CHECKING:
 def create_review(server: APIServer, pending: PendingRequest) -> Response:
     """Evaluate a review that was submitted with POST."""
     kind = pending.route.kind
-    body = decoding.decode(pending, decoding.parse_body(pending.request))
+    body = decoding.decode(pending, decoding.read_body(pending))
     metadata = body.get("metadata") or EMPTY
     if kind.namespaced:
         metadata = merge_fields(metadata, namespace=pending.route.namespace)
     body = merge_fields(body, metadata=metadata)
+    pending.progress.enter(Stage.VALIDATION)
     return Response(201, EMPTY, HANDLERS[kind.kind](server, pending, body))
 
 
@@ -107,7 +109,10 @@ def _review_access(server: APIServer, pending: PendingRequest, body: Obj) -> Obj
         raise errors.invalid_named("", kind.group, "", problems)
     user = pending.request.user if is_self_review else spec.get("user", "")
     groups = pending.request.groups if is_self_review else tuple(spec.get("groups") or ())
-    allowed, reason = rbac.is_allowed(server, user, groups, _parse_attributes(spec))
+    question = _parse_attributes(spec)
+    allowed, reason, _ = verdict = rbac.run_authorizers(server, user, groups, question)
+    review = grant_records.describe_access(server.grants, user, groups, question, verdict)
+    pending.progress.evidence["review"] = review
     status = {"allowed": allowed}
     if reason not in ("", MASTERS, rbac.NODE, rbac.ALWAYS):
         status["reason"] = reason  # type: ignore[assignment]

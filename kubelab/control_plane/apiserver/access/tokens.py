@@ -22,6 +22,7 @@ from kubelab.control_plane.apiserver.bootstrap import PORT
 from kubelab.control_plane.apiserver.handlers import decoding
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 from kubelab.sim.kernel import SECOND, format_timestamp
+from kubelab.sim.records.passages import CACHE, Stage
 from kubelab.sim.rng import Rng
 
 if TYPE_CHECKING:
@@ -66,10 +67,12 @@ def create_token(server: APIServer, pending: PendingRequest) -> Response:
     route = pending.route
     account = server.get_cached_object("/registry/serviceaccounts/", route.key)
     if account is None:
+        pending.progress.enter(Stage.STORAGE, CACHE)
         raise errors.not_found(route.kind, route.name)
     body = decoding.parse_body(pending.request)
     if not isinstance(body, dict):
         raise errors.bad_request("EOF")
+    pending.progress.enter(Stage.VALIDATION)
     spec = body.get("spec") or EMPTY
     requested = spec.get("expirationSeconds")
     seconds = DEFAULT_EXPIRATION_SECONDS if requested is None else requested

@@ -16,8 +16,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
+from kubelab._compat.corrections import use_correction
 from kubelab.api import errors, quantity
 from kubelab.api.helpers import podspecs
+from kubelab.api.kinds import Kind
 from kubelab.api.objects import (
     EMPTY,
     NOTHING,
@@ -30,8 +32,11 @@ from kubelab.api.objects import (
     with_,
 )
 from kubelab.control_plane.apiserver.admission import (
+    dynamic,
     enabled_plugins,
     limitranger,
+    matching,
+    plugins,
     podsecurity,
     resourcequota,
 )
@@ -40,6 +45,7 @@ from kubelab.control_plane.apiserver.admission.defaulttolerationseconds import (
 )
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 from kubelab.control_plane.apiserver.routes import Route
+from kubelab.sim.records.passages import Actor, Stage
 from kubelab.sim.tree import memoize_by_identity
 
 if TYPE_CHECKING:
@@ -221,10 +227,20 @@ def admit_priority(server: APIServer, route: Route, obj: Obj, user: str) -> Obj:
     return Obj(obj, spec=Obj(spec, **changed))
 
 
-def admit_limit_ranger(server: APIServer, route: Route, obj: Obj, user: str) -> Obj:
+def admit_limit_ranger(server: APIServer, pending: PendingRequest, obj: Obj) -> Obj:
     """Apply the default requests and limits of the namespace's LimitRanges."""
-    ranges = server.caches["/registry/limitranges/"].list_objects(route.namespace)
-    return limitranger.apply_default_resources(obj, ranges) if ranges else obj
+    for actor, limit_range in _list_limit_ranges(server, pending):
+        pending.progress.enter(Stage.MUTATING, actor)
+        obj = limitranger.apply_default_resources(obj, [limit_range])
+        pending.progress.leave(obj)
+    return obj
+
+
+def _list_limit_ranges(server: APIServer, pending: PendingRequest) -> list[tuple[Actor, Obj]]:
+    if "LimitRanger" in server.left_out:
+        return []
+    ranges = server.caches["/registry/limitranges/"].list_objects(pending.route.namespace)
+    return [(Actor("LimitRanger", "LimitRange", name_of(one)), one) for one in ranges]
 
 
 def admit_runtime_class(server: APIServer, route: Route, obj: Obj, user: str) -> Obj:
@@ -269,94 +285,129 @@ def _set_scheduling(route: Route, obj: Obj, scheduling: Obj) -> Obj:
 
 
 Plugin = Callable[["APIServer", Route, Any, str], Any]
-POD_CREATION: tuple[tuple[str, Plugin], ...] = (
-    ("LimitRanger", admit_limit_ranger),
-    ("ServiceAccount", admit_service_account),
-    ("Priority", admit_priority),
-    ("DefaultTolerationSeconds", add_default_tolerations),
-    ("RuntimeClass", admit_runtime_class),
+POD_CREATION: tuple[tuple[Actor, Plugin], ...] = (
+    (Actor("ServiceAccount"), admit_service_account),
+    (Actor("Priority"), admit_priority),
+    (Actor("DefaultTolerationSeconds"), add_default_tolerations),
+    (Actor("RuntimeClass"), admit_runtime_class),
 )
-POD_UPDATE: tuple[tuple[str, Plugin], ...] = (
-    ("DefaultTolerationSeconds", add_default_tolerations),
+POD_UPDATE: tuple[tuple[Actor, Plugin], ...] = (
+    (Actor("DefaultTolerationSeconds"), add_default_tolerations),
 )
+NAMESPACE_LIFECYCLE, POD_SECURITY = Actor("NamespaceLifecycle"), Actor("PodSecurity")
+# The kind from which a plugin takes its values, and the pod's field that names the object.
+CLASSES = {
+    "Priority": ("PriorityClass", "priorityClassName"),
+    "RuntimeClass": ("RuntimeClass", "runtimeClassName"),
+}
 
 
-def admit(server: APIServer, route: Route, obj: Any, user: str) -> tuple[Any, dict[str, str]]:
-    """Run the applicable mutating plugins. Return the object and a summary per plugin."""
+def admit(server: APIServer, pending: PendingRequest, route: Route, obj: Obj) -> Obj:
+    """Run the applicable mutating plugins, and return the object."""
+    progress, user = pending.progress, pending.request.user
     if "NamespaceLifecycle" not in server.left_out or "NamespaceExists" in server.added:
-        obj = admit_namespace_lifecycle(server, route, obj, user)
+        progress.enter(Stage.MUTATING, NAMESPACE_LIFECYCLE)
+        admit_namespace_lifecycle(server, route, obj, user)
+        progress.leave()
     if server.added:
-        obj = enabled_plugins.run_optional_plugins(server, route, obj)
-    where = (
-        f"namespace {route.namespace} accepts new objects" if route.namespace else "no namespace"
-    )
-    ran = {"NamespaceLifecycle": where}
-    pod = route.kind.kind == "Pod" and not route.subresource
+        obj = enabled_plugins.run_optional_plugins(server, progress, route, obj)
     # Validation rejects a pod without a spec later.
-    if pod and obj.get("spec"):
-        for name, plugin in POD_CREATION if route.verb == "create" else POD_UPDATE:
-            if name in server.left_out:
-                continue
-            before = obj
-            try:
-                obj = plugin(server, route, obj, user)
-            except errors.ApiError:
-                server.note(refuser=f"{name} admission")
-                raise
-            ran[name] = _summarize_plugin(name, obj["spec"], before is not obj)
-    elif route.subresource == "resize" and obj.get("spec") and "LimitRanger" not in server.left_out:
-        obj = admit_limit_ranger(server, route, obj, user)
-    return obj, ran
+    if route.kind.kind == "Pod" and route.verb != "delete" and obj.get("spec"):
+        if route.verb == "create" or route.subresource == "resize":
+            obj = admit_limit_ranger(server, pending, obj)
+        if not route.subresource:
+            obj = _admit_pod(server, pending, route, obj)
+    progress.complete(Stage.MUTATING)
+    return obj
 
 
-def _summarize_plugin(name: str, spec: Any, changed: bool) -> str:
-    """Summarize a plugin's result for the trace."""
-    if name == "ServiceAccount":
-        return f"runs as {spec.get('serviceAccountName', 'nobody')}"
-    if name == "Priority":
-        return f"priority {spec.get('priority')}"
-    if name == "RuntimeClass":
-        return f"runtime class {spec.get('runtimeClassName') or 'none'}"
-    return "applied defaults" if changed else "no defaults needed"
+def _admit_pod(server: APIServer, pending: PendingRequest, route: Route, pod: Obj) -> Obj:
+    for actor, plugin in POD_CREATION if route.verb == "create" else POD_UPDATE:
+        if actor.part in server.left_out:
+            continue
+        pending.progress.enter(Stage.MUTATING, actor)
+        pod = plugin(server, route, pod, pending.request.user)
+        kind, field = CLASSES.get(actor.part, ("", ""))
+        name = pod["spec"].get(field)
+        # The classes of the system's pods exist in every cluster.
+        is_custom = name and not name.startswith("system-")
+        source = Actor(actor.part, kind, name) if is_custom else actor
+        pending.progress.add(Stage.MUTATING, source, pod)
+    return pod
 
 
 # Validating plugins, which run after object validation.
 
 
 def validate_admission(
-    server: APIServer, pending: PendingRequest, obj: Obj, *, creates: bool
+    server: APIServer,
+    pending: PendingRequest,
+    kind: Kind,
+    operation: str,
+    obj: Obj | None,
+    old: Obj | None,
 ) -> None:
-    """Run the validating plugins on the object as it will be stored. Raises ApiError."""
-    route = pending.route
-    kind = route.kind
-    old = pending.current[0] if pending.current is not None else EMPTY
-    if kind.kind == "Pod" and not creates:
-        _verify_pod_update(server, pending, old, obj)
+    """Run the built-in plugins, then policies and webhooks, and last of all the quotas.
+
+    Raises ApiError, or `WebhookCallNeeded`.
+    """
+    plugins.run_validating_plugins(server, pending, kind, operation, obj, old)
+    counted = obj if obj is not None and _needs_quota(server, pending.route, obj, old) else None
+    # Before 0.11.0, an update of a Service or a claim was counted first.
+    if counted and old and kind.kind != "Pod" and not use_correction(since=(0, 11)):
+        _check_quotas(server, pending, counted, old)
+        counted = None
+    try:
+        if obj is not None:
+            _check_object(server, pending, obj, old)
+    except errors.ApiError:
+        # Before 0.11.0, webhooks were called first, which changes the names of later pods.
+        if matching.has_dynamic_admission(server) and not use_correction(since=(0, 11)):
+            dynamic.run_validating_admission(server, pending, kind, operation, obj, old)
+        raise
+    dynamic.run_validating_admission(server, pending, kind, operation, obj, old)
+    if counted:
+        _check_quotas(server, pending, counted, old)
+    pending.progress.complete(Stage.VALIDATING)
+
+
+def _check_object(server: APIServer, pending: PendingRequest, obj: Obj, old: Obj | None) -> None:
+    """Run LimitRanger, PodSecurity and PersistentVolumeClaimResize."""
+    kind, subresource = pending.route.kind, pending.route.subresource
+    if kind.kind == "Pod" and old is not None:
+        if subresource == "resize" and not _is_being_deleted(old):
+            _check_limit_ranges(server, pending, obj)
+        if podsecurity.is_significant_update(subresource, old, obj):
+            _check_pod_security(server, pending, obj)
         return
-    if route.subresource:
+    if subresource:
         return
     if kind.kind == "Namespace":
         _check_namespace_labels(server, pending, obj)
         return
     is_claim = kind.kind == "PersistentVolumeClaim"
-    if (is_claim or kind.kind == "Pod") and (creates or not _is_being_deleted(old)):
+    if (is_claim or kind.kind == "Pod") and (old is None or not _is_being_deleted(old)):
         _check_limit_ranges(server, pending, obj)
-    if is_claim and not creates and "PersistentVolumeClaimResize" not in server.left_out:
+    if is_claim and old is not None and "PersistentVolumeClaimResize" not in server.left_out:
         _check_claim_resize(server, pending, obj)
     _check_pod_security(server, pending, obj)
-    if creates and kind.namespaced:
-        _check_quotas(server, pending, obj)
 
 
-def _verify_pod_update(server: APIServer, pending: PendingRequest, old: Obj, new: Obj) -> None:
-    subresource = pending.route.subresource
-    if subresource == "resize" and not _is_being_deleted(old):
-        _check_limit_ranges(server, pending, new)
-    if podsecurity.is_significant_update(subresource, old, new):
-        _check_pod_security(server, pending, new)
-    # Setting a deadline moves the pod into the quota scope Terminating.
-    if subresource == "resize" or (not subresource and _has_deadline(old) != _has_deadline(new)):
-        _check_quotas(server, pending, new, old)
+def _needs_quota(server: APIServer, route: Route, obj: Obj, old: Obj | None) -> bool:
+    """Check whether a write can increase the usage in a namespace that has a quota."""
+    kind = route.kind
+    if route.subresource:
+        can_increase = route.subresource == "resize"
+    elif old is None:
+        can_increase = kind.namespaced
+    elif kind.kind == "Pod":
+        # Setting a deadline moves the pod into the quota scope Terminating.
+        can_increase = _has_deadline(old) != _has_deadline(obj)
+    else:
+        can_increase = (kind.group, kind.kind) in plugins.QUOTA_CHECKED_ON_UPDATE
+    if not can_increase or "ResourceQuota" in server.left_out:
+        return False
+    return bool(server.caches["/registry/resourcequotas/"].list_objects(route.namespace))
 
 
 def _is_being_deleted(obj: Obj) -> bool:
@@ -368,27 +419,13 @@ def _has_deadline(pod: Obj) -> bool:
 
 
 def _check_limit_ranges(server: APIServer, pending: PendingRequest, obj: Obj) -> None:
-    if "LimitRanger" not in server.left_out:
-        ranges = server.caches["/registry/limitranges/"].list_objects(pending.route.namespace)
-        _reject_or_pass(
-            server,
-            pending,
-            obj,
-            "LimitRanger",
-            limitranger.check_limits(obj, ranges),
-            _describe_checked(ranges),
-        )
+    for actor, limit_range in _list_limit_ranges(server, pending):
+        _reject_or_pass(pending, obj, actor, limitranger.check_limits(obj, [limit_range]))
 
 
-def _check_quotas(
-    server: APIServer, pending: PendingRequest, obj: Obj, old: Obj | None = None
-) -> None:
-    kind, namespace = pending.route.kind, pending.route.namespace
-    quotas = server.caches["/registry/resourcequotas/"].list_objects(namespace)
-    if quotas and "ResourceQuota" not in server.left_out:
-        name = f"{kind.api_version}/{kind.kind}"
-        problem = resourcequota.check_quotas(server, name, obj, namespace, dry=pending.dry, old=old)
-        _reject_or_pass(server, pending, obj, "ResourceQuota", problem, _describe_checked(quotas))
+def _check_quotas(server: APIServer, pending: PendingRequest, obj: Obj, old: Obj | None) -> None:
+    if problem := resourcequota.check_quotas(server, pending, obj, old):
+        raise errors.new_forbidden(pending.route.kind, name_of(obj), problem)
 
 
 def _check_claim_resize(server: APIServer, pending: PendingRequest, obj: Obj) -> None:
@@ -407,26 +444,14 @@ def _check_claim_resize(server: APIServer, pending: PendingRequest, obj: Obj) ->
             "only dynamically provisioned pvc can be resized and the storageclass that provisions "
             "the pvc must support resize"
         )
-    _reject_or_pass(server, pending, obj, "PersistentVolumeClaimResize", problem)
+    _reject_or_pass(pending, obj, Actor("PersistentVolumeClaimResize"), problem)
 
 
-def _reject_or_pass(
-    server: APIServer,
-    pending: PendingRequest,
-    obj: Obj,
-    gate: str,
-    problem: str,
-    compared: str = "",
-) -> None:
+def _reject_or_pass(pending: PendingRequest, obj: Obj, actor: Actor, problem: str) -> None:
+    pending.progress.enter(Stage.VALIDATING, actor)
     if problem:
-        server.note(refuser=gate)
         raise errors.new_forbidden(pending.route.kind, name_of(obj), problem)
-    pending.record_stage(gate, compared)
-
-
-def _describe_checked(objects: Any) -> str:
-    """List the names of the limits or quotas that were checked, for the trace."""
-    return f"within {', '.join(map(name_of, objects))}" if objects else "none in this namespace"
+    pending.progress.leave()
 
 
 def _check_pod_security(server: APIServer, pending: PendingRequest, obj: Obj) -> None:
@@ -451,7 +476,7 @@ def _check_pod_security(server: APIServer, pending: PendingRequest, obj: Obj) ->
             if violations
             else ""
         )
-        _reject_or_pass(server, pending, obj, "PodSecurity", text, f"level {level}:{version}")
+        _reject_or_pass(pending, obj, POD_SECURITY, text)
     warned, version = podsecurity.get_level_and_version(namespace, "warn")
     violations = podsecurity.find_violations(spec, warned, version, annotations)
     if violations:
@@ -477,6 +502,7 @@ def _check_namespace_labels(server: APIServer, pending: PendingRequest, obj: Obj
         return
     problems = list(podsecurity.validate_labels(get(obj, "metadata", "labels", default=EMPTY)))
     if problems:
+        pending.progress.enter(Stage.VALIDATING, POD_SECURITY)
         raise errors.new_invalid(pending.route.kind, name_of(obj), problems)
     level, version = podsecurity.get_level_and_version(obj, "enforce")
     old = server.get_cached_object("/registry/namespaces/", name_of(obj)) or EMPTY

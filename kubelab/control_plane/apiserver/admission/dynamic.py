@@ -16,6 +16,8 @@ from kubelab.api.objects import Obj
 from kubelab.control_plane.apiserver.admission import matching, plugins, policies, webhooks
 from kubelab.control_plane.apiserver.defaults import defaults
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
+from kubelab.control_plane.apiserver.recording.progress import with_definition
+from kubelab.sim.records.passages import DEFAULT, Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -41,7 +43,12 @@ def run_mutating_admission(
         mutated = webhooks.mutate(server, pending, attrs._replace(obj=mutated))
     if mutated != obj:
         pending.record_mutation("dynamic")
-    return obj if mutated is obj else defaults.apply_defaults(kind, mutated)
+    if mutated is obj:
+        return obj
+    defaulted = defaults.apply_defaults(kind, mutated)
+    if defaulted != mutated:
+        pending.progress.add(Stage.MUTATING, with_definition(DEFAULT, kind), defaulted)
+    return defaulted
 
 
 def run_validating_admission(
@@ -52,8 +59,7 @@ def run_validating_admission(
     obj: Obj | None,
     old: Obj | None,
 ) -> None:
-    """Raise ApiError if admission denies a request, or `Call` if a webhook must be called."""
-    plugins.run_validating_plugins(server, pending, kind, operation, obj, old)
+    """Raise ApiError if a policy or webhook denies a request, or `WebhookCallNeeded`."""
     if matching.has_dynamic_admission(server):
         attrs = matching.build_attributes(pending, kind, operation, obj, old)
         if "ValidatingAdmissionPolicy" not in server.left_out:

@@ -26,7 +26,9 @@ from kubelab.api.objects import (
     with_,
 )
 from kubelab.control_plane.apiserver import bootstrap
+from kubelab.control_plane.apiserver.recording.progress import Progress
 from kubelab.control_plane.apiserver.routes import Route
+from kubelab.sim.records.passages import Actor, Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -95,19 +97,25 @@ def resolve_plugins(enabled: Sequence[str], disabled: Sequence[str]) -> tuple[fr
     return frozenset(off | (own - more)), frozenset(more - own), frozenset(idle)
 
 
-def run_optional_plugins(server: APIServer, route: Route, obj: Any) -> Any:
+def run_optional_plugins(server: APIServer, progress: Progress, route: Route, obj: Any) -> Any:
     """Run the optional plugins and return the resulting object, or raise ApiError."""
     if "AlwaysDeny" in server.added:
+        progress.enter(Stage.MUTATING, Actor("AlwaysDeny"))
         raise errors.new_forbidden(route.kind, route.name or name_of(obj or EMPTY), DENIED)
     if route.subresource or obj is None:
         return obj
     if route.kind.kind == "Service" and "DenyServiceExternalIPs" in server.added:
+        progress.enter(Stage.MUTATING, Actor("DenyServiceExternalIPs"))
         _deny_external_ips(server, route, obj)
+        progress.leave()
     if route.kind.kind == "Pod" and route.verb == "create" and obj.get("spec"):
         if "PodNodeSelector" in server.added:
+            progress.enter(Stage.MUTATING, Actor("PodNodeSelector"))
             obj = _apply_node_selector(server, route, obj)
+            progress.leave(obj)
         if "AlwaysPullImages" in server.added:
             obj = _force_image_pulls(obj)
+            progress.add(Stage.MUTATING, Actor("AlwaysPullImages"), obj)
     return obj
 
 

@@ -1,12 +1,11 @@
 """Admission plugins that apply only to certain kinds or users.
 
 The mutating plugins set the default StorageClass and IngressClass, and copy topology labels to
-bound pods. The validating plugins restrict a node to its own objects (NodeRestriction), require
-permission for a signer to approve or sign certificates, and check the quota when an update
-increases usage.
+bound pods. The validating plugins restrict a node to its own objects (NodeRestriction), and require
+permission for a signer to approve or sign certificates.
 
 Upstream: plugin/pkg/admission/{storage/storageclass/setdefault, network/defaultingressclass,
-podtopologylabels, noderestriction, certificates, resourcequota}.
+podtopologylabels, noderestriction, certificates}.
 """
 
 from __future__ import annotations
@@ -32,8 +31,8 @@ from kubelab.api.objects import (
 )
 from kubelab.api.rbac.rules import AccessAttributes
 from kubelab.control_plane.apiserver.access import rbac
-from kubelab.control_plane.apiserver.admission import resourcequota
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
+from kubelab.sim.records.passages import Actor, Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -57,10 +56,8 @@ KUBELET_LABELS = (
 KUBELET_LABEL_NAMESPACES = ("kubelet.kubernetes.io", "node.kubernetes.io")
 ALREADY_DEFAULT = "PriorityClass {} is already marked as default. Only one default can exist"
 MIRROR = "kubernetes.io/config.mirror"
-QUOTA_CHECKED_ON_UPDATE = {
-    ("", "Service"): "v1/Service",
-    ("", "PersistentVolumeClaim"): "v1/PersistentVolumeClaim",
-}
+QUOTA_CHECKED_ON_UPDATE = (("", "Service"), ("", "PersistentVolumeClaim"))
+NODE_RESTRICTION = Actor("NodeRestriction")
 
 
 def run_mutating_plugins(
@@ -95,18 +92,11 @@ def run_validating_plugins(
     if kind.kind == "PriorityClass" and obj is not None and obj.get("globalDefault"):
         for other in server.caches["/registry/priorityclasses/"].list_objects():
             if other.get("globalDefault") and name_of(other) != name_of(obj):
+                pending.progress.enter(Stage.VALIDATING, Actor("Priority"))
                 text = ALREADY_DEFAULT.format(name_of(other))
                 raise errors.new_forbidden(kind, name_of(obj), text)
     if kind.kind == "CertificateSigningRequest" and obj is not None:
         _admit_certificate_request(server, pending, kind, obj, old)
-    counted = QUOTA_CHECKED_ON_UPDATE.get((kind.group, kind.kind))
-    counts = operation == "UPDATE" and not pending.route.subresource
-    if counted and counts and obj is not None and "ResourceQuota" not in server.left_out:
-        problem = resourcequota.check_quotas(
-            server, counted, obj, pending.route.namespace, dry=pending.dry, old=old
-        )
-        if problem:
-            raise errors.new_forbidden(kind, name_of(obj), problem)
 
 
 # Defaults.
@@ -122,9 +112,11 @@ def _set_default_storage_class(server: APIServer, pending: PendingRequest, obj: 
     default_class = get_default_class(classes)
     if default_class is None:
         return obj
-    pending.record_stage("DefaultStorageClass")
     pending.record_mutation("DefaultStorageClass", name_of(default_class))
-    return with_(obj, ("spec", "storageClassName"), name_of(default_class))  # type: ignore[no-any-return]
+    obj = with_(obj, ("spec", "storageClassName"), name_of(default_class))
+    actor = Actor("DefaultStorageClass", "StorageClass", name_of(default_class))
+    pending.progress.add(Stage.MUTATING, actor, obj)
+    return obj
 
 
 def _set_default_ingress_class(server: APIServer, pending: PendingRequest, obj: Obj) -> Obj:
@@ -136,9 +128,11 @@ def _set_default_ingress_class(server: APIServer, pending: PendingRequest, obj: 
     default_class = get_default_class(classes, "ingressclass.kubernetes.io/is-default-class")
     if default_class is None:
         return obj
-    pending.record_stage("DefaultIngressClass")
     pending.record_mutation("DefaultIngressClass", name_of(default_class))
-    return with_(obj, ("spec", "ingressClassName"), name_of(default_class))  # type: ignore[no-any-return]
+    obj = with_(obj, ("spec", "ingressClassName"), name_of(default_class))
+    actor = Actor("DefaultIngressClass", "IngressClass", name_of(default_class))
+    pending.progress.add(Stage.MUTATING, actor, obj)
+    return obj
 
 
 def add_topology_labels(server: APIServer, pod: Obj, node: str) -> Obj:
@@ -180,6 +174,7 @@ def _admit_certificate_request(
         except (binascii.Error, ValueError):
             return
         if b"system:masters" in content:
+            pending.progress.enter(Stage.VALIDATING, Actor("CertificateSubjectRestriction"))
             text = f"use of {signer} signer with system:masters group is not allowed"
             raise errors.new_forbidden(kind, name_of(obj), text)
 
@@ -188,11 +183,13 @@ def _authorize_signer(
     server: APIServer, pending: PendingRequest, obj: Obj, kind: Kind, verb: str, signer: str
 ) -> None:
     """Raise ApiError unless the user may act for a signer or for all signers in its domain."""
+    plugin = "CertificateApproval" if verb == "approve" else "CertificateSigning"
+    pending.progress.enter(Stage.VALIDATING, Actor(plugin))
     domain = f"{signer.partition('/')[0]}/*"
     for name in (signer, domain):
         ask = AccessAttributes(verb, "certificates.k8s.io", "signers", "", "", name)
         if rbac.is_allowed(server, pending.request.user, pending.request.groups, ask)[0]:
-            pending.record_stage({"approve": "CertificateApproval"}.get(verb, "CertificateSigning"))
+            pending.progress.leave()
             return
     text = f'user not permitted to {verb} requests with signerName "{signer}"'
     raise errors.new_forbidden(kind, name_of(obj), text)
@@ -213,6 +210,7 @@ def enforce_node_restriction(
     user = pending.request.user
     if not user.startswith(NODE_USER) or "NodeRestriction" in server.left_out:
         return
+    pending.progress.enter(Stage.MUTATING, NODE_RESTRICTION)
     node = user.removeprefix(NODE_USER)
     subresource, name = (
         pending.route.subresource,
@@ -234,7 +232,7 @@ def enforce_node_restriction(
         problem = "can only access CSINode with the same name as the requesting node"
     if problem:
         raise errors.new_forbidden(kind, name, problem)
-    pending.record_stage("NodeRestriction")
+    pending.progress.leave()
 
 
 def _admit_pod(

@@ -26,6 +26,7 @@ from kubelab.control_plane.apiserver.admission import matching
 from kubelab.control_plane.apiserver.admission.matching import Attributes
 from kubelab.control_plane.apiserver.handlers import versioning
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
+from kubelab.sim.records.passages import Actor, Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -93,12 +94,18 @@ def validate(server: APIServer, pending: PendingRequest, asked: Attributes) -> N
             if "Audit" in actions:
                 server.note(audit_failure=f"{name_of(turn.policy)}: {denial.message}")
         refusals += _record_audit_annotations(server, turn, asked)
+        if not refusals:
+            pending.progress.add(Stage.VALIDATING, _identify(turn.policy))
     if evaluated:
         server.note(policies=evaluated)
-        pending.record_stage("ValidatingAdmissionPolicy")
     if refusals:
-        server.note(refuser="ValidatingAdmissionPolicy")
+        pending.progress.enter(Stage.VALIDATING, _identify(refusals[0].policy))
         raise _build_denial_error(asked, refusals[0])
+
+
+def _identify(policy: Obj) -> Actor:
+    # Each of the two plugins has the name of its kind.
+    return Actor(policy["kind"], policy["kind"], name_of(policy))
 
 
 def _build_denial_error(attrs: Attributes, refusal: PolicyDenial) -> errors.ApiError:
@@ -378,11 +385,12 @@ def mutate(server: APIServer, pending: PendingRequest, asked: Attributes) -> Obj
                 break
         if obj is not before and obj != before:
             changed.append(name_of(turn.policy))
+            pending.progress.add(Stage.MUTATING, _identify(turn.policy), obj)
     if changed:
         server.note(mutated_by=changed)
-        pending.record_stage("MutatingAdmissionPolicy")
     if refusals:
         first = refusals[0]
+        pending.progress.enter(Stage.MUTATING, _identify(first.policy))
         by = f" with binding '{name_of(first.binding)}'" if first.binding is not None else ""
         message = f"policy '{name_of(first.policy)}'{by} denied request: {first.message}"
         status = _build_status_error(asked, message, message, "Invalid").status

@@ -16,7 +16,9 @@ from typing import TYPE_CHECKING
 from kubelab.api import quantity
 from kubelab.api.helpers import quotas
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get, key_of, name_of
+from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.passages import Actor, Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -27,13 +29,13 @@ RESERVATION_TTL_NS = 2 * SECOND
 NANO = 10**9
 
 
-def check_quotas(
-    server: APIServer, kind: str, obj: Obj, namespace: str, *, dry: bool, old: Obj | None = None
-) -> str:
+def check_quotas(server: APIServer, pending: PendingRequest, obj: Obj, old: Obj | None) -> str:
     """Return why a create or update violates a quota, or an empty string.
 
-    `kind` has the form `v1/Pod`. For an update from `old`, only increases in usage count.
+    For an update from `old`, only increases in usage count.
     """
+    route = pending.route
+    kind, namespace = f"{route.kind.api_version}/{route.kind.kind}", route.namespace
     namespace_quotas = server.caches["/registry/resourcequotas/"].list_objects(namespace)
     reservations: list[tuple[str, dict[str, Fraction]]] = []
     for quota in namespace_quotas:
@@ -44,14 +46,17 @@ def check_quotas(
             use = {key: amount for key, amount in more.items() if amount > 0}
         if not use:
             continue
+        actor = Actor("ResourceQuota", "ResourceQuota", name_of(quota))
+        pending.progress.enter(Stage.VALIDATING, actor)
         missing = _describe_missing_resources(obj, quota) if kind == "v1/Pod" else ""
         if missing:
             return f"failed quota: {name_of(quota)}: must specify {missing}"
-        problem = _describe_excess(server, quota, obj, use)
+        problem = _describe_excess(server, pending, quota, obj, use)
         if problem:
             return problem
+        pending.progress.leave()
         reservations.append((key_of(quota), use))
-    if not dry:
+    if not pending.dry:
         for key, use in reservations:
             _reserve_usage(server, key, use)
     return ""
@@ -104,7 +109,9 @@ def _get_current_usage(server: APIServer, quota: Obj) -> dict[str, Fraction]:
     return used
 
 
-def _describe_excess(server: APIServer, quota: Obj, obj: Obj, use: dict[str, Fraction]) -> str:
+def _describe_excess(
+    server: APIServer, pending: PendingRequest, quota: Obj, obj: Obj, use: dict[str, Fraction]
+) -> str:
     used = _get_current_usage(server, quota)
     hard = quota["spec"]["hard"]
     over = [
@@ -116,19 +123,22 @@ def _describe_excess(server: APIServer, quota: Obj, obj: Obj, use: dict[str, Fra
     if not over:
         return ""
 
-    requested_parts, used_parts = [], []
+    sums = []
     for resource in over:
         family = quotas.get_usage_suffix_family(obj, resource)
-        requested_parts.append(f"{resource}={quantity.format_quantity(use[resource], family)}")
+        requested = quantity.format_quantity(use[resource], family)
         counted = get(quota, "status", "used", resource, default="0")
         family = quantity.get_suffix_family(counted) if quantity.parse(counted) else family
-        used_parts.append(f"{resource}={quantity.format_quantity(used.get(resource, 0), family)}")
+        in_use = quantity.format_quantity(used.get(resource, 0), family)
+        sums.append((resource, in_use, requested, hard[resource]))
 
-    limited = ",".join(f"{r}={hard[r]}" for r in over)
     server.note(quota=name_of(quota), over=over)
+    pending.progress.evidence["quota"] = tuple(sums)
+    in_use, requested, limited = (
+        ",".join(f"{row[0]}={row[column]}" for row in sums) for column in (1, 2, 3)
+    )
     return (
-        f"exceeded quota: {name_of(quota)}, requested: {','.join(requested_parts)}, "
-        f"used: {','.join(used_parts)}, "
+        f"exceeded quota: {name_of(quota)}, requested: {requested}, used: {in_use}, "
         f"limited: {limited}"
     )
 

@@ -28,12 +28,17 @@ from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 from kubelab.control_plane.apiserver.streaming.streams import StreamingMixin
 from kubelab.control_plane.apiserver.unsimulated import describe_webhook_url
 from kubelab.network.payloads import HttpRequest, HttpResponse
+from kubelab.sim.records.passages import Actor, Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
 
 VALIDATING = "/registry/validatingwebhookconfigurations/"
 MUTATING = "/registry/mutatingwebhookconfigurations/"
+PLUGINS = {
+    MUTATING: (Stage.MUTATING, "MutatingAdmissionWebhook"),
+    VALIDATING: (Stage.VALIDATING, "ValidatingAdmissionWebhook"),
+}
 REVIEW = "admission.k8s.io/v1"
 
 
@@ -69,11 +74,13 @@ def mutate(server: APIServer, pending: PendingRequest, asked: Attributes) -> Obj
     assert obj is not None
     if server.restored:
         # An imported cluster's webhooks cannot run, so infer their effect from existing pods.
-        concerned = next(_iter_matching_webhooks(server, MUTATING, asked), None)
-        return (
-            inferred_mutations.copy_sibling_mutations(server, obj) if concerned is not None else obj
-        )
-    for hook in _iter_matching_webhooks(server, MUTATING, asked):
+        if next(_iter_matching_webhooks(server, pending, MUTATING, asked), None) is None:
+            return obj
+        obj = inferred_mutations.copy_sibling_mutations(server, obj)
+        # It is not known which of the matching webhooks has changed the sibling.
+        pending.progress.add(Stage.MUTATING, Actor(PLUGINS[MUTATING][1]), obj)
+        return obj
+    for hook in _iter_matching_webhooks(server, pending, MUTATING, asked):
         now = asked._replace(obj=obj)
         answer = _get_webhook_response(server, pending, hook, now, MUTATING)
         if answer is None:
@@ -88,7 +95,7 @@ def mutate(server: APIServer, pending: PendingRequest, asked: Attributes) -> Obj
             except (binascii.Error, ValueError, errors.ApiError) as error:
                 raise errors.internal_error(str(error)) from None
             server.note(mutated_by_webhook=hook["name"])
-        pending.record_stage(f"webhook {hook['name']}")
+        pending.progress.leave(obj)
     return obj
 
 
@@ -96,18 +103,25 @@ def validate(server: APIServer, pending: PendingRequest, asked: Attributes) -> N
     """Run the validating webhooks. Raises `WebhookCallNeeded` to call one, or ApiError on a
     denial.
     """
-    for hook in _iter_matching_webhooks(server, VALIDATING, asked) if not server.restored else ():
+    if server.restored:
+        return
+    for hook in _iter_matching_webhooks(server, pending, VALIDATING, asked):
         answer = _get_webhook_response(server, pending, hook, asked, VALIDATING)
         if answer is not None:
             _enforce_response(server, pending, hook, answer)
-            pending.record_stage(f"webhook {hook['name']}")
+            pending.progress.leave()
 
 
-def _iter_matching_webhooks(server: APIServer, prefix: str, attrs: Attributes) -> Iterator[Obj]:
+def _iter_matching_webhooks(
+    server: APIServer, pending: PendingRequest, prefix: str, attrs: Attributes
+) -> Iterator[Obj]:
+    """Yield each webhook that matches a request, after entering its step."""
+    stage, plugin = PLUGINS[prefix]
     if matching.is_exempt(attrs.kind):
         return
     for configuration in server.caches[prefix].list_objects():
         for hook in configuration.get("webhooks") or NOTHING:
+            pending.progress.enter(stage, Actor(plugin, "webhook", hook["name"]))
             if matching.match_request(server, hook, attrs, "rules") and _matches_conditions(
                 server, hook, attrs
             ):
@@ -153,7 +167,9 @@ def _get_webhook_response(
             reason = f'failed to call webhook: Post "{where}": {reason}'
         server.note(webhook=name, failed=reason)
         if hook.get("failurePolicy", "Fail") == "Ignore":
-            pending.record_stage(f"webhook {name} (ignored)")
+            evidence = pending.progress.evidence
+            evidence["ignored"] = (*get(evidence, "ignored", default=()), name)
+            pending.progress.leave()
             if url := hook["clientConfig"].get("url"):
                 pending.warn(describe_webhook_url(url))
             return None
@@ -238,7 +254,6 @@ def _enforce_response(server: APIServer, pending: PendingRequest, hook: Obj, ans
         pending.warn(str(text))
     if answer.get("allowed") is True:
         return
-    server.note(refuser=f"webhook {hook['name']}")
     result = answer.get("status") or EMPTY
     message = f'admission webhook "{hook["name"]}" denied the request'
     reason = result.get("message") or result.get("reason")

@@ -30,6 +30,7 @@ from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite, P
 from kubelab.control_plane.apiserver.registry import store, strategy
 from kubelab.control_plane.apiserver.schemas import strict
 from kubelab.sim.kernel import format_timestamp
+from kubelab.sim.records.passages import FIELD_MANAGER, Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -40,7 +41,9 @@ LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 def handle_apply(server: APIServer, pending: PendingRequest) -> ConditionalWrite | Response:
     """Handle a server-side apply by creating the object or merging the configuration into it."""
     route, kind = pending.route, versioning.get_stored_kind(pending.route.kind)
-    applied = decoding.parse_body(pending.request)
+    applied = decoding.read_body(pending)
+    progress = pending.progress
+    progress.enter(Stage.DECODING)
     if not isinstance(applied, dict) or not applied.get("kind"):
         raise errors.bad_request("invalid object type: /, Kind=")
     if get(applied, "metadata", "managedFields"):
@@ -68,6 +71,7 @@ def handle_apply(server: APIServer, pending: PendingRequest) -> ConditionalWrite
             type_, None, config, applied, who, time, force=force
         )
         return store.plan_create(server, pending, new, managers)
+    progress.enter(Stage.STORAGE, FIELD_MANAGER)
     requested_version = get(config, "metadata", "resourceVersion")
     errors.require_version(kind, name_of(old), requested_version, revision)
     last = get(old, "metadata", "annotations", LAST_APPLIED) if who.name == "kubectl" else None
@@ -77,7 +81,7 @@ def handle_apply(server: APIServer, pending: PendingRequest) -> ConditionalWrite
     )
     if last and get(new, "metadata", "annotations", LAST_APPLIED):
         new = with_(new, ("metadata", "annotations", LAST_APPLIED), _format_last_applied(applied))
-    pending.record_stage("server-side apply")
+    progress.submit(new, old)
     return store.plan_update(
         server, pending, old, new, revision, unconditional=True, managers=managers
     )

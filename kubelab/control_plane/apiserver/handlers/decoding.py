@@ -29,6 +29,7 @@ from kubelab.api.rest import Request
 from kubelab.control_plane.apiserver.defaults.defaults import apply_defaults
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 from kubelab.control_plane.apiserver.schemas import strict
+from kubelab.sim.records.passages import DECODER, Stage
 from kubelab.sim.tree import memoize_by_identity
 
 ACCEPTED = "application/json, application/yaml, application/vnd.kubernetes.protobuf"
@@ -88,6 +89,12 @@ def parse_body(request: Request) -> Any:
     raise errors.unsupported_media_type(ACCEPTED)
 
 
+def read_body(pending: PendingRequest) -> object:
+    """Parse the body as a step of the decoder, whose errors can quote it."""
+    pending.progress.enter(Stage.DECODING, DECODER)
+    return parse_body(pending.request)
+
+
 def check_options(request: Request) -> None:
     """Validate the query parameters of a write request."""
     if not request.query and request.method != "PATCH":
@@ -129,6 +136,7 @@ def decode_request_body(pending: PendingRequest, held: Obj = EMPTY) -> Obj:
     if type(body) is Obj:
         # In-process clients send objects directly, so there is nothing to parse.
         return decode(pending, body, held=held)
+    pending.progress.enter(Stage.DECODING, DECODER)
     parse_warnings: list[str] = []
     media = get_header(request, "Content-Type").partition(";")[0].strip().lower()
     text = None
@@ -257,7 +265,10 @@ def decode(
     `told` lists problems that were found during parsing, and `held` is the stored object.
     """
     kind = kind or pending.route.kind
+    progress = pending.progress
+    progress.enter(Stage.DECODING)
     check_type(pending, value, kind)
+    progress.submit(value)
     if held:
         clean, unknown, error_message = strict.decode_strict(
             kind, with_type_meta(value, kind), held
@@ -265,7 +276,9 @@ def decode(
     else:
         clean, unknown, error_message = _check_new_object(kind, value)
     if error_message:
+        progress.enter(Stage.DECODING, DECODER)
         raise errors.bad_request(error_message)
+    progress.unknown = unknown
     report_unknown_fields(pending, kind, [*told, *unknown])
     return clean
 

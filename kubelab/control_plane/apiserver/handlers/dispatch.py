@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from kubelab.api import errors, kinds
 from kubelab.api.rest import Response
 from kubelab.control_plane.apiserver.access import reviews
-from kubelab.control_plane.apiserver.admission import admission, dynamic
+from kubelab.control_plane.apiserver.admission import admission
 from kubelab.control_plane.apiserver.handlers import (
     decoding,
     get_list_watch,
@@ -20,6 +20,7 @@ from kubelab.control_plane.apiserver.handlers import patch as patching
 from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite, PendingRequest
 from kubelab.control_plane.apiserver.registry import deletion, store, subresources
 from kubelab.control_plane.apiserver.routes import VERBS, Route
+from kubelab.sim.records.passages import Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -75,7 +76,9 @@ def write(server: APIServer, pending: PendingRequest) -> ConditionalWrite | Resp
         special = special or subresources.HANDLERS.get(("*", route.subresource))
         if special is not None:
             if route.subresource in CONNECT_SUBRESOURCES[1:]:
-                dynamic.run_validating_admission(server, pending, route.kind, "CONNECT", None, None)
+                admission.validate_admission(server, pending, route.kind, "CONNECT", None, None)
+            if route.subresource in CONNECT_SUBRESOURCES:
+                pending.progress.enter(Stage.PROXY)
             return special(server, pending)
     if route.kind.kind in reviews.HANDLERS and route.verb == "create":
         return reviews.create_review(server, pending)
@@ -83,7 +86,6 @@ def write(server: APIServer, pending: PendingRequest) -> ConditionalWrite | Resp
         return subresources.handle_unstored_kind(server, pending)
     if not route.verb or (not route.subresource and route.verb not in route.kind.verbs):
         raise errors.method_not_allowed()
-    pending.record_stage("authorization")
     decoding.check_options(pending.request)
     return WRITERS[route.verb](server, pending)
 

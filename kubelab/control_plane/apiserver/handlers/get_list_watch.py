@@ -32,6 +32,7 @@ from kubelab.control_plane.apiserver.routes import is_true
 from kubelab.control_plane.apiserver.storage import etcd_keys, watch_cache
 from kubelab.control_plane.apiserver.storage.watch_cache import UNCACHED_PREFIX, WatchCache, Watcher
 from kubelab.control_plane.etcd import records
+from kubelab.sim.records.passages import CACHE, ETCD, Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -95,11 +96,13 @@ def get_resource(server: APIServer, pending: PendingRequest) -> Response | None:
     if not kind.stored:
         return componentstatus.get_component_status(server, pending)
     if pending.request.query.get("resourceVersion") == "0" and _can_read_cache(server, kind):
+        pending.progress.enter(Stage.STORAGE, CACHE)
         cached = server.get_cached_object(kind.prefix, route.key)
         if cached is None:
             raise errors.not_found(kind, route.name)
         return _build_object_response(server, pending, cached)
     key = etcd_keys.build_key(kind, route.namespace, route.name)
+    pending.progress.enter(Stage.STORAGE, ETCD)
     server.etcd("range", records.RangeRequest(key=key), "read", pending.token)
     return None
 
@@ -119,6 +122,7 @@ def list_resource(server: APIServer, pending: PendingRequest) -> Response | None
     if token and version and version != "0":
         raise errors.bad_request("specifying resource version is not allowed when using continue")
     if version == "0" and not token and _can_read_cache(server, kind):
+        pending.progress.enter(Stage.STORAGE, CACHE)
         # A list served from the cache ignores the limit.
         cache = server.caches[kind.prefix]
         objects = _filter_by_selectors(kind, query, cache.list_objects(route.namespace))
@@ -132,6 +136,7 @@ def list_resource(server: APIServer, pending: PendingRequest) -> Response | None
     selected = query.get("labelSelector") or query.get("fieldSelector")
     limit = 0 if selected else parse_limit(query)
     request = records.RangeRequest(key=start, range_end=end, limit=limit, revision=revision)
+    pending.progress.enter(Stage.STORAGE, ETCD)
     server.etcd("range", request, "read", pending.token)
     return None
 
@@ -261,6 +266,7 @@ def _build_list_response(
         objects = [to_list_item(kind, obj) for obj in objects]
     body = build_list(kind, objects, revision, token, remaining)
     server.note(items=len(objects), revision=revision)
+    pending.progress.evidence.update(items=len(objects), revision=revision)
     return Response(
         200, EMPTY, response_forms.transform_response(pending.request, kind, body, server.now)
     )
@@ -348,6 +354,7 @@ def watch(server: APIServer, pending: PendingRequest) -> Response | None:
     )
     cache = server.caches[kind.prefix]
     version = parse_resource_version(query, watch=True)
+    pending.progress.enter(Stage.STORAGE, CACHE)
     server._finish_request(pending, Response(200, EMPTY, None))
     if initial or version in ("", "0"):
         for obj in cache.list_objects(route.namespace):

@@ -27,6 +27,7 @@ from kubelab.control_plane.apiserver.handlers import apply, decoding, versioning
 from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite, PendingRequest
 from kubelab.control_plane.apiserver.registry import store
 from kubelab.control_plane.apiserver.schemas import strict
+from kubelab.sim.records.passages import DECODER, Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -71,13 +72,19 @@ def handle_patch(server: APIServer, pending: PendingRequest) -> ConditionalWrite
         raise errors.unsupported_media_type(", ".join(CUSTOM_PATCHES))
     if media == APPLY_PATCH:
         return apply.handle_apply(server, pending)
+    progress = pending.progress
+    progress.enter(Stage.DECODING, DECODER)
     change = parse_patch(pending.request, media)
     old, revision = store.get_current_in_request_version(server, pending)
     served = versioning.from_stored(kind, old)
     served = merge_fields(served, apiVersion=kind.api_version, kind=kind.kind)
     new = apply_patch(served, change, media, kind)
+    if isinstance(new, Obj):
+        progress.submit(new, served)
     level = pending.request.query.get("fieldValidation") or "Warn"
     clean, unknown = decode_patched(kind, served, new, change, media, level, old)
+    progress.unknown = unknown
+    progress.enter(Stage.DECODING)
     decoding.require_name(pending, new)
     decoding.check_type(pending, new, kind)
     decoding.report_unknown_fields(pending, kind, unknown)

@@ -12,7 +12,9 @@ from typing import Any, NamedTuple
 
 from kubelab.api.objects import Obj
 from kubelab.api.rest import SHARED, Request
+from kubelab.control_plane.apiserver.recording.progress import Progress
 from kubelab.control_plane.apiserver.routes import Route
+from kubelab.sim.records.passages import is_own_request
 from kubelab.sim.records.reasons import Origin
 
 
@@ -50,17 +52,20 @@ class PendingRequest:
         "call_id",
         "calling",
         "client",
-        "compared",
         "container",
         "current",
         "door",
         "dry",
         "fresh",
-        "gates",
+        "is_recorded",
+        "is_secret",
+        "is_wanted",
         "mutations",
         "node",
         "node_object",
         "peers",
+        "permission",
+        "progress",
         "received_ns",
         "request",
         "route",
@@ -70,6 +75,8 @@ class PendingRequest:
         "warnings",
         "write",
     )
+
+    gates = compared = ()
 
     def __init__(
         self, token: int, client: str, call_id: int, request: Request, route: Route
@@ -90,8 +97,14 @@ class PendingRequest:
         # A dry run does everything except the write.
         self.dry = bool(request.query.get("dryRun"))
         self.tries = 0
-        self.gates: list[str] = []
-        self.compared: dict[str, str] = {}
+        # The authorizer's reason for allowing the request, and the matching rule.
+        self.permission: tuple[str, Obj | None] = ("", None)
+        self.progress = Progress()
+        # Whether to record the request even if it succeeds.
+        creates_pod = route.verb == "create" and route.kind.kind == "Pod" and not route.subresource
+        self.is_wanted = creates_pod or is_own_request(client, request.user)
+        # Whether an event has a record of the request, and whether records must hide its values.
+        self.is_recorded = self.is_secret = False
         self.mutations: Obj | None = None
         self.warnings: list[str] = []
         self.write: ConditionalWrite | None = None
@@ -114,21 +127,9 @@ class PendingRequest:
         received = request.parent_event or self.asked or 0
         return Origin(request.author or self.client, request.decision, received, 0, self.mutations)
 
-    def record_stage(self, gate: str, compared: str = "") -> None:
-        """Record that the request passed a stage, and what that stage checked."""
-        if gate not in self.gates:
-            self.gates.append(gate)
-        if compared:
-            self.compared[gate] = compared
-
     def record_mutation(self, plugin: str, value: str = "") -> None:
         """Record that admission has changed the object, and the value that it has set."""
         self.mutations = Obj({**(self.mutations or {}), plugin: value})
-
-    def record_passed_stages(self, gates: dict[str, str]) -> None:
-        """Record several passed stages in order."""
-        self.gates += [gate for gate in gates if gate not in self.gates]
-        self.compared |= gates
 
     def warn(self, *texts: str) -> None:
         """Add `Warning` headers for the client, skipping duplicates."""

@@ -27,7 +27,7 @@ from kubelab.api.objects import (
 )
 from kubelab.api.rest import Request, Response, build_url
 from kubelab.control_plane.apiserver import routes
-from kubelab.control_plane.apiserver.admission import admission, dynamic
+from kubelab.control_plane.apiserver.admission import admission
 from kubelab.control_plane.apiserver.crd import lifecycle
 from kubelab.control_plane.apiserver.handlers import (
     decoding,
@@ -39,6 +39,7 @@ from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite, P
 from kubelab.control_plane.apiserver.registry import service_allocator, store, strategy
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.sim.kernel import SECOND, format_timestamp, parse_timestamp
+from kubelab.sim.records.passages import CACHE, REGISTRY, Outcome, Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -67,9 +68,11 @@ def delete(server: APIServer, pending: PendingRequest) -> ConditionalWrite | Res
     options = parse_delete_options(pending.request)
     pending.dry = pending.dry or bool(options.get("dryRun"))
     old, revision = store.get_current(server, pending)
+    pending.progress.submit(old, old)
+    pending.progress.enter(Stage.STORAGE, REGISTRY)
     _check_delete_preconditions(kind, old, revision, options)
-    admission.admit(server, route, old, pending.request.user)
-    dynamic.run_validating_admission(server, pending, kind, "DELETE", None, old)
+    admission.admit(server, pending, route, old)
+    admission.validate_admission(server, pending, kind, "DELETE", None, old)
     has_policy = any(
         options.get(key) is not None for key in ("propagationPolicy", "orphanDependents")
     )
@@ -115,6 +118,7 @@ def plan_deletion(
         and (current_grace is None or grace >= current_grace)
         and finalizers == _get_finalizers(metadata)
     ):
+        pending.progress.evidence["outcome"] = Outcome.UNCHANGED
         return get_list_watch.build_response(server, pending, status, old)
     since = parse_timestamp(marked) - (current_grace or 0) * SECOND if marked else server.now
     new = with_(
@@ -289,4 +293,6 @@ def delete_collection(server: APIServer, pending: PendingRequest) -> Response:
         request = request._replace(author=author, decision=decision, parent_event=received)
         server.send(server.name, "request", server.name, 0, request)
     items = [get_list_watch.to_list_item(route.kind, obj) for obj in selected]
+    pending.progress.enter(Stage.STORAGE, CACHE)
+    pending.progress.evidence["items"] = len(items)
     return Response(200, EMPTY, get_list_watch.build_list(route.kind, items, cache.revision))

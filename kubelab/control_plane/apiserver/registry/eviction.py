@@ -33,6 +33,7 @@ from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite, P
 from kubelab.control_plane.apiserver.registry import deletion, store
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.sim.kernel import format_timestamp
+from kubelab.sim.records.passages import EVICTION, Actor, Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -55,7 +56,10 @@ def evict(server: APIServer, pending: PendingRequest) -> ConditionalWrite | Resp
     old, revision = store.get_current(server, pending)
     options = Obj(get(body, "deleteOptions", default=EMPTY))
     pending.dry = pending.dry or bool(options.get("dryRun"))
-    changed = _plan_budget_update(server, old)
+    pending.progress.submit(old, old)
+    pending.progress.enter(Stage.VALIDATION, EVICTION)
+    changed = _plan_budget_update(server, pending, old)
+    pending.progress.leave()
     marked = _add_disruption_condition(old, format_timestamp(server.now))
     outcome = deletion.plan_deletion(server, pending, pending.route.kind, marked, revision, options)
     if isinstance(outcome, ConditionalWrite):
@@ -82,7 +86,9 @@ def _add_disruption_condition(pod: Obj, now: str) -> Obj:
     return with_(pod, ("status", "conditions"), [*others, condition])  # type: ignore[no-any-return]
 
 
-def _plan_budget_update(server: APIServer, pod: Obj) -> tuple[str, Obj, int] | None:
+def _plan_budget_update(
+    server: APIServer, pending: PendingRequest, pod: Obj
+) -> tuple[str, Obj, int] | None:
     """Return the budget update that an eviction requires, if any, or raise ApiError."""
     not_running = get(pod, "status", "phase") in ("Succeeded", "Failed", "Pending")
     if not_running or get(pod, "metadata", "deletionTimestamp"):
@@ -102,6 +108,9 @@ def _plan_budget_update(server: APIServer, pod: Obj) -> tuple[str, Obj, int] | N
         return None
     budget = budgets[0]
     server.note(budget=name_of(budget), status=budget.get("status") or EMPTY)
+    actor = Actor(EVICTION.part, "PodDisruptionBudget", name_of(budget))
+    pending.progress.enter(Stage.VALIDATION, actor)
+    pending.progress.evidence["budget"] = budget.get("status") or EMPTY
     return _check_and_decrement(budget, name_of(pod), format_timestamp(server.now))
 
 

@@ -21,6 +21,7 @@ from kubelab.control_plane.apiserver.handlers import patch as patching
 from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite, PendingRequest
 from kubelab.control_plane.apiserver.registry import store
 from kubelab.control_plane.apiserver.validation import formats
+from kubelab.sim.records.passages import Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -93,6 +94,7 @@ def handle_scale(server: APIServer, pending: PendingRequest) -> ConditionalWrite
         if pending.request.method == "PATCH"
         else _decode_scale(pending)
     )
+    pending.progress.submit(body, current_scale)
     name = get(body, "metadata", "name")
     if name and name != pending.route.name:
         raise errors.wrong_name(name, pending.route.name)
@@ -101,6 +103,7 @@ def handle_scale(server: APIServer, pending: PendingRequest) -> ConditionalWrite
         path = get(kind.scale, "specReplicasPath") if isinstance(kind, CustomKind) else ""
         raise errors.bad_request(f'the spec replicas field "{path}" cannot be empty')
     if replicas < 0:
+        pending.progress.enter(Stage.VALIDATION)
         problem = fielderrors.invalid_value("spec.replicas", replicas, formats.NOT_NEGATIVE)
         raise errors.new_invalid(SCALE, name_of(old), [problem])
     requested_version = get(body, "metadata", "resourceVersion")
@@ -109,6 +112,7 @@ def handle_scale(server: APIServer, pending: PendingRequest) -> ConditionalWrite
         scaled = discovery.with_replicas(kind, old, replicas)
     else:
         scaled = with_(old, ("spec", "replicas"), replicas)
+    pending.progress.submit(scaled, old)
     outcome = store.plan_update(
         server, _as_parent_request(pending), old, scaled, revision, unconditional=True, door="scale"
     )
@@ -146,6 +150,6 @@ def _as_parent_request(pending: PendingRequest) -> PendingRequest:
         pending.request,
         pending.route._replace(subresource=""),
     )
-    parent.gates, parent.warnings = pending.gates, pending.warnings
+    parent.progress, parent.warnings = pending.progress, pending.warnings
     parent.answers, parent.door = pending.answers, pending.door
     return parent

@@ -40,6 +40,7 @@ from kubelab.control_plane.apiserver.handlers import (
     versioning,
 )
 from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite, PendingRequest
+from kubelab.control_plane.apiserver.recording.progress import with_definition
 from kubelab.control_plane.apiserver.registry import service_allocator, strategy
 from kubelab.control_plane.apiserver.schemas.validation import get_ratcheting_warnings
 from kubelab.control_plane.apiserver.storage import etcd_keys
@@ -51,6 +52,18 @@ from kubelab.control_plane.apiserver.validation import (
     warnings,
 )
 from kubelab.sim.kernel import format_timestamp
+from kubelab.sim.records.passages import (
+    ALLOCATOR,
+    CACHE,
+    DECODER,
+    DEFAULT,
+    ESCALATION,
+    ETCD,
+    REGISTRY,
+    SERVER,
+    Outcome,
+    Stage,
+)
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -92,23 +105,26 @@ def plan_create(
     generated name. It is assigned after mutating admission, so that plugins see only the
     generateName prefix.
     """
-    route = pending.route
+    route, progress = pending.route, pending.progress
     kind = versioning.get_stored_kind(route.kind)
     if obj["metadata"].get("resourceVersion"):
+        progress.enter(Stage.STORAGE, REGISTRY)
         raise errors.new_status_error(
             500, "resourceVersion should not be set on objects to be created"
         )
+    progress.add(Stage.DECODING, DECODER, obj)
     obj = _apply_defaults_cached(kind, obj)
+    progress.add(Stage.DEFAULTS, with_definition(DEFAULT, kind), obj)
     if managers is None:
         managers = field_manager.update_managed_fields(server, pending, kind, EMPTY, obj)
+    progress.enter(Stage.VALIDATION, ESCALATION)
     rbac.check_escalation(server, pending.request, kind, obj)
     create_route = route if route.verb == "create" else route._replace(verb="create")
-    obj, plugin_summaries = admission.admit(server, create_route, obj, pending.request.user)
-    pending.record_passed_stages(plugin_summaries)
+    obj = admission.admit(server, pending, create_route, obj)
     mutated = dynamic.run_mutating_admission(server, pending, kind, "CREATE", obj, None)
     if mutated is not obj:
         # Run the built-in plugins again on the mutated object.
-        obj, _ = admission.admit(server, create_route, mutated, pending.request.user)
+        obj = admission.admit(server, pending, create_route, mutated)
     chance = server.chance
     if kind.kind == "ServiceAccount" and pending.request.user == "system:kube-controller-manager":
         # Recorded attempts refer to generated names, so these accounts must not shift them.
@@ -128,7 +144,9 @@ def plan_create(
         pending.warn(*pod_warnings.warn_apparmor_annotations(obj))
         obj = security_profiles.apply_apparmor_annotations(obj)
     user_info = authentication.get_user_info(pending.request)
+    progress.enter(Stage.VALIDATION, with_definition(SERVER, kind))
     obj = strategy.prepare_create(kind, Obj(obj, metadata=metadata), user_info)
+    progress.add(Stage.VALIDATION, REGISTRY, obj)
     problems = validation.validate_create(kind, obj, route.kind)
     if not server.allow_privileged:
         problems = [*security.validate_not_privileged(kind, obj), *problems]
@@ -137,18 +155,19 @@ def plan_create(
         problems = [*devices.validate_admin_access(obj, namespace), *problems]
     extra: tuple[tuple[str, Obj | None], ...] = ()
     if kind.kind == "Service" and not problems:
+        progress.enter(Stage.VALIDATION, ALLOCATOR)
         obj, problems, extra = _allocate_service(server, obj, None)
     if problems:
         raise errors.new_invalid(kind, name_of(obj), problems)
-    pending.record_stage("validation", "all fields are valid")
+    progress.leave(obj)
     # The client gets these warnings even if validating admission then rejects the object.
     pending.warn(*warnings.get_warnings(kind, obj))
-    dynamic.run_validating_admission(server, pending, kind, "CREATE", obj, None)
-    admission.validate_admission(server, pending, obj, creates=True)
+    admission.validate_admission(server, pending, kind, "CREATE", obj, None)
     pending.warn(*unsimulated.get_unsimulated_warnings(kind, obj, server.get_cached_object))
     _warn_about_images(server, pending, kind, obj, None)
     object_name = name_of(obj)
     key = etcd_keys.build_key_path(kind, route.namespace, object_name)
+    progress.enter(Stage.STORAGE, REGISTRY)
     stored = conversion_webhook.convert_for_storage(server, pending, kind, obj)
     return ConditionalWrite(
         object_name, key, stored, 0, _drop_pruned_fields(kind, obj, stored), 201, extra
@@ -208,7 +227,10 @@ def get_current(server: APIServer, pending: PendingRequest) -> tuple[Obj, int]:
             revision = int(cached["metadata"]["resourceVersion"])
             pending.current = (cached, revision)
     if pending.current is None or not pending.current[1]:
+        pending.progress.enter(Stage.STORAGE, ETCD)
         raise errors.not_found(route.kind, route.name)
+    if route.verb == "get" and pending.progress.current[0] != Stage.PROXY:
+        pending.progress.enter(Stage.STORAGE, ETCD if pending.fresh else CACHE)
     return pending.current
 
 
@@ -245,6 +267,7 @@ def update(server: APIServer, pending: PendingRequest) -> ConditionalWrite | Res
         ):
             return plan_create(server, pending, versioning.to_stored(kind, obj))
         raise
+    pending.progress.old = versioning.from_stored(kind, old)
     obj = versioning.to_stored(kind, obj)
     return plan_update(server, pending, old, obj, revision)
 
@@ -265,7 +288,7 @@ def plan_update(
     `door` is the subresource to record in managedFields. `managers` holds the managedFields if
     server-side apply has already computed them.
     """
-    route = pending.route
+    route, progress = pending.route, pending.progress
     kind = versioning.get_stored_kind(route.kind)
     before = old
     if isinstance(kind, CustomKind):
@@ -274,35 +297,41 @@ def plan_update(
         # The object may have been stored before some of the current defaults existed.
         old = defaults.apply_defaults(kind, old)
     if new["metadata"] is not old["metadata"]:
+        progress.enter(Stage.STORAGE, REGISTRY)
         _check_preconditions(kind, old, new, revision, patch=unconditional)
+    progress.add(Stage.DECODING, DECODER, new)
     new = defaults.apply_defaults(kind, new)
+    progress.add(Stage.DEFAULTS, with_definition(DEFAULT, kind), new)
     if managers is None:
         managers = field_manager.update_managed_fields(server, pending, kind, old, new, door)
     # Run the strategy after admission, so that values restored by admission are not changes.
-    new, plugin_summaries = admission.admit(server, route, new, pending.request.user)
-    pending.record_passed_stages(plugin_summaries)
+    new = admission.admit(server, pending, route, new)
     new = dynamic.run_mutating_admission(server, pending, kind, "UPDATE", new, old)
     new = strategy.prepare_update(kind, old, new, route.subresource, format_timestamp(server.now))
+    progress.add(Stage.VALIDATION, REGISTRY, new)
+    progress.enter(Stage.VALIDATION, ESCALATION)
     rbac.check_escalation(server, pending.request, kind, new)
+    progress.enter(Stage.VALIDATION, with_definition(SERVER, kind))
     problems = _validate_uid(old, new)
     problems += validation.validate_update(kind, old, new, route.subresource)
     new = field_manager.with_managed_fields(new, managers)
     extra: tuple[tuple[str, Obj | None], ...] = ()
     if kind.kind == "Service" and not route.subresource and not problems:
+        progress.enter(Stage.VALIDATION, ALLOCATOR)
         new, problems, extra = _allocate_service(server, new, old)
     if isinstance(kind, CustomKind):
         pending.warn(*get_ratcheting_warnings(kind, new, old))
     if problems:
         raise errors.new_invalid(kind, route.name, problems)
-    pending.record_stage("validation", "all changed fields are valid")
+    progress.leave(new)
     if not route.subresource:
         pending.warn(*warnings.get_warnings(kind, new, old))
-    dynamic.run_validating_admission(server, pending, kind, "UPDATE", new, old)
-    admission.validate_admission(server, pending, new, creates=False)
+    admission.validate_admission(server, pending, kind, "UPDATE", new, old)
     if not route.subresource:
         pending.warn(*unsimulated.get_webhook_warnings(kind, new))
         _warn_about_images(server, pending, kind, new, old)
     new = etcd_keys.without_revision(new)
+    progress.enter(Stage.STORAGE, REGISTRY)
     stored = conversion_webhook.convert_for_storage(server, pending, kind, new)
     key = etcd_keys.build_key_path(kind, route.namespace, route.name)
     if _should_delete_during_update(kind, new):
@@ -367,7 +396,7 @@ def _check_preconditions(kind: Kind, old: Obj, new: Obj, revision: int, *, patch
 
 def _respond_unchanged(server: APIServer, pending: PendingRequest, old: Obj) -> Response:
     """Respond to a no-op update without writing, so the resourceVersion stays the same."""
-    pending.gates.append("nothing to change")
+    pending.progress.evidence["outcome"] = Outcome.UNCHANGED
     return get_list_watch.build_response(server, pending, 200, old)
 
 

@@ -39,6 +39,7 @@ from kubelab.control_plane.apiserver.registry import eviction, scale, store
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.apiserver.streaming import pod_location, proxy
 from kubelab.sim.kernel import format_timestamp
+from kubelab.sim.records.passages import REGISTRY, Actor, Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -47,15 +48,19 @@ if TYPE_CHECKING:
 # Pods.
 
 BOUND = Obj(kind="Status", apiVersion="v1", metadata=EMPTY, status="Success", code=201)
+TOPOLOGY_LABELS = Actor("PodTopologyLabels")
 
 
 def handle_binding(server: APIServer, pending: PendingRequest) -> ConditionalWrite:
     """Handle a POST of a Binding, which assigns a pod to a node."""
     body = decoding.parse_body(pending.request) or EMPTY
     node = get(body, "target", "name", default="")
+    progress = pending.progress
+    progress.enter(Stage.VALIDATION)
     if not node:
         raise errors.new_status_error(500, "target.name: Required value")
     old, revision = store.get_current(server, pending)
+    progress.enter(Stage.STORAGE, REGISTRY)
     kind, name = pending.route.kind, name_of(old)
     uid = get(body, "metadata", "uid")
     if uid and uid != uid_of(old):
@@ -75,7 +80,10 @@ def handle_binding(server: APIServer, pending: PendingRequest) -> ConditionalWri
         raise errors.new_conflict(
             kinds.get_by_qualified_name("v1/Pod"), name, problem, subresource="binding"
         )
-    new = plugins.add_topology_labels(server, Obj(old, spec=Obj(spec, nodeName=node)), node)
+    bound = Obj(old, spec=Obj(spec, nodeName=node))
+    progress.submit(bound, old)
+    new = plugins.add_topology_labels(server, bound, node)
+    progress.add(Stage.MUTATING, TOPOLOGY_LABELS, new)
     annotations = get(body, "metadata", "annotations", default=EMPTY)
     for key, value in annotations.items():
         new = with_(new, ("metadata", "annotations", key), value)
@@ -84,7 +92,7 @@ def handle_binding(server: APIServer, pending: PendingRequest) -> ConditionalWri
     )
     new = etcd_keys.without_revision(Obj(new, status=status))
     key = etcd_keys.build_key_path(kind, namespace_of(old), name)
-    pending.record_stage("binding")
+    progress.complete(Stage.VALIDATION)
     server.note(binds=node, name=name)
     return ConditionalWrite(name, key, new, revision, BOUND, 201, stamp=False)
 
@@ -125,6 +133,7 @@ def handle_ephemeral_containers(
     if isinstance(outcome, ConditionalWrite) and outcome.obj is not None:
         problems = ephemeral.validate_ephemeral_containers_update(old, outcome.obj)
         if problems:
+            pending.progress.enter(Stage.VALIDATION)
             raise errors.new_invalid(pending.route.kind, name_of(old), problems)
     return outcome
 
@@ -139,6 +148,7 @@ def handle_finalize(server: APIServer, pending: PendingRequest) -> ConditionalWr
     requested_version = get(body, "metadata", "resourceVersion")
     errors.require_version(pending.route.kind, name_of(old), requested_version, revision)
     new = with_(old, ("spec", "finalizers"), get(body, "spec", "finalizers", default=NOTHING))
+    pending.progress.submit(new, old)
     new = etcd_keys.without_revision(new)
     key = etcd_keys.build_key_path(pending.route.kind, "", name_of(old))
     metadata = new["metadata"]

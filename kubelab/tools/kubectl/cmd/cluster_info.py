@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from kubelab.api import kinds
 from kubelab.tools.kubectl.cmd import cluster_info_dump
+from kubelab.tools.kubectl.request_log import get_server_url
 from kubelab.tools.kubectl.session import Session
 
 
@@ -15,7 +16,7 @@ def cluster_info(session: Session, args: list[str]) -> None:
     if args[:1] == ["dump"]:
         cluster_info_dump.dump(session)
         return
-    server = getattr(session.cluster, "url", "") or "https://kubernetes.default.svc"
+    server = get_server_url(session.cluster)
     session.print(f"Kubernetes control plane is running at {server}")
     services = session.list(
         kinds.get_by_qualified_name("v1/Service"),

@@ -144,7 +144,7 @@ def _iter_events(session: Session, path: str, headers: Any) -> Iterator[Obj]:
     if not hasattr(cluster, "settle"):
         yield from cluster.follow(path, headers, limit)
         return
-    response = cluster.request("GET", path, None, headers)
+    response = session.request_log.send("GET", path, None, headers)
     if not response.ok:
         raise ApiError(response.body)
     if limit:

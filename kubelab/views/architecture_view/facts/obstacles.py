@@ -19,16 +19,17 @@ from kubelab.explain.records.writers import get_request
 from kubelab.explain.wording.titles import describe_reason
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.differences import CONTENTS, DATA, EMPTY_DATA, Difference
+from kubelab.sim.records.passages import ESCALATION, IMPERSONATION, Actor, Stage
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.views.architecture_view.facts.story_state import StoryState, read_subject
 
-# The check that answers with each reason, unless admission has recorded a refuser.
+# The check that refuses a request in each stage that has no plugins.
 REFUSERS = {
-    "Unauthorized": "authentication",
-    "Invalid": "validation",
-    "BadRequest": "validation",
-    "Conflict": "the resourceVersion check",
+    Stage.AUTHENTICATION: "authentication",
+    Stage.AUTHORIZATION: "RBAC",
+    Stage.DECODING: "validation",
+    Stage.VALIDATION: "validation",
 }
 # The details in which admission names the object that it enforces.
 RULE_KINDS = {"quota": "ResourceQuota", "budget": "PodDisruptionBudget"}
@@ -102,7 +103,7 @@ def _is_retry(write: Milestone, refusal: Milestone, request: Event, trace: Trace
 
 def _build_refusal(last: Milestone, request: Event, verdict: Event, response: Event) -> Refusal:
     asked = request.detail
-    refuser, rule = _name_refuser(request, verdict), []
+    refuser, rule = _name_refuser(verdict), []
     for field, kind in RULE_KINDS.items():
         if name := verdict.detail.get(field):
             refuser, rule = f"{kind} {name}", [kind, f"{asked.get('namespace')}/{name}"]
@@ -122,13 +123,18 @@ def _build_refusal(last: Milestone, request: Event, verdict: Event, response: Ev
     }
 
 
-def _name_refuser(request: Event, verdict: Event) -> str:
-    reason = verdict.detail.get("reason", "")
-    if refuser := verdict.detail.get("refuser"):
-        return str(refuser)
-    if reason == "Forbidden":
-        return "admission" if request.detail.get("authorized_by") else "RBAC"
-    return REFUSERS.get(reason, "")
+def _name_refuser(verdict: Event) -> str:
+    detail = verdict.detail
+    stage, actor = detail.get("refused_in", ""), Actor(*detail.get("refuser", ()))
+    if "sent_version" in detail:
+        return "the resourceVersion check"
+    if actor in (ESCALATION, IMPERSONATION):
+        return "RBAC"
+    if actor.kind == "webhook":
+        return f"webhook {actor.name}"
+    if stage == Stage.MUTATING:
+        return f"{actor.part} admission"
+    return actor.part if stage == Stage.VALIDATING else REFUSERS.get(stage, "")
 
 
 def list_causes(story: StoryState, refusal: Refusal | None) -> list[Subject]:

@@ -12,6 +12,8 @@ from weakref import ref
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.records.actions import has_changes
+from kubelab.explain.records.permissions import explain_review
+from kubelab.explain.sentences import join_sentences
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls import pauses
 from kubelab.views.core.controls.control import (
@@ -235,6 +237,7 @@ def run_control(
                 raise Refused(f"{refusal}\n{TOO_EARLY}") from None
             raise
         if is_look():
+            _note_review(view, start)
             if not lacks_player:
                 note_if_ahead(view, start)
             return view, error
@@ -324,7 +327,8 @@ def type_input(
     elif has_paused():
         player.pass_to_present(seen, was_over=was_over)
     elif journal.was_look and has_player:
-        is_ahead = note_if_ahead(view, start)
+        has_reason = _note_review(view, start)
+        is_ahead = note_if_ahead(view, start) or has_reason
     if pauses_after and not verdict and journal.entries[-1].kind == pauses.PAUSE:
         # Even if the action is the only chapter, the picture goes on to its ending or its wait.
         player.pass_to_present(None, was_over=False)
@@ -359,6 +363,15 @@ def _find_verdict(view: View, journal: Journal) -> Verdict | None:
     is_prompt = entry.kind == "feed" and not entry.has_waited
     attempt = session.last_attempt if session and session.is_idle and is_prompt else None
     return find_verdict(view.cluster, journal.input_start.events, attempt, journal.last_error)
+
+
+def _note_review(view: View, start: int) -> bool:
+    """Explain the answer of `kubectl auth can-i` below it, because a look has no story."""
+    journal = get_journal(view.cluster)
+    reason = "" if journal.is_task else explain_review(view.cluster, start)
+    if reason:
+        journal.screen += f"({join_sentences([reason])})\n"
+    return bool(reason)
 
 
 def note_if_ahead(view: View, start: int) -> bool:

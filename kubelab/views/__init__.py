@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 from kubelab.sim.host.lazy import export_lazily
 
 if TYPE_CHECKING:
+    from kubelab.views.api_server_view.view import api_server
     from kubelab.views.architecture_view.cluster import cluster
     from kubelab.views.architecture_view.view import architecture
     from kubelab.views.charts import chart, series
@@ -36,6 +37,7 @@ if TYPE_CHECKING:
     from kubelab.views.timeline_view.view import timeline
 
 __all__ = [
+    "api_server",
     "architecture",
     "chart",
     "cluster",
@@ -65,6 +67,7 @@ __all__ = [
 export_lazily(
     __name__,
     {
+        "api_server": "api_server_view.view",
         "architecture": "architecture_view.view",
         "chart": "charts",
         "cluster": "architecture_view.cluster",

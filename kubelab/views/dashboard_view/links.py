@@ -32,7 +32,10 @@ VIEWS = {
     "load": (("traffic", "How are the requests doing?"),),
     "scheduler": (("scheduler", "How does it decide?"),),
     "etcd": (("etcd", "What does it store?"), ("raft", "Show its members' logs")),
-    "apiserver": (("timeline", "Who talks to it?"),),
+    "apiserver": (
+        ("api_server", "How does it handle a request?"),
+        ("timeline", "Who talks to it?"),
+    ),
     "controller-manager": (("controllers", "What are the controllers doing?"),),
     "operator": (("controllers", "What is it doing?"),),
     "coredns": (("dns", "How is a name looked up?"),),

@@ -23,7 +23,7 @@ MAIN_TABS = {MAP: "Map", "scheduler": "Scheduler", "etcd": "etcd", "dns": "DNS",
 # These views are displayed under one of the main tabs.
 HOMES = {"raft": "etcd", "kubelet": "node"}
 # These views open from the object that they explain, and have a tab only while they are open.
-OTHER_TABS = ("traffic", "request", "owners", "controllers", "timeline", "why")
+OTHER_TABS = ("traffic", "request", "owners", "controllers", "timeline", "why", "api_server")
 TABS = (*MAIN_TABS, *HOMES, *OTHER_TABS)
 # These views turn to the subject of each new action.
 SUBJECT_TABS = ("scheduler", "etcd", "kubelet", "node")
@@ -61,7 +61,8 @@ def list_tabs(
         title = f"kubectl uses the context {context}. In Python, it is c.terminal_session.cluster."
         tabs[0] |= {"label": f"{MAIN_TABS[MAP]} of {context}", "title": title}
     if tab in OTHER_TABS:
-        label, title = f"{tab.capitalize()} ×", "Close this view and go back"
+        name = "API server" if tab == "api_server" else tab.capitalize()
+        label, title = f"{name} ×", "Close this view and go back"
         tabs += [{"name": tab, "label": label, "title": title, "target": home, "is_current": True}]
     return tabs
 
@@ -124,6 +125,8 @@ def choose_python_size(view: View, tab: str, by: str | None) -> Size:
     """Return the size in which a workbench's methods move a tab, given its argument `by`."""
     if by == BY_CHAPTER or view.desk.experiment or view.player.button_size.by != BY_CHAPTER:
         return view.player.python_size
+    if view.kind.has_one_request:
+        return Size(by or BY_CHAPTER)
     return Size(by or ("decision" if tab in ("owners", "controllers", "why") else "message"))
 
 

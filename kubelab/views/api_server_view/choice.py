@@ -1,0 +1,186 @@
+"""Choose the request that a cell or a typed command is about.
+
+The candidates are the requests since the previous display, back to the last wait, and the pods that
+controllers have created because of them. A refusal comes first, then an object that admission has
+changed in an unusual way, and then the last request that is more than a look.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from http import HTTPStatus
+from itertools import takewhile
+from typing import NamedTuple
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.rest import ADMIN, JSON_PATCH
+from kubelab.explain.index import index_of
+from kubelab.explain.records.passages import Passage, list_requests, read_passage
+from kubelab.sim.kernel import Event
+from kubelab.sim.records.passages import SCHEMA, Stage, is_own_request
+
+# Only this many of the user's requests are read, and as many of the components'.
+MAX_CANDIDATES = 300
+
+
+class Target(NamedTuple):
+    """The object to whose requests the view is limited."""
+
+    kind: str
+    namespace: str
+    name: str
+
+
+class Choice(NamedTuple):
+    """A request's first and last event. If no server has recorded it, they are the client's."""
+
+    first: int
+    last: int
+
+
+def choose_request(cluster: ClusterLike, target: Target | None) -> Choice | None:
+    history, trace = cluster.history, cluster.trace
+    if history.followed:
+        return None
+    floor = max(history.hidden_until, history.setup_end, history.created_at)
+    starts = [trace[one - 1] for one in list_requests(cluster, len(trace), floor)]
+    if unrecorded := _find_unrecorded(cluster, starts, floor, target):
+        return unrecorded
+    if history.hides_causes:
+        # Why a controller's or an app's request fails is what the learner has to find out.
+        starts = [one for one in starts if one.actor == "you"]
+    chosen = _choose_for(cluster, starts, target) if target else _choose_latest(cluster, starts)
+    return Choice(chosen.events[0], chosen.events[-1]) if chosen else None
+
+
+def _name_attempt(event: Event) -> str:
+    if event.target != "you":
+        return ""
+    return "sent" if event.verb == "ask" else "unanswered" if "unanswered" in event.detail else ""
+
+
+def _find_unrecorded(
+    cluster: ClusterLike, starts: Sequence[Event], floor: int, target: Target | None
+) -> Choice | None:
+    """Return the user's last request if no server has a record of it."""
+    index, size = index_of(cluster, "user requests", _name_attempt), len(cluster.trace)
+    sent = index.find_last("sent", size)
+    if sent <= floor or any(one.id > sent and one.actor == "you" for one in starts):
+        return None
+    detail = cluster.trace[sent - 1].detail
+    if target and target.name not in (detail.get("object_name"), *detail["path"].split("/")):
+        return None
+    return Choice(sent, max(sent, index.find_last("unanswered", size)))
+
+
+def _read(cluster: ClusterLike, starts: Sequence[Event]) -> list[Passage]:
+    passages = (read_passage(cluster, one.id) for one in starts[-MAX_CANDIDATES:])
+    return [one for one in passages if one and (one.code or one.is_own)]
+
+
+def _choose_for(cluster: ClusterLike, starts: Sequence[Event], target: Target) -> Passage | None:
+    # The path of a create request has no name.
+    places = (target, target._replace(name=""))
+    near = (one for one in starts if tuple(map(one.detail.get, Target._fields)) in places)
+    passages = [one for start in near for one in _read(cluster, [start]) if one.name == target.name]
+    telling = [one for one in passages if not _is_look(one)]
+    candidates = [one for one in telling if one.is_own] or telling or passages
+    if not candidates:
+        return None
+    since = _find_group_start(cluster, candidates[-1].events[0])
+    return _prefer([one for one in candidates if one.events[0] > since], []) or candidates[-1]
+
+
+def _choose_latest(cluster: ClusterLike, starts: Sequence[Event]) -> Passage | None:
+    sent = [one for one in starts if is_own_request(one.actor, one.detail.get("user", ""))]
+    if not sent:
+        return None
+    get_root, shown = cluster.trace.get_root_cause_id, _find_display(cluster, sent[-1].id)
+    sent = [one for one in sent if one.id > shown]
+    # An app that keeps polling must not take the place of what the user has just done.
+    own = _read(cluster, [one for one in sent if get_root(one.id) > shown] or sent)
+    telling = [one for one in own if not _is_look(one)]
+    if not telling:
+        return max(reversed(own), key=lambda one: _is_main_read(cluster, one), default=None)
+    last = _skip_migration(telling)
+    since = _find_group_start(cluster, last.events[0])
+    group = [one for one in telling if one.events[0] > since]
+    roots = {get_root(one.events[0]) for one in group}
+    pods = [one for one in starts if one.id > since and _creates_pod(one)]
+    caused = _read(cluster, [one for one in pods if get_root(one.id) in roots])
+    if len(telling) == 1 and (last.verb == "delete" or last.subresource):
+        # After a mere scale or eviction, it is no news that admission changes the app's pods.
+        caused = [one for one in caused if one.refusal]
+    return _prefer(group, [one for one in caused if not one.is_own]) or last
+
+
+def _skip_migration(passages: Sequence[Passage]) -> Passage:
+    """Return the last request, unless kubectl only tidies managedFields after an apply."""
+    last = passages[-1]
+    followups = list(
+        takewhile(lambda one: one.path == last.path and _is_empty_patch(one), reversed(passages))
+    )
+    earlier = passages[: len(passages) - len(followups)]
+    is_migration = any(one.content_type == JSON_PATCH and one.revision for one in followups)
+    return earlier[-1] if is_migration and earlier and earlier[-1].path == last.path else last
+
+
+def _is_empty_patch(passage: Passage) -> bool:
+    return passage.method == "PATCH" and not (passage.requested or passage.refusal)
+
+
+def _find_display(cluster: ClusterLike, request: int) -> int:
+    # `find_previous_display` goes by stories, and a read begins none.
+    marks = (*cluster.history.action_starts, *cluster.history.fork_points)
+    return max((one for one in marks if one < request), default=0)
+
+
+def _find_group_start(cluster: ClusterLike, request: int) -> int:
+    """The trace does not say which requests one command has sent, so go back to the last wait."""
+    waits = [one[-1] for one in cluster.history.user_waits if one and one[-1] < request]
+    return max([_find_display(cluster, request), *waits])
+
+
+def _prefer(own: Sequence[Passage], caused: Sequence[Passage]) -> Passage | None:
+    candidates = [*reversed(own), *caused]
+    refused = [one for one in candidates if _is_refused(one) and not _was_retried(one, own)]
+    return next(iter(refused or filter(_is_altered, candidates)), None)
+
+
+def _creates_pod(start: Event) -> bool:
+    request = tuple(map(start.detail.get, ("verb", "kind", "subresource")))
+    return request == ("create", "Pod", None)
+
+
+def _is_refused(passage: Passage) -> bool:
+    # `apply` asks whether an object exists, and a cell often deletes one just in case.
+    is_absent = passage.code == HTTPStatus.NOT_FOUND and passage.method in ("GET", "DELETE")
+    return passage.refusal is not None and not is_absent
+
+
+def _is_look(passage: Passage) -> bool:
+    is_admin = passage.access is not None and passage.access.user == ADMIN
+    return passage.method == "GET" and is_admin and not _is_refused(passage)
+
+
+def _is_main_read(cluster: ClusterLike, passage: Passage) -> bool:
+    """Rule out discovery, and what `kubectl describe` looks up about its object."""
+    has_selector = "selector" in cluster.trace[passage.events[0] - 1].detail
+    return passage.kind not in ("", "Event", "Lease") and not has_selector
+
+
+def _is_altered(passage: Passage) -> bool:
+    return any(
+        step.stage == Stage.MUTATING or step.actor.part == SCHEMA.part
+        for step in passage.steps
+        if step.changes and not step.actor.is_routine
+    )
+
+
+def _was_retried(denied: Passage, others: Sequence[Passage]) -> bool:
+    """Check whether a user without permission has asked again, as after a new RoleBinding."""
+    if denied.access is None or denied.access.is_allowed:
+        return False
+    asked = denied.access.user, denied.access.question
+    later = (one.access for one in others if one.events[0] > denied.events[0])
+    return any(access and (access.user, access.question) == asked for access in later)

@@ -1,0 +1,175 @@
+"""Say who has added, changed or dropped each field of a request's object."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple
+
+from kubelab.api.formats.yamltext import to_yaml
+from kubelab.explain.records.passages import Passage, Step, locate_changes
+from kubelab.sim.interface.plurals import format_count, join_names
+from kubelab.sim.records.passages import (
+    ADDED,
+    CHANGED,
+    DECODER,
+    DROPPED,
+    REGISTRY,
+    Actor,
+    Change,
+    FieldPath,
+)
+from kubelab.views.api_server_view.model import REQUEST
+
+MAX_VALUE_LENGTH, MAX_QUOTED_LENGTH, MAX_PAIR_LENGTH, MAX_FLOW_ITEMS = 100, 24, 44, 8
+LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
+FIRST_KEYS = ("apiVersion", "kind", "metadata", "name", "image")
+# Stands for the client, whose request makes the first changes to a stored object.
+SENDER = Actor("this request")
+# What to call an item of these lists and maps.
+ITEM_NOUNS = {
+    "containers": "container",
+    "initContainers": "init container",
+    "volumes": "volume",
+    "labels": "label",
+    "annotations": "annotation",
+    "env": "variable",
+    "data": "key",
+}
+# These only repeat or accompany the field that matters.
+BOOKKEEPING = (
+    "kubernetes.io/limit-ranger",
+    "clusterIPs",
+    "ipFamilies",
+    "ipFamilyPolicy",
+    "preemptionPolicy",
+)
+ADDRESSES = ("clusterIP", "nodePort")
+VERBS = {ADDED: "adds", CHANGED: "changes", DROPPED: "drops"}
+
+
+class Mark(NamedTuple):
+    """A change. It is notable if it follows from the user's own objects, or overrules the user."""
+
+    change: Change
+    stage: str
+    actor: Actor
+    is_notable: bool
+
+
+def list_marks(passage: Passage, steps: Sequence[Step]) -> list[Mark]:
+    """Return the last change to each field, after some of a request's steps."""
+    marks: dict[tuple[FieldPath, int], Mark] = {}
+    requested = Step(REQUEST, SENDER, passage.requested, 0)
+    for number, (step, change) in enumerate(locate_changes([requested, *steps])):
+        path = change.path
+        # Another item takes the index of one that was dropped.
+        key = path, number if change.action == DROPPED and isinstance(path[-1], int) else -1
+        earlier = marks.pop(key, None)
+        if earlier and earlier.change.action == DROPPED and earlier.change.old == change.new:
+            # A replacement leaves out the defaults and the UID, which the server puts back.
+            continue
+        overrules = bool(earlier) and step.actor == REGISTRY and path[0] != "metadata"
+        is_notable = step is not requested and (overrules or not step.actor.is_routine)
+        field = _descend(path, change.new)[0]
+        # kubectl sends empty fields, such as `creationTimestamp: null`, which mean nothing.
+        is_empty = step.actor == DECODER and not (change.old or change.new)
+        if LAST_APPLIED not in field and not is_empty:
+            is_notable = is_notable and field[-1] not in BOOKKEEPING
+            marks[key] = Mark(change, step.stage, step.actor, is_notable)
+    return list(marks.values())
+
+
+def _descend(path: FieldPath, value: object) -> tuple[FieldPath, object]:
+    """Go from a collection that has a single item to that item."""
+    is_collection = path[-1] in (*ITEM_NOUNS, "resources", "limits", "requests")
+    if is_collection and isinstance(value, dict | list) and len(value) == 1:
+        ((key, item),) = list_children(value)
+        return _descend((*path, key), item)
+    return path, value
+
+
+def list_children(tree: object) -> Sequence[tuple[str | int, object]]:
+    if isinstance(tree, dict):
+        keys = dict.fromkeys([*(key for key in FIRST_KEYS if key in tree), *tree])
+        return [(key, tree[key]) for key in keys]
+    return list(enumerate(tree)) if isinstance(tree, list) else []
+
+
+def format_value(value: object) -> str:
+    """Write a value as YAML on one line, which is cut off if it is long."""
+    if isinstance(value, dict):
+        keys = sorted(value, key=lambda key: key not in ("name", "key"))[:MAX_FLOW_ITEMS]
+        items = [f"{key}: {format_value(value[key])}" for key in keys]
+        text = "{" + ", ".join(items + ["…"] * (len(value) > len(items))) + "}"
+    elif isinstance(value, list):
+        items = [format_value(item) for item in value[:MAX_FLOW_ITEMS]]
+        text = "[" + ", ".join(items + ["…"] * (len(value) > len(items))) + "]"
+    elif isinstance(value, str) and "\n" in value:
+        text = json.dumps(value[:MAX_VALUE_LENGTH], ensure_ascii=False)
+    else:
+        text = to_yaml(value).strip().replace("\n", " ")
+    return text if len(text) <= MAX_VALUE_LENGTH else f"{text[: MAX_VALUE_LENGTH - 1]}…"
+
+
+def format_path(path: FieldPath) -> str:
+    return "".join(f"[{part}]" if isinstance(part, int) else f".{part}" for part in path)[1:]
+
+
+def _name_field(path: FieldPath, value: object, *, has_value: bool) -> str:
+    """Name a field in a sentence, such as `a memory limit of 128Mi` or `the container proxy`."""
+    path, value = _descend(path, value)
+    parent, key = ("", *path)[-2:]
+    if key in ("limits", "requests"):
+        return f"resource {key}"
+    if parent in ("limits", "requests") and isinstance(key, str):
+        name = f"{'CPU' if key == 'cpu' else key} {str(parent)[:-1]}"
+        return f"a {name} of {value}" if has_value else f"the {name}"
+    if parent in ITEM_NOUNS:
+        label = value.get("name", key) if isinstance(value, dict) else key
+        return f"the {ITEM_NOUNS[str(parent)]} {label}"
+    if isinstance(key, int):
+        return f"an item of {parent}"
+    if has_value and _is_short(value):
+        return (
+            f"{key} {format_value(value)}" if key in ADDRESSES else f"{key}: {format_value(value)}"
+        )
+    return key if value is None else f"the field {key}"
+
+
+def _is_short(value: object) -> bool:
+    return not isinstance(value, dict | list) and len(str(value)) <= MAX_QUOTED_LENGTH
+
+
+def name_fields(marks: Iterable[Mark]) -> str:
+    """Name the first one or two of some changed fields, briefly enough for a headline."""
+    changes = sorted((one.change for one in marks), key=_rank_change)
+    names = dict.fromkeys(
+        _name_field(path, old if action == DROPPED else new, has_value=action != DROPPED)
+        for path, action, old, new in changes
+    )
+    first, *rest = names
+    if not rest or (len(rest) == 1 and len(first + rest[0]) <= MAX_PAIR_LENGTH):
+        return join_names(names)
+    return f"{first} and {format_count(len(rest), 'more field')}"
+
+
+def _rank_change(change: Change) -> tuple[bool, bool]:
+    leads = {"limits", "clusterIP", "containers", "initContainers"} & set(change.path[-2:])
+    return not leads, change.path[0] == "metadata"
+
+
+def describe_changes(marks: Sequence[Mark]) -> str:
+    """Say what some changes do, such as `changes replicas from 1 to 2`."""
+    clauses = []
+    for action, verb in VERBS.items():
+        own = [one for one in marks if one.change.action == action]
+        if own and action == CHANGED:
+            names = (_name_field(one.change.path, None, has_value=False) for one in own)
+            _, _, old, new = own[0].change
+            has_values = len(own) == 1 and _is_short(old) and _is_short(new) and old != new
+            values = f" from {format_value(old)} to {format_value(new)}" if has_values else ""
+            clauses.append(f"{verb} {join_names(dict.fromkeys(names), 2)}{values}")
+        elif own:
+            clauses.append(f"{verb} {name_fields(own)}")
+    return ", and ".join(clauses)

@@ -1,0 +1,154 @@
+"""Tell the last step of a request that succeeds. A handout keeps only this picture."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+
+from kubelab.api.objects import EMPTY, get
+from kubelab.api.rest import ADMIN
+from kubelab.explain.captions import Caption, join_sentences
+from kubelab.explain.records.passages import Access, Passage, apply_steps
+from kubelab.sim.interface.plurals import format_count, join_names
+from kubelab.sim.records.passages import ADDED, DEFAULT, DROPPED, Outcome, Stage
+from kubelab.views.api_server_view import access
+from kubelab.views.api_server_view.manifest import show_object
+from kubelab.views.api_server_view.marks import (
+    MAX_VALUE_LENGTH,
+    SENDER,
+    Mark,
+    describe_changes,
+    list_marks,
+    name_fields,
+)
+from kubelab.views.api_server_view.model import Scene
+from kubelab.views.api_server_view.naming import capitalize, name_actor, name_subject
+from kubelab.views.api_server_view.stages import (
+    count_items,
+    describe_ignored,
+    describe_notable,
+    describe_purpose,
+    is_deletion,
+    show_read,
+)
+
+PANEL_TITLES = {Outcome.STORED: "{}, as stored", Outcome.DRY_RUN: "{}, as it would be stored"}
+
+
+def tell_response(passage: Passage, decision: Access) -> Scene:
+    if passage.review:
+        return _tell_review(passage.review)
+    if not passage.outcome:
+        return _tell_answer(passage, decision)
+    marks, subject = list_marks(passage, passage.steps), capitalize(name_subject(passage))
+    # The routine fields are the point only if nothing else is.
+    has_point = passage.is_dry_run or any(one.is_notable for one in marks)
+    unfolded = () if has_point else passage.stages
+    title = PANEL_TITLES.get(passage.outcome, "{}").format(subject)
+    panel = show_object(
+        subject if is_deletion(passage) else title, passage, passage.steps, unfolded
+    )
+    if passage.warnings:
+        panel["note"] = f"Warning: {passage.warnings[0]}"
+    elif passage.method == "PATCH" and len(body := json.dumps(passage.body)) <= MAX_VALUE_LENGTH:
+        panel["note"] = f"The request's body was {body}"
+    caption = _describe_write(passage, marks)
+    aside = describe_ignored(passage, passage.steps)
+    if passage.is_own and decision.grants and decision.user != ADMIN:
+        aside = aside or access.explain_decision(decision)
+    return Scene(caption._replace(why=join_sentences(caption.why, aside)), panel)
+
+
+def _tell_review(review: Access) -> Scene:
+    user, action = access.name_briefly(review.user), access.describe_action(review.question)
+    title = f"Yes, {user} may {action}" if review.is_allowed else f"No, {user} may not {action}"
+    why = access.explain_decision(review)
+    return Scene(Caption(title, why, not review.is_allowed), access.show_decision(review))
+
+
+def _tell_answer(passage: Passage, decision: Access) -> Scene:
+    """Tell a request that stores nothing. Unless an administrator asks, the point is who may."""
+    why, panel = access.explain_decision(decision), access.show_decision(decision)
+    user = access.name_briefly(decision.user)
+    title = f"The API server lets {user} {describe_purpose(passage)}"
+    if passage.verb in ("get", "list") and Stage.STORAGE in passage.stages:
+        if decision.user == ADMIN:
+            title = f"The API server returns {count_items(passage)}"
+            why = "A read is authenticated and authorized, but skips admission and validation."
+            return Scene(Caption(title, why), show_read(passage))
+        why = f"{why} The response has {count_items(passage)}."
+    return Scene(Caption(title, why), panel)
+
+
+def _describe_write(passage: Passage, marks: Sequence[Mark]) -> Caption:
+    subject = name_subject(passage)
+    if passage.outcome == Outcome.DRY_RUN:
+        why = "A dry run goes through the same checks as a real request, and stops before etcd."
+        return Caption(
+            f"The request to {describe_purpose(passage)} would succeed, but nothing is stored", why
+        )
+    if passage.outcome == Outcome.UNCHANGED:
+        why = "The result equals the stored object, so nothing is written and no watch hears of it."
+        if undone := describe_notable(marks):
+            why = f"{undone[0]}, so there is nothing to write."
+        return Caption(f"The request leaves {subject} as it was", why)
+    if passage.outcome == Outcome.DELETED:
+        why = "No finalizer or grace period holds it back, so its key is removed from etcd."
+        return Caption(f"{capitalize(subject)} is deleted", why)
+    if is_deletion(passage):
+        return Caption(
+            f"{capitalize(subject)} is marked for deletion, but still stored",
+            _explain_delay(passage),
+        )
+    if notable := [one for one in marks if one.is_notable]:
+        return _describe_surprise(capitalize(subject), notable)
+    if passage.old:
+        changes = describe_changes([one for one in marks if one.actor == SENDER])
+        why = f"The new version of {subject} is stored. The response does not wait for any effects."
+        changes = changes or f"changes only the bookkeeping in the metadata of {subject}"
+        return Caption(f"The {passage.method} request {changes}", why)
+    return _describe_creation(passage, [one for one in marks if one.change.action == ADDED])
+
+
+def _explain_delay(passage: Passage) -> str:
+    obj = apply_steps(passage.submitted or passage.old or EMPTY, passage.steps)
+    if finalizers := get(obj, "metadata", "finalizers") or get(obj, "spec", "finalizers"):
+        return f"It stays until its finalizers are removed: {join_names(finalizers)}."
+    if seconds := get(obj, "metadata", "deletionGracePeriodSeconds"):
+        return f"Its kubelet has to stop the containers, within {seconds} s, before it is removed."
+    return ""
+
+
+def _describe_surprise(subject: str, notable: Sequence[Mark]) -> Caption:
+    first = notable[0]
+    is_dropped = first.change.action == DROPPED
+    own = [
+        one
+        for one in notable
+        if one.actor == first.actor and (one.change.action == DROPPED) == is_dropped
+    ]
+    others = dict.fromkeys(name_actor(one.actor) for one in notable)
+    del others[name_actor(first.actor)]
+    actor, pronoun = name_actor(first.actor), "them" if own[1:] else "it"
+    title = f"{subject} is stored {'without' if is_dropped else 'with'} {name_fields(own)}"
+    why = f"{capitalize(actor)} set {pronoun}, not the request."
+    if is_dropped and first.stage == Stage.DEFAULTS:
+        why = f"The request had {pronoun}, but a field that the schema does not define is dropped."
+    elif is_dropped:
+        why = f"The request had {pronoun}, but {actor} dropped {pronoun}."
+    rest = f"Other changes come from {join_names(others, 2)}." if others else ""
+    return Caption(title, join_sentences(why, rest))
+
+
+def _describe_creation(passage: Passage, added: Sequence[Mark]) -> Caption:
+    subject = capitalize(name_subject(passage))
+    admitted = sum(one.stage == Stage.MUTATING for one in added)
+    defaults = sum(one.actor == DEFAULT and one.stage != Stage.MUTATING for one in added)
+    if not (defaults or admitted):
+        return Caption(f"{subject} is stored", "The API server has set only the marked fields.")
+    sources = [format_count(defaults, "default")] if defaults else []
+    sources += [f"{admitted} from admission"] if admitted else []
+    sources.append(f"{len(added) - defaults - admitted} that the server manages")
+    title = f"{subject} is stored with {len(added)} fields that the request did not have"
+    meaning = "Created means stored, not running." if passage.kind == "Pod" else ""
+    return Caption(title, join_sentences(f"They are {join_names(sources)}.", meaning))

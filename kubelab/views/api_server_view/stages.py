@@ -1,0 +1,260 @@
+"""Tell how a request arrives, and what each stage that it passes does with it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.captions import Caption, join_sentences
+from kubelab.explain.records.passages import Passage, Step
+from kubelab.sim.interface.plurals import format_count, join_names
+from kubelab.sim.records.passages import ALLOCATOR, CACHE, DEFAULT, DROPPED, SCHEMA, Outcome, Stage
+from kubelab.views.api_server_view.access import describe_action, name_briefly
+from kubelab.views.api_server_view.manifest import show_body, show_object
+from kubelab.views.api_server_view.marks import (
+    Mark,
+    describe_changes,
+    format_path,
+    list_marks,
+    name_fields,
+)
+from kubelab.views.api_server_view.model import Panel, Scene, make_entry, make_panel
+from kubelab.views.api_server_view.naming import (
+    YOU,
+    capitalize,
+    format_tag,
+    name_actor,
+    name_kind,
+    name_subject,
+)
+from kubelab.views.core.inspection.etcd_journal import get_journal
+from kubelab.views.etcd_view.woken import describe_receivers
+
+PATCH_TYPES = {
+    "application/json-patch+json": "a JSON patch",
+    "application/merge-patch+json": "a merge patch",
+    "application/strategic-merge-patch+json": "a strategic merge patch",
+    "application/apply-patch+yaml": "a server-side apply",
+}
+VERBS = {"get": "read", "": "read", "update": "replace", "deletecollection": "delete"}
+SUBRESOURCE_ACTIONS = {
+    "eviction": "evict",
+    "log": "read the logs of",
+    "exec": "run a command in",
+    "token": "issue a token for",
+}
+
+
+def describe_purpose(passage: Passage) -> str:
+    subject, verb = name_subject(passage), VERBS.get(passage.verb, passage.verb)
+    if passage.subresource in SUBRESOURCE_ACTIONS:
+        return f"{SUBRESOURCE_ACTIONS[passage.subresource]} {subject}"
+    if passage.subresource:
+        return f"{verb} the {passage.subresource} subresource of {subject}"
+    return f"{verb} {subject.replace('the new ', 'a new ')}"
+
+
+def tell_request(passage: Passage, sender: str) -> Scene:
+    title = f"{sender} {'send' if sender == YOU else 'sends'} a {passage.method} request"
+    why = f"It asks to {describe_purpose(passage)}{', as a dry run' if passage.is_dry_run else ''}."
+    if review := passage.review:
+        why = f"It asks whether {name_briefly(review.user)} may {describe_action(review.question)}."
+    if isinstance(passage.body, dict | list) and passage.body:
+        form = PATCH_TYPES.get(passage.content_type)
+        panel = show_body(f"The body, {form}" if form else "The body", passage.body)
+    else:
+        values = {"kind": passage.kind, "namespace": passage.namespace, "name": passage.name}
+        values = {"verb": passage.verb, **values} if passage.kind else {"path": passage.path}
+        entries = (make_entry(*one) for one in values.items() if one[1])
+        panel = make_panel("What the method and the path ask for", *entries)
+    return Scene(Caption(title, why), panel)
+
+
+def _show(passage: Passage, steps: Sequence[Step]) -> Panel:
+    has_news = any(one.is_notable for one in _list_new_marks(passage, steps))
+    unfolded = () if has_news else (steps[-1].stage,)
+    return show_object(capitalize(name_subject(passage)), passage, steps, unfolded)
+
+
+def _list_new_marks(passage: Passage, steps: Sequence[Step]) -> list[Mark]:
+    return [one for one in list_marks(passage, steps) if one.stage == steps[-1].stage]
+
+
+def describe_notable(marks: Sequence[Mark]) -> list[str]:
+    """Return a clause for each actor that has made a notable change."""
+    notable = [one for one in marks if one.is_notable]
+    return [
+        f"{capitalize(name_actor(actor))} "
+        + describe_changes([one for one in notable if one.actor == actor])
+        for actor in dict.fromkeys(one.actor for one in notable)
+    ]
+
+
+def tell_defaults(passage: Passage, steps: Sequence[Step]) -> Scene:
+    marks, panel = _list_new_marks(passage, steps), _show(passage, steps)
+    defaults = [one for one in marks if one.actor.part == DEFAULT.part]
+    unknown = [one for one in marks if one.actor.part == SCHEMA.part]
+    count, note = format_count(len(defaults), "default"), f"{len(defaults)} filled in"
+    if unknown := [one for one in unknown if one.change.action == DROPPED]:
+        why = f"It keeps only the fields that the {passage.kind} schema defines."
+        why = join_sentences(why, f"It also fills in {count}." if defaults else "")
+        caption = Caption(f"The API server drops {name_fields(unknown)}", why)
+        return Scene(caption, panel, f"{format_count(len(unknown), 'field')} dropped")
+    if not defaults:
+        why = "No field that has a default is missing."
+        if passage.old:
+            why = "The stored object already has its defaults."
+        return Scene(Caption("There are no defaults to add", why), panel, "none needed")
+    title = next(iter(describe_notable(defaults)), f"The API server fills in {count}")
+    why = "A field that the request leaves out gets its default value."
+    return Scene(Caption(title, why), panel, note)
+
+
+def describe_ignored(passage: Passage, steps: Sequence[Step]) -> str:
+    own = dict.fromkeys(one.actor.name for one in steps)
+    names = join_names([name for name in own if name in passage.ignored], empty="")
+    return names and f"The call to webhook {names} failed, but its failurePolicy is Ignore."
+
+
+def _describe_ignored(passage: Passage, steps: Sequence[Step]) -> str:
+    return describe_ignored(passage, [one for one in steps if one.stage == steps[-1].stage])
+
+
+def tell_mutation(passage: Passage, steps: Sequence[Step]) -> Scene:
+    marks, panel = _list_new_marks(passage, steps), _show(passage, steps)
+    usual = dict.fromkeys(
+        one.actor for one in marks if one.actor.is_routine and one.actor != DEFAULT
+    )
+    plugins, ignored = (
+        format_count(len(usual), "built-in plugin"),
+        _describe_ignored(passage, steps),
+    )
+    if clauses := describe_notable(marks):
+        why = "Mutating admission may change an object before it is validated."
+        why = " ".join(f"{one}." for one in clauses[1:3]) or why
+        first = next(one.actor for one in marks if one.is_notable)
+        note = f"changed by {len(clauses)}" if clauses[1:] else format_tag(first)
+        return Scene(Caption(clauses[0], join_sentences(why, ignored)), panel, note)
+    if marks:
+        title = f"Mutating admission sets {format_count(len(marks), 'field')}"
+        why = "Built-in plugins complete an object before it is validated."
+        return Scene(Caption(title, join_sentences(why, ignored)), panel, plugins)
+    why = ignored or "Plugins and webhooks could change the request here, but none does."
+    return Scene(Caption("Mutating admission changes nothing", why), panel, "no change")
+
+
+def tell_validation(passage: Passage, steps: Sequence[Step]) -> Scene:
+    marks, panel = _list_new_marks(passage, steps), _show(passage, steps)
+    if passage.subresource == "eviction":
+        why = "An eviction is a deletion that first checks the pod's disruption budget."
+        return Scene(Caption("No PodDisruptionBudget forbids the eviction", why), panel, "allowed")
+    title = f"The {'change' if passage.old else name_kind(passage)} is valid"
+    why = f"Validation checks each field against the {passage.kind} schema and its rules."
+    if any(one.actor == ALLOCATOR and one.is_notable for one in marks):
+        why = "It manages the cluster's Service IPs and node ports, so that each is used only once."
+        return Scene(Caption(describe_notable(marks)[0], f"{why} {title}."), panel, "valid")
+    if ignored := [one for one in marks if one.is_notable]:
+        why = f"However, this request cannot set {format_path(ignored[0].change.path)}."
+    # The UID and the other fields that the server manages are shown when they are stored.
+    panel = show_object(panel["title"], passage, steps)
+    return Scene(Caption(title, why), panel, "valid")
+
+
+def tell_validating_admission(passage: Passage, steps: Sequence[Step]) -> Scene:
+    actors = dict.fromkeys(one.actor for one in steps if one.stage == Stage.VALIDATING)
+    checks = [one for one in actors if one.kind and one.name not in passage.ignored]
+    why = "Quotas, policies and webhooks could refuse it here, but none does."
+    if checks:
+        why = f"It is checked by {join_names(map(name_actor, checks))}."
+    why = join_sentences(why, _describe_ignored(passage, steps))
+    caption = Caption("Validating admission accepts the request", why)
+    return Scene(caption, _show(passage, steps), "accepted")
+
+
+def count_items(passage: Passage) -> str:
+    if passage.items is None:
+        return name_subject(passage)
+    return format_count(passage.items, name_kind(passage))
+
+
+def show_read(passage: Passage) -> Panel:
+    source = "the API server's watch cache" if passage.steps[-1].actor == CACHE else "etcd"
+    values = {"read from": source, "namespace": passage.namespace, "result": count_items(passage)}
+    return make_panel("The read", *(make_entry(*one) for one in values.items() if one[1]))
+
+
+def tell_storage(passage: Passage, steps: Sequence[Step]) -> Scene:
+    subject = name_subject(passage)
+    if passage.method == "GET":
+        if steps[-1].actor == CACHE:
+            why = "The API server keeps a copy of etcd's objects in memory. A read skips admission."
+            caption = Caption("The watch cache answers, instead of etcd", why)
+            return Scene(caption, show_read(passage), "instead of etcd")
+        why = "A read changes nothing, so it skips admission and validation."
+        return Scene(
+            Caption(f"The API server reads {subject} from etcd", why), show_read(passage), "read"
+        )
+    revision = f"revision {passage.revision}"
+    if passage.outcome == Outcome.DELETED:
+        panel = make_panel("The write", make_entry("deleted key", passage.key))
+        caption = Caption(f"etcd deletes {subject}", f"Its key is gone as of {revision}.")
+        return Scene(caption, panel, f"deleted at {revision}")
+    why = f"The write gets {revision}, which becomes the object's resourceVersion."
+    if is_deletion(passage):
+        caption = Caption(f"etcd keeps {subject}, now with a deletionTimestamp", why)
+        return Scene(caption, _show(passage, steps), revision)
+    panel = show_object(capitalize(subject), passage, steps, (Stage.VALIDATION, Stage.STORAGE))
+    panel["note"] = f"Key: {passage.key}"
+    title = f"etcd stores {'the new version of ' if passage.old else ''}{subject}"
+    return Scene(Caption(title, why), panel, revision)
+
+
+def is_deletion(passage: Passage) -> bool:
+    return passage.method == "DELETE" or passage.subresource == "eviction"
+
+
+def tell_proxy(passage: Passage, steps: Sequence[Step]) -> Scene:
+    why = "The answer is not in etcd, so another component has to give it."
+    panel = make_panel("Passed on", make_entry("request", describe_purpose(passage)))
+    return Scene(Caption("The API server passes the request on", why), panel, "instead of etcd")
+
+
+def tell_watches(cluster: ClusterLike, passage: Passage) -> Scene | None:
+    """Name the clients that hear of a write, as the etcd view does."""
+    journal = get_journal(cluster)
+    entry = journal.by_revision.get(passage.revision)
+    # After a restore, the revision may belong to another write.
+    if entry is None or passage.key not in entry.keys:
+        return None
+    receivers = describe_receivers(cluster, journal, entry, passage.key)["receivers"]
+    woken = [one["label"] for one in receivers if one["has_work"]]
+    entries = [
+        make_entry(one["label"], "has work to do" if one["has_work"] else "only takes note")
+        for one in receivers
+    ]
+    note = "" if entries else "No running component has to act on this write."
+    panel = make_panel("Who hears of the write?", *entries, note=note)
+    why = "The API server gives no orders. It reports each write to the clients that watch for it."
+    if not woken:
+        return Scene(Caption("The write wakes no component", why), panel, "no component wakes")
+    names = [_add_article(one) for one in woken]
+    note = f"wakes {format_count(len(names), 'component') if names[1:] else names[0]}"
+    return Scene(Caption(f"The write wakes {join_names(names, 2)}", why), panel, note)
+
+
+def _add_article(label: str) -> str:
+    return (
+        f"the {label}"
+        if label.endswith(("controller", "scheduler", "collector")) or label.startswith("kubelet ")
+        else label
+    )
+
+
+TELLERS = {
+    Stage.DEFAULTS: tell_defaults,
+    Stage.MUTATING: tell_mutation,
+    Stage.VALIDATION: tell_validation,
+    Stage.VALIDATING: tell_validating_admission,
+    Stage.STORAGE: tell_storage,
+    Stage.PROXY: tell_proxy,
+}

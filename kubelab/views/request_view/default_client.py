@@ -12,10 +12,12 @@ from kubelab.views.request_view.hops import OUTSIDE
 
 
 def choose_sender(cluster: ClusterLike, namespace: str | None, *, will_send: bool) -> str:
-    """Return `client` if it exists, or else the sender of the latest request, or a running pod."""
+    """Return the sender of the latest request, or else `client`, or else a running pod."""
     moment, home = cluster.moment(), namespace or "default"
     default = f"{home}/{CLIENT}"
-    if find_object(moment, "Pod", default):
+    has_client = find_object(moment, "Pod", default) is not None
+    if has_client and will_send:
+        # A cell that gives only a URL must send from the same pod, whatever ran before it.
         return default
     running = list_clients(moment.list("Pod", namespace))
     log = get_action_log(cluster)
@@ -29,6 +31,8 @@ def choose_sender(cluster: ClusterLike, namespace: str | None, *, will_send: boo
         is_pod = "/" in sender.strip("/")
         if is_pod and not will_send and namespace in (None, sender.partition("/")[0]):
             return sender
+    if has_client:
+        return default
     # The pods of a workload are usually the servers, and come and go during the story.
     bare = (k for k, pod in running.items() if namespace_of(pod) == home and not controller_of(pod))
     return next(bare, choose_client(moment, namespace) if will_send else default)

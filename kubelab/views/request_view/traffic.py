@@ -107,8 +107,9 @@ def traffic(
 
     Args:
         cluster: The cluster.
-        pod: The client pod, or `internet` for a host outside the cluster. The default is `client`,
-            or else the pod that sent your latest request, or else a running pod.
+        pod: The client pod, or `internet` for a host outside the cluster. The default is the pod
+            that sent your latest request, or else `client`, or else a running pod. With a `url`,
+            `client` comes first.
         url: The URL to request. By default, the view follows the requests that the pod sends.
         protocol: `TCP`, `UDP` or `SCTP`.
         namespace: The namespace of the pod, if its name does not include one.
@@ -327,7 +328,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             is_explained = verdict.is_failure or scene["table"]
             why = verdict.why if is_explained else verdict.why + _describe_path(data, scene)
             data["stage"] = list(verdict._replace(why=why.strip()))
-        elif _is_choice(event, scene) and (stage := _describe_choice(scene)):
+        elif _is_choice(event, scene) and (stage := _describe_choice(data, scene)):
             data["stage"], data["sentence"] = list(stage), cluster.tell(event)
         if event == result and data["stage"] and (tally := _tally(cluster, event)):
             data["stage"][1] = f"{tally} {data['stage'][1]}".strip()
@@ -425,7 +426,7 @@ def _is_choice(event: Event, scene: Scene) -> bool:
     return event.verb == "transmit" or scene["picked_by"].startswith(f"{event.id}/")
 
 
-def _describe_choice(scene: Scene) -> Caption | None:
+def _describe_choice(data: Mapping[str, object], scene: Scene) -> Caption | None:
     """Name the endpoint that the rules chose, once the packet has passed all of them."""
     row = next((row for row in scene["backends"] if row["address"] == scene["picked"]), None)
     last = scene["hops"][-1] if scene["hops"] else None
@@ -438,10 +439,14 @@ def _describe_choice(scene: Scene) -> Caption | None:
     target = f"pod {name}" if name else row["address"]
     title = f"The rules on {scene['node']} send the request to {target}"
     service = scene["service"].removeprefix("default/")
+    if scene["is_node_port"]:
+        port = parse_host_port(str(data["url"]))[1]
+        why = f"Service {service} has node port {port} on every node."
+        return Caption(title, f"{why} The rules replace the node's address with {row['address']}.")
     why = (
         f"They replace {scene['address']}, the address of Service {service}, with {row['address']}."
     )
-    return Caption(title, why) if service and not scene["is_node_port"] else Caption(title)
+    return Caption(title, why) if service else Caption(title)
 
 
 def _describe_path(data: Mapping[str, object], scene: Scene) -> str:
@@ -451,6 +456,10 @@ def _describe_path(data: Mapping[str, object], scene: Scene) -> str:
         source = parse_packet_hosts(replies[0])[1]
         whose = "the client's own" if source == scene["client"] else "the rewritten"
         why += f" It saw {whose} source address, {source}."
+    if scene["is_node_port"] and scene["picked"]:
+        port, service = parse_host_port(str(data["url"]))[1], scene["service"]
+        goal = f"Service {service.removeprefix('default/')}"
+        return f"{why} {scene['node']} forwards node port {port} to {goal}."
     why += "" if scene["lookup"] else " The request needed no DNS lookup."
     return why
 

@@ -37,10 +37,14 @@ def test_the_view_follows_the_pod_that_sent_the_latest_request():
     assert views.traffic(c, url="http://shop/").frame["pod"] == "default/walker"
 
 
-def test_a_pod_named_client_remains_the_default():
+def test_an_idle_pod_named_client_hides_no_request():
     c = act(VISITOR)
-    c.curl("visitor", "http://web/")
     assert views.traffic(c).frame["pod"] == "default/client"
+    for pod in ("visitor", "client", "visitor"):
+        c.curl(pod, "http://web/")
+        view = views.traffic(c)
+        assert view.frame["pod"] == f"default/{pod}" and "HTTP 200" in view.told
+    assert views.traffic(c, url="http://web/").frame["pod"] == "default/client"
 
 
 @pytest.mark.parametrize("lines", [[], [CREATE, EXPOSE]])
@@ -58,3 +62,14 @@ def test_the_boot_and_the_client_are_no_steps_of_a_service(lines):
         assert origin["key"] == "default/shop" and origin["exists"]
         assert not any(word in text for word in ("pod visitor", "Services", "kubernetes")), text
     assert any(one.startswith("kube-proxy on node-1 adds") for one in read_headlines(view))
+
+
+def test_a_request_to_a_node_port_says_whose_port_it_is():
+    c = start(CREATE, f"{EXPOSE} --type=NodePort", VISITOR)
+    port = c.get("service/shop")["spec"]["ports"][0]["nodePort"]
+    address = c.get("node/node-1")["status"]["addresses"][0]["address"]
+    c.curl("visitor", f"http://{address}:{port}/")
+    view = views.traffic(c)
+    assert f"node-1 forwards node port {port} to Service shop" in view.told
+    steps = [page.head["sentence"]["text"] for page in iter_steps(view)]
+    assert any(f"Service shop has node port {port} on every node" in one for one in steps)

@@ -74,14 +74,13 @@ def read_claim(pieces):
     if count := re.fullmatch(r"(\d+) of (\d+) fail", note):
         return "all" if count[1] == count[2] else "some", node
     claims = {
-        "OK": "none",
         "requests succeed": "none",
         "some requests fail": "some",
         "all requests fail": "all",
         "cannot resolve": "all",
         "no count yet": None,
     }
-    return claims[note.rpartition(", ")[2]], node
+    return claims[note], node
 
 
 def check_step(page, host):
@@ -138,6 +137,30 @@ def test_the_map_says_whether_all_some_or_no_requests_fail(fault, replicas, inde
     assert worst in claims
     assert claims[-1] == "none"
     assert claims.count(None) <= 3
+
+
+def list_served(view):
+    flows = (one for one in view.picture().pieces if one.kind == "flow" and one.state == "ready")
+    return {one.key.rpartition("/")[2] for one in flows if one.key.startswith("flow/default/")}
+
+
+@pytest.mark.parametrize("sticky", ["", "affinity", "keepalive"])
+def test_traffic_is_drawn_to_each_pod_that_the_next_request_could_reach(sticky):
+    c = fork_settled()
+    c.kubectl("create deployment web --image=nginx --replicas=3")
+    affinity = "ClientIP" if sticky == "affinity" else "None"
+    c.kubectl(f"expose deployment web --port=80 --session-affinity={affinity}")
+    c.settle()
+    c.load.start("http://web/", rps=20, keepalive=sticky == "keepalive")
+    c.run(3)
+    old = {pod["metadata"]["name"] for pod in c.list("Pod", selector="app=web")}
+    c.kubectl("scale deployment web --replicas=5")
+    view = views.architecture(c)
+    Page(view).ask("finish")
+    served = list_served(view)
+    assert served and len(served - old) == (0 if sticky else 2)
+    assert sticky or len(served) == 5
+    assert view.picture().piece("clients").label.endswith(": requests succeed")
 
 
 def test_the_red_bar_lasts_from_a_power_cut_until_the_endpoint_is_removed():

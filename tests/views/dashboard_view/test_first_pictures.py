@@ -44,7 +44,7 @@ def test_a_command_in_a_pod_shows_its_file_and_its_app(page):
 def test_clients_come_and_go_with_their_load(page, host, app):
     picture = draw(page, f"load http://{host}/ 5")
     assert "Clients" in picture and f"{app}: wants 2" in picture
-    assert "a second, OK" in draw(page, LOOK)
+    assert "requests succeed" in draw(page, LOOK)
     picture = draw(page, "stop_load")
     assert "Clients" not in picture and f"{app}: wants 2" in picture
 

@@ -33,12 +33,14 @@ class Outlook(NamedTuple):
         reach: How many of them succeed, or None if the latest count says that.
         node: The client's node. It is empty while the client moves to another one.
         failing: The pods at which requests fail. If `reach` is None, others may fail as well.
+        serving: The pods that the next request could reach, if requests succeed.
     """
 
     reach: Reach | None
     node: str
     failing: tuple[str, ...] = ()
     fails_lookup: bool = False
+    serving: tuple[str, ...] = ()
 
 
 class Endpoints:
@@ -108,6 +110,13 @@ class Endpoints:
         proxy, outages = f"kube-proxy/{node}", self.outages
         exists = proxy in self.story.cluster.world.components
         return exists and proxy not in outages.stopped and not outages.is_cut_off(node)
+
+    def spreads_requests(self, node: str) -> bool:
+        """Rule out a user's kube-proxy, and the IPVS schedulers that can favor an endpoint."""
+        world = self.story.cluster.world
+        config = getattr(world.components.get(f"kube-proxy/{node}"), "config", None)
+        takes_turns = config is None or config.scheduler in ("rr", "wrr")
+        return takes_turns and "proxy" not in world.replacements
 
 
 def get_pod_name(endpoint: Obj) -> str:
@@ -209,10 +218,14 @@ def find_outlook(endpoints: Endpoints, load: Load, tick: Event, results: Results
         # Only the servers know whether they can do without the pods that they call.
         return Outlook(Reach.UNTESTED, node, failing)
     answers = {pod: has_failed for (_, pod), has_failed in reversed(results.items()) if pod in pods}
+    serving = tuple(sorted(pods - {""})) if endpoints.spreads_requests(node) else ()
     if not errors:
         later = [one for one in changes if one.id > tick.id and one.target != "faults"]
         is_untried = later and (not answers or any(map(_replaces_all_endpoints, later)))
-        return Outlook(Reach.UNTESTED if is_untried else None, node, failing)
+        if is_untried:
+            return Outlook(Reach.UNTESTED, node, failing)
+        is_working = answers and not (failing or any(answers.values()))
+        return Outlook(None, node, failing, serving=serving if is_working else ())
 
     # The way has changed since requests failed. What the remaining pods have answered still holds.
     failed = {
@@ -223,4 +236,6 @@ def find_outlook(endpoints: Endpoints, load: Load, tick: Event, results: Results
     if failed and not any(one.verb == "heal" for one in changes):
         reach = Reach.NONE if is_total and failed == pods else Reach.SOME
         return Outlook(reach, node, tuple(sorted(failed)))
-    return Outlook(Reach.ALL if False in answers.values() else Reach.UNTESTED, node)
+    if False in answers.values():
+        return Outlook(Reach.ALL, node, serving=serving)
+    return Outlook(Reach.UNTESTED, node)

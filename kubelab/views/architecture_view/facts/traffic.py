@@ -36,7 +36,7 @@ OBSTACLES = {
     "powered off": "{name} is off",
     "setting": "misconfigured",
 }
-# What the clients' card says in place of a count that is out of date.
+# What the clients' card says in place of a count, which may be out of date and varies by chance.
 OUTLOOK_NOTES = {
     Reach.ALL: "requests succeed",
     Reach.SOME: "some requests fail",
@@ -170,7 +170,7 @@ def read_traffic(story: StoryState, index: Index) -> Traffic:
             results = {_get_ends(one): one["failed"] for one in found}
             outlook = find_outlook(endpoints, loads[name], own[0], results)
             if is_reported and outlook.reach in (Reach.ALL, Reach.UNTESTED):
-                outlook = outlook._replace(reach=None)
+                outlook = outlook._replace(reach=None, serving=())
             outlooks[name], found = outlook, _correct_flows(found, outlook)
         flows += found
     return Traffic(requests, _merge_flows(flows), outlooks)
@@ -202,6 +202,12 @@ def _correct_flows(flows: list[Flow], outlook: Outlook) -> list[Flow]:
             corrected.append(flow)
     # A load with few requests may not have tried every endpoint in the last seconds.
     tried = {one["server"]["value"] for one in flows}
+    drawn = {one["server"]["value"] for one in corrected}
+    corrected += [
+        {"client": constant(""), "server": constant(pod), "failed": False}
+        for pod in outlook.serving
+        if pod not in drawn
+    ]
     return corrected + [
         {"client": constant(""), "server": constant(pod), "failed": True}
         for pod in outlook.failing
@@ -298,7 +304,7 @@ def _describe_request(event: Event, outlook: Outlook | None) -> Clients:
         title = _add_node("Clients", outlook.node if outlook else detail.get("client_node", ""))
         failed = bool(detail["errors"])
         facts = [cite(event, "requests"), cite(event, "errors")]
-        note = f"{detail['requests']} a second, OK" if detail["requests"] else "no reply yet"
+        note = OUTLOOK_NOTES[Reach.ALL] if detail["requests"] else "no reply yet"
         note = f"{detail['errors']} of {detail['requests']} fail" if failed else note
     else:
         title, failed = str(detail.get("pod") or "Client").rpartition("/")[2], _has_failed(event)

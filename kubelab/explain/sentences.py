@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from itertools import takewhile
 
 from kubelab.sim.interface.plurals import join_names
+from kubelab.sim.templates import omit_bulk
 
 MAX_NOTE_LENGTH = 130
 MAX_MERGED = 4
@@ -90,8 +91,24 @@ def shorten_message(message: str) -> str:
     message = re.sub(r'^resource mapping not found .* from ".*": ', "", message)
     message = message.rpartition(" is forbidden: ")[2].rpartition("failed to resolve image: ")[2]
     if len(message) > MAX_NOTE_LENGTH:
+        # Pod Security names the containers at fault only in its asides.
+        culprits = re.findall(r'\((?:pod or )?(containers? "[^ ]+"(?:, "[^ ]+")*) ', message)
         message = re.sub(r" \([^()]*\)|: server message: .*", "", message)
-    return shorten_note(message, MAX_NOTE_LENGTH + 40)
+        message += f" ({'; '.join(dict.fromkeys(culprits))})" if culprits else ""
+    return shorten_error(message, MAX_NOTE_LENGTH + 40)
+
+
+def shorten_error(error: str, limit: int = MAX_NOTE_LENGTH) -> str:
+    """Fit an error into a limit. A wrapped error ends with its cause, so the middle goes first."""
+    first_line = error.partition("\n")[0]
+    # What follows a long line is a listing, such as the diff of a refused update.
+    error = " ".join((first_line if len(first_line) > limit else error).split())
+    error = omit_bulk(error, limit)
+    layers, _, cause = error.rpartition(": ")
+    room = limit - min(len(cause), limit // 2) - len("…: ")
+    if len(error) > limit and len(layers) > room:
+        error = f"{layers[:room].rsplit(' ', 1)[0]}…: {cause}"
+    return shorten_note(error, limit)
 
 
 def shorten_note(note: str, limit: int = MAX_NOTE_LENGTH) -> str:

@@ -17,6 +17,7 @@ shown without their namespace, as in kubectl.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from functools import cache
 from string import Formatter
@@ -33,6 +34,11 @@ Table = Mapping[str, Outcomes]
 # A long text is truncated so that its sentence fits in `MAX_WORDS` words. A long list is cut to
 # `MAX_NAMES` names.
 MAX_WORDS, MAX_NAMES = 40, 3
+# The parts of an error that take the most room and say the least: a rejected object, or a URL.
+BULK = re.compile(
+    r'(?<=value: )[\[{].*?[\]}](?=: )|(?:failed to call webhook: )?\w+ "https?://\S+"'
+)
+MAX_ERROR_LENGTH = 240
 TRUNCATE_SPEC, TEXT_MARKER = "…", "\0"
 
 # How to refer to each role in the middle of a sentence. The node or pod name is appended.
@@ -161,12 +167,18 @@ def fill_template(sentence: str, known: Mapping[str, Any]) -> str:
     return text.replace(TEXT_MARKER, truncate_words(str(known[long_fields[0]]), room))
 
 
+def omit_bulk(error: str, limit: int = MAX_ERROR_LENGTH) -> str:
+    """Leave the objects and URLs out of an error that is longer than a limit."""
+    return BULK.sub("…", error) if len(error) > limit else error
+
+
 def truncate_words(text: str, room: int) -> str:
     """Truncate a text to `room` words, at a clause boundary if possible, with no final period.
 
     For a chain of wrapped errors (`request failed: reason: cause`), keep the end, which names the
     cause.
     """
+    text = omit_bulk(text)
     parts = text.split(": ")
     for start in range(1, min(len(parts), 3)):
         end = ": ".join(parts[start:])

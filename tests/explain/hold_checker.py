@@ -169,6 +169,7 @@ PREDICATES = {
     "shutdown": is_not_ready,
     "power-off": lambda s: not s.is_stopped("kernel"),
     "scheduling gates": lambda s: s.spec["schedulingGates"],
+    "scheduler error": lambda s: has_no_node(s) and s.has("PodScheduled", "False"),
     "unschedulable": lambda s: has_no_node(s) and s.has("PodScheduled", "False"),
     "volume binding": has_no_node,
     "permit": has_no_node,

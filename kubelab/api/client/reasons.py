@@ -775,7 +775,18 @@ REASONS = {
         "it was deleted and its containers have stopped",
         plural="a deleted pod stays Terminating until its containers have stopped",
     ),
-    "create-mirror-pod": Reason("", "creates mirror pod {key}", "it runs that static pod"),
+    "create-mirror-pod": Reason(
+        "",
+        "creates mirror pod {key}",
+        "it runs that static pod",
+        detail="a mirror pod shows in the API what the kubelet runs from a manifest file",
+    ),
+    "renew-mirror-pod": Reason(
+        "", "deletes mirror pod {key}", "it is only a mirror, and its static pod is not stopped"
+    ),
+    "replace-mirror-pod": Reason(
+        "", "deletes mirror pod {key}", "it mirrors an earlier version of the manifest"
+    ),
     "delete-mirror-pod": Reason("", "deletes mirror pod {key}", "its static pod is gone"),
     # Add-ons.
     "install": Reason("", "installs {resource}"),

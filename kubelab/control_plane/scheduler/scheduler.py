@@ -420,7 +420,7 @@ class Scheduler(Candidate):
         queued.cause = self.world.current
         self.hold(
             Subject("Pod", pod.key),
-            "unschedulable",
+            "scheduler error" if reason == REASON_ERROR else "unschedulable",
             on=self._find_unusable_claim(pod),
             plugins=refused_by,
             tally=tally,

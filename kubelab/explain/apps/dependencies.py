@@ -36,7 +36,7 @@ HOLD_NEEDS = {
     "refused": (ADMISSION, PERMISSIONS, REPAIR),
     "retry": (ADMISSION, PERMISSIONS, REPAIR),
     "forbidden": (PERMISSIONS,),
-    "unschedulable": (any_of("Node"),),
+    **dict.fromkeys(("unschedulable", "no choice", "scheduler error"), (any_of("Node"),)),
     "unneeded": (ROOM,),
     "no free address": (any_of("Service"),),
     **dict.fromkeys(("mount", "sandbox", "devices", "network"), (ADD_ONS, REPAIR)),

@@ -20,8 +20,8 @@ from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.readers.transitions import describe_memory_limit, get_container, list_images
 from kubelab.explain.records.logs import read_errors
-from kubelab.explain.records.settings import get_pod_component
-from kubelab.explain.sentences import shorten_note
+from kubelab.explain.records.settings import get_pod_component, is_static
+from kubelab.explain.sentences import shorten_error
 from kubelab.explain.wording.naming import name_containers
 from kubelab.sim.interface.plurals import get_natural_sort_key
 
@@ -48,6 +48,15 @@ def _name_pod_result(old: App | None, new: App) -> str:
     if not _count_ready(new):
         return "pod not ready"
     return "pod ready again" if old and old.active and not old.problem else "pod ready"
+
+
+def has_only_new_mirror(old: Obj, new: Obj) -> bool:
+    """Check whether a static pod has kept its containers, although its mirror pod is a new one."""
+    before, after = (
+        [one.get("containerID") for one in get(pod, "status", "containerStatuses") or ()]
+        for pod in (old, new)
+    )
+    return is_static(new) and uid_of(old) != uid_of(new) and any(after) and before == after
 
 
 def _count_ready(app: App) -> int:
@@ -191,7 +200,7 @@ def _iter_pod_evidence(story: Comparison, root: Problem, pod: Obj) -> Iterator[F
     is_hidden = get_pod_component(pod) in story.now.problems.settings.hidden_failures
     if container and root.root_cause.reason == "crash back-off" and not is_hidden:
         for line in read_errors(story.cluster, pod, container):
-            yield Fact("log", {"line": shorten_note(line)})
+            yield Fact("log", {"line": shorten_error(line)})
 
 
 def _has_new_template(old: App, new: App) -> bool:

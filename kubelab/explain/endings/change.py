@@ -401,8 +401,21 @@ def _list_action_facts(story: Comparison) -> tuple[Fact, ...]:
         return (counts,)
     if action.target == "load":
         return Fact("load stopped" if action.verb == "end" else "load running"), counts
+    if not story.is_fault and (unlisted := _find_unlisted_pod(story)):
+        return *unlisted, *_iter_setting_facts(story)
     result = Fact("nothing new" if _is_request(action) else "no pod changed")
     return *([] if _has_removed_pod(story) else [result]), *_iter_setting_facts(story), counts
+
+
+def _find_unlisted_pod(story: Comparison) -> tuple[Fact, ...]:
+    """Return what became of a static pod that has no mirror, and so is in neither state."""
+    for one in reversed(story.milestones):
+        if one.kind is MilestoneKind.STATIC_POD_STOPPED and not story.before.find(one.subject):
+            return (Fact("static pod stopped", {"name": one.name}),)
+        if (key := one.values.get("mirror")) and not story.now.find(Subject("Pod", key)):
+            refused = Fact("mirror refused", {"name": key.partition("/")[2]})
+            return refused, Fact("cause", {"reason": one}), Fact("needs no mirror")
+    return ()
 
 
 def _iter_setting_facts(story: Comparison) -> Iterator[Fact]:

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 from functools import cached_property
 from itertools import filterfalse
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, controller_of, get, uid_of
@@ -283,12 +284,18 @@ class Comparison:
 
     def list_troubles(self) -> list[Problem]:
         """List what is wrong now, with similar pods as one. The value `owner` is their app."""
+        own = []
+        system_pods: Counter[tuple[object, str]] = Counter()
+        for one in filter(is_failing, list_troubles(self.now.problems)):
+            state = one.values.get("status"), one.root.brief
+            # The system's pods on a failed node are part of that node's fault, and only counted.
+            if one.subject.kind == "Pod" and is_system(one.subject) and _is_on_bad_node(one):
+                system_pods[state] += cast("int", one.values.get("pods", 0))
+            else:
+                own.append((one, self.get_owner(one.subject), state))
         return [
-            one._replace(values={**one.values, "owner": self.get_owner(one.subject)})
-            for one in list_troubles(self.now.problems)
-            if is_failing(one)
-            # The system's pods on a failed node are part of that node's fault.
-            and not (one.subject.kind == "Pod" and is_system(one.subject) and _is_on_bad_node(one))
+            one._replace(values={**one.values, "owner": owner, "system_pods": system_pods[state]})
+            for one, owner, state in own
         ]
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import cast
 
 from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.objects import Obj, get, uid_of
@@ -13,7 +14,7 @@ from kubelab.explain.endings.releases import is_rolled_back
 from kubelab.explain.endings.runs import Runs
 from kubelab.explain.health.faults import lacks_majority
 from kubelab.explain.health.inference import get_subject, is_active, is_ready
-from kubelab.explain.health.problems import IN_PROGRAM
+from kubelab.explain.health.problems import IN_PROGRAM, Problem
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.records.holds import find_subject
 from kubelab.explain.records.settings import get_pod_component, is_static
@@ -76,6 +77,8 @@ def _list_arrival_facts(story: Comparison, old: App | None, app: App) -> tuple[F
         return (Runs(story, app).find_result(),)
     if (owner := story.before.get_owner(app.subject)) != app.subject and app.obj["kind"] == "Pod":
         return (Fact("released", {"owner": owner.key.rpartition("/")[2]}),)
+    if old and apps.has_only_new_mirror(old.obj, app.obj):
+        return Fact("mirror renewed"), Fact("only a mirror")
     if old and not old.problem and not story.writes:
         pods = set(map(get_subject, (*old.pods, *app.pods)))
         if restart := apps.find_restart([one for one in story.milestones if one.subject in pods]):
@@ -95,8 +98,19 @@ def _list_arrival_facts(story: Comparison, old: App | None, app: App) -> tuple[F
     # An app that was paused, or whose program was only starting, was not stuck.
     was_waiting = earlier and (earlier.root.reason == "paused" or "is_early" in earlier.root.values)
     if earlier and app.pods and not was_waiting:
-        return result, *filter(None, [Fact("unstuck", {"reason": earlier.root.brief}), turnover])
+        obstacle = _find_late_node(story, app, earlier.root) or earlier.root
+        return result, *filter(None, [Fact("unstuck", {"reason": obstacle.brief}), turnover])
     return result, *filter(None, [turnover])
+
+
+def _find_late_node(story: Comparison, app: App, root: Problem) -> Problem | None:
+    """Return what was wrong with an app's node, if it joined after the scheduler had last tried."""
+    tally = cast("list[Obj]", root.values.get("tally", ()))
+    if not 0 < sum(one["node_count"] for one in tally) < len(story.before.list_kind("Node")):
+        return None
+    nodes = (Subject("Node", get(pod, "spec", "nodeName", default="")) for pod in app.active)
+    problems = map(story.before.problems.find, filter(story.before.find, nodes))
+    return next((one.root for one in problems if one), None)
 
 
 def _was_under_way(story: Comparison, old: App, app: App) -> bool:

@@ -196,6 +196,12 @@ TEXTS = {
     "pod not ready": "{app} is not Ready",
     "pod ready again": "{app} is Ready again on {node}{after}",
     "pod complete": "{app} has completed on {node}{after}",
+    "mirror renewed": "the kubelet has recreated mirror {app}, and nothing restarted",
+    "only a mirror": "A static pod runs from a manifest file on its node, so deleting its mirror "
+    "in the API does not stop it",
+    "mirror refused": "Static pod {name} is not in the API, because its mirror pod is refused",
+    "static pod stopped": "the kubelet has stopped static pod {name}, which had no mirror pod",
+    "needs no mirror": "The kubelet runs it regardless",
     "released": "{owner} has released {app}, which keeps running",
     "restarted": "the kubelet has restarted {containers} in pod {pod}",
     "same pod": "The pod keeps its name and its node",

@@ -36,6 +36,7 @@ from kubelab.explain.records.namesakes import Homes, get_qualifier
 from kubelab.explain.sentences import (
     join_sentences,
     name_object,
+    shorten_error,
     shorten_message,
     shorten_note,
     split_title,
@@ -338,7 +339,8 @@ def _iter_root_cause(problem: Problem, *, is_told: bool = True) -> Iterator[Sent
         label, *parts = root.detail.split(": ")
         yield Need.CAUSE, ": ".join([label, *parts[-MAX_ERROR_PARTS:]])
     elif root.setting and problem.last_symptom.subject.kind == "Pod":
-        yield Need.CAUSE, shorten_note(problem.last_symptom.brief, MAX_SYMPTOM_LENGTH)
+        symptom = problem.last_symptom.brief.partition(", so ")[0]
+        yield Need.CAUSE, shorten_error(symptom, MAX_SYMPTOM_LENGTH)
 
 
 def _list_links(problem: Problem) -> list[str]:
@@ -655,6 +657,9 @@ def _count_together(group: list[Problem]) -> Problem:
     count, first = sum(cast("int", one.values["pods"]) for one in group), group[0]
     names = [str(one.values["app"]) for one in group]
     apps = f"{len(names)} workloads" if names[MAX_LISTED:] else join_names(names)
+    if names[MAX_LISTED:] and (others := first.values.get("system_pods")):
+        # Without the apps' names, the count would be taken for that of the whole node.
+        apps += f" and {others} in kube-system"
     text = f"{count} pods of {apps} are {first.values['status']}"
     return first._replace(text=explain(first, text))
 

@@ -319,7 +319,8 @@ def _infer_unscheduled(stored: Stored, pod: Obj) -> Inference:
         for claim in (stored.list_kind("PersistentVolumeClaim") if "unbound" in message else ())
         if key_of(claim) in keys and get(claim, "status", "phase") != "Bound"
     ]
-    return Inference("unschedulable", {"message": message}, next(iter(unbound), None))
+    reason = transitions.classify_unscheduled(pod)
+    return Inference(reason, {"message": message}, next(iter(unbound), None))
 
 
 def _infer_pending(stored: Stored, pod: Obj) -> Inference:

@@ -57,6 +57,7 @@ STATES = {
     "own pod": "{on} is in the way, and is kept until the new pod is Ready",
     "failed": "{subject} has failed ({state}): {message:…}",
     "undecided": "the scheduler has not placed {subject} yet",
+    "no choice": "the scheduler chose no node for {subject}: {message:…}",
     "other scheduler": "{subject} waits for {scheduler}, which has made no decision",
     "starting": "{subject} is not Ready yet",
     "no setup": "{subject} cannot be set up: {message:…}",
@@ -92,6 +93,8 @@ BRIEFS = {
     "{container}",
     "init container": "the init container {container} has not {goal}",
     "unschedulable": "no node fits: {message:…}",
+    "no choice": "the scheduler chose no node: {message:…}",
+    "scheduler error": "the scheduler failed: {message:…}",
     "mount": "volume {volume} cannot be mounted: {message:…}",
     "refused": "the API server refuses: {message:…}",
     "forbidden": "the API server refuses its requests: {message:…}",
@@ -690,6 +693,10 @@ class Problems:
             nodes = summarize_tally(tally, get(pod, "spec", default=Obj()))
             text = f"no node fits {name_subject(hold.subject)}: {nodes}"
             return problem._replace(text=text, brief=f"no node fits: {nodes}")
+        if (hold.reason, hold.values.get("code")) == ("retry", 500) and not self.hides_causes:
+            # An internal error, such as a webhook that cannot be called, says what has failed.
+            error = shorten_message(str(hold.values["message"]))
+            return problem._replace(brief=f"the API server responds: {error}")
         if self._is_early(hold):
             return problem._replace(
                 brief=BRIEFS["slow start"], values=Obj(hold.values, is_early=True)

@@ -252,6 +252,7 @@ def _read_refusal(cluster: ClusterLike, event: Event) -> Milestone | None:
         code=detail["code"],
         message=str(detail.get("message") or source.detail.get("message") or detail["code"]),
         creates=created,
+        mirror=detail.get("mirror") if is_create else None,
         is_eviction=resource == "eviction",
         is_timeout=event.target == "you" and _is_timeout(event),
         **_read_budget(detail, source),
@@ -297,6 +298,9 @@ def _is_refusal(response: Event) -> bool:
     if response.actor == response.target:
         # A restarted API server tries to create its built-in objects, which already exist.
         return False
+    if "mirror" in response.detail and (response.detail.get("method"), code) == ("POST", 404):
+        # The namespace of a static pod does not exist.
+        return True
     return code in REJECTION_CODES and "/events" not in response.detail.get("path", "")
 
 

@@ -231,8 +231,8 @@ class MilestoneKind(Enum):
     # A pod on its way to Ready.
     NO_NODE = Row(
         "No node",
-        "{actor} find{v} no node for {who}",
-        "Every node is ruled out: {rejections}",
+        {"is_error": "{actor} fail{v} to place {who}", "": "{actor} find{v} no node for {who}"},
+        {"is_error": "The error is: {rejections}", "": "Every node is ruled out: {rejections}"},
         uses_decision=False,
         is_failure=True,
         is_policy=True,
@@ -609,6 +609,7 @@ class MilestoneKind(Enum):
             "is_lost": "Your request gets no response",
             "is_timeout": "Your request times out",
             "is_eviction": "The API server refuses {request} to evict a pod",
+            "mirror": "The API server refuses {request} to create a mirror pod",
             "creates": "The API server refuses {request} to create {creates}",
             "": "The API server refuses {request}",
         },

@@ -11,7 +11,9 @@ from kubelab.explain.readers.field_changes import has_changed
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import Transition
 from kubelab.explain.readers.transitions import (
+    SCHEDULER_ERROR,
     STARTING_REASONS,
+    classify_unscheduled,
     describe_exit,
     explain_unschedulable,
     get_container,
@@ -50,7 +52,8 @@ def _iter_rejection(old: Obj, new: Obj) -> Iterator[Transition]:
     """Yield the scheduler's first failure."""
     message = explain_unschedulable(new)
     if message and not explain_unschedulable(old):
-        yield Transition(MilestoneKind.NO_NODE, message)
+        is_error = classify_unscheduled(new) == SCHEDULER_ERROR
+        yield Transition(MilestoneKind.NO_NODE, message, Obj(is_error=is_error))
 
 
 def _read_failure(pod: Obj) -> Transition:

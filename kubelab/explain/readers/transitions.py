@@ -25,6 +25,7 @@ from kubelab.explain.readers.milestones import Transition
 from kubelab.sim.interface.plurals import format_count
 
 PRESSURES = ("MemoryPressure", "DiskPressure", "PIDPressure")
+NO_FIT, NO_CHOICE, SCHEDULER_ERROR = "unschedulable", "no choice", "scheduler error"
 STARTING_REASONS = ("ContainerCreating", "PodInitializing")
 # The conditions that are news when they get this status.
 CONDITIONS = (
@@ -211,6 +212,15 @@ def explain_unschedulable(pod: Obj) -> str:
     """Return the scheduler's reasons for not placing a pod, if it has given any."""
     message = str(get_condition(pod, "PodScheduled").get("message", ""))
     return message.split(". ")[0].split("available: ")[-1].rstrip(".")
+
+
+def classify_unscheduled(pod: Obj) -> str:
+    """Tell whether a scheduler has failed, has ruled out every node, or has only chosen none."""
+    condition = get_condition(pod, "PodScheduled")
+    if condition.get("reason") == "SchedulerError":
+        return SCHEDULER_ERROR
+    # This is the form of upstream's FitError. A user's scheduler may decline a pod that fits.
+    return NO_FIT if " nodes are available" in str(condition.get("message")) else NO_CHOICE
 
 
 def list_container_statuses(pod: Obj) -> list[Obj]:

@@ -393,6 +393,12 @@ HOLD_REASONS = {
         "for a node that fits",
         telling=Telling.NEVER,
     ),
+    "scheduler error": HoldReason(
+        "Error",
+        "the scheduler failed to place {subject}: {message:…}",
+        "to try the pod again",
+        telling=Telling.NEVER,
+    ),
     "volume binding": HoldReason(
         "Binding",
         "{subject} is not bound to {node} until {on} has a volume",

@@ -244,8 +244,7 @@ class StaticPods:
             return
         if mirror is not None:
             if worker is None or not worker.mirror:
-                kubelet.note(mirror=key, does="deletes a mirror pod whose static pod is gone")
-                kubelet.decide(Subject("Pod", key), "delete-mirror-pod")
+                self._record_deletion(mirror, worker)
                 uid = self.asked[key] = mirror["metadata"]["uid"]
                 options = {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}}
                 kubelet.delete(
@@ -263,6 +262,20 @@ class StaticPods:
             kubelet.create(
                 self._build_mirror(worker.pod), reply="static.on_mirror_response", context=(key,)
             )
+
+    def _record_deletion(self, mirror: Obj, worker: PodWorker | None) -> None:
+        """Record why a mirror pod is deleted."""
+        kubelet, subject = self.kubelet, Subject("Pod", key_of(mirror))
+        if worker is None or worker.ending.begun:
+            fate = "is gone"
+            kubelet.decide(subject, "delete-mirror-pod")
+        elif mirror["metadata"]["annotations"][MIRROR] != worker.uid:
+            fate = "has changed"
+            kubelet.decide(subject, "replace-mirror-pod")
+        else:
+            fate = "is not stopped"
+            kubelet.decide(subject, "renew-mirror-pod")
+        kubelet.note(mirror=subject.key, does=f"deletes a mirror pod whose static pod {fate}")
 
     def _build_mirror(self, pod: Obj) -> Obj:
         """Build the mirror pod for a static pod."""

@@ -34,6 +34,8 @@ from kubelab.views.core.drawing.evidence import (
     count_events,
 )
 
+MAX_REFUSAL_LENGTH = 100
+
 State = Literal["idle", "gap", "waiting", "acting", "failed", "stopped"]
 
 
@@ -199,6 +201,9 @@ def _describe_refusal(parts: Sequence[Part]) -> str:
     refusals = (one.gauge.refusal for one in parts if one.gauge and one.has_gap)
     # The first clause names the quota or the policy, and the headline has room for the rest.
     refusal = next(filter(None, refusals), "").partition(", ")[0]
+    if len(refusal) > MAX_REFUSAL_LENGTH:
+        # A wrapped error ends with its cause.
+        refusal = refusal.rpartition(": ")[2]
     return f"the last attempt was rejected: {refusal}" if refusal else ""
 
 

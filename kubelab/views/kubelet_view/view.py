@@ -26,8 +26,10 @@ from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import WORKLOAD_KINDS
 from kubelab.explain.readers.rejections import describe_no_fit_at
+from kubelab.explain.readers.transitions import NO_FIT, classify_unscheduled
 from kubelab.explain.records.holds import list_holds
 from kubelab.explain.records.outages import Outages
+from kubelab.explain.sentences import shorten_error
 from kubelab.explain.story import Story, get_story, list_stories_since_change
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Hold, Subject
@@ -259,7 +261,10 @@ def _describe_life(
         if get(obj, "spec", "schedulingGates"):
             data["obstacle"] = "A scheduling gate keeps it out of the scheduler's queue."
         elif obj and (reason := describe_no_fit_at(cluster, obj, cursor.event)):
-            data["unschedulable"] = reason
+            if classify_unscheduled(obj) == NO_FIT:
+                data["unschedulable"] = reason
+            else:
+                data["obstacle"] = f"The scheduler reports: {shorten_error(reason)}."
         elif obj and (obstacle := find_obstacle(cluster, cursor.event, obj)):
             data["obstacle"] = obstacle
     runtime = cluster.world.components.get(f"runtime/{life['node']}")

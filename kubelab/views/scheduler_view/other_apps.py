@@ -99,10 +99,11 @@ def _build_chip(app: Subject, name: str, attempts: list[Event], *, is_later: boo
     last = max(failed or preempting or attempts, key=lambda one: one.id)
     # A workload can have older pods too, so its chip says how many the result is about.
     pods = "" if app.kind == "Pod" else plural(len(attempts), "pod")
+    verdict = "no node fits" if last.detail.get("looked") else "cannot place"
     if len(failed) == len(attempts):
-        result = f"no node fits {pods}"
+        result = f"{verdict} {pods}"
     elif failed:
-        result = f"no node fits {len(failed)} of {pods}"
+        result = f"{verdict} {len(failed)} of {pods}"
     elif preempting:
         result = f"preempts on {last.detail['nominated']}"
     else:

@@ -165,7 +165,11 @@ def summarize_replicas(data: Frame) -> Caption | None:
     why = data["stage"][1] if data["stage"] else _explain_choice(data)
     if pending := len(pods) - counts.total():
         share, rest = pending if counts else "any", "it stays" if pending == 1 else "they stay"
-        title = f"No node fits {share} of the {len(pods)} pods of {app}, so {rest} Pending"
+        verdict = "No node fits"
+        if data["message"] and not data["all"]:
+            # The attempt ended without a result for any node, as it does if a plugin raises.
+            verdict, why = "The scheduler cannot place", f"It reports: {data['message']}"
+        title = f"{verdict} {share} of the {len(pods)} pods of {app}, so {rest} Pending"
         return Caption(title, why, is_failure=True)
     title = f"The scheduler has bound the {len(pods)} pods of {app} to {_name_nodes(counts)}"
     return Caption(title, why)

@@ -210,6 +210,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
         outcome = f"It picks {data['winner']}."
     elif data["preemption"]:
         outcome = f"It preempts {join_names(data['victims'])} on {data['nominated']}."
+    elif data["done"] and not data["all"]:
+        outcome = f"It cannot place the pod: {data['message']}"
     else:
         outcome = f"No node fits: {data['message']}" if data["done"] else "It is not decided yet."
     note = " (recomputed)" if data["recomputed"] else ""

@@ -59,7 +59,9 @@ def test_a_new_worker_waits_for_a_network_plugin():
 
 def test_the_network_plugin_lets_the_app_start():
     phrases = "ServiceAccount", "DaemonSet", "node-1 Ready", "assigns 2 pods of web to node-1"
-    output = follow_suggestion(finish("network", *phrases))
+    page = finish("network", *phrases)
+    assert "no longer stuck on “node-1 is NotReady”" in page.head["sentence"]["text"]
+    output = follow_suggestion(page)
     assert "192.168.0." in output and "10.244." not in output
 
 

@@ -18,7 +18,7 @@ from kubelab.explain.records.actions import (
     has_changes,
 )
 from kubelab.explain.records.writers import iter_causes
-from kubelab.explain.sentences import shorten_note
+from kubelab.explain.sentences import shorten_error
 from kubelab.explain.story import get_story
 from kubelab.explain.traffic.requests import describe_request, describe_routed_request
 from kubelab.explain.traffic.routing import find_routing
@@ -93,7 +93,7 @@ def _describe_attempt(cluster: ClusterLike, attempt: Attempt, error: str) -> Cap
 
 
 def _quote_error(error: str) -> str:
-    return shorten_note(" ".join(error.split()), MAX_REASON_LENGTH)
+    return shorten_error(error, MAX_REASON_LENGTH)
 
 
 def _find_response(cluster: ClusterLike, request: Event) -> Verdict:

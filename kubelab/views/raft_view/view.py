@@ -487,13 +487,6 @@ def split_by_line(
     return [name for name in sides if sides[name]], [name for name in sides if not sides[name]]
 
 
-def open_at(view: View, cursor: Cursor) -> Cursor:
-    """Focus on a chapter's last message, which need not be one of the stops."""
-    is_told = cursor.chapter is not None and cursor.shows == CHAPTER
-    stop = cursor.event if is_told else view.stops.find_last_stop(cursor.event)
-    return cursors.focus_on(view, cursor, stop)
-
-
 KIND = Kind(
     "raft",
     format_title,
@@ -505,7 +498,6 @@ KIND = Kind(
     controls=list_controls,
     selection_controls=list_selection_controls,
     cut=split_by_line,
-    open_at=open_at,
     retell=lambda cluster, told, options: story.list_chapters(cluster, told),
     outage=health.describe_etcd,
     pace=motion.get_pace,

@@ -252,7 +252,7 @@ def test_the_death_of_the_leader_takes_three_steps(by: str) -> None:
 @pytest.mark.slow
 def test_a_read_shows_its_value_and_fails_without_a_quorum() -> None:
     view = views.raft(led(), by="chapter")
-    assert "Your write is committed" in view.use("put").step().told
+    assert "Your write is committed" in view.use("put").step(3).told
     assert "Your read returns “red”" in view.use("get").step().told
     stale = next(name for name in ("etcd-1", "etcd-2") if name != view.frame["leader"])
     view.select("component", stale).use("selected-isolate").use("put")

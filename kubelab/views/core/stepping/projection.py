@@ -7,7 +7,7 @@ from itertools import islice
 from typing import TYPE_CHECKING
 
 from kubelab.explain.captions import Caption, join_sentences
-from kubelab.explain.chapters.chapter import CHAPTER, ENDING, STATE, STEP, WAIT, Chapter
+from kubelab.explain.chapters.chapter import CHANGE, CHAPTER, ENDING, STATE, STEP, WAIT, Chapter
 from kubelab.explain.endings.wording import describe_cause
 from kubelab.explain.records.actions import get_action_log, has_changes
 from kubelab.explain.story import Story, get_story
@@ -156,6 +156,9 @@ def _find_subject_stop(view: View, cursor: Cursor) -> int:
     """Return the stop at which the chapter tells of its subject, or 0."""
     if cursor.chapter is None or view.kind.summarizes:
         return 0
+    if cursor.chapter.kind == CHANGE and not cursor.chapter.events:
+        # A view's own chapter tells one message, at which its larger steps need not stop.
+        return cursor.chapter.end
     stops, subject = view.stops, get_subject(cursor)
     told = [one for one in cursor.chapter.milestones if one.event in stops]
     about_subject = [one for one in told if one.subject == subject]

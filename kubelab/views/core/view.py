@@ -844,8 +844,9 @@ class View(Nesting, PublicApi):
             >>> views.architecture(c, by="chapter").step(2).chapters[-1].title
             'The ReplicaSet controller creates 3 new pods of web'
         """
-        if self.open_tab is not self and self.open_tab.kind.has_chapters:
-            return self.open_tab.chapters
+        return self._list_chapters()
+
+    def _list_chapters(self) -> Chapters:
         with self.player.reading(self.player.button_size):
             steps = moves.list_seen_steps(self)
             chapters = Chapters(steps.chapters)

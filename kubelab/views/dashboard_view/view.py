@@ -14,7 +14,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapters.chapter import STATE
+from kubelab.explain.chapters.chapter import ENDING, STATE, Chapters
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.health.summary import describe_counts
 from kubelab.explain.sentences import to_upper
@@ -30,7 +30,7 @@ from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk, lock_of
 from kubelab.views.core.drawing.picture import Picture
 from kubelab.views.core.kind import Size
-from kubelab.views.core.stepping import by_stop
+from kubelab.views.core.stepping import by_stop, moves
 from kubelab.views.core.stepping.landing import are_alike
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view import questions
@@ -213,8 +213,24 @@ class Workbench(View):
         View.replay(mover)
         return self._show_own_step() if mover is self else self
 
+    def _list_chapters(self) -> Chapters:
+        tab, story = self.open_tab, super()._list_chapters()
+        if tab is self or not tab.kind.has_chapters:
+            return story
+        chapters = tab.chapters
+        if not story or story[-1].kind != ENDING:
+            return chapters
+        # Programs read the verdict from the last chapter, whichever tab the user has opened.
+        return Chapters([*(one for one in chapters if one.kind != ENDING), story[-1]])
+
     def open_chapter(self, index: int) -> View:
         tab = self.open_tab
+        if tab.kind.has_chapters and (count := len(self.chapters)) > len(tab.chapters):
+            index = moves.require_chapter_index(index, count)
+            if index == count - 1:
+                # The tab has no ending of its own, so it follows the map there.
+                tab.player.size = tab.player.button_size
+                return self.go_to(lambda view: moves.go_to_chapter(view, -1))
         mover = self._get_mover() if tab.kind.has_chapters else self
         View.open_chapter(mover, index)
         return self._show_own_step() if mover is self else self

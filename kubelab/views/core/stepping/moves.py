@@ -243,15 +243,21 @@ def list_track(view: View) -> Steps:
     return list_steps(view)
 
 
+def require_chapter_index(index: int, count: int) -> int:
+    """Return a chapter's index as counted from the start, or raise Misuse if there is none."""
+    if not -count <= require_integer(index) < count:
+        raise Misuse(f"there is no chapter at index {index}; view.chapters has {count}")
+    return index % count
+
+
 def go_to_chapter(view: View, index: int, steps: Steps | None = None) -> Arrival:
     """Go to a chapter or, if the view takes smaller steps, to the first step in it."""
     chapters, find = steps or list_track(view)
-    if not -len(chapters) <= require_integer(index) < len(chapters):
-        raise Misuse(f"there is no chapter at index {index}; view.chapters has {len(chapters)}")
+    index = require_chapter_index(index, len(chapters))
     chapter = chapters[index]
     stop = by_stop.find_next(view, chapter.start - 1)
     if view.by == BY_CHAPTER or chapter.kind in (WAIT, ENDING) or not stop or stop > chapter.end:
-        return find(index % len(chapters))
+        return find(index)
     cursor = cursors.at_first_part(view, stop)
     if shows_stage(view) and view.step_size == "message":
         earlier = [one.part + 1 for one in chapters[:index] if one.end == stop]

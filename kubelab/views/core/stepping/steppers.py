@@ -289,7 +289,9 @@ class StageStepper(_OwnStepper):
 
     def find_chapter(self, index: int) -> Arrival:
         if not self.shows_stage:
-            return super().find_chapter(index)
+            arrival = super().find_chapter(index)
+            # A stage from an earlier story cannot stand for a chapter of this one.
+            return arrival if self._is_in_story(arrival.cursor) else show_chapter(arrival)
         return Arrival(self._at_stage(self.locate()[0][index]))
 
     def _at_stage(self, chapter: Chapter) -> Cursor:

@@ -181,6 +181,8 @@ def _build_steps(view: View, chosen: Arrival | None) -> list[Step]:
         return [*steps[:-1], steps[-1]._replace(chapter=chapter, arrival=last)]
     event = last.cursor.event
     result = Chapter("Result", "Result", CHANGE, event, event, view.cluster.trace[event - 1].ns)
+    if view.kind.has_stages_of_story and not chosen and search.has_ended(view.cluster):
+        result = get_story(view.cluster, event).list_chapters(view.cluster)[-1]
     return [*steps, Step(last.cursor.chapter or result, last)]
 
 

@@ -70,7 +70,11 @@ def find_change(story: Comparison, repeated: Milestone | None) -> Change:
         or _build_success(story)
     )
     if change.fate is not Fate.REFUSED:
-        facts = *_iter_late_writes(story), *access.iter_actor_facts(story)
+        facts = (
+            *_iter_late_writes(story),
+            *_list_dropped_fields(story),
+            *access.iter_actor_facts(story),
+        )
         change = change._replace(access=facts)
     return change._replace(written=tuple(story.writes))
 
@@ -138,6 +142,8 @@ def _find_refusal(story: Comparison) -> Change | None:
             facts = [Fact("refused", {"reason": one})]
             if "access" in one.values:
                 facts.append(Fact("cause", {"reason": explain_access(one.values["access"])}))
+            if origin := one.values["origin"]:
+                facts.append(Fact("value origin", {"reason": origin}))
             holds = problems.holds.get(one.values["budget"], ()) if "budget" in one.values else ()
             if budgets := [hold for hold in holds if hold.reason == "budget"]:
                 facts.append(Fact("cause", {"reason": describe_hold(budgets[0])}))
@@ -176,6 +182,11 @@ def _iter_late_writes(story: Comparison) -> Iterator[Fact]:
     for one in story.milestones:
         if one.values.get("is_timeout") and _was_stored(story, one):
             yield Fact("stored anyway", {"failure": _name_failure(one)})
+
+
+def _list_dropped_fields(story: Comparison) -> list[Fact]:
+    texts = [one.effects["dropped"] for one in story.writes.values() if "dropped" in one.effects]
+    return [Fact("cause", {"reason": text}) for text in texts[-1:]]
 
 
 def _name_failure(timeout: Milestone) -> Fact:

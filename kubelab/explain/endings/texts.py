@@ -10,6 +10,7 @@ from __future__ import annotations
 # These explain the headline, so they are the last to be dropped.
 CAUSES = {
     "cause": "{reason}",
+    "value origin": "{reason}",
     "setting": "{text}",
     "undoer": "{step}",
     "evicted": "You evicted {count:pod} of {app}, and an eviction does not wait for a replacement",

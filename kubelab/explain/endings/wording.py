@@ -171,6 +171,7 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     if ending.missed and (stuck := ending.missed.problem):
         app = name_app(ending.missed.subject, ending.homes)
         details.insert(0, (Need.ROOT, explain(stuck, f"{app} is still stuck")))
+    cause = _leave_room_for_origin(ending, cause)
     parts = [(Need.CAUSE if _is_symptom(ending) else Need.ROOT, cause), *details]
     parts += [*_iter_clues(ending), *_iter_results(ending)]
     parts += [(Need.OUTAGE, describe_fact(one)) for one in ending.change.access]
@@ -199,6 +200,19 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     passages = [(need, join_sentences([text])) for need, text in parts if text]
     sentences = [(need, one) for need, text in passages for one in SENTENCE_END.split(text)]
     return to_upper(title), sentences
+
+
+def _leave_room_for_origin(ending: Ending, error: str) -> str:
+    """Shorten the API server's error, so that the source of the refused value fits after it."""
+    facts = [one for one in ending.headline.facts if one.name == "value origin"]
+    if ending.root_cause and ending.root_cause.reason == "refused":
+        facts += ending.clues
+    room = MAX_REASON_LENGTH - len(f". {describe_fact(facts[0])}.") if facts else len(error)
+    if len(error) <= room:
+        return error
+    # The name of a pod that was never created says the least.
+    error = re.sub(r': Pod "[^"]*" is invalid', "", error)
+    return shorten_error(error, max(room, MAX_SYMPTOM_LENGTH))
 
 
 def _is_symptom(ending: Ending) -> bool:

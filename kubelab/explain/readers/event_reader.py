@@ -19,7 +19,9 @@ from kubelab.explain.records.actions import (
     is_action,
 )
 from kubelab.explain.records.holds import find_subject
+from kubelab.explain.records.origins import explain_refusal
 from kubelab.explain.records.outages import Outages
+from kubelab.explain.records.passages import read_latest_run
 from kubelab.explain.records.permissions import read_access
 from kubelab.explain.records.writers import find_request_start, get_decision, iter_causes
 from kubelab.sim.kernel import Event
@@ -250,11 +252,13 @@ def _read_refusal(cluster: ClusterLike, event: Event) -> Milestone | None:
         subject=NO_SUBJECT,
         note=f"{detail['code']} {created}".strip(),
         code=detail["code"],
-        message=str(detail.get("message") or source.detail.get("message") or detail["code"]),
+        # The server's own note of the message quotes no values of a Secret.
+        message=str(source.detail.get("message") or detail.get("message") or detail["code"]),
         creates=created,
         mirror=detail.get("mirror") if is_create else None,
         is_eviction=resource == "eviction",
         is_timeout=event.target == "you" and _is_timeout(event),
+        origin=explain_refusal(cluster, read_latest_run(cluster, source)),
         **_read_budget(detail, source),
         **({} if "authorized_by" in source.detail else read_access(source)),
     )

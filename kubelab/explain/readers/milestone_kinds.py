@@ -646,6 +646,7 @@ SERVER_EFFECTS = {
     "DefaultIngressClass": "Admission gives {name} the default IngressClass, {value}",
     "dynamic": "A mutating admission webhook or policy changes {name} before it is stored",
     "limits": "Admission adds a LimitRange's defaults: {value}",
+    "dropped": "{value}",
     "grace period": "A deleted pod is only marked Terminating, with a grace period of {value} s",
     "no grace period": "With a grace period of 0, the API server does not wait for any kubelet",
     "finalizers": "An object stays Terminating while it has the finalizer {value}",

@@ -30,7 +30,9 @@ from kubelab.explain.readers.milestones import (
 from kubelab.explain.readers.pod_transitions import explain_exit, iter_pod_transitions
 from kubelab.explain.readers.rejections import describe_no_fit, lacks_only_resources
 from kubelab.explain.readers.user_transitions import find_server_effects, find_user_transition
+from kubelab.explain.records.origins import describe_dropped_fields
 from kubelab.explain.records.outages import list_unstarted_components
+from kubelab.explain.records.passages import read_latest_run
 from kubelab.explain.records.permissions import read_access
 from kubelab.explain.records.settings import is_static
 from kubelab.explain.records.writers import get_author, get_decision, list_messages
@@ -122,7 +124,7 @@ class WriteReader:
             source=decision.subject if decision else None,
             is_system=namespace_of(obj) == SYSTEM,
             decision=decision,
-            effects=_get_effects(write),
+            effects=_get_effects(cluster, write),
             container=distinguish_container(obj, transition.values.get("container", "")),
             has_own_name=has_own_name(obj),
         )
@@ -232,11 +234,15 @@ def _get_actor(write: Write, decision: Decision | None) -> str:
     return decision.actor if decision and not author.startswith(OWN_CONTROLLERS) else author
 
 
-def _get_effects(write: Write) -> Obj:
+def _get_effects(cluster: ClusterLike, write: Write) -> Obj:
     if write.new is None or (write.old and get_author(write.event) != "you"):
         return EMPTY
     mutations = write.event.detail.get("mutations", EMPTY)
-    return Obj(mutations | find_server_effects(write.old, write.new))
+    effects = mutations | find_server_effects(write.old, write.new)
+    if write.is_users_own and not cluster.history.hides_causes:
+        if dropped := describe_dropped_fields(read_latest_run(cluster, write.request)):
+            return Obj(dropped=dropped, **effects)
+    return Obj(effects)
 
 
 def _is_custom(obj: Obj) -> bool:

@@ -154,20 +154,22 @@ def iter_writes(cluster: ClusterLike, subject: Subject, until: int) -> Iterator[
 
 def describe_origin(origin: ValueOrigin) -> str:
     """Return a clause such as `the cpu limit of 500m comes from LimitRange small`."""
-    actor, value, what = origin.actor, origin.value, format_field(origin.path)
+    actor, value = origin.actor, origin.value
+    # The error has the whole path.
+    what = next(key for key in reversed(origin.path) if isinstance(key, str))
     part, resource = _split_resource(origin.path)
     if part:
         what = f"the {resource} {part[:-1]} of {value}"
     elif type(value) in (str, int) and 0 < len(str(value)) <= MAX_VALUE_LENGTH:
-        what = f"the value {value} of {what}"
+        what = f"the {what} “{value}”"
     else:
         what = f"the field {what}"
     if actor.part == DEFAULT.part:
-        source = f"a default in CRD {actor.name}" if actor.kind else "the API server's defaults"
+        source = f"a default in CRD {actor.name}" if actor.kind else "a server default"
     else:
         source = f"{actor.kind} {actor.name}" if actor.kind else f"the API server ({actor.part})"
     if origin.is_earlier:
-        return f"{what} was added earlier by {source}, and this request keeps it"
+        return f"{what} was added earlier by {source}"
     return f"{what} comes from {source}"
 
 

@@ -116,7 +116,10 @@ def write_reason(group: Group) -> str:
     preface, addendum = _fill(row.preface, group), _fill(row.addendum, group)
     reasons = [explain_access(one.values["access"]) for one in group if "access" in one.values]
     access = reasons[0] if len(set(reasons)) == 1 else ""
-    return join_sentences([preface, _write_shared_reason(_merge_pods(group)), access, addendum])
+    origins = {one.values["origin"] for one in group if "origin" in one.values}
+    origin = origins.pop() if len(origins) == 1 else ""
+    reason = _write_shared_reason(_merge_pods(group))
+    return join_sentences([preface, reason, access, origin, addendum])
 
 
 def _merge_pods(group: Group) -> Group:

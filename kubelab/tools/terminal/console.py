@@ -192,7 +192,8 @@ class TerminalConsole:
         return messages[start:]
 
     def watch(self, path: str, headers: Any, printer: WatchPrinter, timeout_seconds: float) -> None:
-        response = self.request("GET", path, None, headers)
+        assert self.session is not None
+        response = self.session.request_log.send("GET", path, None, headers)
         if not response.ok:
             raise ApiError(response.body)
         progress = self._begin(timeout_seconds)

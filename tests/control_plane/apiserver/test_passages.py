@@ -3,6 +3,7 @@
 import base64
 import json
 import random
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -37,6 +38,7 @@ from kubelab.sim.records.passages import (
     Stage,
     format_field,
 )
+from kubelab.tools.kubectl.errors import KubectlError
 from tests.control_plane.apiserver.test_policies import Guard, hook, rule
 from tests.support.boots import fork_settled
 
@@ -224,7 +226,8 @@ def test_a_request_and_a_review_record_the_binding_or_the_nearest_miss(c):
         assert (grant.binding, grant.misses) == (("RoleBinding", "default/ann-reads"), misses)
         assert grant.rule["resources"] == ["deployments"]
         assert access.is_allowed == (not misses)
-        c.kubectl(f"auth can-i {verb} deployments/web --as=ann")
+        with suppress(KubectlError):
+            c.kubectl(f"auth can-i {verb} deployments/web --as=ann")
         assert read_passage(c, list_requests(c, len(c.trace))[-1]).review == access
 
 
@@ -261,6 +264,8 @@ def test_no_record_has_a_secret_value_or_a_token(c, hooked):
     twin = hooked.fork()
     assert value in send(twin, "POST", path, secret)[1].message
     for event in (*c.trace, *twin.trace):
+        if (event.target, event.verb) == ("you", "response"):
+            continue  # The client notes an error as it has received it.
         text = json.dumps(event.detail)
         assert not any(one in text for one in (value, encoded, value.encode().hex(), token)), text
 

@@ -313,6 +313,7 @@ def type_input(
         _show_request(view, start, has_player=has_player)
         return False
     has_effect, is_ahead = len(view.cluster.trace) > start, False
+    has_reason = journal.was_look and has_player and _note_review(view, start)
     # A request through a forwarded port is a look, which leaves a user who is stepping in place.
     keeps_place = view.pinned or (journal.was_look and note)
     verdict = None if keeps_place or not _tells_story(view) else _find_verdict(view, journal)
@@ -327,8 +328,7 @@ def type_input(
     elif has_paused():
         player.pass_to_present(seen, was_over=was_over)
     elif journal.was_look and has_player:
-        has_reason = _note_review(view, start)
-        is_ahead = note_if_ahead(view, start) or has_reason
+        is_ahead = note_if_ahead(view, start)
     if pauses_after and not verdict and journal.entries[-1].kind == pauses.PAUSE:
         # Even if the action is the only chapter, the picture goes on to its ending or its wait.
         player.pass_to_present(None, was_over=False)
@@ -338,7 +338,7 @@ def type_input(
     if note and has_effect and not has_gone_on:
         journal.screen += note
         return True
-    return is_ahead
+    return is_ahead or has_reason
 
 
 def _show_request(view: View, start: int, *, has_player: bool) -> None:

@@ -143,6 +143,7 @@ class StandIn:
         note_wait=lambda _: None,
         hides_causes=False,
         created_at=0,
+        setup_end=0,
         enforce=nullcontext,
     )
 

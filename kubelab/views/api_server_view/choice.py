@@ -18,7 +18,9 @@ from kubelab.explain.index import index_of
 from kubelab.explain.records.passages import Passage, list_requests, read_passage
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.passages import SCHEMA, Stage, is_own_request
+from kubelab.views.api_server_view.marks import SENDER, list_marks
 
+MUTATOR_KINDS = ("LimitRange", "MutatingWebhookConfiguration", "MutatingAdmissionPolicyBinding")
 # Only this many of the user's requests are read, and as many of the components'.
 MAX_CANDIDATES = 300
 
@@ -95,7 +97,7 @@ def _choose_latest(cluster: ClusterLike, starts: Sequence[Event]) -> Passage | N
     sent = [one for one in starts if is_own_request(one.actor, one.detail.get("user", ""))]
     if not sent:
         return None
-    get_root, shown = cluster.trace.get_root_cause_id, _find_display(cluster, sent[-1].id)
+    get_root, shown = cluster.trace.get_root_cause_id, find_display(cluster, sent[-1].id)
     sent = [one for one in sent if one.id > shown]
     # An app that keeps polling must not take the place of what the user has just done.
     own = _read(cluster, [one for one in sent if get_root(one.id) > shown] or sent)
@@ -108,7 +110,8 @@ def _choose_latest(cluster: ClusterLike, starts: Sequence[Event]) -> Passage | N
     roots = {get_root(one.events[0]) for one in group}
     pods = [one for one in starts if one.id > since and _creates_pod(one)]
     caused = _read(cluster, [one for one in pods if get_root(one.id) in roots])
-    if len(telling) == 1 and (last.verb == "delete" or last.subresource):
+    has_new_mutator = any(one.kind in MUTATOR_KINDS for one in telling)
+    if not has_new_mutator and (last.verb == "delete" or last.subresource):
         # After a mere scale or eviction, it is no news that admission changes the app's pods.
         caused = [one for one in caused if one.refusal]
     return _prefer(group, [one for one in caused if not one.is_own]) or last
@@ -126,10 +129,13 @@ def _skip_migration(passages: Sequence[Passage]) -> Passage:
 
 
 def _is_empty_patch(passage: Passage) -> bool:
-    return passage.method == "PATCH" and not (passage.requested or passage.refusal)
+    if passage.method != "PATCH" or passage.refusal or not passage.old:
+        return False
+    return all(one.actor != SENDER for one in list_marks(passage, passage.steps))
 
 
-def _find_display(cluster: ClusterLike, request: int) -> int:
+def find_display(cluster: ClusterLike, request: int) -> int:
+    """Return the last moment before an event at which the user saw a view or made a fork."""
     # `find_previous_display` goes by stories, and a read begins none.
     marks = (*cluster.history.action_starts, *cluster.history.fork_points)
     return max((one for one in marks if one < request), default=0)
@@ -138,7 +144,7 @@ def _find_display(cluster: ClusterLike, request: int) -> int:
 def _find_group_start(cluster: ClusterLike, request: int) -> int:
     """The trace does not say which requests one command has sent, so go back to the last wait."""
     waits = [one[-1] for one in cluster.history.user_waits if one and one[-1] < request]
-    return max([_find_display(cluster, request), *waits])
+    return max([find_display(cluster, request), *waits])
 
 
 def _prefer(own: Sequence[Passage], caused: Sequence[Passage]) -> Passage | None:

@@ -10,10 +10,10 @@ from kubelab.api.credentials.users import MASTERS
 from kubelab.explain.captions import Caption
 from kubelab.explain.records.passages import Access, Passage, read_passage
 from kubelab.sim.kernel import Event
-from kubelab.sim.records.passages import CACHE, DROPPED, FIELD_MANAGER, Outcome, Stage
+from kubelab.sim.records.passages import CACHE, DROPPED, FIELD_MANAGER, Outcome, Stage, format_field
 from kubelab.views.api_server_view import access, stages
 from kubelab.views.api_server_view.choice import Choice, Target
-from kubelab.views.api_server_view.marks import format_path, format_value, list_marks
+from kubelab.views.api_server_view.marks import format_value, list_marks
 from kubelab.views.api_server_view.model import (
     REQUEST,
     RESPONSE,
@@ -143,7 +143,7 @@ def _iter_stops(cluster: ClusterLike, passage: Passage) -> Iterator[Stop]:
                 rows[Stage.STORAGE] = Row(stage=Stage.STORAGE, label="etcd", note=note, state="")
         for (path, action, old, new), _, actor, _ in (one for one in marks if one.stage == stage):
             value = format_value(old if action == DROPPED else new)
-            changes.append([format_path(path), value, action, format_tag(actor)])
+            changes.append([format_field(path), value, action, format_tag(actor)])
         frame["rows"] = [rows.get(one["stage"], one) for one in frame["rows"]]
         frame["changes"] = list(changes)
         frame["server"] = passage.server if "apiserver-2" in cluster.world.components else ""
@@ -182,7 +182,7 @@ def _iter_scenes(
         elif stage in stages.TELLERS:
             yield stage, stages.TELLERS[stage](passage, passage.steps[:end])
     if passage.refusal:
-        yield passage.refusal.stage, tell_refusal(passage, passage.refusal)
+        yield passage.refusal.stage, tell_refusal(cluster, passage, passage.refusal)
     elif passage.code and decision:
         if passage.outcome and (watches := stages.tell_watches(cluster, passage)):
             yield WATCHES, watches

@@ -66,7 +66,10 @@ def list_marks(passage: Passage, steps: Sequence[Step]) -> list[Mark]:
         # Another item takes the index of one that was dropped.
         key = path, number if change.action == DROPPED and isinstance(path[-1], int) else -1
         earlier = marks.pop(key, None)
-        if earlier and earlier.change.action == DROPPED and earlier.change.old == change.new:
+        was_dropped = (
+            earlier and earlier.change.action == DROPPED and earlier.change.old == change.new
+        )
+        if was_dropped and step.actor.is_routine:
             # A replacement leaves out the defaults and the UID, which the server puts back.
             continue
         overrules = bool(earlier) and step.actor == REGISTRY and path[0] != "metadata"
@@ -110,10 +113,6 @@ def format_value(value: object) -> str:
     else:
         text = to_yaml(value).strip().replace("\n", " ")
     return text if len(text) <= MAX_VALUE_LENGTH else f"{text[: MAX_VALUE_LENGTH - 1]}…"
-
-
-def format_path(path: FieldPath) -> str:
-    return "".join(f"[{part}]" if isinstance(part, int) else f".{part}" for part in path)[1:]
 
 
 def _name_field(path: FieldPath, value: object, *, has_value: bool) -> str:

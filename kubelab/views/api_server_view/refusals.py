@@ -5,20 +5,20 @@ from __future__ import annotations
 import re
 from http import HTTPStatus
 
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption, join_sentences
+from kubelab.explain.records.origins import explain_refusal
 from kubelab.explain.records.passages import Passage, Refusal
 from kubelab.explain.sentences import shorten_note
 from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.records.passages import ESCALATION, FIELD_MANAGER, IMPERSONATION, Stage
 from kubelab.views.api_server_view.access import CREDENTIALS, tell_authorization
 from kubelab.views.api_server_view.manifest import show_body, show_object
-from kubelab.views.api_server_view.marks import list_marks, name_fields
 from kubelab.views.api_server_view.model import Panel, Scene, make_entry, make_panel
 from kubelab.views.api_server_view.naming import capitalize, format_tag, name_actor, name_subject
 from kubelab.views.api_server_view.stages import describe_purpose, is_deletion
 
 MAX_ERROR_LENGTH = 600
-UNSTORED = "Nothing is stored."
 # The title, the reason and the row's note for the checks that belong to no plugin.
 CHECKS = {
     IMPERSONATION: (
@@ -39,7 +39,21 @@ CHECKS = {
 }
 
 
-def tell_refusal(passage: Passage, refusal: Refusal) -> Scene:
+def tell_refusal(cluster: ClusterLike, passage: Passage, refusal: Refusal) -> Scene:
+    scene = _tell(passage, refusal)
+    rest = "" if passage.is_own else "Controllers pass through the same stages as you do."
+    if origin := explain_refusal(cluster, passage):
+        rest = f"{capitalize(origin)}."
+    elif (
+        refusal.stage in (Stage.MUTATING, Stage.VALIDATION, Stage.VALIDATING) and not refusal.budget
+    ):
+        rest = rest or "Nothing is written to etcd."
+    return scene._replace(
+        caption=scene.caption._replace(why=join_sentences(scene.caption.why, rest))
+    )
+
+
+def _tell(passage: Passage, refusal: Refusal) -> Scene:
     if passage.access and not passage.access.is_allowed and refusal.actor != IMPERSONATION:
         return tell_authorization(passage.access)
     if refusal.actor in CHECKS:
@@ -103,18 +117,6 @@ def _name_refused(passage: Passage) -> str:
     return f"{'the change to ' if passage.old else ''}{name_subject(passage)}"
 
 
-def _describe_origin(passage: Passage) -> str:
-    """Say what admission had put into a refused object, which its author has never seen."""
-    marks = list_marks(passage, passage.steps)
-    marks = [
-        one for one in marks if one.is_notable and one.stage == Stage.MUTATING and one.change.new
-    ]
-    if marks:
-        fields = name_fields(one for one in marks if one.actor == marks[0].actor)
-        return f"Before that, {name_actor(marks[0].actor)} had set {fields}."
-    return UNSTORED if passage.is_own else "Controllers pass through the same stages as you do."
-
-
 def _tell_unknown_user(passage: Passage) -> Scene:
     credential = CREDENTIALS.get(passage.credential, "credential")
     entries = make_entry("credential", credential, state="failed"), make_entry("user", "unknown")
@@ -136,7 +138,6 @@ def _tell_quota(passage: Passage, refusal: Refusal) -> Scene:
         f"It limits {first.resource} to {first.hard}, "
         f"and this would add {first.requested} to the {first.used} in use."
     )
-    why = join_sentences(why, _describe_origin(passage))
     return _fail(f"{quota} refuses {_name_refused(passage)}", why, panel, "over quota")
 
 
@@ -180,7 +181,6 @@ def _tell_admission(passage: Passage, refusal: Refusal) -> Scene:
         why = (
             f"The pod violates the Pod Security level that namespace {passage.namespace} enforces."
         )
-    why = join_sentences(why, _describe_origin(passage))
     return _fail(title, why, _show_error(passage, refusal), format_tag(refusal.actor))
 
 
@@ -190,7 +190,6 @@ def _tell_invalid(passage: Passage, refusal: Refusal) -> Scene:
     if fields:
         why = f"It objects to {join_names(fields, 2)}."
         note = format_count(len(fields), "invalid field")
-    why = join_sentences(why, _describe_origin(passage))
     title = f"Validation refuses {_name_refused(passage)}"
     return _fail(title, why, _show_error(passage, refusal), note)
 

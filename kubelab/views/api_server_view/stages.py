@@ -8,13 +8,21 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.records.passages import Passage, Step
 from kubelab.sim.interface.plurals import format_count, join_names
-from kubelab.sim.records.passages import ALLOCATOR, CACHE, DEFAULT, DROPPED, SCHEMA, Outcome, Stage
+from kubelab.sim.records.passages import (
+    ALLOCATOR,
+    CACHE,
+    DEFAULT,
+    DROPPED,
+    SCHEMA,
+    Outcome,
+    Stage,
+    format_field,
+)
 from kubelab.views.api_server_view.access import describe_action, name_briefly
 from kubelab.views.api_server_view.manifest import show_body, show_object
 from kubelab.views.api_server_view.marks import (
     Mark,
     describe_changes,
-    format_path,
     list_marks,
     name_fields,
 )
@@ -103,7 +111,7 @@ def tell_defaults(passage: Passage, steps: Sequence[Step]) -> Scene:
     if not defaults:
         why = "No field that has a default is missing."
         if passage.old:
-            why = "The stored object already has its defaults."
+            why = "The object keeps the defaults that it got when it was stored."
         return Scene(Caption("There are no defaults to add", why), panel, "none needed")
     title = next(iter(describe_notable(defaults)), f"The API server fills in {count}")
     why = "A field that the request leaves out gets its default value."
@@ -154,7 +162,7 @@ def tell_validation(passage: Passage, steps: Sequence[Step]) -> Scene:
         why = "It manages the cluster's Service IPs and node ports, so that each is used only once."
         return Scene(Caption(describe_notable(marks)[0], f"{why} {title}."), panel, "valid")
     if ignored := [one for one in marks if one.is_notable]:
-        why = f"However, this request cannot set {format_path(ignored[0].change.path)}."
+        why = f"However, this request cannot set {format_field(ignored[0].change.path)}."
     # The UID and the other fields that the server manages are shown when they are stored.
     panel = show_object(panel["title"], passage, steps)
     return Scene(Caption(title, why), panel, "valid")

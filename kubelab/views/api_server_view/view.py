@@ -10,7 +10,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.errors import ApiError
 from kubelab.explain.captions import Caption
 from kubelab.sim.kernel import Event
-from kubelab.views.api_server_view.choice import Choice, Target, choose_request
+from kubelab.views.api_server_view.choice import Choice, Target, choose_request, find_display
 from kubelab.views.api_server_view.drawing import draw
 from kubelab.views.api_server_view.frame import Stop, build_empty_frame, list_stops
 from kubelab.views.api_server_view.model import REQUEST, RESPONSE, WATCHES, Frame
@@ -26,6 +26,7 @@ from kubelab.views.core.view import Kind, View
 
 Options = Mapping[str, object]
 
+NOTHING_NEW = "The API server has had no newer request from you, so this is an earlier one."
 # None of these changes the cluster, so each can be tried again and again.
 EXAMPLES = {
     "dry-run": ("Create a pod as a dry run", "kubectl run example --image=nginx --dry-run=server"),
@@ -68,11 +69,14 @@ def api_server(
     """
     with lock_of(require_cluster(cluster, KIND.name)):
         target = None if what is None else _parse_target(cluster, what, namespace)
-        options = {"target": target, "request": choose_request(cluster, target)}
+        request = choose_request(cluster, target)
+        options = {"target": target, "request": request}
         view = View(
             cluster, KIND, options, by=by, python_by=BY_CHAPTER, play=play, projector=projector
         )
         view.player.narrow = _choose_again
+        if request and not target and find_display(cluster, len(cluster.trace)) > request.last:
+            view.alert = NOTHING_NEW
     return view
 
 

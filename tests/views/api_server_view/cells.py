@@ -17,6 +17,13 @@ WEBHOOK = """{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingWebhook
 metadata: {name: mesh}, webhooks: [{name: inject.mesh.example, admissionReviewVersions: [v1],
 sideEffects: None, failurePolicy: Fail, clientConfig: {service: {namespace: default, name: mesh}},
 rules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]}]}"""
+POLICY = """{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingAdmissionPolicy,
+metadata: {name: mesh}, spec: {reinvocationPolicy: Never, matchConstraints: {resourceRules: [
+{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]},
+mutations: [{patchType: JSONPatch, jsonPatch: {expression: "[JSONPatch{op: 'add',
+path: '/spec/containers/0', value: Object.spec.containers{name: 'proxy', image: 'nginx'}}]"}}]}}"""
+BINDING = """{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingAdmissionPolicyBinding,
+metadata: {name: mesh}, spec: {policyName: mesh}}"""
 PIZZA = "{apiVersion: food.example/v1, kind: Pizza, metadata: {name: lunch}, spec: {%s}}"
 READER = (
     "create role reader --verb=get,list --resource=pods",
@@ -111,12 +118,13 @@ CELLS = TEXTBOOK | {
         "LimitRange small",
         "128Mi",
     ),
+    "sidecar": Cell((POLICY, BINDING), RUN, "201", "the container proxy", "policy mesh"),
     "no image": Cell((), write_pod(image=None), "422", "containers[0].image", "Required"),
     "pruned": Cell(
         (CRD,),
         pipe("create --validate=false", PIZZA % "crust: thin"),
         "201",
-        "without crust",
+        "without the field crust",
         "thin",
     ),
     "strict": Cell((), write_pod(prots=1), "400", "Decoding refuses", "prots"),

@@ -57,7 +57,7 @@ FAULTS = [
 VIEWS = [
     ("architecture",), ("cluster",), ("dashboard",), ("controllers",), ("owners",), ("timeline",),
     ("kubelet",), ("kubelet", "web"), ("scheduler",), ("etcd",), ("raft",), ("load",),
-    ("dns", "web"), ("traffic", "client", "http://web/"),
+    ("dns", "web"), ("traffic", "client", "http://web/"), ("api_server",),
 ]  # fmt: skip
 # These draw the components and pods of the moment shown. Others may draw an earlier request.
 LIVE_VIEWS = ("architecture", "cluster", "dashboard", "kubelet", "raft")

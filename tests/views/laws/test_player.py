@@ -45,6 +45,7 @@ VIEWS = {
     "owners": ("owners", CHANGES),
     "kubelet": ("node", ("pod", "create", "scale")),
     "traffic": ("request", ("request",)),
+    "api_server": ("api_server", (*CHANGES, "config")),
     "raft": ("raft", ("put",)),
 }
 
@@ -132,6 +133,7 @@ SAMPLE = [
     "kubelet-pod-alone-unsettled",
     "traffic-request-alone-settled",
     "raft-put-alone-settled",
+    "api_server-pod-tab-unsettled",
 ]
 
 

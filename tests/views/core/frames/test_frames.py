@@ -9,10 +9,11 @@ from typing import Any
 
 import pytest
 
-from kubelab import views
+from kubelab import Cluster, views
 from kubelab.api.objects import freeze
 from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.sim.records.reasons import DECISION_KEY, Decision, Subject
+from tests.views.api_server_view.cells import run_cell
 from tests.views.stand_in import StandIn, node, pod
 
 GOLDEN = Path(__file__).parents[2] / "golden"
@@ -134,7 +135,13 @@ def elected() -> EtcdCluster:
     return cluster
 
 
+def denied() -> Cluster:
+    """Return a cluster in which a role has just failed to allow a request."""
+    return run_cell("missing verb")
+
+
 SHOWN = [
+    ("api_server", denied, ()),
     ("cluster", tale, ()),
     ("controllers", tale, ()),
     ("kubelet", tale, ("web-1-b",)),
@@ -167,6 +174,7 @@ def test_what_is_not_there_is_said_with_what_to_do() -> None:
     """Each view explains an empty cluster or a missing pod."""
     cluster = StandIn()
     said = {
+        "api_server": "No request yet",
         "cluster": "No node has registered yet",
         "controllers": "No controller has acted yet",
         "owners": "There are no workloads here yet",

@@ -1,0 +1,219 @@
+"""The API server view finds a cell's request, and each of its steps is true."""
+
+import json
+import re
+from base64 import b64encode
+from html import unescape
+
+import pytest
+
+from kubelab import Cluster, views
+from kubelab.api.objects import get
+from kubelab.views.core.drawing.picture import HEIGHT
+from tests.support.tiers import mark_others
+from tests.views.api_server_view.cells import (
+    BOARD,
+    CELLS,
+    LIMITS,
+    MAPS,
+    READER,
+    RUN,
+    TEXTBOOK,
+    WEB,
+    boot,
+    display,
+    perform,
+    pipe,
+    run_cell,
+)
+from tests.views.laws.test_player import Buttons
+from tests.views.truth import TEXT, find_problems
+
+pytestmark = pytest.mark.slow
+
+
+def read_picture(view):
+    return unescape(" ".join(text for _, text in TEXT.findall(view.picture().svg())))
+
+
+def list_marked(view):
+    return [row["label"] for row in view.frame["rows"] if row["state"]]
+
+
+def open_after(*actions):
+    c = boot().fork()
+    for action in actions:
+        perform(c, action)
+    return views.api_server(c)
+
+
+def type_line(page, line):
+    return page.press("type", kind="feed", text=line)
+
+
+@pytest.mark.parametrize("name", CELLS)
+def test_the_last_picture_makes_the_point_and_each_step_adds_one_stage(name):
+    c, cell = run_cell(name), CELLS[name]
+    view, size = views.api_server(c), len(c.trace)
+    last = view.frame
+    assert last["status"].startswith(cell.status)
+    assert cell.headline in view.told
+    assert cell.evidence in read_picture(view)
+    labels = [one.label for one in view.chapters]
+    assert len(labels) <= 10
+    view.replay()
+    for count in range(1, len(labels) + 1):
+        assert list_marked(view) == [one for one in labels[1:count] if one != "Response"]
+        assert bool(view.frame["status"]) == (count == len(labels))
+        picture = view.picture()
+        assert picture.height == HEIGHT
+        assert not list(find_problems(c, picture, view.cursor.event))
+        view.step()
+    assert view.frame == last
+    assert view.is_present
+    assert len(c.trace) == size
+
+
+@pytest.mark.parametrize(
+    ("name", "kind", "obj"),
+    [
+        ("limit range", "Pod", "hello"),
+        ("address", "Service", "web"),
+        ("scale", "Deployment", "web"),
+    ],
+)
+def test_the_marked_values_are_those_in_etcd(name, kind, obj):
+    c = run_cell(name)
+    frame = views.api_server(c).frame
+    revision = int(frame["rows"][-2]["note"].split()[-1])
+    stored = c.at(revision=revision).get(kind, obj)
+    plain = [row for row in frame["changes"] if row[1][0] not in "[{"]
+    assert len(plain) > 2
+    for field, value, _, _ in plain:
+        path = [int(one) if one.isdecimal() else one for one in re.findall(r"\w+", field)]
+        assert json.dumps(get(stored, *path)).strip('"') == value.strip('"'), field
+
+
+def test_consecutive_cells_on_one_cluster_each_show_their_own_request():
+    c = boot().fork()
+    for name, cell in TEXTBOOK.items():
+        perform(c, "delete deployments,pods,quota --all")
+        view = views.api_server(run_cell(name, c))
+        assert cell.headline in view.told, name
+        view.note_display()
+
+
+def test_an_object_can_be_chosen():
+    c = open_after(RUN, display, BOARD, "get pod hello").cluster
+    assert "ConfigMap board is stored" in views.api_server(c).told
+    assert "Pod hello is stored" in views.api_server(c, "pod/hello").told
+    assert "No request for Pod other" in views.api_server(c, "pod/other").told
+    with pytest.raises(ValueError, match="invalid object reference"):
+        views.api_server(c, "a/b/c/d")
+
+
+def test_a_denial_gives_way_to_its_retry():
+    view = open_after("get pods --as=ann", *READER, "get pods --as=ann")
+    assert view.frame["status"] == "200 OK"
+
+
+@pytest.mark.parametrize("place", ["alone", "tab", "fork"])
+def test_a_typed_line_begins_its_own_request(place):
+    view = open_after(BOARD)
+    page = Buttons(
+        view.cluster.show() if place == "tab" else view.fork() if place == "fork" else view
+    )
+    if place == "tab":
+        page.select("component", "apiserver-1")
+        page.use("api_server")
+        assert page.head["tabs"][-1]["label"] == "API server ×"
+    for line, method, ending in [
+        ("get pods --as=ann", "GET", "User ann may not list"),
+        ("get nodes", "GET", "returns 2 nodes"),
+        (RUN, "POST", "Pod hello is stored"),
+    ]:
+        assert type_line(page, f"kubectl {line}") == f"You send a {method} request."
+        steps = page.step_to_end()
+        assert ending in steps[-1]
+        assert page.replay() == steps
+    type_line(page, f"kubectl {RUN} --dry-run=client")
+    assert "sent no request" in page.head["alert"]
+    assert "hello" not in page.press("undo")
+    assert page.use("list-as")
+    assert "guest may not list" in page.press("finish")
+
+
+def test_a_cell_that_sends_nothing_says_that_the_request_is_older():
+    assert "no newer request" in open_after(BOARD, display, f"{RUN} --dry-run=client").alert
+    assert not open_after(BOARD).alert
+
+
+def test_a_rewind_forgets_the_request():
+    view = open_after(BOARD)
+    c, size = view.cluster, len(view.cluster.trace)
+    c.kubectl(RUN)
+    assert "hello" in view.told
+    c.rewind(size)
+    assert "board" in view.told
+
+
+def test_exports_have_the_steps_of_a_mere_read():
+    assert views.sheet(open_after("get pods")).count("<li><b>") == 5
+
+
+SECRET = "{apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {key: hunter22}}"
+SECRET_LINES = [
+    "create secret generic other --from-literal=key=hunter22",
+    """patch secret db -p '{"stringData":{"key":"hunter22"}}'""",
+    pipe("apply", SECRET),
+    "get pods --token=hunter22",
+]
+
+
+@pytest.mark.parametrize("line", mark_others(SECRET_LINES, "sweep", keep=SECRET_LINES[:2]))
+def test_secrets_stay_out_of_the_view_and_its_exports(line):
+    view = open_after("create secret generic db")
+    page = Buttons(view)
+    for part in f"kubectl {line}".splitlines():
+        type_line(page, part)
+    page.press("finish")
+    text = views.export(view) + views.sheet(view) + repr(view) + view.story()
+    assert "hunter22" not in text
+    assert b64encode(b"hunter22").decode()[:8] not in text
+
+
+def test_a_large_value_is_shortened():
+    body = {"metadata": {"name": "big"}, "data": {"file": "<b>x " * 200_000}}
+    view = open_after(lambda c: c.request("POST", MAPS, body)).replay()
+    assert len(json.dumps(view.frame)) < 5000
+    assert "<b>" in read_picture(view)
+    assert "<b>" not in view.picture().svg()
+
+
+def test_one_of_several_servers_is_named():
+    c = Cluster(nodes=1, apiservers=2)
+    c.settle()
+    c.faults.stop("apiserver-1")
+    c.kubectl(BOARD)
+    assert "You → apiserver-2" in read_picture(views.api_server(c))
+
+
+def test_a_quiz_asks_whether_each_stage_passes():
+    view = views.api_server(run_cell("missing verb"), play=True).replay()
+    view.guess("Yes").step().guess("Yes").step()
+    assert view.state()["head"]["score"] == "1 of 2 right"
+
+
+def test_a_task_shows_neither_its_setup_nor_its_causes():
+    c = open_after(LIMITS, *READER).cluster
+    c.history.setup_end, c.history.hides_causes = len(c.trace), True
+    assert "not sent a request" in views.api_server(c.fork()).told
+    for line in (RUN, WEB, "get pods -A --as=ann", "auth can-i delete pods --as=ann"):
+        fork = c.fork()
+        perform(fork, line)
+        fork.run(1)
+        view = views.api_server(fork)
+        assert view.frame["sender"] == "You"
+        assert not re.search(
+            "LimitRange small|ann-reads|Role reader", views.sheet(view) + repr(view)
+        )

@@ -105,6 +105,10 @@ def _choose_latest(cluster: ClusterLike, starts: Sequence[Event]) -> Passage | N
     if not telling:
         return max(reversed(own), key=lambda one: _is_main_read(cluster, one), default=None)
     last = _skip_migration(telling)
+    if last.subresource == "eviction":
+        # A drain evicts the system's pods last, but the user's own say more.
+        evictions = (one for one in reversed(telling) if one.subresource == "eviction")
+        last = next((one for one in evictions if one.namespace != "kube-system"), last)
     since = _find_group_start(cluster, last.events[0])
     group = [one for one in telling if one.events[0] > since]
     roots = {get_root(one.events[0]) for one in group}

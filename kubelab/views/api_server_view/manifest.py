@@ -30,7 +30,15 @@ SIGNS = {ADDED: "+", CHANGED: "~", DROPPED: "−"}
 # The panel's title already says what these do.
 IDENTITY = (("apiVersion",), ("kind",), ("metadata", "name"), ("metadata", "namespace"))
 # Of the routine fields, these teach the most.
-TELLING_KEYS = ("restartPolicy", "imagePullPolicy", "replicas", "strategy", "volumes", "uid")
+TELLING_KEYS = (
+    "restartPolicy",
+    "imagePullPolicy",
+    "replicas",
+    "strategy",
+    "volumes",
+    "uid",
+    "requests",
+)
 
 
 class Weight(IntEnum):
@@ -229,7 +237,7 @@ def _build_panel(title: str, fields: Sequence[Field], note: str) -> Panel:
             text=indent + text,
             tone=_choose_tone(mark, weight),
             sign=SIGNS[mark.change.action] if mark else "",
-            tag=format_tag(mark.actor) if mark and mark not in tagged else "",
+            tag=_format_author(mark) if mark and mark not in tagged else "",
             rank=ranks[at],
             is_brief=weight >= Weight.ROUTINE,
         )
@@ -244,6 +252,10 @@ def _choose_tone(mark: Mark | None, weight: Weight) -> str:
         return "alarm"
     if mark is None:
         return ""
-    if mark.actor == SENDER:
-        return "api"
-    return "amber" if mark.change.action == DROPPED else "ok"
+    if mark.change.action == DROPPED:
+        return "amber"
+    return "api" if mark.actor == SENDER else "ok"
+
+
+def _format_author(mark: Mark) -> str:
+    return f"{'dropped by ' if mark.change.action == DROPPED else ''}{format_tag(mark.actor)}"

@@ -8,11 +8,12 @@ from typing import NamedTuple
 
 from kubelab.api.formats.yamltext import to_yaml
 from kubelab.explain.records.passages import Passage, Step, locate_changes
-from kubelab.sim.interface.plurals import format_count, join_names
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.records.passages import (
     ADDED,
     CHANGED,
     DECODER,
+    DEFAULT,
     DROPPED,
     REGISTRY,
     Actor,
@@ -79,8 +80,14 @@ def list_marks(passage: Passage, steps: Sequence[Step]) -> list[Mark]:
         is_empty = step.actor == DECODER and not (change.old or change.new)
         if LAST_APPLIED not in field and not is_empty:
             is_notable = is_notable and field[-1] not in BOOKKEEPING
-            marks[key] = Mark(change, step.stage, step.actor, is_notable)
+            marks[key] = Mark(change, step.stage, _find_actor(passage, step, change), is_notable)
     return list(marks.values())
+
+
+def _find_actor(passage: Passage, step: Step, change: Change) -> Actor:
+    """Defaulting also rewrites what was sent, such as stringData, which is no default."""
+    is_converted = passage.kind == "Secret" and change.path[0] == "data"
+    return DECODER if step.actor == DEFAULT and (change.old or is_converted) else step.actor
 
 
 def _descend(path: FieldPath, value: object) -> tuple[FieldPath, object]:
@@ -126,6 +133,8 @@ def _name_field(path: FieldPath, value: object, *, has_value: bool) -> str:
         return f"a {name} of {value}" if has_value else f"the {name}"
     if parent in ITEM_NOUNS:
         label = value.get("name", key) if isinstance(value, dict) else key
+        if parent == "labels" and has_value and _is_short(value):
+            label = f"{key}={value}"
         return f"the {ITEM_NOUNS[str(parent)]} {label}"
     if isinstance(key, int):
         return f"an item of {parent}"
@@ -148,9 +157,11 @@ def name_fields(marks: Iterable[Mark]) -> str:
         for path, action, old, new in changes
     )
     first, *rest = names
+    if rest == [first.replace(" limit ", " request ")]:
+        return first.replace(" limit ", " limit and request ")
     if not rest or (len(rest) == 1 and len(first + rest[0]) <= MAX_PAIR_LENGTH):
         return join_names(names)
-    return f"{first} and {format_count(len(rest), 'more field')}"
+    return f"{first}, among other fields"
 
 
 def _rank_change(change: Change) -> tuple[bool, bool]:

@@ -29,9 +29,9 @@ UNNAMED = Actor("admission")
 ACTOR_NAMES = {
     SERVER: ("API server", "the API server"),
     REGISTRY: ("API server", "the API server"),
-    DECODER: ("normalized", "the API server"),
+    DECODER: ("conversion", "the API server"),
     DEFAULT: ("default", "defaulting"),
-    SCHEMA: ("not in the schema", "the API server"),
+    SCHEMA: ("schema", "the API server"),
     ALLOCATOR: ("allocator", "the API server's allocator"),
     UNNAMED: ("admission", "admission"),
 }

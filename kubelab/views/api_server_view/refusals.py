@@ -174,6 +174,8 @@ def _tell_admission(passage: Passage, refusal: Refusal) -> Scene:
     if passage.code >= HTTPStatus.INTERNAL_SERVER_ERROR and refusal.actor.kind == "webhook":
         title = f"The call to {actor} fails, so the request is refused"
         why = "The API server goes on without a webhook only if its failurePolicy is Ignore."
+    elif refusal.actor.kind == "LimitRange":
+        why = "It sets bounds on the resources of each object in its namespace."
     elif refusal.actor.part == "NamespaceLifecycle" and passage.verb == "create":
         state = "does not exist" if passage.code == HTTPStatus.NOT_FOUND else "is being deleted"
         why = f"Its namespace, {passage.namespace}, {state}."
@@ -204,5 +206,5 @@ def _tell_storage(passage: Passage, refusal: Refusal) -> Scene:
         return _fail(f"{subject} does not exist", why, panel, "not found")
     title = f"The API server cannot {describe_purpose(passage)}"
     return _fail(
-        title, "The request passed the earlier stages, and failed at storage.", panel, "failed"
+        title, "The request passes the earlier stages, but fails at storage.", panel, "failed"
     )

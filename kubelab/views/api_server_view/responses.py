@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
+from http import HTTPStatus
 
 from kubelab.api.objects import EMPTY, get
 from kubelab.api.rest import ADMIN
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.records.passages import Access, Passage, apply_steps
 from kubelab.sim.interface.plurals import format_count, join_names
-from kubelab.sim.records.passages import ADDED, DEFAULT, DROPPED, Outcome, Stage
+from kubelab.sim.records.passages import ADDED, DEFAULT, DROPPED, REGISTRY, Outcome, Stage
 from kubelab.views.api_server_view import access
 from kubelab.views.api_server_view.manifest import show_object
 from kubelab.views.api_server_view.marks import (
@@ -24,10 +25,12 @@ from kubelab.views.api_server_view.marks import (
 from kubelab.views.api_server_view.model import Scene
 from kubelab.views.api_server_view.naming import capitalize, name_actor, name_subject
 from kubelab.views.api_server_view.stages import (
+    REVIEWS,
     count_items,
     describe_ignored,
     describe_notable,
     describe_purpose,
+    explain_overruling,
     is_deletion,
     show_read,
 )
@@ -42,7 +45,7 @@ def tell_response(passage: Passage, decision: Access) -> Scene:
         return _tell_answer(passage, decision)
     marks, subject = list_marks(passage, passage.steps), capitalize(name_subject(passage))
     # The routine fields are the point only if nothing else is.
-    has_point = passage.is_dry_run or any(one.is_notable for one in marks)
+    has_point = passage.is_dry_run or passage.warnings or any(one.is_notable for one in marks)
     unfolded = () if has_point else passage.stages
     title = PANEL_TITLES.get(passage.outcome, "{}").format(subject)
     panel = show_object(
@@ -71,7 +74,29 @@ def _tell_answer(passage: Passage, decision: Access) -> Scene:
     why, panel = access.explain_decision(decision), access.show_decision(decision)
     user = access.name_briefly(decision.user)
     title = f"The API server lets {user} {describe_purpose(passage)}"
-    if passage.verb in ("get", "list") and Stage.STORAGE in passage.stages:
+    if passage.code >= HTTPStatus.BAD_REQUEST:
+        is_absent = passage.code == HTTPStatus.NOT_FOUND
+        title = (
+            f"The API server {'serves nothing' if is_absent else 'reports a failure'} at this path"
+        )
+        return Scene(Caption(title, "The request itself is authorized.", is_failure=True), panel)
+    if passage.kind == "SelfSubjectReview":
+        panel = access.tell_authentication(passage, decision).panel
+        why = "Kubernetes stores no users. The name and the groups come with each request."
+        return Scene(Caption(f"The API server knows the sender as {user}", why), panel)
+    if passage.verb == "watch":
+        why = "The response does not end. Each later change is sent on it as an event."
+        return Scene(
+            Caption(f"The API server opens a watch on {name_subject(passage)}", why),
+            show_read(passage),
+        )
+    if passage.verb == "deletecollection":
+        why = "It deletes each object separately, and those stages are not shown here."
+    elif passage.kind in REVIEWS or passage.subresource == "token":
+        why = "It computes the answer itself, and stores nothing."
+    elif decision.question.path.startswith("/api") and decision.user == ADMIN:
+        why = "This is discovery, by which a client learns which kinds of object the server has."
+    elif passage.verb in ("get", "list") and Stage.STORAGE in passage.stages:
         if decision.user == ADMIN:
             title = f"The API server returns {count_items(passage)}"
             why = "A read is authenticated and authorized, but skips admission and validation."
@@ -82,6 +107,8 @@ def _tell_answer(passage: Passage, decision: Access) -> Scene:
 
 def _describe_write(passage: Passage, marks: Sequence[Mark]) -> Caption:
     subject = name_subject(passage)
+    ignored = [one for one in marks if one.is_notable and one.actor == REGISTRY]
+    overruled = explain_overruling(passage, ignored[0]) if ignored else ""
     if passage.outcome == Outcome.DRY_RUN:
         why = "A dry run goes through the same checks as a real request, and stops before etcd."
         return Caption(
@@ -90,18 +117,25 @@ def _describe_write(passage: Passage, marks: Sequence[Mark]) -> Caption:
     if passage.outcome == Outcome.UNCHANGED:
         why = "The result equals the stored object, so nothing is written and no watch hears of it."
         if undone := describe_notable(marks):
-            why = f"{undone[0]}, so there is nothing to write."
+            why = overruled or f"{undone[0]}, so there is nothing to write."
         return Caption(f"The request leaves {subject} as it was", why)
     if passage.outcome == Outcome.DELETED:
         why = "No finalizer or grace period holds it back, so its key is removed from etcd."
+        if not is_deletion(passage):
+            why = "It was already marked for deletion, and this request removed its last finalizer."
         return Caption(f"{capitalize(subject)} is deleted", why)
     if is_deletion(passage):
         return Caption(
             f"{capitalize(subject)} is marked for deletion, but still stored",
             _explain_delay(passage),
         )
+    if overruled:
+        return Caption(f"Only a part of the change to {subject} is stored", overruled)
     if notable := [one for one in marks if one.is_notable]:
         return _describe_surprise(capitalize(subject), notable)
+    if passage.warnings:
+        why = "A warning goes back to the client, but does not stop the request."
+        return Caption(f"{capitalize(subject)} is stored, with a warning", why)
     if passage.old:
         changes = describe_changes([one for one in marks if one.actor == SENDER])
         why = f"The new version of {subject} is stored. The response does not wait for any effects."
@@ -144,8 +178,13 @@ def _describe_creation(passage: Passage, added: Sequence[Mark]) -> Caption:
     subject = capitalize(name_subject(passage))
     admitted = sum(one.stage == Stage.MUTATING for one in added)
     defaults = sum(one.actor == DEFAULT and one.stage != Stage.MUTATING for one in added)
+    if passage.kind == "Secret":
+        why = "Its values end up under data. This view hides them, but etcd has them."
+        return Caption(f"{subject} is stored", why)
     if not (defaults or admitted):
-        return Caption(f"{subject} is stored", "The API server has set only the marked fields.")
+        return Caption(
+            f"{subject} is stored", "The API server adds only the fields that it manages."
+        )
     sources = [format_count(defaults, "default")] if defaults else []
     sources += [f"{admitted} from admission"] if admitted else []
     sources.append(f"{len(added) - defaults - admitted} that the server manages")

@@ -45,6 +45,11 @@ PATCH_TYPES = {
     "application/apply-patch+yaml": "a server-side apply",
 }
 VERBS = {"get": "read", "": "read", "update": "replace", "deletecollection": "delete"}
+REVIEWS = {
+    "SelfSubjectReview": "look up the sender's identity",
+    "SelfSubjectRulesReview": "list the sender's permissions",
+    "TokenReview": "check a token",
+}
 SUBRESOURCE_ACTIONS = {
     "eviction": "evict",
     "log": "read the logs of",
@@ -55,6 +60,8 @@ SUBRESOURCE_ACTIONS = {
 
 def describe_purpose(passage: Passage) -> str:
     subject, verb = name_subject(passage), VERBS.get(passage.verb, passage.verb)
+    if passage.kind in REVIEWS:
+        return REVIEWS[passage.kind]
     if passage.subresource in SUBRESOURCE_ACTIONS:
         return f"{SUBRESOURCE_ACTIONS[passage.subresource]} {subject}"
     if passage.subresource:
@@ -141,7 +148,7 @@ def tell_mutation(passage: Passage, steps: Sequence[Step]) -> Scene:
         why = "Mutating admission may change an object before it is validated."
         why = " ".join(f"{one}." for one in clauses[1:3]) or why
         first = next(one.actor for one in marks if one.is_notable)
-        note = f"changed by {len(clauses)}" if clauses[1:] else format_tag(first)
+        note = "several changes" if clauses[1:] else format_tag(first)
         return Scene(Caption(clauses[0], join_sentences(why, ignored)), panel, note)
     if marks:
         title = f"Mutating admission sets {format_count(len(marks), 'field')}"
@@ -149,6 +156,13 @@ def tell_mutation(passage: Passage, steps: Sequence[Step]) -> Scene:
         return Scene(Caption(title, join_sentences(why, ignored)), panel, plugins)
     why = ignored or "Plugins and webhooks could change the request here, but none does."
     return Scene(Caption("Mutating admission changes nothing", why), panel, "no change")
+
+
+def explain_overruling(passage: Passage, mark: Mark) -> str:
+    field = format_field(mark.change.path)
+    if mark.change.path[0] == "status" and not passage.subresource:
+        return f"The API server ignores {field}, which only the status subresource can change."
+    return f"The API server does not let this request set {field}."
 
 
 def tell_validation(passage: Passage, steps: Sequence[Step]) -> Scene:
@@ -162,7 +176,7 @@ def tell_validation(passage: Passage, steps: Sequence[Step]) -> Scene:
         why = "It manages the cluster's Service IPs and node ports, so that each is used only once."
         return Scene(Caption(describe_notable(marks)[0], f"{why} {title}."), panel, "valid")
     if ignored := [one for one in marks if one.is_notable]:
-        why = f"However, this request cannot set {format_field(ignored[0].change.path)}."
+        why = explain_overruling(passage, ignored[0])
     # The UID and the other fields that the server manages are shown when they are stored.
     panel = show_object(panel["title"], passage, steps)
     return Scene(Caption(title, why), panel, "valid")
@@ -187,7 +201,8 @@ def count_items(passage: Passage) -> str:
 
 def show_read(passage: Passage) -> Panel:
     source = "the API server's watch cache" if passage.steps[-1].actor == CACHE else "etcd"
-    values = {"read from": source, "namespace": passage.namespace, "result": count_items(passage)}
+    result = "a stream of changes" if passage.verb == "watch" else count_items(passage)
+    values = {"read from": source, "namespace": passage.namespace, "result": result}
     return make_panel("The read", *(make_entry(*one) for one in values.items() if one[1]))
 
 
@@ -253,7 +268,8 @@ def tell_watches(cluster: ClusterLike, passage: Passage) -> Scene | None:
 def _add_article(label: str) -> str:
     return (
         f"the {label}"
-        if label.endswith(("controller", "scheduler", "collector")) or label.startswith("kubelet ")
+        if label.endswith(("controller", "scheduler", "collector", "binder"))
+        or label.startswith("kubelet ")
         else label
     )
 

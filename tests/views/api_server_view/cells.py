@@ -74,7 +74,7 @@ class Cell(NamedTuple):
 
 TEXTBOOK = {
     "longer pod": Cell((), write_pod(), "201", "fields that the request did not", "tolerations"),
-    "limit range": Cell((LIMITS,), RUN, "201", "memory limit of 128Mi", "LimitRange small"),
+    "limit range": Cell((LIMITS,), RUN, "201", "limit and request of 128Mi", "LimitRange small"),
     "allowed read": Cell(READER, "get pods --as=ann", "200", "ann-reads allows it", "get, list"),
     "missing verb": Cell(READER, f"{RUN} --as=ann", "403", "ann may not create", "get, list"),
     "other namespace": Cell(
@@ -147,6 +147,18 @@ CELLS = TEXTBOOK | {
         "redis",
     ),
     "unchanged": Cell((BOARD,), "patch configmap board -p {}", "200", "as it was", "nothing to"),
+    "status": Cell(
+        (WEB,), """patch deploy web -p '{"status":{"replicas":9}}'""", "200", "ignores status", "9"
+    ),
+    "warning": Cell(
+        ("label namespace default pod-security.kubernetes.io/warn=restricted",),
+        RUN,
+        "201",
+        "with a warning",
+        "would violate",
+    ),
+    "no such path": Cell((), "get --raw /apis/x/v1/things", "404", "serves nothing", "things"),
+    "whoami": Cell((), "auth whoami --as=ann", "201", "sender as ann", "system:authenticated"),
     "exists": Cell((BOARD,), BOARD, "409", "already exists", "taken"),
     "absent": Cell((), "get pod nosuch", "404", "does not exist", "not found"),
     "no namespace": Cell((), f"{RUN} -n nosuch", "404", "NamespaceLifecycle", "not found"),

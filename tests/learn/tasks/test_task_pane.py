@@ -11,17 +11,13 @@ from kubelab.learn.tasks import attempts
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.widgets.widget import LiveView
 from tests.support.page import Page
+from tests.support.task_page import kept_work as kept_work
 
 POD = "shop/pod.yaml"
 
 
 @pytest.fixture
-def task(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.setenv("KUBELAB_PROGRESS", str(tmp_path / "progress.json"))
-    monkeypatch.delenv("KUBELAB_STILL", raising=False)
-    monkeypatch.setattr("kubelab.learn.packs.results.progress._OPEN", {})
-    monkeypatch.setattr("kubelab.learn.tasks.practice_widget._SESSIONS", {})
+def task(kept_work):
     return learn.challenge("project/pod")
 
 

@@ -205,6 +205,32 @@ def test_the_frame_stands_still_on_a_lessons_page(visit, viewport):
     print_outputs(task, ".kl-task-text", ".kl-goals li")
 
 
+def test_typed_changes_take_effect_without_a_player_and_outlast_a_reload(visit):
+    visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
+    page, repair = visitor.page, "kubectl set image deployment web nginx=nginx:1.28"
+    page.goto(f"{visitor.served}lessons/controllers/")
+    task = start_task(page)
+
+    def press(name):
+        task.get_by_role("button", name=name, exact=True).click()
+        task.locator(".kl:not([aria-busy])").wait_for()
+
+    press("Edit files")
+    enter(task, repair)
+    press("Continue")
+    assert "web now runs nginx:1.28" in task.locator(".kl-what").inner_text()
+    for name in ("Step through it", "Undo", "Edit files"):
+        press(name)
+    enter(task, f"kubectl get pods\n{repair}")
+    enter(task, "kubectl rollout status deployment web")
+    assert "Waiting for deployment" in task.get_by_role("log").inner_text()
+    check(task)
+    assert hand_in(page).entries["controllers/stuck-rollout"]["passed"]
+    wait_for_cache(page)
+    page.reload()
+    task.locator(".kl-task-title[data-solved=true]").wait_for()
+
+
 def test_python_starts_while_the_reader_reads_only_if_it_is_cached(visit):
     visitor = visit(viewport=LAPTOP)
     page = visitor.page

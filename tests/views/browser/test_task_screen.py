@@ -50,6 +50,15 @@ def test_a_mistake_is_found_and_fixed_on_one_screen(tab, task):
     assert_one_screen(tab.press("Edit files"))
 
 
+def test_a_typed_change_offers_to_continue_until_its_outcome(tab, task):
+    assert not tab.button("Continue").count()
+    tab.type("kubectl create job once --image=busybox -- sleep 15")
+    assert tab.page.get_by_text("Still changing").is_visible()
+    assert_one_screen(tab)
+    assert not tab.press("Continue").button("Continue").count()
+    assert "Complete" in str(task.cluster.kubectl("get job once"))
+
+
 def test_the_tabs_and_the_terminal_share_the_files(tab, task):
     tab.press("New file").page.keyboard.type("notes\n")
     tab.wait().page.keyboard.type("# one")

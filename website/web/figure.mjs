@@ -96,7 +96,8 @@ export class Figure {
       // This is not a new answer.
       send({ command: "guess", value: place.choice });
       this.place = place;
-      model.send({ command: "scrub", position: place.step + 1 });
+      // The story may be shorter than in the release in which the reader left it.
+      model.send({ command: "scrub", position: Math.min(place.step, last) + 1 });
     }
   }
 

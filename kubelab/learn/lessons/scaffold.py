@@ -10,6 +10,7 @@ from pathlib import Path
 from kubelab.learn import units
 from kubelab.learn.lessons import handout
 from kubelab.learn.packs import course, packs
+from kubelab.learn.packs.items import Pack
 from kubelab.learn.packs.lesson_choice import choose_lesson
 from kubelab.learn.packs.loading import lesson_file
 from kubelab.learn.packs.results.labels import DEFAULT_LABELS, SLIDE_LABELS
@@ -72,7 +73,7 @@ def _copy_lesson(example: str, name: str) -> dict[str, str]:
     if lesson.id in (*course.MAIN_LESSONS, course.LECTURE):
         own = {lesson_file.NAME: own[lesson_file.NAME]}
         # An older kubelab then asks to be upgraded, instead of rejecting a question's fields.
-        own[packs.HEAD] = f"format: {packs.COURSE_FORMAT}\n"
+        own[packs.HEAD] = f"format: {_choose_format(owners, json.dumps(book))}\n"
         for owner in owners:
             _add_files(own, _read_used_files(owner, json.dumps(book)), owner)
             # A question and its cell share one copy of each manifest.
@@ -109,11 +110,24 @@ def _add_files(files: dict[str, str], added: dict[str, str], owner: str) -> None
         files[f"{owner}-{name}" if name in taken else name] = text
 
 
+def _list_used_items(pack: Pack, notebook: str) -> list[str]:
+    return [name for name in pack.files if re.search(rf"{pack.name}/{name}\\[n\"]", notebook)]
+
+
+def _choose_format(owners: list[str], notebook: str) -> int:
+    """Return the oldest format that has the views of the items that a notebook opens."""
+    views: set[str] = set()
+    for owner in owners:
+        pack = packs.read_pack(course.CORE_FOLDER / owner)
+        views.update(packs.load_item(pack, name).view for name in _list_used_items(pack, notebook))
+    return max(packs.VIEW_FORMATS.get(view, packs.COURSE_FORMAT) for view in views)
+
+
 def _read_used_files(lesson: str, notebook: str) -> dict[str, str]:
     """Return those of a core lesson's items that a notebook opens, and their manifests."""
     folder = course.CORE_FOLDER / lesson
-    files, items = _read(folder), packs.read_pack(folder).files
-    used = [p.name for name, p in items.items() if re.search(rf"{lesson}/{name}\\[n\"]", notebook)]
+    files, pack = _read(folder), packs.read_pack(folder)
+    used = [pack.files[name].name for name in _list_used_items(pack, notebook)]
     text = "".join(files[name] for name in used)
     return {
         name: content

@@ -37,10 +37,11 @@ from kubelab.learn.packs.loading.source import LocatedMapping, PackError, Scalar
 BUILT_IN_PACKS = Path(__file__).parent / "packs"
 HEAD = "pack.yaml"
 GROUP = "kubelab.packs"
-# Versions 2 to 6 only added fields, commands and checks, so earlier ones need no conversion.
-FORMAT = 6
-# The version that a copy of one of the course's lessons needs.
+# Versions 2 to 7 only added fields, commands, checks and views, so earlier ones need no conversion.
+FORMAT = 7
+# The version that a copy of one of the course's lessons needs, and the views that need a later one.
 COURSE_FORMAT = 5
+VIEW_FORMATS = {"api_server": 7, "controllers": 7}
 MAX_ITEMS = 500
 FIELDS = ("format", "title", "author", "licence", "domains", "order")
 # Recognizes supporting files, such as manifests, values and kustomizations.

@@ -67,6 +67,8 @@ def choose_subject(
             return _choose_keys(events, asked)
         case "raft" if not any(map(_involves_etcd, events)):
             return MAP, {}
+        case "api_server" if not _has_api_request(cluster):
+            return MAP, {}
         case "controllers" if not any(map(_list_keys, events)):
             return MAP, {}
     return (MAP, {}) if asked else (tab, {})
@@ -80,6 +82,13 @@ def _list_actions(cluster: ClusterLike, after: int) -> list[Event]:
 
 def _is_request(event: Event) -> bool:
     return event.verb in REQUEST_VERBS and bool(event.detail.get("pod"))
+
+
+def _has_api_request(cluster: ClusterLike) -> bool:
+    # Imported here, so that other questions open without loading the API server's view.
+    from kubelab.views.api_server_view.choice import choose_request
+
+    return choose_request(cluster, None) is not None
 
 
 def _find_changed_service(cluster: ClusterLike, events: list[Event], asked: Options) -> str:

@@ -24,15 +24,34 @@ def test_a_pod_is_created_although_its_image_does_not_exist():
     assert_in_order([follow_suggestion(page).replace("\n", " ")], "spec:", "status:", "waiting:")
 
 
-def test_a_forbidden_request_ends_at_authorization():
-    page = run_cell("api-server/forbidden")
-    page.ask("guess", value="a")
-    page.ask("step")
+def read_stages(page):
+    return {row["label"]: row["state"] for row in page.live.view.frame["rows"] if row["state"]}
+
+
+def test_a_pod_passes_every_stage_and_a_read_skips_most():
+    page, _ = take_page("api-server/stages")
+    assert list(read_stages(page).values()) == ["passed"] * 8
     svg = page.live.view.picture().svg()
-    assert all(text in svg for text in ("403 Forbidden", "authentication", "authorization"))
-    assert "admission" not in svg
-    assert press_end(page).startswith("The API server refused your request")
-    assert "[get list watch]" in follow_suggestion(page)
+    assert all(text in svg for text in ("201 Created", "restartPolicy: Always", "ServiceAccount"))
+    follow_suggestion(page)
+    press_end(page)
+    assert list(read_stages(page)) == ["Authentication", "Authorization", "etcd"]
+
+
+def test_a_forbidden_request_ends_at_authorization():
+    page, _ = take_page("api-server/forbidden")
+    assert read_stages(page) == {"Authentication": "passed", "Authorization": "failed"}
+    assert "403 Forbidden" in page.live.view.picture().svg()
+    assert "3/3" in follow_suggestion(page)
+    assert "ann-views" in press_end(page)
+
+
+def test_validation_refuses_a_wrong_selector_but_not_a_missing_image():
+    page, _ = take_page("api-server/invalid")
+    assert read_stages(page).popitem() == ("Validation", "failed")
+    follow_suggestion(page)
+    press_end(page)
+    assert read_stages(page)["etcd"] == "passed"
 
 
 def test_admission_refuses_the_controllers_requests():
@@ -67,7 +86,7 @@ def test_any_api_server_can_take_over():
 def test_apps_outlive_the_api_server():
     page, headlines = take_page("api-server/off")
     assert_in_order(headlines, "lose their leader Leases", "All requests to web succeed")
-    assert "refused" in follow_suggestion(page)
+    assert "failed" in follow_suggestion(page)
 
 
 def test_the_task_is_solved_by_making_room_in_the_quota():

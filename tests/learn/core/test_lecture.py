@@ -36,12 +36,14 @@ def cluster():
     return names["c"]
 
 
-def test_its_cells_are_the_lessons_and_visit_the_three_main_views():
-    in_lessons = {"api-server/stored": load("api-server/stored").broken.steps[0].shown}
+def test_its_cells_are_the_lessons_and_look_inside_every_component():
+    own = ("api-server/stored", "controllers/no-pods")
+    in_lessons = {name: load(name).broken.steps[0].shown for name in own}
     for lesson in course.CORE_LESSONS:
         in_lessons |= find_experiments(lesson)
     assert EXPERIMENTS.items() <= in_lessons.items()
-    assert {load(name).view for name in EXPERIMENTS} >= {"scheduler", "etcd", "dns"}
+    views = ["api_server", "etcd", "map", "controllers", "scheduler", "node", "dns", "request"]
+    assert [load(name).view for name in EXPERIMENTS] == views
     assert set(EXPERIMENTS) < set(re.findall(r"`([\w-]+/[\w-]+)`", GUIDE)) <= set(in_lessons)
 
 

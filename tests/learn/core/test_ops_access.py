@@ -25,14 +25,18 @@ def test_the_controllers_request_is_refused_until_the_pod_has_requests():
 
 def test_ann_can_get_one_pod_but_cannot_list_them():
     page, headlines = take_page("ops-access/verbs")
-    assert_in_order(headlines[-1:], "cannot list", "Role reader")
+    assert_in_order(headlines[-1:], "may not list", "Role reader")
     assert "Running" in page.head["experiment"]["evidence"][1]["output"]
+    follow_suggestion(page)
+    assert ">get<" in page.live.view.picture().svg()
 
 
 def test_a_pod_acts_as_the_default_account_of_its_namespace():
     page, headlines = take_page("ops-access/token")
-    assert "ServiceAccount" in headlines[-1]
-    assert "system:serviceaccount:news:default" in follow_suggestion(page)
+    assert "ServiceAccount news/default" in headlines[-1]
+    assert "robot" in follow_suggestion(page)
+    page.ask("step")
+    assert "kubernetes-admin" in page.head["sentence"]["what"]
 
 
 def test_the_kubelet_fetches_a_secret_that_no_rule_gives_to_ann():

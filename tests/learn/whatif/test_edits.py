@@ -91,12 +91,18 @@ def test_an_edited_name_is_in_the_view(id, tmp_path, monkeypatch):
         ("kube-proxy/not-ready", "web-1", "web-2", "traffic", "removes the rule", "web-1"),
         ("kube-proxy/not-ready", "unready", "other", "architecture", "/tmp/other", "rule"),
         ("controllers/two-loops", "=1", "=5", "controllers", "to 5", "to 1"),
+        ("api-server/forbidden", "delete", "get", "api_server", "ann", "may not"),
     ],
 )
 def test_the_view_follows_the_commands(id, old, new, kind, told, untold):
     page, text = tell(id, CELLS[id].replace(old, new))
     assert page.live.view.kind.name == kind
     assert told in text and untold not in text
+
+
+@pytest.mark.parametrize("id", ["api-server/forbidden", "controllers/two-loops"])
+def test_a_fault_in_place_of_a_request_is_told_on_the_map(id):
+    assert open_cell(id, "stop scheduler").kind.name == "architecture"
 
 
 def test_a_search_that_goes_on_after_its_answer_ends_on_that_answer():

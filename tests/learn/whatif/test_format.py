@@ -1,16 +1,20 @@
-"""The fields, commands and checks that formats 2 and 3 added to packs."""
+"""The fields, commands and checks that later formats added to packs."""
 
 import pytest
 import yaml
 
 from kubelab import Cluster, learn
+from kubelab.learn.decks import frames
+from kubelab.learn.lessons.scaffold import create_lesson
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.loading.source import PackError
 from kubelab.learn.packs.playing.runner import CommandFailedError
 from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.whatif import menu
+from tests.learn.core.lesson import iter_steps
 from tests.learn.core.playing import press_end
 from tests.support.page import Page
+from tests.support.tiers import mark_others
 
 QUESTION = {
     "kind": "Question",
@@ -87,10 +91,10 @@ def test_a_role_names_the_same_member_throughout_a_script(write):
 
 
 def test_known_formats_open_and_a_newer_one_asks_for_an_upgrade(tmp_path):
-    for number in (1, 2, 3, 4, 5, 6):
+    for number in (1, 2, 3, 4, 5, 6, 7):
         (tmp_path / "pack.yaml").write_text(f"format: {number}\ntitle: Mine")
         assert packs.read_pack(tmp_path).title == "Mine"
-    (tmp_path / "pack.yaml").write_text("format: 7")
+    (tmp_path / "pack.yaml").write_text("format: 8")
     with pytest.raises(PackError, match="try upgrading"):
         packs.read_pack(tmp_path)
 
@@ -112,6 +116,46 @@ def finish(item):
     page = Page(learn.what_if(item.folder / "mine.yaml", tabs=False))
     press_end(page)
     return page
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("lesson", "number"),
+    [("tour", 5), ("kube-proxy", 5), ("api-server", 7), ("controllers", 7), ("lecture", 7)],
+)
+def test_a_copy_has_format_7_only_if_it_uses_one_of_its_views(lesson, number, tmp_path):
+    create_lesson(tmp_path / "mine", lesson)
+    assert (tmp_path / "mine/pack.yaml").read_text() == f"format: {number}\n"
+
+
+SCRIPTS = [
+    "kubectl scale deployment web --replicas=2\nsettle",
+    "kubectl get pods",
+    "! kubectl delete deployment web --as=ann\nskip 10s",
+    "kubectl create quota none --hard=pods=0\nsettle\nkubectl delete pods --all\nskip 20s",
+    "kubectl create configmap a\nkubectl delete configmap a",
+    "stop apiserver-1\n! kubectl create configmap a",
+    "stop scheduler",
+]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("then", mark_others(SCRIPTS, "sweep", keep=1))
+@pytest.mark.parametrize("view", ["api_server", "controllers", "request"])
+def test_a_teachers_question_reaches_its_verdict_in_a_cell_and_on_slides(write, view, then):
+    setup = "kubectl create deployment web --image=nginx\nkubectl expose deployment web --port=80"
+    item = write(
+        view=view,
+        start={"nodes": 1, "do": f"{setup}\nsettle"},
+        then=then,
+        evidence=["etcdctl get /registry/deployments/default --prefix --keys-only"],
+        options=[{"say": word, "when": {"shows": word}} for word in ("shop", "web")],
+    )
+    path = item.folder / "mine.yaml"
+    heads = list(iter_steps(Page(learn.what_if(path, tabs=False))))
+    assert heads[-1]["experiment"]["answer"] == finish(item).head["experiment"]["answer"] == "web"
+    slides = frames.record_experiment(learn.what_if(path, tabs=False), item.id)["story"]
+    assert [one["what"] for one in slides[1:]] == [one["sentence"]["what"] for one in heads]
 
 
 def test_the_evidence_decides_and_leaves_the_cluster_alone(write):

@@ -1,6 +1,7 @@
 kind: Question
 title: What if a user lacks permission?
 ask: The user ann has the role view, and she tries to delete web. What happens?
+view: api_server
 start:
   do: |
     kubectl create deployment web --image=nginx:1.27 --replicas=3
@@ -21,4 +22,4 @@ options:
   when: {result: 1, matches: deleted}
   because: Controllers see only what is stored, and do not know who asked. Permissions are checked before that.
 conclusion: The request ends at authorization, with 403 Forbidden.
-try: Type `kubectl auth can-i --list --as=ann` to see what she may do.
+try: Type `kubectl get deployment web --as=ann`, and step. What allows that?

@@ -1,6 +1,7 @@
 kind: Question
 title: What if my manifest is invalid?
 ask: You apply a Deployment whose selector does not match the labels of its own pods. What happens?
+view: api_server
 files: [mismatch.yaml]
 start: {nodes: 3}
 then: "! kubectl apply -f mismatch.yaml"
@@ -18,4 +19,4 @@ options:
   when: {shows: 'pod/web'}
   because: It would, since it could never find its own pods. That is why the API server checks the selector.
 conclusion: An object that fails validation is never stored.
-try: Type `kubectl create deployment web --image=no-such-image`. Is that refused too?
+try: Type `kubectl create deployment web --image=no-such-image`, and press End. Is that refused too?

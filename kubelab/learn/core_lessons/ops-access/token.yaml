@@ -1,6 +1,7 @@
 kind: Question
 title: What if a pod calls the API server?
 ask: You are an administrator, and you run kubectl get pods inside the pod robot. What does the API server do?
+view: api_server
 start:
   nodes: 2
   do: |
@@ -21,4 +22,4 @@ options:
   when: {result: 1, fails: 'system:anonymous'}
   because: The kubelet mounts a token into the pod, so authentication succeeds. It is authorization that fails.
 conclusion: A pod calls the API server as its ServiceAccount, which starts with almost no permissions.
-try: Type `kubectl exec -n news robot -- kubectl auth whoami` to see the pod's identity.
+try: Type `kubectl get pods -n news`, and step. Who is asking now?

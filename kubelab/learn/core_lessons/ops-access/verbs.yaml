@@ -1,6 +1,7 @@
 kind: Question
 title: What if a Role allows only get?
 ask: A Role lets ann get pods in news, where the pod web runs. She types kubectl get pods. What does she see?
+view: api_server
 start:
   nodes: 2
   do: |
@@ -23,4 +24,4 @@ options:
   when: {result: 1, matches: No resources}
   because: RBAC never filters a result. It allows the whole request or refuses it.
 conclusion: RBAC allows only the exact verbs and resources that a role lists.
-try: Type `kubectl auth can-i --list -n news --as=ann` to see all that she may do.
+try: Type `kubectl get pod web -n news --as=ann`, and step. Which verb is that?

@@ -45,6 +45,7 @@ FIELDS = {
 # The views that can tell a question's story, and the fields of `subject` that each one needs.
 VIEWS = {
     "map": (),
+    "api_server": (),
     "controllers": (),
     "scheduler": ("pod",),
     "etcd": ("prefix",),

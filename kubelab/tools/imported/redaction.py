@@ -75,6 +75,20 @@ def redact(item: dict[str, Any], marks: RedactionMarks | None = None) -> dict[st
     return item
 
 
+def differs_only_in_marks(old: Obj, new: Obj) -> bool:
+    """Check whether a workload's template has changed only by values that replace its marks."""
+    template = get(old, "spec", "template")
+    if template == get(new, "spec", "template"):
+        return False
+    values = {(name, one.get("name")): one.get("value") for name, one in _iter_env_vars(thaw(old))}
+    masked = thaw(new)
+    for container, variable in _iter_env_vars(masked):
+        former = values.get((container, variable.get("name")))
+        if variable.get("value") and str(former).startswith("<redacted-"):
+            variable["value"] = former
+    return bool(thaw(template) == get(masked, "spec", "template"))
+
+
 def _get_workload_key(item: dict[str, Any]) -> tuple[str, str]:
     """Return the namespace and name of the workload that a template belongs to."""
     owner = controller_of(item) if item.get("kind") in REVISIONS else None

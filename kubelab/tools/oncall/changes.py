@@ -9,8 +9,8 @@ from typing import Any, NamedTuple
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.formats import manifests
 from kubelab.api.objects import Obj, name_of, namespace_of, with_
-from kubelab.tools.oncall import capacity, coverage, dry_run, scenarios
-from kubelab.tools.oncall.answer import Answer
+from kubelab.tools.oncall import capacity, coverage, dry_run, scenarios, unknowns
+from kubelab.tools.oncall.answer import UNKNOWN, Answer
 from kubelab.tools.oncall.diagnosis import diagnose, explain_why_not_read, find_object
 from kubelab.tools.oncall.outcome import Outcome
 from kubelab.tools.oncall.owners import KINDS
@@ -19,6 +19,9 @@ from kubelab.tools.oncall.owners import KINDS
 MOVED_SECONDS, ROLLED_SECONDS = 60, 300
 # The file extensions that kubectl reads from a directory.
 MANIFESTS = (".json", ".yaml", ".yml")
+REDACTION_NOTE = (
+    "If the variables have the same values in the real cluster, no rollout starts there."
+)
 
 
 class ApplyResult(NamedTuple):
@@ -112,7 +115,17 @@ def _apply_files(cluster: ClusterLike, files: Sequence[str], namespace: str) -> 
     ]
     results: list[Any] = []
     outcome = cluster.what_if(lambda twin: results.extend(twin.apply(objects)), ROLLED_SECONDS)
-    return _with_workloads(outcome, [obj for obj in results if obj["kind"] in (*KINDS, "Pod")])
+    result = _with_workloads(outcome, [obj for obj in results if obj["kind"] in (*KINDS, "Pod")])
+    doubtful = unknowns.list_doubtful_rollouts(cluster, outcome.cluster)
+    workloads = [
+        _doubt(one)._replace(notes=(*one.notes, REDACTION_NOTE)) if one.about in doubtful else one
+        for one in result.workloads
+    ]
+    return result._replace(workloads=tuple(workloads))
+
+
+def _doubt(answer: Answer) -> Answer:
+    return answer._replace(sure=UNKNOWN, parts=tuple(map(_doubt, answer.parts)))
 
 
 def _load_manifests(path: Path) -> list[Obj]:

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from kubelab.tools.imported.state import ImportSummary
 
 WORKLOADS = ("Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "ReplicationController", "Job")
+READ_PLURALS = tuple(plural for group in resource_list.ALL for plural in group.plurals.split())
 ADVICE = (
     "`kubelab role` prints the RBAC permissions that kubelab needs, and `kubelab save` writes a "
     "dump with every resource that it uses."
@@ -31,8 +32,18 @@ def get_import_facts(cluster: object) -> ImportSummary | None:
 
 
 def build_no_answer(about: str, reason: str) -> Answer:
-    """Return the answer to a question for which data is missing."""
-    return Answer(about, NO_ANSWER, f"No answer: {reason}.", advice=(ADVICE,), sure=UNKNOWN)
+    """Return the answer to a question for which data is missing. `about` can be `KIND/NAME`."""
+    word, slash, _ = about.partition("/")
+    row = kinds.resolve(word) if slash else None
+    advice = ADVICE
+    if row is not None and row.kind == "Secret":
+        advice = "kubelab never reads Secrets."
+    elif row is not None and row.plural not in READ_PLURALS:
+        advice = (
+            f"`kubelab save` leaves out {row.plural}. To include them, write a dump with "
+            f"`kubectl get all,nodes,endpointslices,ingressclasses,{row.plural} -A -o json`."
+        )
+    return Answer(about, NO_ANSWER, f"No answer: {reason}.", advice=(advice,), sure=UNKNOWN)
 
 
 def explain_why_refused(facts: ImportSummary | None, kind: str, namespace: str = "") -> str:
@@ -59,8 +70,7 @@ def explain_why_missing(facts: ImportSummary | None, kind: str, namespace: str =
         return "" if facts.read.get(kind) else f"the dump contains no {plural}"
     if row is None:
         return f"kubelab does not read the spec or status of {kind} objects"
-    listed = {plural for wanted in resource_list.ALL for plural in wanted.plurals.split()}
-    was_read = row.plural in listed or facts.read.get(kind)
+    was_read = row.plural in READ_PLURALS or facts.read.get(kind)
     return "" if was_read else f"kubelab did not read {row.plural}"
 
 

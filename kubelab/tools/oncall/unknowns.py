@@ -10,6 +10,8 @@ from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, key_of, labels_of, name_of, namespace_of
 from kubelab.control_plane.scheduler.whatif.changes import CONTROL_PLANE
 from kubelab.tools.imported import resource_list
+from kubelab.tools.imported.redaction import differs_only_in_marks
+from kubelab.tools.imported.state import ImportSummary
 from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import format_count
 
@@ -67,8 +69,40 @@ def list_unknowns(cluster: ClusterLike, twin: ClusterLike, change: ChangeEffects
                 f"{plural} could not be listed, so "
                 f"{resource_list.get_consequence(refusal.resource)}"
             )
+    if not facts.is_complete:
+        yield from _warn_about_absent_kinds(facts, change)
+    for about in list_doubtful_rollouts(cluster, twin):
+        yield (
+            f"whether {about} rolls out at all, because the import hides the values of its "
+            "environment variables, and nothing else in its pod template changes"
+        )
     yield from _warn_about_control_plane_unknowns(cluster.moment(), change.silent)
     yield from _warn_about_autoscaler_unknowns(cluster.moment(), twin.moment())
+
+
+def _warn_about_absent_kinds(facts: ImportSummary, change: ChangeEffects) -> Iterator[str]:
+    """Warn about what kubectl's dump lacks, which does not show that the cluster has none."""
+    if change.evicted and not facts.read.get("PodDisruptionBudget"):
+        yield "whether PodDisruptionBudgets block evictions, because the dump contains none"
+    if (change.evicted or change.silent) and not facts.read.get("Service"):
+        yield "which Services lose their endpoints, because the dump contains none"
+    if (change.moved or change.waiting) and not facts.read.get("ResourceQuota"):
+        yield "whether ResourceQuotas reject the new pods, because the dump contains none"
+
+
+def list_doubtful_rollouts(cluster: ClusterLike, twin: ClusterLike) -> list[str]:
+    """Return the workloads that may roll out only because their variables were redacted."""
+    if coverage.get_import_facts(cluster) is None:
+        return []
+    before, after, doubtful = cluster.moment(), twin.moment(), []
+    for kind in ("Deployment", "StatefulSet", "DaemonSet"):
+        changed = {key_of(one): one for one in after.list(kind)}
+        doubtful += [
+            f"{kind.lower()}/{key_of(old)}"
+            for old in before.list(kind)
+            if differs_only_in_marks(old, changed.get(key_of(old), old))
+        ]
+    return doubtful
 
 
 def _warn_about_control_plane_unknowns(moment: Any, silent: Collection[str]) -> Iterator[str]:

@@ -217,13 +217,14 @@ def test_answer_warns_that_an_autoscaler_will_undo_scaling() -> None:
         "scales it between 3 and 4"
         in changes.simulate_change(cluster, "scale", ["deploy/web=9"]).text()
     )
-    assert not changes.simulate_change(cluster, "drain", ["node-1"]).unsure
+    budgets, quotas = changes.simulate_change(cluster, "drain", ["node-1"]).unsure
+    assert "PodDisruptionBudgets" in budgets and "ResourceQuotas" in quotas
 
 
 def test_unread_budgets_matter_only_for_evictions() -> None:
     cluster = copy_of(dumped())
     refused = (RefusedResource("poddisruptionbudgets.policy", 403, "forbidden"),)
-    cluster.imported.facts = cluster.imported.facts._replace(refused=refused)
+    cluster.imported.facts = cluster.imported.facts._replace(refused=refused, is_complete=True)
     assert not list(list_unknowns(cluster, cluster, ChangeEffects(True, True, False, ())))
     node = cluster.list("Pod", "kube-system")[0]["spec"]["nodeName"]
     assert "may block evictions" in changes.simulate_change(cluster, "drain", [node]).text()

@@ -5,8 +5,9 @@ Upstream: k8s.io/kubectl/pkg/cmd/delete.
 
 from __future__ import annotations
 
+from kubelab._compat.corrections import use_correction
 from kubelab.api.errors import ApiError
-from kubelab.api.objects import Obj, uid_of
+from kubelab.api.objects import Obj, namespace_of, uid_of
 from kubelab.tools.kubectl.errors import CommandError, make_command_error
 from kubelab.tools.kubectl.flags import FALSE, TRUE
 from kubelab.tools.kubectl.paths import build_resource_path
@@ -29,7 +30,9 @@ UNSCOPED = "Warning: deleting cluster-scoped resources, not scoped to the provid
 def run(session: Session, args: list[str]) -> None:
     """Run `kubectl delete`."""
     flags = session.flags
-    if flags.on("all-namespaces") and not (flags.has("all") or flags.has("selector")):
+    is_selected = flags.has("all") or flags.has("selector")
+    if flags.on("all-namespaces") and not is_selected and not use_correction(since=(0, 11)):
+        # Recorded work may rely on earlier releases, in which -A implied --all.
         flags.values["all"] = True
     if flags.get_string("output") not in ("", "name"):
         raise make_command_error(
@@ -43,7 +46,7 @@ def run(session: Session, args: list[str]) -> None:
         session.out.append(output.format_raw(session.call("DELETE", path), path))
         return
     many = flags.on("all") or flags.has("selector")
-    if many and not args and not session.files:
+    if (many or flags.has("field-selector")) and not args and not session.files:
         raise make_command_error("at least one resource must be specified to use a selector")
     if flags.on("all") and (flags.has("selector") or flags.has("field-selector")):
         raise make_command_error("setting 'all' parameter but found a non empty selector. ")
@@ -52,6 +55,9 @@ def run(session: Session, args: list[str]) -> None:
         flags.values.setdefault("ignore-not-found", True)
     _delete_options(session)
     targets = select_targets(session, args)
+    # Only a target that was given by its name comes without an object.
+    if flags.on("all-namespaces") and any(one.kind.namespaced and not one.obj for one in targets):
+        raise make_command_error("a resource cannot be retrieved by name across all namespaces")
     if flags.on("interactive") and targets and not _confirm(session, targets):
         return
     if flags.on("force"):
@@ -117,6 +123,12 @@ def delete_targets(
     left: list[tuple[Target, str]] = []
     ignored = (404,) if flags.on("ignore-not-found") else ()
     for target in targets:
+        if _lacks_namespace(session, target):
+            problem = "an empty namespace may not be set when a resource name is provided"
+            session.record_failure(
+                CommandError(f'error when deleting "{target.source}": {problem}')
+            )
+            continue
         try:
             with session.ignoring(*ignored):
                 uid = _send_delete(session, target, options)
@@ -134,6 +146,13 @@ def delete_targets(
     if wait and not ending:
         for target, uid in left:
             _wait_for_deletion(session, target, uid)
+
+
+def _lacks_namespace(session: Session, target: Target) -> bool:
+    """Check for a manifest that relies on the default namespace, which -A turns off."""
+    if not (session.flags.on("all-namespaces") and target.kind.namespaced and target.obj):
+        return False
+    return not namespace_of(target.obj) and use_correction(since=(0, 11))
 
 
 def _format_result(session: Session, target: Target, ending: str, *, forced: bool) -> str:

@@ -20,7 +20,9 @@ from fnmatch import fnmatchcase
 from itertools import pairwise
 from typing import Any, NamedTuple
 
+from kubelab._compat.corrections import use_correction
 from kubelab.network.payloads import GRPC_HEALTH, Exchange, HttpRequest, HttpResponse
+from kubelab.node.programs import redis_waiters
 from kubelab.node.programs.redis_protocol import SimpleString, decode, with_password
 from kubelab.node.programs.redis_protocol import encode as encoded
 from kubelab.node.runtime.arguments import (
@@ -254,6 +256,7 @@ class Redis(TcpServer):
         # When each temporary key expires, and the time of the current command, in nanoseconds.
         self.deadlines: dict[str, int] = {}
         self.now = 0
+        self.waiters = redis_waiters.Waiters()
         self.saved_ns = self.unsaved_writes = 0
         # When the next snapshot is due, if one is scheduled.
         self.snapshot_ns: int | None = None
@@ -272,9 +275,14 @@ class Redis(TcpServer):
         if name == "SIGTERM" and self._list_save_points():
             self._save(process)
         super().signal(process, name)
+        if process.exited:
+            self.waiters.disconnect(process)
 
     def timer(self, process: Process, name: str) -> None:
-        self._save(process)
+        if name == redis_waiters.TIMER:
+            self.waiters.wake(process, self.held)
+        else:
+            self._save(process)
 
     def _save(self, process: Process) -> None:
         self.saved_ns, self.unsaved_writes, self.snapshot_ns = process.now, 0, None
@@ -374,8 +382,13 @@ class Redis(TcpServer):
         return (match[1], int(match[2])) if match else None
 
     def handle(self, process: Process, flow: int, port: int, payload: Any) -> None:
-        """Pass a read on to the primary."""
-        command = encoded(_split_request(str(payload))[1])
+        """Let a blocking pop wait, or pass a read on to the primary."""
+        words = _split_request(str(payload))[1]
+        if words[0].lower() == redis_waiters.WAIT_COMMAND:
+            self.waiters.add(process, flow, words[3:], int(words[2]))
+            self.waiters.wake(process, self.held)
+            return
+        command = encoded(words)
         request = with_password(command, self.settings.get("masterauth", ""))
         process.ask(str(flow), "connect", *(self.primary or ()), "TCP", request)
 
@@ -402,6 +415,9 @@ class Redis(TcpServer):
         if name == "auth":
             return "+OK\r\n" if required else "-ERR AUTH called without any password configured\r\n"
         command = getattr(self, f"do_{name}", None)
+        is_blocking = name == redis_waiters.WAIT_COMMAND
+        if is_blocking:
+            command = self._pop_or_wait
         if name == "config" and len(args) == 2 and args[0].lower() == "get":
             return encoded(self.setting(process, args[1]))
         if name == "config" or name in UNSIMULATED_COMMANDS.split():
@@ -414,16 +430,37 @@ class Redis(TcpServer):
         if self.primary and name in READ_COMMANDS.split():
             return Deferred
         try:
-            reply = encoded(command(*args))
+            result = command(*args)
         except WrongType:
             return "-WRONGTYPE Operation against a key holding the wrong kind of value\r\n"
         except TypeError:
             return f"-ERR wrong number of arguments for '{name}' command\r\n"
         except ValueError:
             return "-ERR value is not an integer or out of range\r\n"
-        if is_write:
+        if result is Deferred:
+            return Deferred
+        # A blocking pop that has timed out has changed nothing.
+        if is_write and not (is_blocking and result is None):
             self._record_write(process)
-        return reply
+            self.waiters.wake(process, self.held)
+        return encoded(result)
+
+    def _pop_or_wait(
+        self, side: str, deadline: str, *keys: str
+    ) -> list[str | None] | type[Deferred] | None:
+        """Pop from the first list that has an element. Without one, wait until the deadline."""
+        has_expired = int(deadline) != 0 and int(deadline) <= self.now
+        for key in keys:
+            if self._value(key, []):
+                return [key, self._pop(key, 0 if side == "LPOP" else -1)]
+        return None if has_expired else Deferred
+
+    def _pop(self, key: str, index: int) -> str | None:
+        elements: list[str] = self._value(key, [])
+        # Redis keeps no empty list.
+        if len(elements) == 1 and use_correction(since=(0, 11)):
+            self.do_del(key)
+        return elements.pop(index) if elements else None
 
     def setting(self, process: Process, name: str) -> list[str]:
         """Handle CONFIG GET."""
@@ -517,10 +554,10 @@ class Redis(TcpServer):
         return len(self.held[key])
 
     def do_lpop(self, key: str) -> Any:
-        return self.held[key].pop(0) if self._value(key, []) else None
+        return self._pop(key, 0)
 
     def do_rpop(self, key: str) -> Any:
-        return self.held[key].pop() if self._value(key, []) else None
+        return self._pop(key, -1)
 
     def do_llen(self, key: str) -> int:
         return len(self._value(key, []))

@@ -115,13 +115,16 @@ def build_image(
         raise ImageError(file, 0, f"there is no stage named {target!r}")
     image = builder.stages[-1].to_image()
     program = selection.program_name(image)
-    runs_python = program == "python" or images.parse(image.base).last == "python"
+    is_asgi = any(map(selection.is_asgi, selection.list_commands(image)))
+    runs_python = program == "python" or is_asgi or images.parse(image.base).last == "python"
     # The output of a skipped compiler is missing, so the stages with its sources stand in for it.
     earlier = (stage.to_image() for stage in builder.stages[:-1] if stage.is_incomplete)
     sources = "".join(each.with_digest().digest for each in earlier)
     image = image._replace(runs_python=runs_python).with_digest(sources)
     for link in builder.context.linked_directories:
         builder.warnings.append(f"{link} is a link to a directory, which cannot be copied")
+    if is_asgi:
+        builder.warnings.append(selection.ASGI_NOTICE)
     if runs_python and program != "python":
         builder.warnings.append("a pod's command can run this image's Python files, unsandboxed")
     if program == "stand-in" and not selection.list_image_ports(image):

@@ -16,6 +16,7 @@ from typing import NamedTuple
 
 from kubelab.node.programs.custom import packages, selection
 from kubelab.node.programs.pyapp.library import catalog
+from kubelab.node.programs.pyapp.tasks import STAND_IN_ADVICE
 from kubelab.node.runtime.custom_images.image import CustomImage
 
 _CATCHES_IMPORT_ERROR = re.compile(r"\b(ImportError|ModuleNotFoundError|(Base)?Exception)\b")
@@ -32,16 +33,18 @@ class _Import(NamedTuple):
 
 def check_imports(image: CustomImage, installed: Sequence[str]) -> tuple[list[str], list[str]]:
     """Return the reasons why an app would fail on a real cluster, and why it will in kubelab."""
-    commands = selection.list_commands(image)
+    commands = [one for one in selection.list_commands(image) if not selection.is_asgi(one)]
     app = _App(image, [word.strip("\"'") for command in commands for word in command])
     needs: dict[str, str] = {}
     problems: dict[str, str] = {}
+    advice: list[str] = []
     for module, place, is_conditional in sorted(app.imports, key=lambda one: one.is_conditional):
         top = module.partition(".")[0]
         when = " if that line runs" if is_conditional else ""
         if top in packages.PROVIDERS:
             needs.setdefault(packages.PROVIDERS[top], f"{place} imports {top}{when}")
         if module not in catalog.SIMULATED and not catalog.is_real(module):
+            advice = [STAND_IN_ADVICE]
             problems.setdefault(
                 top,
                 f"{place} imports {module}, which is not among the image's files and which kubelab "
@@ -66,7 +69,7 @@ def check_imports(image: CustomImage, installed: Sequence[str]) -> tuple[list[st
         for package, reason in needs.items()
         if not has_other_source and not packages.may_include(installed, package)
     ]
-    return missing, [*app.errors, *problems.values()]
+    return missing, [*app.errors, *problems.values(), *advice]
 
 
 class _App:

@@ -5,7 +5,9 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Callable
+from itertools import pairwise
 
+from kubelab._compat.corrections import use_correction
 from kubelab.node.programs import catalog, python
 from kubelab.node.programs.custom.described import DescribedServer
 from kubelab.node.programs.custom.scripts import find_script
@@ -18,6 +20,12 @@ from kubelab.node.runtime.custom_images.image import CustomImage
 from kubelab.node.runtime.process import Process, Program
 
 _PYTHON = re.compile(r"python[\d.]*|flask|gunicorn|uvicorn|waitress-serve")
+_ASGI_SERVERS = ("uvicorn", "hypercorn", "daphne", "granian", "fastapi")
+_ASGI_WORKER = re.compile(r"uvicorn(\.workers|_worker)\.")
+ASGI_NOTICE = (
+    "ASGI servers are not simulated, so the app's code and its bind address are not checked. On a "
+    "real cluster, the server must listen on 0.0.0.0"
+)
 # Init programs that only start the rest of their command line.
 _WRAPPERS = ("tini", "dumb-init", "--")
 _KEYWORDS = "if then else elif fi for while until do done case esac"
@@ -40,11 +48,22 @@ class StandIn(GenericProgram):
     def describe(self, process: Process) -> str:
         command = " ".join(process.argv) or "the image's default command"
         text = f"kubelab cannot run {command}, so a stand-in {self.describe_action(process)}"
+        if process.argv == ("stand-in",):
+            text = (
+                f"kubelab: the app's code does not run; a stand-in {self.describe_action(process)}"
+            )
         ports = self.list_ports(process)
         closed = [str(pair[0]) for pair in process.config.ports if pair not in ports]
         if closed:
             text += f". The Dockerfile does not expose port {', '.join(closed)}, so it is closed"
         return text
+
+
+class AsgiStandIn(StandIn):
+    """Answers in place of a server such as uvicorn."""
+
+    def describe(self, process: Process) -> str:
+        return f"{super().describe(process)}. {ASGI_NOTICE}"
 
 
 class WithheldApp(StandIn):
@@ -69,6 +88,20 @@ class WithheldApp(StandIn):
     def restore_state(self, process: Process, state: str) -> None:
         # The saved log is that of the app.
         process.log(self.describe(process))
+
+
+def is_asgi(argv: tuple[str, ...]) -> bool:
+    """Check whether a command starts an ASGI server, also through `python -m` or `uv run`."""
+    names = [invocation.basename(word) for word in argv[:1]]
+    for before, word in pairwise(argv):
+        if before.endswith(".py"):
+            # The remaining arguments are a script's own.
+            break
+        if before in ("-m", "run"):
+            names.append(word)
+    if "gunicorn" in names:
+        return any(map(_ASGI_WORKER.search, argv))
+    return any(name in _ASGI_SERVERS for name in names)
 
 
 def list_image_ports(image: CustomImage) -> list[tuple[int, str]]:
@@ -100,6 +133,8 @@ def program_for(
         return python.parse_snippet(command) or PythonApp(command, directory, env)
     if kind == "shell" and command != argv:
         return ShellProgram(command)
+    if kind == "stand-in" and is_asgi(command):
+        return AsgiStandIn()
     return StandIn() if kind == "stand-in" else None
 
 
@@ -149,7 +184,7 @@ def _classify_command(
         return "shell" if base.last in catalog.SHELL_IMAGES else "stand-in", argv
     name = invocation.basename(argv[0])
     if _PYTHON.fullmatch(name):
-        return "python", argv
+        return "stand-in" if is_asgi(argv) and use_correction(since=(0, 11)) else "python", argv
     if dispatch.is_supported(argv, base):
         return "shell", argv
     interpreter, path = find_script(argv[0], directory, read)

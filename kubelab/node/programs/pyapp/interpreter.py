@@ -21,7 +21,7 @@ from typing import Any
 from kubelab.node.programs.pyapp import caveats, compiler, hooks, packing, syntax
 from kubelab.node.programs.pyapp.library import catalog, files, logs, system
 from kubelab.node.programs.pyapp.snapshot import AppModule, Heap, Snapshot
-from kubelab.node.programs.pyapp.tasks import NotSimulated, get_current_run
+from kubelab.node.programs.pyapp.tasks import STAND_IN_ADVICE, NotSimulated, get_current_run
 
 MAX_TRACEBACK_FRAMES = 30
 # The snapshots of an app that exits with this many bytes are compressed.
@@ -281,7 +281,7 @@ class Interpreter:
         if frames := self._format_frames(traceback.walk_tb(error.__traceback__)):
             text += f"Traceback (most recent call last):\n{frames}"
         if isinstance(error, NotSimulated):
-            return f"{text}kubelab: {error}\n"
+            return f"{text}kubelab: {error}; {STAND_IN_ADVICE}\n"
         return text + "".join(traceback.format_exception_only(type(error), error))
 
 

@@ -143,6 +143,10 @@ class PythonApp(Program, LiveProgram):
         if job.task is not None:
             *journal, wait = job.task.journal
             assert isinstance(wait, RecordedWait)
+            if isinstance(wait.request, NetworkRequest) and isinstance(result, Exchange):
+                if result.body == wait.request.repeat_on:
+                    _schedule_long_wait(process, key, 0.0)
+                    return
             resumed = None if job.last_run == self.last_run else snapshot
             wait = wait._replace(resumed=resumed, result=result, resumed_ns=process.now)
             task = job.task._replace(journal=(*journal, wait))
@@ -296,6 +300,9 @@ class PythonApp(Program, LiveProgram):
         pause = (job.waits - UNTHROTTLED_WAITS) / MAX_WAITS_PER_SECOND - elapsed
         job.asleep_ns = process.now + round(seconds * 1e9)
         if isinstance(request, NetworkRequest):
+            if request.repeat_on is not None:
+                _schedule_long_wait(process, key, max(pause, seconds))
+                return
             if request.url:
                 headers, body = (
                     request.arguments[3:5] if request.arguments[0] == "curl" else ((), "")
@@ -365,6 +372,11 @@ class PythonApp(Program, LiveProgram):
             parent.resume(process, code)
         else:
             process.exit(code)
+
+
+def _schedule_long_wait(process: Process, key: str, seconds: float) -> None:
+    """Send a request that may never get its result, so `settle` waits for it only in a Job."""
+    process.after(seconds, key, background=not process.config.finite)
 
 
 def _record_wait(job: _Job, wait: RecordedWait) -> None:

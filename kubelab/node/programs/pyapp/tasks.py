@@ -39,6 +39,11 @@ STEP_NS, CLOCK_NS = 100, 50_000
 STEPS_PER_EFFECT = 100
 # Memory is measured after this many steps, and then at intervals that grow by at most this factor.
 FIRST_CHECK_STEPS, CHECK_FACTOR = 64, 16
+STAND_IN_ADVICE = (
+    'to try your manifests without this code, set `CMD ["stand-in"]` and `EXPOSE` with the '
+    "app's port in the Dockerfile, and build a new tag. Remove any ENTRYPOINT, and the "
+    "container's `command` and `args`."
+)
 
 
 class Stop(BaseException):
@@ -64,6 +69,8 @@ class NetworkRequest(NamedTuple):
     url: str = ""
     timeout: float = 5.0
     method: str = "GET"
+    # The reply with which a server asks for the same request again, while the task keeps waiting.
+    repeat_on: str | None = None
 
 
 class ServeOutcome(NamedTuple):

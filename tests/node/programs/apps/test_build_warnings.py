@@ -59,9 +59,12 @@ def test_unsupported_imports_are_found_from_the_command(lab, command):
         "shop/db.py": "from .views import login\nimport sqlite3",
         "test_app.py": "import pytest",
     }
-    always, sometimes = build(lab, "RUN pip install flask", source, command, **files).warnings
+    always, sometimes, advice = build(
+        lab, "RUN pip install flask", source, command, **files
+    ).warnings
     assert always.startswith("/app/shop/db.py:2 imports sqlite3") and always.endswith("fail here")
     assert "views.py:3 imports jwt" in sometimes and sometimes.endswith("if that line runs")
+    assert 'CMD ["stand-in"]' in advice
 
 
 def test_a_syntax_error_is_a_warning(lab):

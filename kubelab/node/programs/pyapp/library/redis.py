@@ -5,16 +5,18 @@ Upstream: redis-py. Not simulated: pipelines, publish and subscribe, scripts and
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import math
+from collections.abc import Callable, Iterable, Mapping
 from datetime import timedelta
 from functools import partial
 from typing import TYPE_CHECKING, Any
 from urllib.parse import urlsplit
 
-from kubelab.node.programs import redis_protocol
+from kubelab.network.payloads import Exchange
+from kubelab.node.programs import redis_protocol, redis_waiters
 from kubelab.node.programs.pyapp.library import clients
 from kubelab.node.programs.pyapp.library.attributes import define_exception
-from kubelab.node.programs.pyapp.tasks import NotSimulated
+from kubelab.node.programs.pyapp.tasks import NetworkRequest, NotSimulated, get_current_run
 
 if TYPE_CHECKING:
     from kubelab.node.programs.pyapp.interpreter import Interpreter
@@ -32,6 +34,8 @@ _PLAIN = (
 )
 _BOOLEAN = "ping setex setnx expire flushall flushdb ltrim hexists"
 
+Keys = str | bytes | Iterable[str | bytes]
+
 
 class Redis:
     def __init__(
@@ -48,6 +52,7 @@ class Redis:
         self._host, self._port, self._decode = host, port, decode_responses
         self._password = password
         self._timeout = socket_timeout or socket_connect_timeout
+        self._read_timeout = socket_timeout
         if options.get("connection_pool") is not None:
             vars(self).update(vars(options["connection_pool"]))
 
@@ -61,11 +66,16 @@ class Redis:
         )
 
     def execute_command(self, *words: object) -> Any:
+        return self._execute(
+            partial(clients.connect, self._host, self._port, timeout=self._timeout), words
+        )
+
+    def _execute(self, send: Callable[[str], Exchange], words: Iterable[object]) -> object:
         address = f"{self._host}:{self._port}"
         payload = redis_protocol.encode([_encode_argument(word) for word in words])
         payload = redis_protocol.with_password(payload, self._password or "")
         try:
-            reply = clients.connect(self._host, self._port, payload, self._timeout).body
+            reply = send(payload).body
         except TimeoutError:
             raise RedisTimeoutError("Timeout connecting to server") from None
         except OSError as error:
@@ -99,6 +109,45 @@ class Redis:
     ) -> bool | None:
         options = (*(("EX", ex) if ex else ()), *(("PX", px) if px else ()), *("NX",) * nx)
         return True if self.execute_command("SET", name, value, *options) else None
+
+    def blpop(self, keys: Keys, timeout: float | None = 0) -> tuple[object, ...] | None:
+        return self._wait_for_element("LPOP", keys, timeout)
+
+    def brpop(self, keys: Keys, timeout: float | None = 0) -> tuple[object, ...] | None:
+        return self._wait_for_element("RPOP", keys, timeout)
+
+    def _wait_for_element(
+        self, side: str, keys: Keys, timeout: float | None
+    ) -> tuple[object, ...] | None:
+        names = [keys] if isinstance(keys, (str, bytes)) else list(keys)
+        if not names:
+            raise ResponseError(f"wrong number of arguments for 'b{side.lower()}' command")
+        wanted = _parse_timeout(timeout)
+        # As in redis-py, `socket_timeout` also ends a command that is meant to block.
+        seconds = min(filter(None, (wanted, self._read_timeout)), default=0)
+        run = get_current_run()
+        deadline_ns = (
+            run.perform_once(lambda: run.process.now) + round(seconds * 1e9) if seconds else 0
+        )
+        reply = self._execute(
+            self._send_and_wait, (redis_waiters.WAIT_COMMAND, side, deadline_ns, *names)
+        )
+        if isinstance(reply, list):
+            return tuple(reply)
+        if seconds != wanted:
+            raise RedisTimeoutError(f"Timeout reading from {self._host}:{self._port}")
+        return None
+
+    def _send_and_wait(self, payload: str) -> Exchange:
+        seconds = redis_waiters.HOLD_SECONDS + 5.0
+        arguments = ("connect", str(self._host), int(self._port), "TCP", payload, seconds)
+        try:
+            return clients.send_request(
+                NetworkRequest(arguments, repeat_on=redis_waiters.ASK_AGAIN)
+            )
+        except TimeoutError:
+            # A server that is killed closes a real connection, which workers expect to handle.
+            raise RedisConnectionError(f"No connection to {self._host}:{self._port}.") from None
 
     def incr(self, name: str, amount: int = 1) -> Any:
         return self.execute_command("INCRBY", name, amount)
@@ -139,6 +188,18 @@ class Redis:
 
     def close(self) -> None:
         pass
+
+
+def _parse_timeout(timeout: float | None) -> float:
+    try:
+        seconds = float(_encode_argument(timeout or 0))
+    except ValueError:
+        seconds = math.nan
+    if seconds < 0:
+        raise ResponseError("timeout is negative")
+    if not math.isfinite(seconds):
+        raise ResponseError("timeout is not a float or out of range")
+    return seconds
 
 
 def _encode_argument(value: object) -> str:

@@ -10,6 +10,12 @@ an API server that it had already left. All three can change the names of later 
 Before 0.11.0, admission policies and webhooks ran before LimitRanger and PodSecurity, and the
 update of a Service or a claim was counted against quotas first.
 
+Before 0.10.0, nginx looked up only the first server of an upstream when it started.
+
+Before 0.11.0, `kubectl delete -A` implied `--all`, and a program's lookup of one record type
+skipped /etc/hosts. nginx ignored `resolve`, the Host header and most variables, and `proxy_pass`
+and `curl -L` dropped all headers. uvicorn crashed, and Redis kept a list after its last pop.
+
 A record does not tell which release ran a command: new attempts and links have the same version as
 0.6.0's, and an attempt can be continued after an upgrade. New work therefore gets this replay too.
 That is why `getent`, which 0.6.0 lacked, stays on: without it, a check that a name does not resolve

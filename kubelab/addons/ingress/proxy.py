@@ -19,6 +19,7 @@ from kubelab.api.client.client import Client
 from kubelab.network import resolvconf
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import Hop, HttpRequest, HttpResponse, RequestOutcome, Resolution
+from kubelab.node.programs.nginx_proxy import describe_timeout
 from kubelab.node.programs.webserver import REASON_PHRASES
 from kubelab.sim.kernel import Event, to_datetime
 
@@ -218,10 +219,12 @@ class Proxy(Client):
         self.note(pod=outcome.pod or outcome.address)
         if not outcome.ok:
             self.note(error=outcome.error)
+            late = outcome.error == "timeout"
+            if late:
+                self.log(describe_timeout(CONNECT_SECONDS))
             if job.tries < min(MAX_TRIES, len(job.places)):
                 self._send_upstream(job)
                 return
-            late = outcome.error == "timeout"
             reply = self.build_error_page(504 if late else 502)
         else:
             reply = outcome.payload

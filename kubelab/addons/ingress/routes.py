@@ -16,6 +16,9 @@ from typing import NamedTuple
 from urllib.parse import parse_qsl
 
 from kubelab.api.regexp.backtracking import BoundedPattern, match_or_give_up
+from kubelab.network.headers import HeaderModifier as HeaderModifier
+from kubelab.network.headers import get_host as get_host
+from kubelab.network.headers import modify_headers as modify_headers
 from kubelab.network.payloads import HttpRequest
 
 # Path match types: the whole path, a prefix of path segments, a string prefix, or a regular
@@ -42,14 +45,6 @@ class MatchCondition(NamedTuple):
     name: str
     value: str
     pattern: bool = False
-
-
-class HeaderModifier(NamedTuple):
-    """A header modification: `set`, `add` or `remove`."""
-
-    verb: str
-    name: str
-    value: str = ""
 
 
 class Redirect(NamedTuple):
@@ -94,12 +89,6 @@ class Route(NamedTuple):
         fields = [condition.field for condition in self.conditions]
         counts = (fields.count(name) for name in ("method", "header", "query"))
         return (int(self.kind == EXACT), len(self.path), *counts)
-
-
-def get_host(request: HttpRequest) -> str:
-    """Return the host of a request, without the port."""
-    named = next((value for name, value in request.headers if name.lower() == "host"), "")
-    return (named or request.host).partition(":")[0].lower()
 
 
 def _matches_host(pattern: str, host: str) -> bool:
@@ -197,16 +186,3 @@ def redirect_location(route: Route, request: HttpRequest, port: int) -> str:
         path = _rewrite_path(route, path, to.path, to.keeps_rest)
     port_suffix = "" if number == default_port else f":{number}"
     return f"{scheme}://{to.host or get_host(request)}{port_suffix}{path}{mark}{query}"
-
-
-def modify_headers(
-    rows: tuple[tuple[str, str], ...], by: Sequence[HeaderModifier]
-) -> tuple[tuple[str, str], ...]:
-    """Apply modifications to a list of headers."""
-    for change in by:
-        name = change.name.lower()
-        if change.verb != "add":
-            rows = tuple(row for row in rows if row[0].lower() != name)
-        if change.verb != "remove":
-            rows = (*rows, (change.name, change.value))
-    return rows

@@ -60,6 +60,9 @@ RESPONSE_SECONDS = {True: 10, False: 1}
 UNSUPPORTED = "not simulated"
 # Marks the token of a lookup that goes straight to a DNS pod, and not through its Service.
 DIRECT_LOOKUP = "direct lookup"
+MAX_FORWARDED_ADDRESSES = 2
+# Well beyond the depth at which a request ends as a loop.
+MAX_PREPARED_DEPTH = 100
 
 
 class NotReady(Exception):
@@ -265,14 +268,14 @@ class Router:
             route = self.routes[destination.key] = build(destination)
         return route
 
-    def prepare_route(self, destination: Destination) -> Route:
+    def prepare_route(self, destination: Destination, depth: int = 0) -> Route:
         """Return a route, and build the routes of all calls behind it. Raises NotReady."""
         is_new = destination.key not in self.routes
         route = self.route(destination)
         try:
-            for target in route.targets if is_new else ():
+            for target in route.targets if is_new and depth < MAX_PREPARED_DEPTH else ():
                 for _, callee in target.calls:
-                    self.prepare_route(callee)
+                    self.prepare_route(callee, depth + 1)
         except NotReady:
             del self.routes[destination.key]
             raise
@@ -701,7 +704,14 @@ class Router:
             result = "timeout"
         elif isinstance(reply, Forward):
             call = OutboundCall(reply.url, error_status=502, timeout_status=504, relay=True)
-            call = call._replace(method=reply.method, headers=reply.headers, body=reply.body)
+            # Each request gets a route, so proxies in a loop must not lengthen it without end.
+            headers = tuple(
+                (name, ",".join(value.split(",")[:MAX_FORWARDED_ADDRESSES]))
+                if name.lower() == "x-forwarded-for"
+                else (name, value)
+                for name, value in reply.headers
+            )
+            call = call._replace(method=reply.method, headers=headers, body=reply.body)
             call = call._replace(servers=reply.upstream.servers if reply.upstream else ())
             result = RequestWork(calls=(call,))
         elif reply is Refuse or not isinstance(reply, HttpResponse):

@@ -17,6 +17,7 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
+from kubelab._compat.corrections import use_correction
 from kubelab.api.objects import Obj, get
 from kubelab.network import resolvconf
 from kubelab.network.addresses import is_address
@@ -365,8 +366,8 @@ def _is_valid_query_name(name: str) -> bool:
 
 
 def _look_up_hosts_file(conf: Obj, name: str, types: tuple[str, ...]) -> tuple[ResourceRecord, ...]:
-    """Look up a name in the pod's /etc/hosts, which only getaddrinfo-style lookups consult."""
-    if len(types) < 2:
+    """Look up a name in the pod's /etc/hosts. A DNS tool, such as dig, passes no `hosts`."""
+    if len(types) < 2 and "hosts" not in conf:
         return ()
     wanted = name.rstrip(".").lower()
     records = [
@@ -376,4 +377,7 @@ def _look_up_hosts_file(conf: Obj, name: str, types: tuple[str, ...]) -> tuple[R
     ]
     if not records and wanted == "localhost":
         records.append(ResourceRecord(name, 0, "A", "127.0.0.1"))
+    records = [record for record in records if record.type in types]
+    if records and len(types) < 2 and not use_correction(since=(0, 11)):
+        return ()
     return tuple(records)

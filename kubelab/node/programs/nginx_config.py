@@ -41,6 +41,10 @@ class Directive(NamedTuple):
     place: str = ""
 
 
+# The directives of a location, of its server and of the `http` block.
+Scopes = tuple[tuple[Directive, ...], ...]
+
+
 def read(files: FileSystem, path: str) -> Iterator[Directive]:
     """Yield the directives of a file and the files it includes. Raises BadConfiguration."""
     return _read_file(files, (path,))
@@ -159,6 +163,12 @@ def find_directive(body: Sequence[Directive], name: str) -> tuple[str, ...]:
         if block.name == name:
             return block.words
     return ()
+
+
+def inherit(scopes: Scopes, *names: str) -> list[Directive]:
+    """Return the directives with these names from the innermost block that has any."""
+    levels = ([directive for directive in body if directive.name in names] for body in scopes)
+    return next(filter(None, levels), [])
 
 
 def match_location(body: Sequence[Directive], path: str) -> tuple[str, tuple[Directive, ...]]:

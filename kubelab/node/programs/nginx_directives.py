@@ -16,6 +16,7 @@ from ipaddress import ip_network
 from typing import TYPE_CHECKING
 
 from kubelab.node.programs.nginx_config import BadConfiguration, Directive
+from kubelab.node.programs.nginx_variables import list_unknown_variables
 from kubelab.node.runtime.upstream import UpstreamServer
 
 if TYPE_CHECKING:
@@ -40,6 +41,12 @@ SIMULATED = {
     "add_header": (ANY, 2, 3),
     "allow": (ANY, 1, 1),
     "deny": (ANY, 1, 1),
+}
+# A mistake in these does not stop this nginx, because saved clusters may be running with it.
+LENIENT = {
+    "proxy_set_header": (ANY, 2, 2),
+    "proxy_redirect": (ANY, 1, 2),
+    "underscores_in_headers": (("http", "server"), 1, 1),
 }
 # Directives that only tune a real server.
 HARMLESS = re.compile(
@@ -82,14 +89,21 @@ def check_directives(
     for directive in body:
         name = directive.name
         if problem := _find_problem(directive, context):
-            raise BadConfiguration(f"{problem} in {directive.place}")
+            if name not in LENIENT:
+                raise BadConfiguration(f"{problem} in {directive.place}")
+            yield f"kubelab: a real nginx would not start: {problem} in {directive.place}"
+        if name in ("proxy_set_header", "proxy_pass", "add_header"):
+            for variable in list_unknown_variables(" ".join(directive.words)):
+                yield f'kubelab: "${variable}" in {directive.place} is not simulated and is empty'
         if name.endswith("_cache_path") and directive.words:
             path = posixpath.join("/etc/nginx", directive.words[0]).rstrip("/")
             if not files.is_directory(posixpath.dirname(path)):
                 raise BadConfiguration(f'mkdir() "{path}" failed (2: No such file or directory)')
         if name in SIMULATED and not name == context == "location":
             yield from check_directives(files, directive.body, name)
-        elif not HARMLESS.fullmatch(name):
+        elif name == "proxy_redirect" and "".join(directive.words).startswith("~"):
+            yield f"kubelab: the pattern in {directive.place} is not simulated and has no effect"
+        elif name not in LENIENT and not HARMLESS.fullmatch(name):
             yield f'kubelab: "{name}" in {directive.place} is not simulated and has no effect'
 
 
@@ -127,11 +141,12 @@ def read_servers(upstream: Sequence[Directive]) -> tuple[UpstreamServer, ...]:
 def _find_problem(directive: Directive, context: str) -> str:
     """Return nginx's error for a directive, or an empty string if it is valid."""
     name, words = directive.name, directive.words
-    if name not in SIMULATED:
+    rules = SIMULATED.get(name) or LENIENT.get(name)
+    if rules is None:
         is_known = HARMLESS.fullmatch(name) or name.partition("_")[0] in FIRST_WORDS.split()
         is_typo = get_close_matches(name, SIMULATED, 1, 0.9)
         return f'unknown directive "{name}"' if is_typo or not is_known else ""
-    contexts, least, most = SIMULATED[name]
+    contexts, least, most = rules
     if context not in contexts:
         return f'"{name}" directive is not allowed here'
     if not least <= len(words) <= most:

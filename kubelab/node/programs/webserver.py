@@ -19,16 +19,26 @@ from contextlib import suppress
 from ipaddress import ip_address, ip_network
 from typing import Any, NamedTuple
 
+from kubelab._compat.corrections import use_correction
 from kubelab.network.addresses import is_address
+from kubelab.network.headers import Headers, get_header
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse, Resolution
-from kubelab.node.programs import nginx_config
+from kubelab.node.programs import nginx_config, nginx_proxy
 from kubelab.node.programs.generic import PORT_OPTION, find_configured_ports
-from kubelab.node.programs.nginx_config import BadConfiguration, Directive, find_directive
+from kubelab.node.programs.nginx_config import (
+    BadConfiguration,
+    Directive,
+    Scopes,
+    find_directive,
+    inherit,
+)
 from kubelab.node.programs.nginx_directives import check_directives, is_round_robin, read_servers
+from kubelab.node.programs.nginx_variables import Variables
 from kubelab.node.runtime.arguments import report_unused_arguments
 from kubelab.node.runtime.filesystem import base_images
 from kubelab.node.runtime.filesystem.base_images import CONFIGURATION, DOCUMENT_ROOTS
 from kubelab.node.runtime.filesystem.files import ReadOnly
+from kubelab.node.runtime.pod_clients import CONNECT_SECONDS
 from kubelab.node.runtime.process import Forward, Process, Server
 from kubelab.node.runtime.upstream import Upstream
 from kubelab.sim.kernel import to_datetime
@@ -60,10 +70,10 @@ MIME_TYPES = {
     "json": "application/json",
     "js": "application/javascript",
 }
-
-
-# The directives of a location, of its server and of the `http` block.
-Scopes = tuple[tuple[Directive, ...], ...]
+# Each proxied request takes two connections. The limit stops a server that proxies to itself.
+WORKER_CONNECTIONS = 1024
+# Without `always`, `add_header` applies only below this status.
+FIRST_ERROR_STATUS = 400
 
 
 class ServerBlock(NamedTuple):
@@ -72,6 +82,47 @@ class ServerBlock(NamedTuple):
     ports: tuple[int, ...]
     names: tuple[str, ...]
     body: tuple[Directive, ...]
+
+
+class MatchedRequest(NamedTuple):
+    """A request with the directives that apply to it, which a reload does not change."""
+
+    server: str
+    variables: Variables
+    prefix: str = ""
+    scopes: Scopes = ()
+
+    def finish(self, process: Process, response: HttpResponse) -> HttpResponse:
+        """Complete and log the response to a proxied request."""
+        if not use_correction(since=(0, 11)):
+            return response
+        headers = nginx_proxy.rewrite_redirect(
+            response.headers, self.scopes, self.prefix, self.variables
+        )
+        self.log(process, response)
+        return self.add_headers(response._replace(headers=headers))
+
+    def add_headers(self, response: HttpResponse) -> HttpResponse:
+        """Apply `add_header`."""
+        for directive in inherit(self.scopes, "add_header"):
+            name, text, *always = directive.words
+            if always or response.status < FIRST_ERROR_STATUS:
+                header = (name, self.variables.substitute(text))
+                response = response._replace(headers=(*response.headers, header))
+        return response
+
+    def log(self, process: Process, response: HttpResponse) -> None:
+        """Write a line of the access log, except for a probe."""
+        request, client = self.variables.request, self.variables.client
+        if get_header(request.headers, "User-Agent").startswith("kube-probe/"):
+            return
+        timestamp = to_datetime(process.now).strftime("%d/%b/%Y:%H:%M:%S +0000")
+        line = f'{client} - - [{timestamp}] "{request.method} {request.path} HTTP/1.1" '
+        line += f"{response.status} {len(response.body)}"
+        if self.server == "nginx":
+            for name in ("Referer", "User-Agent", "X-Forwarded-For"):
+                line += f' "{get_header(request.headers, name) or "-"}"'
+        process.log(line)
 
 
 def get_software(name: str, process: Process) -> str:
@@ -225,8 +276,18 @@ class WebServer(Server):
             return []
         name = re.sub(r"^\w+://|/.*", "", block.words[0])
         addresses = [self.upstreams.get(name, name)]
-        if name in self.balanced:
+        if name in self.balanced and use_correction(since=(0, 10)):
             addresses = [server.address for server in self.balanced[name].servers]
+        # nginx looks up a server with `resolve` while it runs, so its name need not exist yet.
+        later = [
+            server.words[0]
+            for upstream in self.paths
+            if (upstream.name, upstream.words) == ("upstream", (name,))
+            for server in upstream.body
+            if "resolve" in server.words[1:]
+        ]
+        if later and use_correction(since=(0, 11)):
+            addresses = [one for one in addresses if one not in later]
         hosts = (one.partition(":")[0] for one in addresses if not one.startswith("["))
         return [host for host in hosts if not re.fullmatch(r"[\d.]+", host)]
 
@@ -259,8 +320,19 @@ class WebServer(Server):
             self.on_lookup(process, result.resolution)
         if not isinstance(result, Exchange) or result.error:
             timed_out = isinstance(result, Exchange) and "timed out" in result.error
+            if timed_out:
+                process.log(nginx_proxy.describe_timeout(CONNECT_SECONDS))
             return self.finished(process, self.problem(504 if timed_out else 502))
-        return self.finished(process, HttpResponse(result.status, result.body))
+        response = HttpResponse(result.status, result.body)
+        if not use_correction(since=(0, 11)):
+            return self.finished(process, response)
+        relayed = nginx_proxy.hide_response_headers(result.payload.headers)
+        # The type is the proxied server's to state, and a header such as Set-Cookie can repeat.
+        standard = self.finished(process, response).headers
+        own = [
+            row for row in standard if row[0] != "Content-Type" and not get_header(relayed, row[0])
+        ]
+        return response._replace(headers=(*own, *relayed))
 
     def on_lookup(self, process: Process, lookup: Resolution) -> None:
         """Log once if a request goes elsewhere than a real nginx would send it."""
@@ -285,71 +357,47 @@ class WebServer(Server):
     def request(self, process: Process, port: int, protocol: str, payload: Any) -> Any:
         if not isinstance(payload, HttpRequest):
             return self.problem(400)
-        answer = self.answer(process, port, payload)
+        matched = self._match_request(process, port, payload)
+        answer = self.answer(process, matched)
         if isinstance(answer, Forward):
             return answer
-        if not dict(payload.headers).get("User-Agent", "").startswith("kube-probe/"):
-            process.log(self._format_access_log(process, payload, answer))
-        return self.finished(process, answer)._replace(tls=payload.tls and process.unknown)
+        matched.log(process, answer)
+        answer = self.finished(process, matched.add_headers(answer))
+        return answer._replace(tls=payload.tls and process.unknown)
 
-    def answer(self, process: Process, port: int, request: HttpRequest) -> HttpResponse | Forward:
-        """Return the response that the configuration specifies for a request."""
-        path, _, query = request.path.partition("?")
-        host = request.host.partition(":")[0]
+    def _match_request(self, process: Process, port: int, request: HttpRequest) -> MatchedRequest:
+        """Choose the server and the location for a request."""
+        hostname = process.sandbox.config.hostname
+        variables = Variables(request, process.peer[0], process.ip, port, hostname)
         sites = [site for site in self.sites if port in site.ports]
         if not sites:
+            return MatchedRequest(self.name, variables)
+        site = sites[0]
+        if sites[1:]:
+            site = next((one for one in sites if variables.host in one.names), site)
+        prefix, body = nginx_config.match_location(site.body, variables.path)
+        variables = variables._replace(server_name=site.names[0] if site.names else "")
+        return MatchedRequest(self.name, variables, prefix, (body, site.body, self.paths))
+
+    def answer(self, process: Process, matched: MatchedRequest) -> HttpResponse | Forward:
+        """Apply `return` and the access rules, and then proxy the request or serve a file."""
+        _, variables, prefix, scopes = matched
+        if not scopes:
             # A reload has removed the port while the request was waiting.
             return self.problem(503)
-        site = next((site for site in sites if host in site.names), sites[0])
-        prefix, body = nginx_config.match_location(site.body, path)
-        values = {
-            "hostname": process.sandbox.config.hostname,
-            "host": host,
-            "uri": path,
-            "request_uri": request.path,
-            "args": query,
-            "remote_addr": process.peer[0],
-            "server_addr": process.ip,
-            "server_port": str(port),
-            "request_method": request.method,
-        }
-        scopes = (body, site.body, self.paths)
-        answer = self._run_handler(process, request, prefix, scopes, values)
-        for directive in _inherit(scopes, "add_header"):
-            name, text, *always = directive.words
-            if isinstance(answer, Forward):
-                process.log(f"kubelab: add_header {name} has no effect on a proxied response")
-            elif always or answer.status < 400:
-                header = (name, _substitute_variables(text, values))
-                answer = answer._replace(headers=(*answer.headers, header))
-        return answer
-
-    def _run_handler(
-        self,
-        process: Process,
-        request: HttpRequest,
-        prefix: str,
-        scopes: Scopes,
-        values: dict[str, str],
-    ) -> HttpResponse | Forward:
-        """Apply `return` and the access rules, and then proxy the request or serve a file."""
-        body, path = scopes[0], values["uri"]
-        return_args = find_directive(_inherit(scopes, "return"), "return")
+        body, path = scopes[0], variables.path
+        return_args = find_directive(inherit(scopes, "return"), "return")
         if return_args:
-            return self._handle_return(
-                [_substitute_variables(word, values) for word in return_args]
-            )
-        if _is_denied(scopes, process.peer[0]):
+            return self._handle_return([variables.substitute(word) for word in return_args])
+        if _is_denied(scopes, variables.client):
             return self.problem(403)
         target = find_directive(body, "proxy_pass")
         if target:
-            return self._handle_proxy_pass(
-                _substitute_variables(target[0], values), prefix, request
-            )
+            return self._handle_proxy_pass(process, target[0], matched)
         alias = find_directive(body, "alias")
-        root = (find_directive(_inherit(scopes, "root"), "root") or (DOCUMENT_ROOTS[self.name],))[0]
+        root = (find_directive(inherit(scopes, "root"), "root") or (DOCUMENT_ROOTS[self.name],))[0]
         place = alias[0] + (path[len(prefix) :] if prefix else "") if alias else root + path
-        index = find_directive(_inherit(scopes, "index"), "index") or ("index.html",)
+        index = find_directive(inherit(scopes, "index"), "index") or ("index.html",)
         return self._serve_file(process, place, path, index)
 
     def _handle_return(self, words: list[str]) -> HttpResponse:
@@ -361,18 +409,27 @@ class WebServer(Server):
         return HttpResponse(code, text) if text or code == 200 else self.problem(code)
 
     def _handle_proxy_pass(
-        self, target: str, prefix: str, request: HttpRequest
+        self, process: Process, target: str, matched: MatchedRequest
     ) -> HttpResponse | Forward:
         """Handle `proxy_pass URL`. A path in the URL replaces the location's prefix."""
-        scheme, _, rest = target.partition("://")
+        request, is_corrected = matched.variables.request, use_correction(since=(0, 11))
+        scheme, _, rest = matched.variables.substitute(target).partition("://")
         name, slash, path = rest.partition("/")
-        path = f"/{path}{request.path[len(prefix) :]}" if slash else request.path
-        if upstream := self.balanced.get(name):
-            if not upstream.servers:
-                return self.problem(502)
-            return Forward(f"{scheme}://{name}{path}", request.method, (), request.body, upstream)
-        url = f"{scheme}://{self.upstreams.get(name, name)}{path}"
-        return Forward(url, request.method, (), request.body)
+        # With a variable, as in `http://api$request_uri`, the URL's path replaces the whole path.
+        tail = "" if "$" in target and is_corrected else request.path[len(matched.prefix) :]
+        path = f"/{path}{tail}" if slash else request.path
+        upstream = self.balanced.get(name)
+        if upstream and not upstream.servers:
+            return self.problem(502)
+        headers: Headers = ()
+        if is_corrected:
+            if 2 * len(process.forwards) >= WORKER_CONNECTIONS:
+                process.log(f"[alert] {WORKER_CONNECTIONS} worker_connections are not enough")
+                return self.problem(500)
+            matched = matched._replace(variables=matched.variables._replace(proxy_host=name))
+            headers = nginx_proxy.build_request_headers(matched.scopes, matched.variables)
+        url = f"{scheme}://{name if upstream else self.upstreams.get(name, name)}{path}"
+        return Forward(url, request.method, headers, request.body, upstream, matched)
 
     def _serve_file(
         self, process: Process, place: str, path: str, index: tuple[str, ...]
@@ -413,26 +470,10 @@ class WebServer(Server):
         }
         return answer._replace(headers=tuple(headers.items()))
 
-    def _format_access_log(
-        self, process: Process, request: HttpRequest, answer: HttpResponse
-    ) -> str:
-        """Format a line of the access log."""
-        timestamp = to_datetime(process.now).strftime("%d/%b/%Y:%H:%M:%S +0000")
-        agent = dict(request.headers).get("User-Agent", "-")
-        line = f'{process.peer[0]} - - [{timestamp}] "{request.method} {request.path} HTTP/1.1" '
-        line += f"{answer.status} {len(answer.body)}"
-        return f'{line} "-" "{agent}" "-"' if self.name == "nginx" else line
-
-
-def _inherit(scopes: Scopes, *names: str) -> list[Directive]:
-    """Return the directives with these names from the innermost block that has any."""
-    levels = ([directive for directive in body if directive.name in names] for body in scopes)
-    return next(filter(None, levels), [])
-
 
 def _is_denied(scopes: Scopes, client: str) -> bool:
     """Check whether the first `allow` or `deny` that matches a client's address denies it."""
-    for rule in _inherit(scopes, "allow", "deny"):
+    for rule in inherit(scopes, "allow", "deny"):
         source = rule.words[0]
         is_comparable = source != "unix:" and is_address(client)
         if source == "all" or (
@@ -467,8 +508,3 @@ def _get_listen_ports(body: tuple[Directive, ...]) -> tuple[int, ...]:
 def _list_directives(sites: tuple[ServerBlock, ...]) -> list[Directive]:
     """Return all directives of the servers and their locations."""
     return [inner for site in sites for block in site.body for inner in (block, *block.body)]
-
-
-def _substitute_variables(text: str, values: dict[str, str]) -> str:
-    """Substitute nginx variables in a text."""
-    return re.sub(r"\$\{?(\w+)\}?", lambda at: values.get(at[1], ""), text)

@@ -212,6 +212,9 @@ class PodClients(Component):
         if not source:
             self.send(reply_to, "finished", token, Resolution(name, type_, "TIMEOUT"))
             return
+        if type_ != A_AND_AAAA and not isinstance(token, Requester):
+            # The user's own query for one type goes to DNS, as dig's does.
+            conf = Obj({key: value for key, value in conf.items() if key != "hosts"})
         if ndots:
             others = [one for one in conf.get("options", ()) if not one.startswith("ndots:")]
             conf = Obj({**conf, "options": (f"ndots:{ndots}", *others)})

@@ -14,10 +14,11 @@ from __future__ import annotations
 import base64
 import json
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from kubelab.api.objects import merge_fields
 from kubelab.network import hosts, resolvconf
+from kubelab.network.payloads import HttpResponse
 from kubelab.node.runtime import cpu_meter, images
 from kubelab.node.runtime.cri.api import ContainerConfig, Sandbox
 from kubelab.node.runtime.custom_images.image import CustomImage
@@ -62,6 +63,13 @@ class Deferred:
     """
 
 
+class Relay(Protocol):
+    """What a proxy remembers about a request that it has forwarded."""
+
+    def finish(self, process: Process, response: HttpResponse) -> HttpResponse:
+        """Complete the response that the client gets, once no other server will be tried."""
+
+
 class Forward(NamedTuple):
     """Return this from `request` to forward the request to another server.
 
@@ -74,6 +82,7 @@ class Forward(NamedTuple):
     headers: tuple[tuple[str, str], ...] = ()
     body: str = ""
     upstream: Upstream | None = None
+    relay: Relay | None = None
 
 
 class WorkerPool:
@@ -110,7 +119,7 @@ class Process:
     pools: Mapping[int, WorkerPool] = {}
     # Whether it was already running when its cluster was saved.
     is_resumed = False
-    # The requests that wait for a server of an upstream, with the servers tried so far, by flow.
+    # The requests that wait for another server, with those of an upstream tried so far, by flow.
     forwards: Mapping[int, tuple[Forward, tuple[int, ...]]] = {}
 
     def __init__(

@@ -12,7 +12,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from kubelab.network.kernel import ANY_PORT
-from kubelab.network.payloads import Exchange, HttpRequest
+from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
 from kubelab.node.runtime import cpu, resource_usage
 from kubelab.node.runtime.cri.container import Container
 from kubelab.node.runtime.pod_clients import Requester
@@ -172,21 +172,24 @@ class PortsMixin(Component):
         if request.upstream:
             index = request.upstream.choose(tried)
             url = request.upstream.servers[index].build_url(url)
-            process.forwards = {**process.forwards, flow_id: (request, (*tried, index))}
+            tried = (*tried, index)
+        process.forwards = {**process.forwards, flow_id: (request, tried)}
         self.note(forwarded=url)
         key = f"{FLOW_PREFIX}{flow_id}"
         process.ask(key, "curl", url, request.method, request.headers, request.body)
 
-    def _try_next_server(self, process: Process, flow_id: int, error: str) -> bool:
-        """Send a request that has failed to the next server of its upstream, if there is one."""
-        if flow_id not in process.forwards:
-            return False
-        process.forwards = forwards = dict(process.forwards)
-        request, tried = forwards.pop(flow_id)
-        if error and request.upstream and request.upstream.can_retry(tried, request.method, error):
-            self._forward(process, flow_id, request, tried)
-            return True
-        return False
+    def _finish_forward(self, process: Process, flow_id: int, error: str, reply: object) -> None:
+        """Respond to a forwarded request, unless it has failed and another server can be tried."""
+        if flow_id in process.forwards:
+            process.forwards = forwards = dict(process.forwards)
+            request, tried = forwards.pop(flow_id)
+            upstream = request.upstream
+            if error and upstream and upstream.can_retry(tried, request.method, error):
+                self._forward(process, flow_id, request, tried)
+                return
+            if request.relay and isinstance(reply, HttpResponse):
+                reply = request.relay.finish(process, reply)
+        self.respond(flow_id, reply)
 
     def limit_workers(self, process: Process, port: int, count: int) -> None:
         """Let a port handle at most this many deferred requests at a time."""
@@ -242,7 +245,9 @@ class PortsMixin(Component):
         if key.startswith(FLOW_PREFIX):
             flow_id, process = int(key.removeprefix(FLOW_PREFIX)), container.process
             error = result.error if isinstance(result, Exchange) else ""
-            if not (process and self._try_next_server(process, flow_id, error)):
+            if process:
+                self._finish_forward(process, flow_id, error, reply)
+            else:
                 self.respond(flow_id, reply)
 
     def ask(

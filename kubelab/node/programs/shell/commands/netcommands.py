@@ -9,15 +9,18 @@ Upstream: BusyBox wget, and curl.
 from __future__ import annotations
 
 import base64
+import json
 import posixpath
 import re
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 from urllib.parse import quote_plus, urljoin, urlsplit
 
+from kubelab._compat.corrections import use_correction
 from kubelab.api.command_line import NotSimulated, Syntax
 from kubelab.network.addresses import join_host_port
 from kubelab.network.dns.upstream import ONLY_SITE, PUBLIC_NAME
+from kubelab.network.headers import Headers
 from kubelab.network.payloads import Exchange, Resolution, get_note
 from kubelab.node.programs.shell.commands import benchmarks, clients, dnscommands, getent, ping
 from kubelab.node.programs.shell.commands.nc import finish_nc, nc
@@ -148,6 +151,11 @@ def curl(script: Script, args: list[str]) -> Any:
             return 26
         body = text
     CURL.report_ignored(options, "curl", script.error)
+    if "c" in options or ("b" in options and "=" not in options.get("b")):
+        script.error(
+            "kubelab: curl keeps no cookies here. Read the Set-Cookie header with -i, and send "
+            "the cookie with -b NAME=VALUE."
+        )
     if body and "G" in options:
         url, body = f"{url}{'&' if '?' in url else '?'}{body}", ""
     headers = {}
@@ -177,7 +185,7 @@ def curl(script: Script, args: list[str]) -> Any:
         options.get("resolve"),
         certificate,
     )
-    words = ("curl", output, letters, options.get("w"), url, method)
+    words = ("curl", output, letters, options.get("w"), url, method, json.dumps(more[1:4]))
     return _send_request(script, "curl", url, *words, more=more)
 
 
@@ -302,6 +310,7 @@ def _finish_curl(
     format_: str,
     url: str,
     method: str,
+    sent: str,
 ) -> int | type[WAIT]:
     """Print curl's output: the body, plus any details requested with -v, -I, -i or -w."""
     location = dict(getattr(exchange.payload, "headers", ())).get("Location")
@@ -313,11 +322,9 @@ def _finish_curl(
         with suppress(ValueError):
             target = urljoin(url, location)
             _ = urlsplit(target).port
-            url, method = target, "HEAD" if method == "HEAD" else "GET"
-            words = ("curl", output, f"{letters}L", format_, url, method)
-            return _send_request(
-                script, "curl", url, *words, more=(method, (), "", 0.0, "k" in letters)
-            )
+            more = _build_redirected_request(exchange.status, url, target, method, sent)
+            words = ("curl", output, f"{letters}L", format_, target, more[0], json.dumps(more[1:]))
+            return _send_request(script, "curl", target, *words, more=(*more, "k" in letters))
     loud, code = "s" not in letters or "S" in letters, 0
     host = urlsplit(url).hostname or ""
     port = urlsplit(url).port or (443 if url.startswith("https:") else 80)
@@ -357,6 +364,23 @@ def _finish_curl(
     if format_:
         script.write(_format_write_out(script, format_, exchange, url, code))
     return code
+
+
+def _build_redirected_request(
+    status: int, url: str, target: str, method: str, sent: str
+) -> tuple[str, Headers, str, float]:
+    """Return the method, headers, body and timeout for -L. `sent` has the last three as JSON."""
+    plain_method = "HEAD" if method == "HEAD" else "GET"
+    if not use_correction(since=(0, 11)):
+        return plain_method, (), "", 0.0
+    headers, body, seconds = json.loads(sent)
+    is_same_server = urlsplit(url)[:2] == urlsplit(target)[:2]
+    dropped = [] if is_same_server else ["host", "authorization", "cookie"]
+    if status not in (307, 308):
+        method, body = plain_method, ""
+        dropped.append("content-type")
+    kept = tuple((name, value) for name, value in headers if name.lower() not in dropped)
+    return method, kept, body, seconds
 
 
 def _get_remote_address(exchange: Exchange, host: str) -> str:

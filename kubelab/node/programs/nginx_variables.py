@@ -1,0 +1,84 @@
+"""The variables of an nginx configuration, such as `$host` and `$http_authorization`.
+
+Upstream: ngx_http_variables.c in nginx.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import NamedTuple
+
+from kubelab._compat.corrections import use_correction
+from kubelab.network.headers import get_header, get_host
+from kubelab.network.payloads import HttpRequest
+
+_VARIABLE = re.compile(r"\$\{?(\w+)\}?")
+
+
+class Variables(NamedTuple):
+    """A request, and what nginx knows about its connection."""
+
+    request: HttpRequest
+    client: str
+    address: str
+    port: int
+    hostname: str
+    server_name: str = ""
+    proxy_host: str = ""
+
+    @property
+    def host(self) -> str:
+        named, dialed = get_host(self.request), self.request.host.partition(":")[0]
+        return named if named != dialed and use_correction(since=(0, 11)) else dialed
+
+    @property
+    def path(self) -> str:
+        return self.request.path.partition("?")[0]
+
+    def get_header(self, name: str) -> str:
+        return get_header(self.request.headers, name)
+
+    def substitute(self, text: str) -> str:
+        """Replace the variables in a text. Those that are not simulated are empty."""
+        return _VARIABLE.sub(lambda match: self._get_value(match[1]), text)
+
+    def _get_value(self, name: str) -> str:
+        if name not in _BASIC and not use_correction(since=(0, 11)):
+            return ""
+        name = name.lower()
+        if name.startswith("http_"):
+            return self.get_header(name.removeprefix("http_").replace("_", "-"))
+        return _ALL[name](self) if name in _ALL else ""
+
+
+# Work that was recorded before 0.11.0 had only these.
+_BASIC: dict[str, Callable[[Variables], str]] = {
+    "hostname": lambda one: one.hostname,
+    "host": lambda one: one.host,
+    "uri": lambda one: one.path,
+    "request_uri": lambda one: one.request.path,
+    "args": lambda one: one.request.path.partition("?")[2],
+    "remote_addr": lambda one: one.client,
+    "server_addr": lambda one: one.address,
+    "server_port": lambda one: str(one.port),
+    "request_method": lambda one: one.request.method,
+}
+_ALL: dict[str, Callable[[Variables], str]] = {
+    **_BASIC,
+    "query_string": _BASIC["args"],
+    "is_args": lambda one: "?" if _BASIC["args"](one) else "",
+    "scheme": lambda one: "https" if one.request.tls else "http",
+    "server_name": lambda one: one.server_name,
+    "content_type": lambda one: one.get_header("Content-Type"),
+    "proxy_host": lambda one: one.proxy_host,
+    "proxy_add_x_forwarded_for": lambda one: ", ".join(
+        filter(None, (one.get_header("X-Forwarded-For"), one.client))
+    ),
+}
+
+
+def list_unknown_variables(text: str) -> list[str]:
+    """Return the names of the variables in a text that are not simulated."""
+    names = _VARIABLE.findall(text.lower())
+    return [name for name in names if name not in _ALL and not name.startswith("http_")]

@@ -1,0 +1,3 @@
+title: A backup on localhost
+items:
+- week10b/proxy

@@ -1,0 +1,2 @@
+format: 6
+title: Proxies

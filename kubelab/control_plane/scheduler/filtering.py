@@ -16,7 +16,13 @@ from typing import Any, NamedTuple
 
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.backend.node_memo import UNKNOWN, Column, NodeGroups
-from kubelab.control_plane.scheduler.framework.interface import ERROR, CycleState, Plugin, Status
+from kubelab.control_plane.scheduler.framework.interface import (
+    ERROR,
+    CycleState,
+    Plugin,
+    Status,
+    unschedulable,
+)
 from kubelab.control_plane.scheduler.framework.plugin_errors import (
     PluginError,
     call_plugin,
@@ -251,10 +257,14 @@ def run_filter_block(node: NodeInfo, cycle: CycleState, block: FilterBlock) -> S
 
 
 def _validate_status(status: Any, plugin: Plugin) -> Status:
+    if isinstance(status, str) and status:
+        # Unlike `str(status)`, this also gives the plain text of a string enum's member.
+        status = unschedulable(str.__str__(status))
     if not isinstance(status, Status):
+        returned = "an empty string" if isinstance(status, str) else type(status).__name__
         raise PluginError(
-            f'running "{plugin.name}" filter plugin: filter returned {type(status).__name__}, '
-            "not None or a Status"
+            f'running "{plugin.name}" filter plugin: filter returned {returned}; '
+            "return None to accept the node, or a string with the reason to reject it"
         )
     if status.code == ERROR:
         error = PluginError(f'running "{plugin.name}" filter plugin: {status.message}')

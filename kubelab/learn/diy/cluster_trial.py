@@ -315,6 +315,13 @@ class ClusterTrial(Trial):
     def list_beliefs(self) -> Sequence[Belief]:
         return self.compare_beliefs(self.find_mistake().id)
 
+    def describe_beliefs_moment(self) -> str:
+        mistake = self.find_mistake()
+        if self.broken_at is None or not self.is_own_event(mistake):
+            return ""
+        sentence = self.cluster.tell(mistake)
+        return f"{sentence} The table shows the moment just before that took effect."
+
     def show(self, violation: str) -> object:
         # Imported lazily, because most tests never draw anything.
         from kubelab.learn.diy.belief_view import open_view

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from enum import Enum
+from typing import Any, TypeVar, cast
 
 from kubelab.api import selectors
 from kubelab.api.helpers import podresources, tolerations
 from kubelab.api.objects import Obj, freeze, get, labels_of
 
 Manifest = Mapping[str, Any]
+T = TypeVar("T")
 
 
 def require_object(value: object, kind: str) -> Obj:
@@ -18,6 +20,14 @@ def require_object(value: object, kind: str) -> Obj:
         obj: Obj = freeze(value)
         return obj
     raise TypeError(f"expected a {kind}, got {describe_value(value)}")
+
+
+def unwrap_enum(value: T) -> T:
+    """Return the string or number that an enum member equals, and any other value as it is.
+
+    Such a member passes a host's validation, but it is formatted and serialized differently.
+    """
+    return cast(T, value.value) if isinstance(value, Enum) and value == value.value else value
 
 
 def describe_value(value: object) -> str:

@@ -19,6 +19,8 @@ REPAIR_NOTE = (
 )
 _MARKS = {"passed": "✓", "failed": "✗", "not run": "·"}
 _CELL = 'style="text-align:left;padding:2px 12px 2px 0;vertical-align:top"'
+# Whole objects wrap over many rows, which must not push the hint out of sight.
+_LOG = 'style="white-space:pre-wrap;overflow-wrap:anywhere;max-height:24em;overflow:auto"'
 
 
 class StageResult(NamedTuple):
@@ -63,8 +65,12 @@ class Result:
         self.story: tuple[str, ...] = failure.story if failure else ()
         self.log: tuple[str, ...] = tuple(failure.trial.list_log()) if failure else ()
         self.beliefs: tuple[Belief, ...] = ()
+        self._caption = ""
         if failure and isinstance(failure.error, Violation):
-            self.beliefs = failure.error.beliefs or tuple(failure.trial.list_beliefs())
+            self.beliefs = failure.error.beliefs
+            if not self.beliefs:
+                self.beliefs = tuple(failure.trial.list_beliefs())
+                self._caption = failure.trial.describe_beliefs_moment()
 
     @property
     def cluster(self) -> Cluster | None:
@@ -97,6 +103,11 @@ class Result:
             "The shortest story that shows it:" if self.story else "No steps are needed to show it."
         )
 
+    def _format_log_heading(self) -> str:
+        if len(self.log) <= MAX_LOG_LINES:
+            return "The log:"
+        return f"The end of the log (diy.test(...).log has all {len(self.log):,} lines):"
+
     def _list_table_rows(self) -> list[Sequence[str]]:
         if self._failure is None or not self.beliefs:
             return []
@@ -112,9 +123,10 @@ class Result:
             lines.append(REPAIR_NOTE)
         if rows := self._list_table_rows():
             first, second = (max(len(row[column]) for row in rows) for column in (0, 1))
-            lines += ["", *(f"  {a:{first}}  {b:{second}}  {c}" for a, b, c in rows)]
+            lines += ["", self._caption] if self._caption else [""]
+            lines += [f"  {a:{first}}  {b:{second}}  {c}" for a, b, c in rows]
         if self.log:
-            lines += ["", "The end of the log:", *self.log[-MAX_LOG_LINES:]]
+            lines += ["", self._format_log_heading(), *self.log[-MAX_LOG_LINES:]]
         return "\n".join([*lines, "", f"Hint: {self.hint}"] if self.hint else lines)
 
     def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
@@ -135,12 +147,13 @@ class Result:
         if self._failure and self._failure.is_after_repair:
             parts.append(f"<p>{REPAIR_NOTE}</p>")
         if rows := self._list_table_rows():
+            parts += [f"<p>{escape(self._caption)}</p>"] if self._caption else []
             table = [_format_row(rows[0], "th")]
             table += [_format_row(row, "td", bold=row[1] != row[2]) for row in rows[1:]]
             parts.append(f'<table style="margin-left:0">{"".join(table)}</table>')
         if self.log:
             log = escape("\n".join(self.log[-MAX_LOG_LINES:]))
-            parts.append(f"<p>The end of the log:</p><pre>{log}</pre>")
+            parts.append(f"<p>{self._format_log_heading()}</p><pre {_LOG}>{log}</pre>")
         if self.hint:
             parts.append(f"<p><b>Hint:</b> {escape(self.hint)}</p>")
         return f"<div>{''.join(parts)}</div>"

@@ -96,6 +96,10 @@ class Trial:
         """Explain a failure whose Violation has no beliefs. Only the final story is explained."""
         return ()
 
+    def describe_beliefs_moment(self) -> str:
+        """Say which moment `list_beliefs` describes, if it comes before the violation."""
+        return ""
+
     def list_log(self) -> Sequence[str]:
         """Return the lines that the student's code printed."""
         return ()

@@ -23,6 +23,7 @@ from kubelab.learn.tasks import practice_widget, unrestored
 from kubelab.learn.tasks.transfer import Outcome
 from kubelab.learn.workspace import student
 from kubelab.sim.host import storage
+from kubelab.sim.interface.plurals import join_names
 from kubelab.views.core.widgets.editing import identify_launch
 from kubelab.views.core.widgets.saved_output import Still
 
@@ -329,10 +330,28 @@ def _digest(data: bytes) -> str:
 
 
 def summarize(work: Work) -> str:
-    files = sum(name not in work.left_out for name in work.files)
+    names = [name for name in work.files if name not in work.left_out]
     items = sum(name != student.SEED_ENTRY for name in work.entries)
     progress = f"your progress on {pluralize(items, 'item')}"
-    return f"{pluralize(files, 'file')} and {progress}" if files else progress
+    files = pluralize(len(names), "file")
+    if components := _list_components(names):
+        noun = "component" if len(components) == 1 else "components"
+        files += f" (with your {join_names(components, len(components))} {noun})"
+        # The build labs record no progress, so "0 items" would suggest that they are missing.
+        if not items:
+            return files
+    return f"{files} and {progress}" if names else progress
+
+
+def _list_components(names: Iterable[str]) -> list[str]:
+    """Return the build labs whose classes `diy.save` has written to these files."""
+    saved = {path.stem for path in map(Path, names) if path.match("my-kubernetes/*.py")}
+    if not saved:
+        return []
+    # Imported lazily, because most lessons never need the labs.
+    from kubelab.learn.diy.catalog import LABS
+
+    return [lab.name for lab in LABS if lab.name in saved]
 
 
 def _require_contents(work: Work) -> None:

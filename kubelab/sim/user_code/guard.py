@@ -45,8 +45,9 @@ ENDLESS_LOOP = f"still running after {MAX_LINES:,} lines; check for an endless l
 # A loop that sleeps would take days to reach that limit, so it is stopped at its third sleep.
 MAX_SLEEPS = 2
 SLEEPING_LOOP = "time.sleep does not advance simulated time; return instead of waiting in a loop"
-# The most printed lines that are kept from one call, and the most characters from each line.
-MAX_PRINTED_LINES, MAX_LINE_LENGTH = 50, 500
+# How much of one call's output is kept. It is enough for a whole object, even from `pprint`.
+MAX_PRINTED_LINES, MAX_PRINTED_CHARACTERS = 1000, 50_000
+MAX_PROBLEM_LENGTH = 500
 # After an endless loop, calls fail immediately for this long. The delay doubles each time.
 FIRST_PAUSE_SECONDS, MAX_PAUSE_SECONDS = 10.0, 300.0
 
@@ -164,7 +165,7 @@ def _run_code(
     except NeverReturns as error:
         raise Mistake(program, counter.problem, locate_error(error)) from None
     except (Exception, SystemExit) as error:
-        problem = describe_exception(error, instance)[:MAX_LINE_LENGTH]
+        problem = describe_exception(error, instance)[:MAX_PROBLEM_LENGTH]
         raise Mistake(program, problem, locate_error(error), error) from None
     finally:
         random.setstate(random_state)
@@ -283,8 +284,7 @@ class Guard:
             _host.reset(token)
             if self.isolates:
                 sys.stdout = stdout
-                lines = output.getvalue().splitlines()[:MAX_PRINTED_LINES]
-                self.printed += tuple(line[:MAX_LINE_LENGTH] for line in lines)
+                self.printed += _split_output(output.getvalue())
 
     def _locate_method(self, name: object) -> Location | None:
         code = getattr(getattr(self.program, str(name), None), "__code__", None)
@@ -307,6 +307,18 @@ class Guard:
                 )
                 location = locate_attribute(self.program, name, method)
                 raise Mistake(self.program, problem, location)
+
+
+def _split_output(text: str) -> tuple[str, ...]:
+    """Return the lines that a call printed, followed by a note if they had to be cut."""
+    kept = "".join(text[:MAX_PRINTED_CHARACTERS].splitlines(keepends=True)[:MAX_PRINTED_LINES])
+    lines = kept.splitlines()
+    if kept != text:
+        lines.append(
+            f"… (the output is cut here, because the log keeps {MAX_PRINTED_LINES:,} lines or "
+            f"{MAX_PRINTED_CHARACTERS:,} characters of each call)"
+        )
+    return tuple(lines)
 
 
 def _is_simulation_state(value: object) -> bool:

@@ -282,3 +282,27 @@ def test_plugin_without_methods_or_with_a_builtin_name_is_rejected() -> None:
         load_settings(None).add_plugin(type("Empty", (Plugin,), {"name": "Empty"}))
     with pytest.raises(ValueError, match="a name that no built-in plugin uses"):
         load_settings(None).add_plugin(type("Mine", (Favourite,), {"name": "NodeName"}))
+
+
+def test_a_filter_gives_its_reason_as_a_string() -> None:
+    class OnlyGreen:
+        def filter(self, cycle: CycleState, node: NodeInfo) -> str | None:
+            return None if node.name == "green" else "node(s) were not green"
+
+    found = scene(OnlyGreen)
+    assert found.message("p").startswith("0/2 nodes are available: 2 node(s) were not green.")
+    found.put(node("green"))
+    found.run(11)
+    assert found.node_of("p") == "green"
+
+
+@pytest.mark.parametrize("verdict", [True, False, ""])
+def test_a_filter_without_a_reason_is_told_what_to_return(verdict: object) -> None:
+    class Terse(Plugin):
+        name = "Terse"
+
+        def filter(self, cycle: CycleState, node: NodeInfo) -> object:
+            return verdict
+
+    with pytest.warns(PluginWarning):
+        assert "or a string with the reason" in scene(Terse).message("p")

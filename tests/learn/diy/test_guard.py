@@ -1,6 +1,7 @@
 """Mistakes in a student's code give a message with the line, and the cluster keeps running."""
 
 import random
+import re
 import sys
 
 import pytest
@@ -9,7 +10,8 @@ from kubelab import Cluster, diy
 from kubelab.sim import fork
 from kubelab.sim.user_code.guard import Guard
 from kubelab.sim.user_code.mistakes import Mistake
-from tests.learn.diy.sweep import define
+from tests.learn.diy.sweep import define, mutate
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -107,6 +109,63 @@ def test_print_goes_to_the_log(booted, capsys):
     c.settle()
     assert capsys.readouterr() == ("", "")
     assert diy.logs(c).endswith("scheduler: <b> 2\n") and not diy.logs(c, "Other")
+
+
+@pytest.mark.parametrize("call", ["print(obj)", "pprint(obj)", "print(json.dumps(obj, indent=4))"])
+def test_a_printed_object_is_whole(booted, call, capsys):
+    c = booted.fork()
+    c.kubectl("create deployment web --image=nginx")
+    c.settle()
+    program = define(
+        f"import json\nfrom pprint import pprint\nclass Printer:\n    def show(self, obj): {call}"
+    )
+    for obj in [*c.list("Pod"), *c.list("Node"), *c.list("ReplicaSet")]:
+        guard = Guard(program)
+        guard.call(None, "show", obj)
+        program().show(obj)
+        assert list(guard.printed) == capsys.readouterr().out.splitlines()
+
+
+@pytest.mark.parametrize("text", ["x", "x\n"])
+def test_long_output_says_where_it_is_cut(text):
+    result = diy.test(define_scheduler(f"print({text!r} * 10**6)\nraise ValueError"))
+    assert "the output is cut here" in str(result) and len("".join(result.log)) < 60_000
+    assert (".log has all 1,001 lines" in str(result)) == (text != "x")
+
+
+def test_a_table_from_before_the_violation_says_so():
+    result = diy.test(mutate("replicaset", ("range(missing)", "range(missing + (missing > 0))")))
+    for report in (str(result), result._repr_html_()):
+        assert re.search(r"creates \d pods? .*just before that took effect", report), report
+    # The starter misses its goal, so its table shows the end of the story.
+    assert "took effect" not in str(diy.test(diy.get_lab("replicaset").starter))
+
+
+ENUM_WORDS = {
+    "dns": "NOERROR NXDOMAIN A CNAME",
+    "kubelet": "Pending Running Succeeded Failed",
+    "proxy": "DNAT REJECT TCP UDP SCTP",
+    "apiserver": "ADDED MODIFIED DELETED",
+    "raft": "follower candidate leader request_vote vote_result append_entries append_result",
+}
+
+
+@pytest.mark.parametrize("lab", mark_others(ENUM_WORDS, "sweep", keep=2))
+def test_a_solution_can_use_string_enums(lab):
+    words = ENUM_WORDS[lab].split()
+    source = re.sub(f'"({"|".join(words)})"', r"Word.\1", diy.get_lab(lab).solution_source)
+    source = source.replace('port["protocol"]', 'Word(port["protocol"])')
+    members = "".join(f"    {word} = {word!r}\n" for word in words)
+    program = define(f"import enum\nclass Word(str, enum.Enum):\n{members}{source}")
+    diy.test(program, runs=1).assert_passed()
+    c = Cluster(nodes=1, etcd=3)
+    c.settle()
+    c.replace(lab, program)
+    c.run(5)
+    c.kubectl("run web --image=nginx --port=80 --expose")
+    c.run(10)
+    assert c.curl("web", "http://web").status == 200
+    assert not [event.detail for event in c.trace if "Word." in str(event.detail)]
 
 
 def test_a_report_escapes_the_students_text():

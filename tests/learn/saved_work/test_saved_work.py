@@ -282,3 +282,9 @@ def test_the_last_hint_says_what_the_solution_costs():
     for _ in task.sitting.item.hints:
         task.hint()
     assert "earns no points" in task.hint().plain()
+
+
+def test_the_confirmation_names_the_saved_components():
+    write({f"my-kubernetes/{name}.py": "# Mine" for name in ("dns", "helpers", "scheduler")})
+    text = learn.save_work("work.zip").plain()
+    assert "3 files (with your scheduler and dns components) to " in text

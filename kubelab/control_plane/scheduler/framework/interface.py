@@ -207,7 +207,7 @@ class Plugin:
     Subclasses implement extension points by defining the methods listed in POINTS:
 
     - `pre_filter(cycle)` returns None, SKIP, a Status, or a tuple of the only nodes to consider.
-    - `filter(cycle, node)` returns None or a Status.
+    - `filter(cycle, node)` returns None, or the reason for a rejection as a string or a Status.
     - `pre_score(cycle, nodes)` prepares for scoring.
     - `score(cycle, node)` returns an integer.
     - `normalize(cycle, nodes, scores)` scales the scores to the range 0 to 100.

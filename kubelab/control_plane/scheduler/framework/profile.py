@@ -130,9 +130,14 @@ class Profile:
             names = self.listeners[event] = tuple(
                 name
                 for name, plugin in self.plugins.items()
-                if any(item in plugin.events for item in wanted)
+                if any(item in plugin.events for item in wanted) or _hears_all_events(plugin)
             )
         return names
+
+
+def _hears_all_events(plugin: Plugin) -> bool:
+    """Check for a user's filter that lists no events. As in kube-scheduler, any event may help."""
+    return not plugin.built_in and not plugin.events and hasattr(plugin, "filter")
 
 
 def _select_args(kind: type[Plugin], args: Obj) -> tuple[Obj, ...]:

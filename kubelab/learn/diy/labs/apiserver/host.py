@@ -39,6 +39,7 @@ from kubelab.learn.diy.embedding import EmbeddingHost, is_defined
 from kubelab.learn.diy.hosting import Program
 from kubelab.learn.diy.labs.apiserver import audit
 from kubelab.learn.diy.labs.apiserver.audit import Operation, StoreCall
+from kubelab.learn.diy.objects import unwrap_enum
 from kubelab.sim.kernel import SECOND, VERB, Component, World, format_timestamp
 from kubelab.sim.user_code.mistakes import Mistake
 
@@ -229,7 +230,7 @@ def parse_answer(operation: Operation, answer: Any) -> tuple[int, list[Obj]]:
             f"must return a pair of a status code ({' or '.join(map(str, codes))}) and a body, "
             f"got {answer!r:.100}"
         )
-    code, body = answer
+    code, body = unwrap_enum(answer[0]), answer[1]
     if code >= 400:
         return code, []
     if operation.method == "list" and not isinstance(body, list):
@@ -252,7 +253,7 @@ def parse_answer(operation: Operation, answer: Any) -> tuple[int, list[Obj]]:
 def parse_event_type(answer: object) -> object:
     if answer not in EVENT_TYPES:
         raise TypeError(f"must return ADDED, MODIFIED, DELETED or None, got {answer!r:.100}")
-    return answer
+    return unwrap_enum(answer)
 
 
 def get_version(obj: Obj) -> int:

@@ -16,6 +16,7 @@ from kubelab.learn.diy.embedding import EmbeddingHost
 from kubelab.learn.diy.hosting import Program
 from kubelab.learn.diy.labs.dns import hints
 from kubelab.learn.diy.labs.services import group_slices
+from kubelab.learn.diy.objects import unwrap_enum
 from kubelab.network.dns import records
 from kubelab.network.dns.names import KubernetesPluginOptions, PluginReply, find_zone, to_fqdn
 from kubelab.network.dns.server import CoreDNS
@@ -62,7 +63,7 @@ class DNSServer(Program):
 
 def parse_record(record: Any) -> tuple[str, str]:
     if isinstance(record, dict) and isinstance(data := record.get("data"), str):
-        type_ = record.get("type")
+        type_ = unwrap_enum(record.get("type"))
         if type_ == "CNAME" and HOST_NAME.fullmatch(to_fqdn(data)):
             return type_, to_fqdn(data)
         try:
@@ -83,7 +84,7 @@ def parse_answer(answer: Any) -> tuple[str, list[tuple[str, str]]]:
         raise TypeError(
             f'must return "NOERROR" or "NXDOMAIN" and a list of records, got {answer!r:.100}'
         )
-    return answer[0], list(dict.fromkeys(map(parse_record, answer[1])))
+    return unwrap_enum(answer[0]), list(dict.fromkeys(map(parse_record, answer[1])))
 
 
 def describe_reply(reply: PluginReply) -> str:

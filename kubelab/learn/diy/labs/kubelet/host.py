@@ -13,7 +13,7 @@ from typing import NamedTuple
 from kubelab.api.helpers.podstatus import TERMINAL_PHASES
 from kubelab.api.objects import Obj, freeze, name_of, with_
 from kubelab.learn.diy.hosting import FAILED, Host, Program
-from kubelab.learn.diy.objects import Manifest, describe_value
+from kubelab.learn.diy.objects import Manifest, describe_value, unwrap_enum
 from kubelab.node.kubelet import kubelet as built_in
 from kubelab.node.kubelet.pod import container_actions
 from kubelab.node.kubelet.pod.pod_worker import PodWorker
@@ -230,7 +230,7 @@ class HostedWorker(PodWorker):
         for name in ready:
             if name not in names:
                 raise ValueError(f"must list container names in ready, got {describe_value(name)}")
-        return Verdict(phase, tuple(name for name in names if name in ready))
+        return Verdict(unwrap_enum(phase), tuple(name for name in names if name in ready))
 
     def mark_started(self, name: str) -> None:
         super().mark_started(name)

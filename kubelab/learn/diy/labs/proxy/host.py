@@ -18,6 +18,7 @@ from kubelab.learn.diy.embedding import EmbeddingHost
 from kubelab.learn.diy.hosting import Program
 from kubelab.learn.diy.labs.proxy import hints
 from kubelab.learn.diy.labs.services import group_slices
+from kubelab.learn.diy.objects import unwrap_enum
 from kubelab.network.addresses import to_host_cidr
 from kubelab.network.kernel import Kernel
 from kubelab.network.nat import Rule, Rules
@@ -93,7 +94,8 @@ def parse_rule(rule: Any) -> NatRule:
             "a rule must be a dict with address, protocol, port and action, and for DNAT also to "
             f"and optionally probability, got {rule!r:.150}"
         )
-    protocol, port, probability = rule["protocol"], rule["port"], rule.get("probability", 1)
+    protocol = unwrap_enum(rule["protocol"])
+    port, probability = rule["port"], rule.get("probability", 1)
     if protocol not in PROTOCOLS:
         raise ValueError(f"protocol must be one of {', '.join(PROTOCOLS)}, got {protocol!r}")
     if type(port) is not int or not 0 < port < 65536:

@@ -27,6 +27,7 @@ from kubelab.learn.diy.embedding import EmbeddingHost
 from kubelab.learn.diy.hosting import Program
 from kubelab.learn.diy.labs.raft import audit, hints
 from kubelab.learn.diy.labs.raft.audit import CONFLICTS, ELECTION, LOG, TERMS
+from kubelab.learn.diy.objects import unwrap_enum
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.tree import Obj, freeze
 from kubelab.sim.user_code.guard import get_host
@@ -351,7 +352,8 @@ class RaftAdapter(builtin.Raft):
         elif (self.role, self.term) != (CANDIDATE, student.term):
             self.votes = {self.name: True}
         previous_term, previous_vote = self.term, self.vote
-        self.term, self.role, self.vote = student.term, student.role, student.voted_for or ""
+        self.term, self.vote = student.term, student.voted_for or ""
+        self.role = unwrap_enum(student.role)
         if (self.term, self.vote) != (previous_term, previous_vote):
             self.member.audit_vote(previous_term, previous_vote)
         other_leader = "" if student.leader == self.name else student.leader or ""
@@ -402,7 +404,7 @@ class RaftAdapter(builtin.Raft):
             )
             self.member.fail_method(self.guard, method, text)
         for peer, message in outbox:
-            kind, entries = message["type"], message.get("entries", ())
+            kind, entries = unwrap_enum(message["type"]), message.get("entries", ())
             if kind == kinds.APPEND and not entries:
                 kind = kinds.HEARTBEAT
             elif kind == kinds.APPEND_RESULT and is_heartbeat:

@@ -180,11 +180,13 @@ def opens_on_answer(view: View) -> bool:
 
 
 def opens_midway(view: View) -> bool:
-    """Check whether an output opens after its cell has waited while components acted."""
+    """Check whether an output opens on an unfinished story, for which its cell has waited."""
     cluster, player = view.cluster, view.player
     if player.has_moved or view.position.is_stepping or view.by != BY_CHAPTER or view.is_preview:
         return False
     if not (view.is_present and can_start_over(view)) or get_journal(cluster).has_running_clock:
+        return False
+    if search.has_ended(cluster):
         return False
     stories = list_stories_since_change(cluster, len(cluster.trace))
     has_steps = any(one.end >= stories[0].start for one in list_steps(view).chapters)

@@ -116,8 +116,8 @@ def write_reason(group: Group) -> str:
     preface, addendum = _fill(row.preface, group), _fill(row.addendum, group)
     reasons = [explain_access(one.values["access"]) for one in group if "access" in one.values]
     access = reasons[0] if len(set(reasons)) == 1 else ""
-    origins = {one.values["origin"] for one in group if "origin" in one.values}
-    origin = origins.pop() if len(origins) == 1 else ""
+    origins = [one.values["origin"] for one in group if "origin" in one.values]
+    origin = origins[0] if len(set(origins)) == 1 else ""
     reason = _write_shared_reason(_merge_pods(group))
     return join_sentences([preface, reason, access, origin, addendum])
 

@@ -21,6 +21,7 @@ import tempfile
 import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
+from datetime import datetime
 from typing import TYPE_CHECKING, TypeVar
 from urllib.parse import unquote, urlsplit
 
@@ -106,6 +107,11 @@ def create_tls_context(bundle: bytes) -> ssl.SSLContext:
     if not trust.cert_store_stats()["x509"]:
         raise ConfigError("unable to load root certificates: unable to parse bytes as PEM block")
     return trust
+
+
+def read_local_time() -> datetime:
+    """Return this computer's time, with which kubectl logs its requests over a real network."""
+    return datetime.now().astimezone()
 
 
 class UntrustedServerError(OSError):

@@ -21,7 +21,7 @@ from kubelab.api.objects import EMPTY, Obj, freeze
 from kubelab.api.rest import Response
 from kubelab.tools.kubeconfig import access, loader, writer
 from kubelab.tools.kubeconfig.loader import ConfigError, Kubeconfig
-from kubelab.tools.kubeconfig.transport import Transport
+from kubelab.tools.kubeconfig.transport import Transport, read_local_time
 from kubelab.tools.kubectl import commands, options, remote_streams
 from kubelab.tools.kubectl.flags import parse_flag_definitions
 
@@ -89,7 +89,7 @@ class RemoteClient:
     @property
     def local_time(self) -> datetime:
         """This computer's time, for kubectl's own log. Reading it sends no request."""
-        return datetime.now().astimezone()
+        return read_local_time()
 
     def request(self, method: str, path: str, body: Any = None, headers: Any = None) -> Response:
         """Send a request and return the response. Raises OSError if the server is unreachable."""

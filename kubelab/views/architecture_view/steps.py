@@ -262,11 +262,12 @@ def get_api_stages(trace: Trace, event: Event, messages: list[Event]) -> tuple[s
         return _find_original_message(trace, messages[-1]).actor, {"watch cache": "used"}
     if not is_error_response(event) and not any(one.verb == "request" for one in messages):
         return "", {}
-    server, passed = "", set()
+    server, passed, refused_in = "", set(), ""
     for cause in iter_causes(trace, event):
         if get_role(cause.target) != "apiserver":
             continue
         server = server or cause.target
+        refused_in = refused_in or cause.detail.get("refused_in", "")
         passed |= set(cause.detail.get("stages", ()))
         if cause.verb == "request":
             # A successful read records no stages, but only who was allowed to make it.
@@ -274,8 +275,8 @@ def get_api_stages(trace: Trace, event: Event, messages: list[Event]) -> tuple[s
                 passed |= {Stage.AUTHENTICATION, Stage.AUTHORIZATION}
             break
     stages = {label: "passed" for stage, label in BAR_LABELS.items() if stage in passed}
-    if failed := BAR_LABELS.get(event.detail.get("refused_in", "")):
-        stages[failed] = "failed"
+    if "code" in event.detail and refused_in in BAR_LABELS:
+        stages[BAR_LABELS[refused_in]] = "failed"
     return server, dict(sorted(stages.items()))
 
 

@@ -76,8 +76,6 @@ class PendingRequest:
         "write",
     )
 
-    gates = compared = ()
-
     def __init__(
         self, token: int, client: str, call_id: int, request: Request, route: Route
     ) -> None:

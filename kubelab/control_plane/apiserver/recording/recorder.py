@@ -25,9 +25,11 @@ from kubelab.sim.records.passages import (
     ADDED,
     CHANGED,
     DECODER,
+    DEFAULT,
     DROPPED,
     IMPERSONATION,
     PASSAGES_KEY,
+    REGISTRY,
     SCHEMA,
     SERVER,
     Actor,
@@ -53,8 +55,17 @@ _redact_cached = memoize_by_identity(redact)
 
 def note_stages(server: APIServer, pending: PendingRequest) -> None:
     """Note the stages that a request has passed. Unlike a full record, every write gets this."""
-    stages = {step[0]: None for step in pending.progress.steps if step[0] != Stage.DECODING}
-    server.note(stages=intern_array(*ACCESS_STAGES, *stages))
+    stages: dict[str, None] = {}
+    # A released notebook chooses an event by `gates`, which names validation and the plugins.
+    gates = {Stage.AUTHORIZATION: None}
+    for stage, actor, _ in pending.progress.steps:
+        if stage != Stage.DECODING:
+            stages[stage] = None
+        if stage == Stage.VALIDATION and actor != REGISTRY:
+            gates[stage] = None
+        elif stage in (Stage.MUTATING, Stage.VALIDATING) and actor.part not in ("", DEFAULT.part):
+            gates[actor.part] = None
+    server.note(stages=intern_array(*ACCESS_STAGES, *stages), gates=intern_array(*gates))
 
 
 def record_immediate_response(
@@ -69,8 +80,8 @@ def record_immediate_response(
     passed = ACCESS_STAGES[: (*ACCESS_STAGES, Stage.DECODING).index(stage)]
     # Authentication itself only ever answers 401.
     actor = IMPERSONATION if not passed and response.status != 401 else SERVER
-    # A failing health check is an answer, and has no Status.
-    is_refused = not response.ok and isinstance(response.body, dict)
+    # A failing health check is an answer, and no refusal.
+    is_refused = not response.ok and (response.status < 500 or stage != Stage.DECODING)
     if is_refused:
         server.note(stages=intern_array(*passed), refused_in=stage, refuser=intern_array(*actor))
     is_wanted = is_own_request(client, request.user) or response.status in REFUSAL_CODES

@@ -26,6 +26,7 @@ from kubelab.api.rest import Response
 from kubelab.control_plane.apiserver import server
 from kubelab.control_plane.apiserver.handlers import decoding, get_list_watch, versioning
 from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite, PendingRequest
+from kubelab.control_plane.apiserver.recording import recorder
 from kubelab.control_plane.apiserver.registry import deletion, service_allocator, strategy
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.apiserver.storage.watch_cache import (
@@ -41,6 +42,7 @@ from kubelab.learn.diy.labs.apiserver import audit
 from kubelab.learn.diy.labs.apiserver.audit import Operation, StoreCall
 from kubelab.learn.diy.objects import unwrap_enum
 from kubelab.sim.kernel import SECOND, VERB, Component, World, format_timestamp
+from kubelab.sim.records.passages import Stage
 from kubelab.sim.user_code.mistakes import Mistake
 
 # The most calls to the store in one request, and the most attempts at one request.
@@ -275,6 +277,11 @@ class ListedRecords:
 class APIServerHost(EmbeddingHost, server.APIServer):
     """An API server whose storage layer is a student's `APIServer`."""
 
+    @property
+    def records_requests(self) -> bool:
+        """A record could not say what the student's class does with an object."""
+        return False
+
     def use_program(self, program: type) -> None:
         self.program, self.guard, self.reported = program, self.create_guard(program), ()
         # The requests that the student's class is handling, and their attempts so far, by token.
@@ -330,7 +337,9 @@ class APIServerHost(EmbeddingHost, server.APIServer):
         write = operation.write
         if write is None or not etcd_keys.is_heartbeat(route.kind.kind, pending.current, write):
             self.promote()
-        self.note(gates=pending.gates, compared=pending.compared, stores=operation.key)
+        recorder.note_stages(self, pending)
+        self.note(stores=operation.key)
+        pending.progress.enter(Stage.STORAGE)
         self._start_operation(pending, operation)
         return None
 

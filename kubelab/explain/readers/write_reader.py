@@ -200,6 +200,9 @@ def _list_transitions(write: Write) -> list[Transition]:
         return [transitions.read_update(old, new)]
     results = list(_iter_known_transitions(write))
     if not results and old and new and get_author(write.event).startswith(OWN_CONTROLLERS):
+        # A ReplicaSet's status only counts its pods, whose own steps it would crowd out.
+        if kind == "ReplicaSet" and old.get("status") != new.get("status"):
+            return []
         return [transitions.read_update(old, new)]
     return results
 

@@ -273,7 +273,8 @@ class Peer(PendingCalls):
 
     def _note_majority(self, committed: tuple[LogEntry, ...]) -> None:
         """Record how many members the leader has counted, if it commits a write of the user."""
-        if index := self._note_user_entry(committed):
+        # A Raft class from the build labs keeps its followers' progress to itself.
+        if self.raft.progress and (index := self._note_user_entry(committed)):
             raft = self.raft
             matches = [raft.progress[name].match for name in raft.voters if name != self.name]
             stored_by = 1 + sum(match >= index for match in matches)

@@ -16,6 +16,8 @@ Before 0.11.0, `kubectl delete -A` implied `--all`, and a program's lookup of on
 skipped /etc/hosts. nginx ignored `resolve`, the Host header and most variables, and `proxy_pass`
 and `curl -L` dropped all headers. uvicorn crashed, and Redis kept a list after its last pop.
 
+Before 0.11.0, a load's lookup that went to a dead DNS pod could fail all of its requests.
+
 A record does not tell which release ran a command: new attempts and links have the same version as
 0.6.0's, and an attempt can be continued after an upgrade. New work therefore gets this replay too.
 That is why `getent`, which 0.6.0 lacked, stays on: without it, a check that a name does not resolve

@@ -61,7 +61,7 @@ def _describe(events: Sequence[Event]) -> Caption:
     event = events[-1]
     member, entry = event.target, f"entry {event.detail['user_entry']}"
     if classify(event) == APPEND:
-        title = f"The leader, {member}, appends your write to its log as {entry}"
+        title = f"{member} is the leader, and appends your write to its log as {entry}"
         return Caption(title, "The entry takes effect only when a majority has stored it.")
     if classify(event) == COPY:
         followers = join_names([one.target for one in events], len(events))
@@ -69,7 +69,7 @@ def _describe(events: Sequence[Event]) -> Caption:
         return Caption(title, "A follower stores the entry first, and then acknowledges it.")
     stored_by, voters = event.detail["stored_by"], event.detail["voter_count"]
     return Caption(
-        f"A majority has {entry}, so {member} commits it",
+        f"{member} commits {entry}, which a majority now has",
         f"With {event.actor}'s acknowledgment, the leader counts {stored_by} of {voters} members, "
         "including itself.",
     )

@@ -44,7 +44,7 @@ def test_a_write_is_appended_copied_committed_and_answered(members, down):
     for _ in range(2):
         labels, texts, arrows, outputs = walk(page)
         assert labels == ("Your write", "Copied", "Majority", "Committed")
-        assert f"The leader, {leader}, appends" in texts[0]
+        assert f"{leader} is the leader, and appends" in texts[0]
         assert arrows[1] == {(leader, name) for name in followers}
         assert f"{members // 2 + 1} of {members} members" in texts[2]
         assert arrows[3] == {(leader, "you/etcd")}

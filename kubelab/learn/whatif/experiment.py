@@ -15,6 +15,7 @@ from copy import copy
 from dataclasses import replace
 
 from kubelab import views
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption
 from kubelab.explain.chapters.chapter import ENDING, REPEAT, STATE, STEP, Chapter
 from kubelab.explain.records.actions import has_actions, has_changes
@@ -170,6 +171,7 @@ class QuestionExperiment:
         self.end: int | None = None
         self.decided_ns = 0
         self.has_given_verdict = False
+        self._verdict_event = 0
         self.results: list[CommandResult] = []
         # The evidence and its time. Until the verdict, they are those of the fork that decided.
         self.evidence: list[Evidence] = []
@@ -189,6 +191,13 @@ class QuestionExperiment:
         if self.has_given_verdict or len(self.answer) != 1:
             return False
         return not get_journal(view.cluster).has_changes(self.end or self.start)
+
+    def find_last_event(self, cluster: ClusterLike) -> int:
+        size = len(cluster.trace)
+        if not self._executed or get_journal(cluster).has_changes(self.end or self.start):
+            return size
+        has_gone_on = self.has_given_verdict and size > self._verdict_event
+        return size if has_gone_on else min(size, self._executed.end.events)
 
     def hides_output(self, view: View) -> bool:
         if not self._executed or get_journal(view.cluster).last_command != self.commands:
@@ -335,13 +344,16 @@ class QuestionExperiment:
                 return {}
             remedy = "Press Undo" if journal.done else "Open it again"
             return {"no_verdict": f"{CHANGED_NOTE} {remedy} to get it back."}
+        if self.has_given_verdict and self._shows_later_request(view):
+            # A verdict about a refusal must not stand below a read that has succeeded.
+            return {"suggestion": self.item.suggestion}
         if not self.decided_ns or not self._is_at_ending(view):
             return {}
         if len(self.answer) != 1:
             return {"no_verdict": UNDECIDED_NOTE}
         if not self.has_given_verdict:
             self._collect_evidence(view)
-            self.has_given_verdict = True
+            self.has_given_verdict, self._verdict_event = True, len(view.cluster.trace)
         options = self.item.lettered
         age_ns = get_time_ns(view.cluster.trace, view.cursor) - self.evidence_ns
         return {
@@ -351,6 +363,11 @@ class QuestionExperiment:
             "because": self._explain(),
             "suggestion": self.item.suggestion,
         }
+
+    def _shows_later_request(self, view: View) -> bool:
+        if not (view.kind.has_one_request and self._executed):
+            return False
+        return bool(view.stops.next(self._executed.end.events))
 
     def _explain(self) -> str:
         item = self.item

@@ -19,6 +19,7 @@ from kubelab.explain.records.passages import Passage, list_requests, read_passag
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.passages import SCHEMA, Stage, is_own_request
 from kubelab.views.api_server_view.marks import SENDER, list_marks
+from kubelab.views.core.desk import get_desk
 
 MUTATOR_KINDS = ("LimitRange", "MutatingWebhookConfiguration", "MutatingAdmissionPolicyBinding")
 # Only this many of the user's requests are read, and as many of the components'.
@@ -45,8 +46,10 @@ def choose_request(cluster: ClusterLike, target: Target | None) -> Choice | None
     if history.followed:
         return None
     floor = max(history.hidden_until, history.setup_end, history.created_at)
-    starts = [trace[one - 1] for one in list_requests(cluster, len(trace), floor)]
-    if unrecorded := _find_unrecorded(cluster, starts, floor, target):
+    experiment = get_desk(cluster).experiment
+    size = experiment.find_last_event(cluster) if experiment and not target else len(trace)
+    starts = [trace[one - 1] for one in list_requests(cluster, size, floor)]
+    if unrecorded := _find_unrecorded(cluster, starts, floor, size, target):
         return unrecorded
     if history.hides_causes:
         # Why a controller's or an app's request fails is what the learner has to find out.
@@ -62,10 +65,10 @@ def _name_attempt(event: Event) -> str:
 
 
 def _find_unrecorded(
-    cluster: ClusterLike, starts: Sequence[Event], floor: int, target: Target | None
+    cluster: ClusterLike, starts: Sequence[Event], floor: int, size: int, target: Target | None
 ) -> Choice | None:
     """Return the user's last request if no server has a record of it."""
-    index, size = index_of(cluster, "user requests", _name_attempt), len(cluster.trace)
+    index = index_of(cluster, "user requests", _name_attempt)
     sent = index.find_last("sent", size)
     if sent <= floor or any(one.id > sent and one.actor == "you" for one in starts):
         return None

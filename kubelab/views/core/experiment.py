@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, Protocol
 
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj
 from kubelab.explain.health.summary import summarize
 from kubelab.explain.sentences import to_upper
@@ -40,6 +41,9 @@ class Experiment(Protocol):
 
     def awaits_verdict(self, view: View) -> bool:
         """Check whether a verdict is still to come."""
+
+    def find_last_event(self, cluster: ClusterLike) -> int:
+        """Return the last event to tell, which leaves out the looks that precede the verdict."""
 
     def hides_output(self, view: View) -> bool:
         """Check whether the command line would give away a stage that is still to come."""

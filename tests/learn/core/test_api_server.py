@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab import learn
-from tests.learn.core.lesson import run_cell
+from tests.learn.core.lesson import iter_steps, run_cell
 from tests.learn.core.playing import (
     assert_in_order,
     follow_suggestion,
@@ -11,7 +11,7 @@ from tests.learn.core.playing import (
     read_output,
     type_command,
 )
-from tests.learn.whatif.plays import group_by_lesson, take_page
+from tests.learn.whatif.plays import group_by_lesson, play, take_page
 from tests.support.page import Page
 
 pytestmark = [pytest.mark.slow, group_by_lesson("api-server")]
@@ -44,6 +44,17 @@ def test_a_forbidden_request_ends_at_authorization():
     assert "403 Forbidden" in page.live.view.picture().svg()
     assert "3/3" in follow_suggestion(page)
     assert "ann-views" in press_end(page)
+    assert list(page.head["experiment"]) == ["suggestion"]
+
+
+@pytest.mark.parametrize("look", ["kubectl get pods", "kubectl get pods --as=bob"])
+def test_a_look_before_the_verdict_leaves_the_questions_request_in_place(look):
+    page, headlines = run_cell("api-server/forbidden"), []
+    for head in iter_steps(page):
+        headlines.append(head["sentence"]["text"])
+        if "answer" not in head["experiment"]:
+            assert type_command(page, look).splitlines()[-1][:40] in page.head["console"]["output"]
+    assert headlines == play("api-server/forbidden").headlines
 
 
 def test_validation_refuses_a_wrong_selector_but_not_a_missing_image():
@@ -86,7 +97,7 @@ def test_any_api_server_can_take_over():
 def test_apps_outlive_the_api_server():
     page, headlines = take_page("api-server/off")
     assert_in_order(headlines, "lose their leader Leases", "All requests to web succeed")
-    assert "failed" in follow_suggestion(page)
+    assert "was refused" in follow_suggestion(page)
 
 
 def test_the_task_is_solved_by_making_room_in_the_quota():

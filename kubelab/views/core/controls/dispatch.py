@@ -221,7 +221,7 @@ def run_control(
 
     def is_look() -> bool:
         if view.kind.has_one_request:
-            return False
+            return _keeps_request(view)
         return journal.was_look and not (control.seconds or control.then)
 
     lacks_player = has_player is False
@@ -299,7 +299,7 @@ def type_input(
     def has_paused() -> bool:
         return bool(journal.input_start.ns > before_ns)
 
-    with player.looking(lambda: journal.was_look and not has_paused()):
+    with player.looking(lambda: (journal.was_look and not has_paused()) or _keeps_request(view)):
         journal.type(
             kind, text, in_notebook=in_notebook, stops_clock=bool(note), pauses_after=pauses_after
         )
@@ -309,6 +309,9 @@ def type_input(
         view.alert = "" if journal.current_cluster is view.cluster else OTHER_CLUSTER
         return False
     start = journal.input_start.events
+    if _keeps_request(view):
+        journal.screen += note
+        return True
     if view.kind.has_one_request and not view.pinned:
         _show_request(view, start, has_player=has_player)
         return False
@@ -339,6 +342,12 @@ def type_input(
         journal.screen += note
         return True
     return is_ahead or has_reason
+
+
+def _keeps_request(view: View) -> bool:
+    """Check whether a question's request stays in the picture, as it does until the verdict."""
+    experiment = view.desk.experiment
+    return bool(view.kind.has_one_request and experiment and experiment.awaits_verdict(view))
 
 
 def _show_request(view: View, start: int, *, has_player: bool) -> None:

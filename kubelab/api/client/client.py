@@ -247,7 +247,11 @@ class Client(Component):
         if not response.ok:
             # Some servers return plain text instead of a Status.
             message = response.message or str(response.body or response.status).strip()[:120]
-            self.note(reason=response.reason, message=message)
+            if _can_quote_secret(request, status):
+                # The API server has noted this error without the values.
+                self.note(message=f"status {status}")
+            else:
+                self.note(reason=response.reason, message=message)
             if status in (401, 403) and request.user == self.user:
                 self.on_refused(message)
         elif status == 201:
@@ -446,3 +450,9 @@ class Client(Component):
         """Resume a broken watch after the retry delay."""
         if informer in self.informers:
             self.informers[informer].resume()
+
+
+def _can_quote_secret(request: Request, status: int) -> bool:
+    """Check for an error in which the decoder or a webhook may repeat a Secret or a token."""
+    is_secret = not {"secrets", "tokenreviews"}.isdisjoint(request.path.split("/")[-2:])
+    return is_secret and request.method != "GET" and status in (400, 403, 422)

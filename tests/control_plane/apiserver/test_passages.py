@@ -38,6 +38,7 @@ from kubelab.sim.records.passages import (
     Stage,
     format_field,
 )
+from kubelab.tools.kubectl.commands import execute
 from kubelab.tools.kubectl.errors import KubectlError
 from tests.control_plane.apiserver.test_policies import Guard, hook, rule
 from tests.support.boots import fork_settled
@@ -242,6 +243,9 @@ def test_no_record_has_a_secret_value_or_a_token(c, hooked):
     }
     c.apply(secret)
     assert value in str(c.get("Secret", "s")["metadata"]["annotations"])
+    broken = {**secret, "data": {"key": value}}
+    manifests = "\n".join(map(json.dumps, [broken, {"apiVersion": "v1", "kind": "Pod", **POD}]))
+    assert value in execute(c, ["apply", "-f", "-"], manifests)[2]
     token = c.request("POST", f"{CORE}/serviceaccounts/default/token", {}).body["status"]["token"]
     for request in [
         ("POST", path, secret),
@@ -264,8 +268,6 @@ def test_no_record_has_a_secret_value_or_a_token(c, hooked):
     twin = hooked.fork()
     assert value in send(twin, "POST", path, secret)[1].message
     for event in (*c.trace, *twin.trace):
-        if (event.target, event.verb) == ("you", "response"):
-            continue  # The client notes an error as it has received it.
         text = json.dumps(event.detail)
         assert not any(one in text for one in (value, encoded, value.encode().hex(), token)), text
 

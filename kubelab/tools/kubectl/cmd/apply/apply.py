@@ -89,7 +89,11 @@ def apply(session: Session, args: list[str]) -> None:
             else:
                 obj, word = _apply_client_side(session, target)
         except ApiError as error:
-            session.note_refusal(error)
+            if target.kind.kind == "Secret":
+                # The error can quote the Secret's values, which must not enter the trace.
+                session.note_refusal(CommandError(f"Secret {target.name} got status {error.code}"))
+            else:
+                session.note_refusal(error)
             session.record_failure(
                 error, "" if flags.on("server-side") else _write_error_context(error, target)
             )

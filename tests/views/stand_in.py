@@ -141,6 +141,8 @@ class StandIn:
         followed=False,
         note_action_start=lambda: None,
         note_wait=lambda _: None,
+        note_step=lambda: None,
+        stepped_until=0,
         hides_causes=False,
         created_at=0,
         setup_end=0,

@@ -50,9 +50,11 @@ CHECKS = {
 # The changes in which a view has steps of its own.
 SUBJECTS = dict.fromkeys(VIEWS, ("cut", "probe", "typo", "rollout")) | {
     "scheduler": ("probe", "typo", "rollout"),
+    "api_server": ("probe", "typo", "rollout"),
     "traffic": ("cut", "rollout"),
     "raft": ("partition",),
 }
+FIRST_WORDS = {"scheduler": "The scheduler takes"}
 WAITS = {"cut": (60, 200, 600), "probe": (1, 80, 600), "typo": (1, 40, 600)}
 
 
@@ -99,7 +101,7 @@ def test_the_first_press_after_a_wait_shows_the_first_step_and_runs_nothing(scen
     assert page.head["is_at_end"], "the main button is Step through"
     assert "application pods are Ready" not in page.headline
     first = page.press("replay")
-    assert first.startswith("The scheduler takes" if name == "scheduler" else "You ")
+    assert first.startswith(FIRST_WORDS.get(name, "You "))
     assert page.head["event"] > max(c.history.fork_points)
     assert page.head["chapters"]["at"] == 0
     assert (len(c.trace), c.now) == before
@@ -118,7 +120,8 @@ def test_the_steps_tell_the_wait_and_then_go_on_live_on_the_same_track(check):
     assert page.press("chapter", index=2) == past[2]
 
 
-@pytest.mark.parametrize("name", VIEWS)
+# The API server has answered a command when it returns, so its view needs no wait.
+@pytest.mark.parametrize("name", [one for one in VIEWS if one != "api_server"])
 def test_changes_and_reads_without_a_wait_keep_step(name):
     c = fork_cell("rollout", 30)
     CHANGES["scale"](c)

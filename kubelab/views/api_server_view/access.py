@@ -73,7 +73,7 @@ def _get_grant(access: Access) -> Grant | None:
 
 def explain_decision(access: Access) -> str:
     if access.reason == MASTERS:
-        return f"Members of the group {MASTERS} may do anything, so RBAC is not consulted."
+        return f"Any user in the group {MASTERS} may do anything, so RBAC is not consulted."
     if _get_grant(access):
         grants = [one._asdict() for one in access.grants]
         return f"{capitalize(explain_access(Obj(access._asdict(), grants=grants)))}."

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from kubelab.explain.records.passages import Passage, Step, apply_steps
 from kubelab.sim.interface.plurals import format_count, join_names
-from kubelab.sim.records.passages import ADDED, CHANGED, DEFAULT, DROPPED, FieldPath, Stage
+from kubelab.sim.records.passages import ADDED, CHANGED, DEFAULT, DROPPED, ETCD, FieldPath, Stage
 from kubelab.views.api_server_view.marks import (
     LAST_APPLIED,
     SENDER,
@@ -83,6 +83,12 @@ def show_object(
     # Most of a stored object has nothing to do with a request that changes it.
     writer = _Writer(marks, unfolded, paths, Weight.FOLDED if passage.old else Weight.SENT)
     fields = [one for one in writer.write(obj) if LAST_APPLIED not in one.path]
+    if "spec" in obj and not (passage.refusal and len(steps) == len(passage.steps)):
+        # Labels would come and go with the room, and move the spec. A refusal may be about them.
+        fields = [
+            one._replace(weight=Weight.FOLDED) if one.weight is Weight.METADATA else one
+            for one in fields
+        ]
     if any(
         one.is_leaf and one.weight < Weight.FOLDED for one in fields if one.path not in IDENTITY
     ):
@@ -204,6 +210,9 @@ def _rank(fields: Sequence[Field]) -> dict[int, int]:
         if weight is Weight.SENT and path[-1] == "image":
             # The image is what makes a pod recognizable among its defaults.
             weight = Weight.ROUTINE
+        elif actor == ETCD and weight is Weight.ROUTINE:
+            # The resourceVersion is all that the step of storage adds.
+            weight = Weight.NOTABLE
         turns[weight, actor] += 1
         order[at] = weight, turns[weight, actor] if weight < Weight.SENT else at
     parents = {one.path: at for at, one in enumerate(fields) if not one.is_leaf}

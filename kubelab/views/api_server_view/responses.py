@@ -165,7 +165,7 @@ def _describe_surprise(subject: str, notable: Sequence[Mark]) -> Caption:
     del others[name_actor(first.actor)]
     actor, pronoun = name_actor(first.actor), "them" if own[1:] else "it"
     title = f"{subject} is stored {'without' if is_dropped else 'with'} {name_fields(own)}"
-    why = f"{capitalize(actor)} set {pronoun}, not the request."
+    why = f"The sender did not write that. {capitalize(actor)} set {pronoun}."
     if is_dropped and first.stage == Stage.DEFAULTS:
         why = f"The request had {pronoun}, but a field that the schema does not define is dropped."
     elif is_dropped:

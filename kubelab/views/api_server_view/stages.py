@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import get
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.records.passages import Passage, Step
 from kubelab.sim.interface.plurals import format_count, join_names
@@ -72,6 +73,9 @@ def describe_purpose(passage: Passage) -> str:
 def tell_request(passage: Passage, sender: str) -> Scene:
     title = f"{sender} {'send' if sender == YOU else 'sends'} a {passage.method} request"
     why = f"It asks to {describe_purpose(passage)}{', as a dry run' if passage.is_dry_run else ''}."
+    if not passage.is_own and (owners := get(passage.body, "metadata", "ownerReferences")):
+        owner = f"{get(owners, 0, 'kind')} {get(owners, 0, 'name')}"
+        why = f"It asks to {describe_purpose(passage)} for {owner}."
     if review := passage.review:
         why = f"It asks whether {name_briefly(review.user)} may {describe_action(review.question)}."
     if isinstance(passage.body, dict | list) and passage.body:
@@ -177,7 +181,7 @@ def tell_validation(passage: Passage, steps: Sequence[Step]) -> Scene:
         return Scene(Caption(describe_notable(marks)[0], f"{why} {title}."), panel, "valid")
     if ignored := [one for one in marks if one.is_notable]:
         why = explain_overruling(passage, ignored[0])
-    # The UID and the other fields that the server manages are shown when they are stored.
+    # The UID and the other fields that the server manages would distract from the check.
     panel = show_object(panel["title"], passage, steps)
     return Scene(Caption(title, why), panel, "valid")
 
@@ -187,10 +191,11 @@ def tell_validating_admission(passage: Passage, steps: Sequence[Step]) -> Scene:
     checks = [one for one in actors if one.kind and one.name not in passage.ignored]
     why = "Quotas, policies and webhooks could refuse it here, but none does."
     if checks:
-        why = f"It is checked by {join_names(map(name_actor, checks))}."
+        why = f"It passes the checks of {join_names(map(name_actor, checks))}."
     why = join_sentences(why, _describe_ignored(passage, steps))
     caption = Caption("Validating admission accepts the request", why)
-    return Scene(caption, _show(passage, steps), "accepted")
+    note = format_tag(checks[0]) if len(checks) == 1 else "accepted"
+    return Scene(caption, _show(passage, steps), note)
 
 
 def count_items(passage: Passage) -> str:
@@ -226,7 +231,7 @@ def tell_storage(passage: Passage, steps: Sequence[Step]) -> Scene:
     if is_deletion(passage):
         caption = Caption(f"etcd keeps {subject}, now with a deletionTimestamp", why)
         return Scene(caption, _show(passage, steps), revision)
-    panel = show_object(capitalize(subject), passage, steps, (Stage.VALIDATION, Stage.STORAGE))
+    panel = _show(passage, steps)
     panel["note"] = f"Key: {passage.key}"
     title = f"etcd stores {'the new version of ' if passage.old else ''}{subject}"
     return Scene(Caption(title, why), panel, revision)
@@ -255,7 +260,9 @@ def tell_watches(cluster: ClusterLike, passage: Passage) -> Scene | None:
         make_entry(one["label"], "has work to do" if one["has_work"] else "only takes note")
         for one in receivers
     ]
-    note = "" if entries else "No running component has to act on this write."
+    note = "Controllers that have nothing to do are not listed."
+    if not entries:
+        note = "No running component has to act on this write."
     panel = make_panel("Who hears of the write?", *entries, note=note)
     why = "The API server gives no orders. It reports each write to the clients that watch for it."
     if not woken:

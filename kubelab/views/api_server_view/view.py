@@ -9,6 +9,7 @@ from kubelab.api import references
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.errors import ApiError
 from kubelab.explain.captions import Caption
+from kubelab.sim.interface import notices
 from kubelab.sim.kernel import Event
 from kubelab.views.api_server_view.choice import Choice, Target, choose_request, find_display
 from kubelab.views.api_server_view.drawing import draw
@@ -26,7 +27,7 @@ from kubelab.views.core.view import Kind, View
 
 Options = Mapping[str, object]
 
-NOTHING_NEW = "The API server has had no newer request from you, so this is an earlier one."
+NOTHING_NEW = "You have sent no request since the previous view or fork."
 # None of these changes the cluster, so each can be tried again and again.
 EXAMPLES = {
     "dry-run": ("Create a pod as a dry run", "kubectl run example --image=nginx --dry-run=server"),
@@ -71,12 +72,14 @@ def api_server(
         target = None if what is None else _parse_target(cluster, what, namespace)
         request = choose_request(cluster, target)
         options = {"target": target, "request": request}
+        # A cell may seem to send a request, as with --dry-run=client, although it does not.
+        is_old = request and find_display(cluster, len(cluster.trace) + 1) > request.last
+        if is_old and not target and notices.is_called_by_user():
+            options["earlier_request"] = request
         view = View(
             cluster, KIND, options, by=by, python_by=BY_CHAPTER, play=play, projector=projector
         )
         view.player.narrow = _choose_again
-        if request and not target and find_display(cluster, len(cluster.trace)) > request.last:
-            view.alert = NOTHING_NEW
     return view
 
 
@@ -117,7 +120,10 @@ def _count_shown(stops: list[Stop], cursor: Cursor) -> int:
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: Options) -> Frame:
     stops = _list_stops(cluster, options)
     if count := _count_shown(stops, cursor):
-        return stops[count - 1].frame
+        frame = stops[count - 1].frame.copy()
+        if count == len(stops) and options.get("earlier_request") == options["request"]:
+            frame["why"] = f"{frame['why']} {NOTHING_NEW}".strip()
+        return frame
     frame = build_empty_frame(cluster, cast("Target | None", options["target"]))
     if stops:
         frame["title"], frame["why"] = "The request is still to come", "Press Step to follow it."

@@ -31,6 +31,8 @@ from tests.views.truth import TEXT, find_problems
 
 pytestmark = pytest.mark.slow
 
+SAMPLE = [*TEXTBOOK, "foreign limit", "sidecar", "can-i no", "budget", "in a pod", "server down"]
+
 
 def read_picture(view):
     return unescape(" ".join(text for _, text in TEXT.findall(view.picture().svg())))
@@ -51,7 +53,7 @@ def type_line(page, line):
     return page.press("type", kind="feed", text=line)
 
 
-@pytest.mark.parametrize("name", CELLS)
+@pytest.mark.parametrize("name", mark_others(list(CELLS), "sweep", keep=SAMPLE))
 def test_the_last_picture_makes_the_point_and_each_step_adds_one_stage(name):
     c, cell = run_cell(name), CELLS[name]
     view, size = views.api_server(c), len(c.trace)
@@ -144,8 +146,8 @@ def test_a_typed_line_begins_its_own_request(place):
 
 
 def test_a_cell_that_sends_nothing_says_that_the_request_is_older():
-    assert "no newer request" in open_after(BOARD, display, f"{RUN} --dry-run=client").alert
-    assert not open_after(BOARD).alert
+    assert "sent no request since" in open_after(BOARD, display, f"{RUN} --dry-run=client").told
+    assert "sent no request" not in open_after(BOARD).told
 
 
 def test_a_rewind_forgets_the_request():

@@ -19,6 +19,7 @@ c.settle()
 name = c.list("Pod", "default", "app=web")[0]["metadata"]["name"]
 """
 VIEWS = {
+    "api_server": "views.api_server(c)",
     "architecture": "views.architecture(c)",
     "cluster": "views.cluster(c)",
     "scheduler": "views.scheduler(c, name, play=True)",

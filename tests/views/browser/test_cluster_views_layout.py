@@ -11,6 +11,7 @@ from tests.views.browser.test_reading_and_writing import find_out_of_sight, find
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
 OPENERS = {
+    "api_server": views.api_server,
     "cluster": views.cluster,
     "controllers": views.controllers,
     "dashboard": views.dashboard,

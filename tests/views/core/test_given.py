@@ -59,6 +59,7 @@ def test_a_slip_is_one_sentence(wrong: Callable[[Any], Any], said: str, cluster:
 @pytest.mark.parametrize(
     "name",
     [
+        "api_server",
         "cluster",
         "architecture",
         "dashboard",

@@ -245,7 +245,7 @@ class Outline:
         path = f"{quote(self.file)}#{quote(self.heading.replace(' ', '-'))}"
         self._add_link(self.labels["workbench"], self.workbench_url, path)
         last = self.slides[-1]
-        self.slides[-1] = last._replace(tags=last.tags | {"exercises"})
+        self.slides[-1] = last._replace(tags=last.tags | {WORKBENCH_TAG})
 
     def _add_link(self, text: str, url: str, path: str) -> None:
         """End the section's latest slide with a link to `url`, or else to a path in JupyterLab."""

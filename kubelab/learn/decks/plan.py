@@ -7,10 +7,11 @@ from itertools import groupby
 
 from kubelab.learn.decks import markup
 from kubelab.learn.decks.records import Answer, Slide
+from kubelab.learn.packs.course import WORKBENCH_TAG
 from kubelab.learn.packs.items import Item
 
-# How much longer than an ordinary slide a vote and a section of tasks take.
-VOTE_WEIGHT, TASK_WEIGHT = 1, 6
+# How much longer than an ordinary slide a vote, a section of tasks and an open workbench take.
+VOTE_WEIGHT, TASK_WEIGHT, WORKBENCH_WEIGHT = 1, 6, 4
 PAGE = """<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><title>{title}</title>
 <style>
@@ -77,7 +78,10 @@ def _render_task(task: Item) -> str:
 
 
 def _weigh(slide: Slide) -> int:
-    return 1 + VOTE_WEIGHT * bool(slide.answer) + TASK_WEIGHT * ("exercises" in slide.tags)
+    weight = 1 + VOTE_WEIGHT * bool(slide.answer)
+    if "exercises" in slide.tags:
+        return weight + TASK_WEIGHT
+    return weight + WORKBENCH_WEIGHT * (WORKBENCH_TAG in slide.tags)
 
 
 def _format_range(first: int, last: int) -> str:

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from kubelab import Cluster
-from kubelab.learn.decks import slides
+from kubelab.learn.decks import plan, slides
 from kubelab.learn.lessons.scaffold import create_lesson
 from kubelab.learn.packs import course
 from kubelab.learn.packs.loading import lesson_file
@@ -99,6 +99,18 @@ def test_a_copy_keeps_two_lessons_manifests_of_one_name_apart(tmp_path, monkeypa
         tell(page)
         assert page.head["experiment"]["answer"] == load(name).lettered[QUESTIONS[name]].says
     lesson_file.OPENED.clear()
+
+
+@pytest.mark.native
+@pytest.mark.slow
+@pytest.mark.sweep
+def test_the_plan_skips_the_first_vote_and_leaves_five_minutes_for_questions():
+    deck = slides.build_slides(NOTEBOOKS / "lecture.ipynb")
+    skipped = [one.answer["question"]["id"] for one in deck if one.is_optional]
+    assert skipped == ["api-server/stages"]
+    row = r"<td>(\d+)–(\d+)</td><td>\d+</td><td>Your questions"
+    start, end = re.search(row, plan.render_plan(deck, 45, [])).groups()
+    assert int(end) - int(start) == 5
 
 
 @pytest.mark.parametrize("url", ["", "../lecture/#workbench"])

@@ -68,7 +68,8 @@ class Frame(TypedDict):
 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: Mapping[str, object]) -> Frame:
-    story = get_story(cluster, cursor.event)
+    start = options.get("story_start")
+    story = get_story(cluster, start if isinstance(start, int) else cursor.event)
     scenes = chapters.list_scenes(cluster, story)
     parts = follow_story(cluster, story, scenes, cursor, options)
     # Rows are shared from the start if the chapters that are already known will need the room.

@@ -92,7 +92,8 @@ class StoryKeys:
 
     def __init__(self, cluster: ClusterLike, event: int, options: Mapping[str, object]) -> None:
         self.cluster, self.journal, self.options = cluster, get_journal(cluster), options
-        self.event, self.story = event, get_story(cluster, event)
+        self.event, chosen = event, options.get("story_start")
+        self.story = get_story(cluster, chosen if isinstance(chosen, int) else event)
         entries, restores = self.journal.quiet_entries, self.journal.restores
         self.start = start = max(self.story.start, restores[bisect_right(restores, event) - 1])
         first, last = (

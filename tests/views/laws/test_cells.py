@@ -198,6 +198,16 @@ def test_a_trailing_request_leaves_the_steps_of_a_stuck_change(name):
     assert [one[1] for one in page.head["chapters"]["items"]][: len(wanted)] == wanted
 
 
+@pytest.mark.parametrize("check", ["curl", "lookup", "failure"])
+@pytest.mark.parametrize(
+    ("name", "text"), [("controllers", "created 1 pod"), ("etcd", "Scheduler")]
+)
+def test_the_first_picture_keeps_the_work_before_a_request(name, text, check):
+    c = fork_cell("scale", 30)
+    CHECKS[check](c)
+    assert text in getattr(views, name)(c).picture().svg()
+
+
 def test_a_change_that_has_been_displayed_is_not_told_again():
     c = fork_cell("scale", 30)
     views.etcd(c).note_display()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from kubelab.explain.chapters.chapter import CHAPTER, STEP
+from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP
 from kubelab.sim.interface.plurals import join_names
 from kubelab.views.core.controls import dispatch
 from kubelab.views.core.cursor import Cursor, get_time_ns
@@ -47,6 +47,9 @@ class Renderer:
             options = {**options, "folds": True}
         if view.kind.stages and view.by == BY_CHAPTER:
             options = {**options, "by_stage": True}
+        if cursor.shows == STATE and (start := view.player.tour.find_checked_start(cursor)):
+            # The latest story is that of a request, but a summary keeps the work before it.
+            options = {**options, "story_start": start}
         if view.game is not None:
             options = {**options, "is_prediction": True}
         if view.kind.summarizes and not has_step:

@@ -98,6 +98,15 @@ class Tour:
         steps = self.steps if list_checked_change(view, position.furthest or view.cursor) else []
         return [one.chapter for one in steps if position.has_seen(one.chapter)]
 
+    def find_checked_start(self, cursor: Cursor) -> int:
+        """Return the start of a checked change after whose requests nothing has happened, or 0."""
+        view = self.view
+        if view.kind.stages or not _can_tour(view):
+            return 0
+        stories = list_checked_change(view, cursor)
+        later = (one.subject.kind for story in stories[1:] for one in story.milestones)
+        return stories[0].start if stories and not any(later) else 0
+
     def covers_view(self) -> bool:
         """Check whether there is a tour, and the view has not gone back to an earlier output."""
         if not self.steps:

@@ -9,6 +9,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.credentials.users import MASTERS
 from kubelab.explain.captions import Caption
 from kubelab.explain.records.passages import Access, Passage, read_passage
+from kubelab.explain.sentences import shorten_note
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.passages import CACHE, DROPPED, FIELD_MANAGER, Outcome, Stage, format_field
 from kubelab.views.api_server_view import access, stages
@@ -36,7 +37,7 @@ from kubelab.views.api_server_view.refusals import tell_refusal
 from kubelab.views.api_server_view.responses import tell_response
 from kubelab.views.core.drawing.evidence import cite
 
-MAX_CACHED_REQUESTS, MAX_LISTED_CHANGES = 8, 100
+MAX_CACHED_REQUESTS, MAX_LISTED_CHANGES, MAX_LISTED_LENGTH = 8, 100, 40
 # These stages are rare, and take the row of the one that they replace.
 STAND_INS = {Stage.DECODING: Stage.DEFAULTS, Stage.PROXY: Stage.STORAGE}
 UNWRITTEN = {Outcome.DRY_RUN: "skipped in a dry run", Outcome.UNCHANGED: "nothing to write"}
@@ -142,7 +143,7 @@ def _iter_stops(cluster: ClusterLike, passage: Passage) -> Iterator[Stop]:
             if note := UNWRITTEN.get(passage.outcome):
                 rows[Stage.STORAGE] = Row(stage=Stage.STORAGE, label="etcd", note=note, state="")
         for (path, action, old, new), _, actor, _ in (one for one in marks if one.stage == stage):
-            value = format_value(old if action == DROPPED else new)
+            value = shorten_note(format_value(old if action == DROPPED else new), MAX_LISTED_LENGTH)
             changes.append([format_field(path), value, action, format_tag(actor)])
         frame["rows"] = [rows.get(one["stage"], one) for one in frame["rows"]]
         frame["changes"] = list(changes)

@@ -29,6 +29,10 @@ MAX_LINES, MAX_FLOW_LENGTH = 24, 30
 SIGNS = {ADDED: "+", CHANGED: "~", DROPPED: "−"}
 # The panel's title already says what these do.
 IDENTITY = (("apiVersion",), ("kind",), ("metadata", "name"), ("metadata", "namespace"))
+# Of a long manifest, these are the parts that validation and admission most often object to.
+CHECKED_KEYS = frozenset(
+    ("labels", "selector", "securityContext", "limits", "requests", "hostPath")
+)
 # Of the routine fields, these teach the most.
 TELLING_KEYS = (
     "restartPolicy",
@@ -198,10 +202,16 @@ def _introduce(key: str | int) -> str:
     return "" if isinstance(key, int) else f"{key}: "
 
 
+def _rank_sent(path: FieldPath) -> int:
+    if path in (("kind",), ("metadata", "name")) or not CHECKED_KEYS.isdisjoint(path):
+        return 0
+    return 2 if path in IDENTITY or "env" in path else 1
+
+
 def _rank(fields: Sequence[Field]) -> dict[int, int]:
     """Rank the fields to show, by index. Actors take turns, so that each gets a line."""
     turns = Counter[object]()
-    order: dict[int, tuple[int, int]] = {}
+    order: dict[int, tuple[int, int, int]] = {}
     for at in sorted(range(len(fields)), key=lambda at: fields[at].path[-1] not in TELLING_KEYS):
         path, _, mark, weight, is_leaf = fields[at]
         if not is_leaf or weight is Weight.FOLDED:
@@ -214,7 +224,7 @@ def _rank(fields: Sequence[Field]) -> dict[int, int]:
             # The resourceVersion is all that the step of storage adds.
             weight = Weight.NOTABLE
         turns[weight, actor] += 1
-        order[at] = weight, turns[weight, actor] if weight < Weight.SENT else at
+        order[at] = weight, turns[weight, actor] if weight < Weight.SENT else _rank_sent(path), at
     parents = {one.path: at for at, one in enumerate(fields) if not one.is_leaf}
     ranks: dict[int, int] = {}
     for rank, at in enumerate(sorted(order, key=order.__getitem__)):

@@ -14,6 +14,7 @@ from tests.support.tiers import mark_others
 from tests.views.api_server_view.cells import (
     BOARD,
     CELLS,
+    ENV,
     LIMITS,
     MAPS,
     READER,
@@ -25,6 +26,7 @@ from tests.views.api_server_view.cells import (
     perform,
     pipe,
     run_cell,
+    write_pod,
 )
 from tests.views.laws.test_player import Buttons
 from tests.views.truth import TEXT, find_problems
@@ -219,3 +221,20 @@ def test_a_task_shows_neither_its_setup_nor_its_causes():
         assert not re.search(
             "LimitRange small|ann-reads|Role reader", views.sheet(view) + repr(view)
         )
+
+
+def test_the_tab_keeps_its_stage_while_another_is_open():
+    bench = open_after(RUN).cluster.show().select("tab", "api_server")
+    page = Buttons(bench)
+    page.press("replay")
+    stage = page.press("step")
+    page.select("tab", "map")
+    page.select("tab", "api_server")
+    assert page.headline == stage
+
+
+def test_a_long_manifest_keeps_what_admission_refuses():
+    manifest = write_pod(env=ENV, securityContext={"privileged": True})
+    view = open_after(*CELLS["pod security"].setup, manifest)
+    assert "privileged: true" in read_picture(view)
+    assert "privileged: true" in read_picture(view.replay())

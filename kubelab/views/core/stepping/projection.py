@@ -121,7 +121,7 @@ def _project_event(view: View, shared: Cursor) -> Cursor:
         # If both views stop at this event, describe it in both, even if later decisions exist.
         cursor = cursors.at_stop(view, shared.focus)
         if cursor.event == shared.event:
-            is_same_stage = view.follows_story and shared.pod
+            is_same_stage = view.kind.has_one_request or (view.follows_story and shared.pod)
             return cursor._replace(part=min(cursor.part, shared.part)) if is_same_stage else cursor
     return cursors.at_event(view, shared.event)
 

@@ -60,6 +60,8 @@ export function findTerms(text) {
     // "An event" is not an Event, but a resource's name in a key or a heading is that resource.
     const isOrdinary = /^([A-Z][a-z]+|[A-Z]+|A record)$/.test(term.name) && /^[a-z]/.test(word);
     if (isOrdinary && text[match.index + whole.length] !== "/") return [];
+    // Nor is a part of a built-in name, such as the group `system:masters`.
+    if (text.endsWith("system:", match.index + before.length)) return [];
     return [{ ...term, start: match.index + before.length, end: match.index + whole.length }];
   });
 }

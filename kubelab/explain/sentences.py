@@ -106,7 +106,9 @@ def shorten_error(error: str, limit: int = MAX_NOTE_LENGTH) -> str:
     error = omit_bulk(error, limit)
     layers, _, cause = error.rpartition(": ")
     room = limit - min(len(cause), limit // 2) - len("…: ")
-    if len(error) > limit and len(layers) > room:
+    # In a list of errors, the last one's cause would seem to belong to the first.
+    is_list = ": [" in layers and cause.endswith("]")
+    if len(error) > limit and len(layers) > room and not is_list:
         error = f"{layers[:room].rsplit(' ', 1)[0]}…: {cause}"
     return shorten_note(error, limit)
 

@@ -36,7 +36,7 @@ Table = Mapping[str, Outcomes]
 MAX_WORDS, MAX_NAMES = 40, 3
 # The parts of an error that take the most room and say the least: a rejected object, or a URL.
 BULK = re.compile(
-    r'(?<=value: )[\[{].*?[\]}](?=: )|(?:failed to call webhook: )?\w+ "https?://\S+"'
+    r'(?<=value: )[\[{].*?[\]}](?=: )|(?:failed to call webhook: )?\b\w+ "https?://\S+"'
 )
 MAX_ERROR_LENGTH = 240
 TRUNCATE_SPEC, TEXT_MARKER = "…", "\0"

@@ -44,6 +44,11 @@ def test_a_wrapped_error_keeps_both_ends(layer):
             assert text.startswith("sync failed") and text.endswith(": disk full")
 
 
+def test_a_list_of_errors_is_not_spliced():
+    error = f"is invalid: [name: must be {'very ' * 40}short, policy: supported values: Always]"
+    assert "Always" not in shorten_error(error)
+
+
 def test_a_rejected_object_leaves_room_for_the_cause():
     c = fork_settled()
     c.kubectl("create job j --image=busybox -- true")

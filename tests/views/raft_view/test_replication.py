@@ -34,7 +34,7 @@ def write(members, down):
     for name in followers[:down]:
         cluster.faults.stop(name)
     leader, page = cluster.leader, Page(views.raft(cluster, by="chapter"))
-    page.use("put")
+    assert not page.use("put")
     return page, leader, followers[down:]
 
 

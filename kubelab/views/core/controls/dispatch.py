@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import nullcontext
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
@@ -96,15 +96,19 @@ def describe_controls(view: View, frame: dict[str, Any], picture: Picture) -> di
     console = describe_console(
         owner, preview if isinstance(preview, str) else view.previewed_commands
     )
-    sent_after = get_journal(owner.cluster).input_start.events
-    if frame.get("result_event", 0) > max(view.cursor.event, sent_after):
-        # The picture has yet to come to the result of the last command.
+    if awaits_result(view, frame):
         console |= {"output": "", "error": "", "lines": 0}
     return {
         "controls": rows,
         "console": console if has_commands or owner.has_acted or owner.desk.experiment else None,
         "preview": bool(preview),
     }
+
+
+def awaits_result(view: View, frame: Mapping[str, Any]) -> bool:
+    """Check whether the picture has yet to come to the result of the last command."""
+    sent_after = get_journal(view.owner.cluster).input_start.events
+    return bool(frame.get("result_event", 0) > max(view.cursor.event, sent_after))
 
 
 def describe_console(owner: View, preview: str) -> dict[str, object]:

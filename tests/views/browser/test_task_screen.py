@@ -195,3 +195,16 @@ def test_an_incident_is_solved_with_only_a_terminal(tab, width):
     tab.type("echo a > notes.txt").type("kubectl describe pods")
     assert log.bounding_box()["height"] > 250
     assert find_out_of_sight(root, "[data-do=check]") == []
+
+
+@pytest.mark.sweep
+def test_a_service_is_repaired_by_clicks_in_the_past(tab):
+    task = learn.challenge("kube-proxy/connect", tab="map")
+    tab.page.set_viewport_size({"width": 1000, "height": 530})
+    tab.show(task.view.widget, width=983).type("kubectl expose deployment api --port=80")
+    task.view.end().replay()
+    tab.show(task.view.widget, width=983).page.locator("g[data-kind=Service]").first.click()
+    assert tab.wait() and task.view.innermost.is_past
+    tab.press("Port…").page.get_by_label("Target port").fill("8080")
+    tab.press("Apply").type("kubectl delete pods -l app=shop").press("Check")
+    assert task.get_state()["solved"]

@@ -20,8 +20,9 @@ from kubelab.api.objects import Obj, get
 from kubelab.api.references import NameOrObject
 from kubelab.explain.captions import Caption
 from kubelab.explain.chapters.chapter import CHAPTER, ENDING, STATE, STEP, Chapter
-from kubelab.explain.chapters.subjects import find_final_pod, is_request_step
+from kubelab.explain.chapters.subjects import find_final_pod, is_request_step, list_pods
 from kubelab.explain.cut import Cut
+from kubelab.explain.health.problems import Problems
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import WORKLOAD_KINDS
@@ -678,7 +679,17 @@ def _find_story_pod(cluster: ClusterLike, event: int) -> str:
     if not chapters:
         return ""
     last = Cursor(min(event, stories[0].seen), 0, shows=STATE, chapter=chapters[-1])
-    return find_final_pod(cluster, chapters, event) or Topic(cluster, last).story_pod
+    pod = find_final_pod(cluster, chapters, event) or Topic(cluster, last).story_pod
+    # A question's verdict is written for the pod that its story has followed.
+    if not pod or get_desk(cluster).experiment:
+        return pod
+    # A pod that the story has left in trouble, as on a lost node, says more than its replacement.
+    moment = cluster.at(event=event)
+    own = {key for one in chapters for key in list_pods(one)}
+    ranked = [key for key in lives.rank_pods(moment, Outages(cluster, event)) if key in own]
+    problems = Problems(cluster, event, moment)
+    troubled = (key for key in (pod, *ranked[:1]) if problems.find(Subject("Pod", key)))
+    return next((key for key in troubled if find_object(moment, "Pod", key)), pod)
 
 
 def on_click(view: View, kind: str, name: str) -> bool:

@@ -104,8 +104,6 @@ def draw(data: Frame, width: float) -> Picture:
     _draw_markers(picture, charts["requests"], y - GAP, data)
     _draw_time_axis(picture, charts["pods"])
     _draw_notes(picture, y + 16, data)
-    if "ended" in data:
-        _draw_end_note(picture, charts["pods"], data)
     return picture
 
 
@@ -289,23 +287,17 @@ def _draw_time_axis(picture: Picture, chart: Chart) -> None:
     picture.add("axis", chart.x, chart.y + chart.h, body)
 
 
-def _draw_end_note(picture: Picture, chart: Chart, data: Frame) -> None:
-    """Say that a stopped load no longer counts the replicas, and how to keep counting them."""
-    note = f"the results end at {format_elapsed_time(data['ended'])}"
-    if data["is_adjustable"] and picture.width >= STACK_BELOW:
-        note += "; to keep measuring, use c.load.set_rate(0) instead of stop()"
-    w = min(measure_text(note, 12) + 10, chart.w)
-    body = draw_rect(0, 0, w, 15, fill="soft") + draw_label(4, 11, note, w - 4, size=12)
-    x, y = chart.x + chart.w - w, chart.y + chart.h - 15
-    picture.add("note/ended", x, y, body, facts=(constant(note),))
-
-
 def _draw_notes(picture: Picture, y: float, data: Frame) -> None:
     """Draw the caveats of the charts, and the main kind of failure or the selected one."""
     w, lines = picture.width, 5 if picture.width < STACK_BELOW else 2
     note = f"{describe_caveats(data)}answered requests only, not timeouts"
     chart = picture.piece("chart/latency")
     assert chart is not None
+    if "ended" in data:
+        ended = f"the results end at {format_elapsed_time(data['ended'])}"
+        advised = f"{ended} (set_rate(0) keeps measuring); {note}"
+        fits = measure_text(advised, 12) <= chart.w - 8
+        note = advised if data["is_adjustable"] and fits else f"{ended}; {note}"
     body = draw_label(6, 13, note, chart.w - 8, size=12, fill="muted")
     picture.add("note/latency", chart.x, chart.y, body, facts=(constant(note),))
     if not data["failures"]:

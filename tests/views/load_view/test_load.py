@@ -203,7 +203,7 @@ def test_a_stopped_load_says_when_its_results_end_and_marks_no_later_event(quiet
     c.run(1)
     view = views.load(c)
     assert any("results end" in p.body for p in pieces(view, "note/"))
-    assert "set_rate(0)" in pieces(view, "note/ended")[0].body
+    assert "set_rate(0)" in pieces(view, "note/latency")[0].body
     assert " at 0:" in pieces(view, "value/pods")[0].body
     assert {marker["label"] for marker in view.frame["markers"]} == {"rate"}
 

@@ -21,9 +21,8 @@ from tests.support.tiers import mark_promises
 
 SAMPLE = (
     "tests/cluster/saving/test_file.py",
-    "tests/learn/diy/test_guard.py",
-    "tests/learn/saved_work/test_saved_work.py",
-    "tests/learn/tasks/test_session.py",
+    "tests/learn/packs/test_progress_entries.py",
+    "tests/learn/tasks/test_folder.py",
     "tests/learn/whatif/test_format.py",
     "tests/sim/test_kernel.py",
     "tests/sim/test_trace.py",

@@ -16,7 +16,8 @@ from kubelab.views.core.drawing.picture import (
 )
 
 BAR_HEIGHT, GAP, INSET, MARK_X, LABEL_X = 32, 6, 12, 17, 32
-NARROW_PITCH, NARROW_PANEL_HEIGHT, MAX_PATH_LINES = 30, 310, 3
+# On a phone, a taller picture would scroll from one step to the next.
+NARROW_HEIGHT, NARROW_PITCH, MAX_PATH_LINES = 512, 25, 3
 # The bar keeps this much room for the status, so that the path does not move when that appears.
 STATUS_WIDTH = 180
 
@@ -27,7 +28,7 @@ def draw(frame: Frame, width: float) -> Picture:
     if width < STACK_BELOW:
         _add_rows(picture, frame, top, width - 2, NARROW_PITCH)
         top += count * NARROW_PITCH
-        add_panel(picture, frame["panel"], 1, top, width - 2, NARROW_PANEL_HEIGHT)
+        add_panel(picture, frame["panel"], 1, top, width - 2, NARROW_HEIGHT - top)
         picture.height += 1
         return picture
     left, height = min(max(width * 0.41, 310), 400), HEIGHT - top - 1

@@ -113,7 +113,7 @@ def _build_frame(scene: Scene, start: Event | None = None, sender: str = "") -> 
 def _iter_unrecorded(sent: Event, last: Event) -> Iterator[Stop]:
     if sent.verb != "ask":
         return
-    why = "Only kubelab's built-in API server records its stages, and it has not handled this one."
+    why = "It has not reached kubelab's built-in API server, the only one that records its stages."
     caption = Caption("Nothing was recorded for this request", why)
     if reason := last.detail.get("why"):
         why = NETWORK_ERRORS.get(reason, f"The connection failed: {reason}.")

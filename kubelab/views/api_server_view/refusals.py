@@ -59,6 +59,14 @@ def _tell(passage: Passage, refusal: Refusal) -> Scene:
     if refusal.actor in CHECKS:
         title, why, note = CHECKS[refusal.actor]
         return _fail(title, why, _show_error(passage, refusal), note)
+    if not passage.kind and passage.code == HTTPStatus.NOT_FOUND:
+        why = "No built-in resource or CRD has this path."
+        return _fail(
+            "The API server serves nothing at this path",
+            why,
+            _show_error(passage, refusal),
+            "not found",
+        )
     if refusal.quota:
         return _tell_quota(passage, refusal)
     if refusal.versions:

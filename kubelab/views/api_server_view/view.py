@@ -108,8 +108,10 @@ def make_stop_filter(cluster: ClusterLike, by: str, options: Options) -> Callabl
 
 
 def get_stages(cluster: ClusterLike, event: Event, options: Options) -> Stages:
-    labels = [one.label for one in _list_stops(cluster, options) if one.event == event.id]
-    return Stages(options["request"], labels)
+    stops = [one for one in _list_stops(cluster, options) if one.event == event.id]
+    is_waiting = any(row["state"] == "waiting" for one in stops[-1:] for row in one.frame["rows"])
+    is_answer = any(one.frame["status"] for one in stops) and not is_waiting
+    return Stages(options["request"], [one.label for one in stops], is_answer=is_answer)
 
 
 def _count_shown(stops: list[Stop], cursor: Cursor) -> int:

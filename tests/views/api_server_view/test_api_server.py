@@ -7,7 +7,7 @@ from html import unescape
 
 import pytest
 
-from kubelab import Cluster, views
+from kubelab import Cluster, diy, views
 from kubelab.api.objects import get
 from kubelab.views.core.drawing.picture import HEIGHT
 from tests.support.tiers import mark_others
@@ -238,3 +238,16 @@ def test_a_long_manifest_keeps_what_admission_refuses():
     view = open_after(*CELLS["pod security"].setup, manifest)
     assert "privileged: true" in read_picture(view)
     assert "privileged: true" in read_picture(view.replay())
+
+
+def test_a_fork_in_the_middle_of_a_request_can_finish_it():
+    fork = open_after(RUN).replay().step(2).fork()
+    assert "waiting for etcd" in fork.told
+    assert "Pod hello is stored" in Buttons(fork).press("step")
+
+
+def test_a_learners_server_shows_no_older_request():
+    c = open_after(BOARD).cluster
+    c.replace("apiserver", diy.get_lab("apiserver").solution)
+    c.kubectl("create configmap other")
+    assert "Nothing was recorded" in views.api_server(c).told

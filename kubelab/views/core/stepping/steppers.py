@@ -15,7 +15,7 @@ from kubelab.explain.story import Story, find_latest_start, get_story
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.kind import BY_CHAPTER
-from kubelab.views.core.stepping import by_stage, by_stop, by_story, cursors, projection
+from kubelab.views.core.stepping import by_stage, by_stop, by_story, cursors, projection, search
 from kubelab.views.core.stepping.results import Arrival, Stepping, stay_at_end
 
 if TYPE_CHECKING:
@@ -299,7 +299,7 @@ class StageStepper(_OwnStepper):
 
 
 class RequestStepper(StageStepper):
-    """Steps through the stages of one request that has been sent. It never runs the cluster."""
+    """Steps through the stages of one request that has been sent, and not through its effects."""
 
     @property
     def tells_story(self) -> bool:
@@ -312,18 +312,29 @@ class RequestStepper(StageStepper):
         return self.step_from(self.view.cursor)
 
     def step_from(self, cursor: Cursor) -> Stepping:
-        yield from ()
         for chapter in self._list_chapters():
             if (chapter.end, chapter.part) > (cursor.focus, cursor.part):
                 return Arrival(self._at_stage(chapter))
+        if self._is_in_flight():
+            return (yield from self.skip_to_end())
         return stay_at_end(cursors.at_present(self.view), notice=by_stage.explain_end(self.view))
 
     def skip_to_end(self) -> Stepping:
-        yield from ()
+        if self._is_in_flight():
+            cluster = self.view.cluster
+            yield from search.run_work(cluster, cluster.world.now + COMMAND_NS, lambda: False)
+            self.view.player.follow_subject()
         return Arrival(cursors.at_present(self.view), is_animated=False)
 
+    def _is_in_flight(self) -> bool:
+        """Check whether a fork or a rewind has stopped the cluster in the middle of the request."""
+        size = len(self.view.cluster.trace)
+        return size in self.view.stops and not by_stage.read_stages(self.view, size).is_answer
+
     def is_over(self) -> bool:
-        return bool(self.view.cursor.focus) and by_stage.is_last(self.view, self.view.cursor)
+        cursor = self.view.cursor
+        is_last = bool(cursor.focus) and by_stage.is_last(self.view, cursor)
+        return is_last and not self._is_in_flight()
 
     def find_chapter(self, index: int) -> Arrival:
         return Arrival(self._at_stage(self._list_chapters()[index]))

@@ -40,6 +40,7 @@ VIEWS = [
     "views.architecture(c, by='chapter')",
     "views.controllers(c, by='chapter')",
     "views.owners(c, by='chapter')",
+    "views.api_server(c)",
 ]
 CELLS = 4
 

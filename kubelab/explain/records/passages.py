@@ -222,7 +222,8 @@ def build_passage(start: Event, events: Iterable[Event]) -> Passage | None:
         for record in event.detail.get(PASSAGES_KEY, ())
         if record["request"] == start.id
     ]
-    if not records:
+    # While a saved cluster opens, the server's own requests have no event of their own.
+    if not records or "method" not in start.detail:
         return None
     # The handler starts over after every wait, and only its last run counts.
     facts = Obj({key: value for _, record in records for key, value in record.items()})

@@ -251,3 +251,11 @@ def test_a_learners_server_shows_no_older_request():
     c.replace("apiserver", diy.get_lab("apiserver").solution)
     c.kubectl("create configmap other")
     assert "Nothing was recorded" in views.api_server(c).told
+
+
+def test_a_saved_cluster_opens_without_a_request(tmp_path):
+    open_after(BOARD).cluster.save(tmp_path / "saved.kubelab")
+    c = Cluster.open(tmp_path / "saved.kubelab")
+    assert "not sent a request" in views.api_server(c).told
+    c.kubectl(RUN)
+    assert "Pod hello is stored" in views.api_server(c).told

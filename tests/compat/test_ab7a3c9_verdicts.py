@@ -30,6 +30,23 @@ def test_the_last_chapter_is_the_storys_ending_on_every_tab(story):
     assert len(words) == 1
 
 
+@pytest.mark.parametrize("tab", ["request", "api_server"])
+@pytest.mark.parametrize(
+    "stories", [("request", "finished"), ("finished", "failed"), ("request", "stuck")], ids="-".join
+)
+def test_a_tab_that_follows_a_request_reaches_the_ending_and_keeps_it(stories, tab):
+    cluster = boot().fork()
+    for story in stories:
+        STORIES[story](cluster)
+    expected = cluster.fork().show().end().chapters[-1]
+    workbench = cluster.show().select("tab", tab).end()
+    chapters = workbench.chapters
+    assert chapters[-1][:3] == expected[:3]
+    for index in range(len(chapters)):
+        assert workbench.open_chapter(index).chapters[len(chapters) - 1 :] == [chapters[-1]]
+    assert workbench.cursor.is_ending
+
+
 def test_a_tab_has_no_ending_before_the_story_has():
     workbench = open_workbench("stuck", "scheduler").step()
     assert all(one.kind != "ending" for one in workbench.chapters)

@@ -18,6 +18,7 @@ from kubelab.explain.chapters.chapter import ENDING, STATE, Chapters
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.health.summary import describe_counts
 from kubelab.explain.sentences import to_upper
+from kubelab.explain.story import get_story
 from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.views.architecture_view.picture.drawing import draw
 from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter
@@ -30,8 +31,9 @@ from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk, lock_of
 from kubelab.views.core.drawing.picture import Picture
 from kubelab.views.core.kind import Size
-from kubelab.views.core.stepping import by_stop, moves
+from kubelab.views.core.stepping import by_stop, by_story, moves, search
 from kubelab.views.core.stepping.landing import are_alike
+from kubelab.views.core.stepping.results import Arrival
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view import questions
 from kubelab.views.dashboard_view.attention import list_problems
@@ -206,6 +208,10 @@ class Workbench(View):
         # A tab that has had no request would have to send one, and may have no URL for it.
         has_nothing = tab.kind.action and not (tab.follows_story or tab.stops.ids)
         View.end(self if has_nothing and not tab.options.get("url") else tab)
+        is_asking = self.game is not None or self.desk.experiment is not None
+        if tab.kind.stages and not is_asking and not search.has_ended(self.cluster):
+            # A tab that follows one request ends with its response, before the story does.
+            View.end(self)
         return self
 
     def replay(self) -> View:
@@ -214,23 +220,42 @@ class Workbench(View):
         return self._show_own_step() if mover is self else self
 
     def _list_chapters(self) -> Chapters:
-        tab, story = self.open_tab, super()._list_chapters()
+        tab = self.open_tab
         if tab is self or not tab.kind.has_chapters:
-            return story
-        chapters = tab.chapters
-        if not story or story[-1].kind != ENDING:
-            return chapters
+            return super()._list_chapters()
+        ending = self._find_ending()
+        if ending is None or ending.cursor.chapter is None:
+            return tab.chapters
         # Programs read the verdict from the last chapter, whichever tab the user has opened.
-        return Chapters([*(one for one in chapters if one.kind != ENDING), story[-1]])
+        others = [one for one in tab.chapters if one.kind != ENDING]
+        return Chapters([*others, ending.cursor.chapter])
+
+    def _find_ending(self) -> Arrival | None:
+        """Return the ending that follows the open tab's chapters, if the user has reached it."""
+        tab, cluster = self.open_tab, self.cluster
+        with self.player.reading(self.player.button_size):
+            with tab.player.reading(tab.player.button_size):
+                spans_stories = tab.kind.has_one_request or tab.player.tour.covers_view()
+            if spans_stories and self.game is None:
+                # Opening a chapter of an earlier story must not change the list that it is in.
+                story = get_story(cluster, len(cluster.trace))
+                chapters = list(filter(self.position.has_seen, story.list_chapters(cluster)))
+                steps = moves.Steps(chapters, partial(by_story.arrive, self, story))
+            else:
+                steps = moves.list_seen_steps(self)
+            if not steps.chapters or steps.chapters[-1].kind != ENDING:
+                return None
+            arrival = steps.find(len(steps.chapters) - 1)
+            return arrival._replace(cursor=arrival.cursor._replace(chapter=steps.chapters[-1]))
 
     def open_chapter(self, index: int) -> View:
         tab = self.open_tab
         if tab.kind.has_chapters and (count := len(self.chapters)) > len(tab.chapters):
             index = moves.require_chapter_index(index, count)
-            if index == count - 1:
+            if index == count - 1 and (ending := self._find_ending()):
                 # The tab has no ending of its own, so it follows the map there.
                 tab.player.size = tab.player.button_size
-                return self.go_to(lambda view: moves.go_to_chapter(view, -1))
+                return self.go_to(lambda _: ending)
         mover = self._get_mover() if tab.kind.has_chapters else self
         View.open_chapter(mover, index)
         return self._show_own_step() if mover is self else self

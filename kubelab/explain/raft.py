@@ -237,11 +237,14 @@ def list_chapters(cluster: ClusterLike, story: Story) -> list[Chapter]:
     if not steps or steps[-1].id < story.start:
         steps = []
     steps = [one for one in steps if classify(one) != CANDIDACY]
-    runs = groupby(steps, lambda one: one.id if one.actor.startswith("you") else classify(one))
-    chapters = [_build_chapter(cluster, list(run)) for _, run in runs][-MAX_CHAPTERS:]
     # A write through the API server has no step before its commit, which may never come.
     events = [story.start, story.seen, *(one.id for one in steps)]
-    chapters = _add_replication(cluster, chapters, min(events), max(events))
+    replicated = replication.list_chapters(cluster, min(events), max(events))
+    runs = _group_steps(steps, sorted(one.end for one in replicated))
+    chapters = [_build_chapter(cluster, run) for run in runs[-MAX_CHAPTERS:]]
+    if len(runs) > MAX_CHAPTERS:
+        replicated = [one for one in replicated if one.end >= chapters[0].start]
+    chapters = _add_replication(chapters, replicated)
     latest = get_story(cluster, size).list_chapters(cluster) if after == len(firsts) else []
     if latest and latest[-1].kind == ENDING:
         title, why, is_failure = conclude(cluster)
@@ -252,11 +255,20 @@ def list_chapters(cluster: ClusterLike, story: Story) -> list[Chapter]:
     return chapters
 
 
-def _add_replication(
-    cluster: ClusterLike, chapters: list[Chapter], start: int, end: int
-) -> list[Chapter]:
+def _group_steps(steps: Sequence[Event], breaks: Sequence[int]) -> list[list[Event]]:
+    """Join neighboring steps of one type, unless one of the events in `breaks` separates them."""
+
+    def get_key(step: Event) -> int | tuple[str, int]:
+        if step.actor.startswith("you"):
+            return step.id
+        return classify(step), bisect_left(breaks, step.id)
+
+    return [list(run) for _, run in groupby(steps, get_key)]
+
+
+def _add_replication(chapters: list[Chapter], replicated: list[Chapter]) -> list[Chapter]:
     by_end = {one.end: one for one in chapters}
-    for chapter in replication.list_chapters(cluster, start, end):
+    for chapter in replicated:
         own = by_end.setdefault(chapter.end, chapter)
         if own.kind == ACTION:
             # The leader appends a request as it arrives, so one chapter tells both.

@@ -36,19 +36,29 @@ def list_events(cluster: ClusterLike, start: int, end: int, *parts: str) -> list
 
 
 def list_chapters(cluster: ClusterLike, start: int, end: int) -> list[Chapter]:
-    """Return the chapters of the latest write in a period. Earlier ones would only repeat them."""
+    """Return the chapters of a period's first and last writes. Others would only repeat them."""
     appends = list_events(cluster, start, end, APPEND)
-    if not appends:
-        return []
-    events = [appends[-1]]
-    for event in list_events(cluster, events[0].id, end, COPY, MAJORITY):
-        if event.detail["user_entry"] == events[0].detail["user_entry"]:
-            events.append(event)
-            if classify(event) == MAJORITY:
-                # A slower follower's copy no longer decides anything.
-                break
-    runs = groupby(events, lambda one: (classify(one), one.ns))
-    return [_build_chapter(list(run)) for _, run in runs]
+    chapters = []
+    for append in appends[:1] + appends[1:][-1:]:
+        runs = groupby(_follow_entry(cluster, append, end), lambda one: (classify(one), one.ns))
+        chapters += [_build_chapter(list(run)) for _, run in runs]
+    return chapters
+
+
+def _follow_entry(cluster: ClusterLike, append: Event, end: int) -> list[Event]:
+    """Return the events of one entry, from the leader's append to its commit."""
+    events = [append]
+    for event in list_events(cluster, append.id + 1, end, APPEND, COPY, MAJORITY):
+        if event.detail["user_entry"] != append.detail["user_entry"]:
+            continue
+        if classify(event) == APPEND:
+            # Another leader has given the same index to a different write.
+            break
+        events.append(event)
+        if classify(event) == MAJORITY:
+            # A slower follower's copy no longer decides anything.
+            break
+    return events
 
 
 def _build_chapter(events: Sequence[Event]) -> Chapter:

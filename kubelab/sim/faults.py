@@ -72,7 +72,8 @@ def describe_replacement(partition: Event) -> str:
     if "reconnects" not in partition.detail:
         return ""
     return (
-        "This partition replaces the previous one. To keep both, name everything in one partition."
+        "This partition replaces the previous one. To keep both, name each side separately in a "
+        "single partition, such as A from B from C."
     )
 
 

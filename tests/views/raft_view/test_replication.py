@@ -1,5 +1,7 @@
 """Write and Step show how an entry reaches a majority, and give the result no earlier."""
 
+from itertools import pairwise
+
 import pytest
 
 from kubelab import views
@@ -70,6 +72,16 @@ def test_a_write_through_the_api_server_is_replicated_too():
     assert outputs == ("", "", "", "configmap/notes created")
 
 
+@pytest.mark.parametrize("count", [2, 4])
+def test_of_several_writes_the_first_and_the_last_are_replicated_in_order(count):
+    cluster = running_cluster()
+    for number in range(count):
+        cluster.kubectl(f"create configmap notes-{number}")
+    chapters = views.raft(cluster).end().chapters[:-1]
+    assert [one.label for one in chapters] == ["Appended", "Copied", "Majority", "Committed"] * 2
+    assert all(one.end < later.start for one, later in pairwise(chapters))
+
+
 def test_a_partition_says_when_it_undoes_an_earlier_one(capsys):
     cluster = running_cluster()
     assert not str(cluster.terminal("partition etcd-1"))
@@ -77,3 +89,5 @@ def test_a_partition_says_when_it_undoes_an_earlier_one(capsys):
     assert not capsys.readouterr().err
     cluster.faults.partition("etcd-3")
     assert "replaces the previous one" in capsys.readouterr().err
+    cluster.terminal("partition etcd-1 from etcd-2 from etcd-3")
+    assert "Error" in cluster.terminal("etcdctl put color red")

@@ -38,6 +38,7 @@ CHANGES = {
     "scale": lambda c: c.kubectl("scale deployment web --replicas=3"),
     "delete": lambda c: c.kubectl(f"delete pod {find_pod(c, 'web')} --wait=false"),
     "config": lambda c: c.kubectl("create configmap notes"),
+    "service": lambda c: c.kubectl("expose deployment web --name=front --port=80"),
     "partition": lambda c: c.terminal("partition etcd-3"),
 }
 CHECKS = {
@@ -51,7 +52,8 @@ CHECKS = {
 SUBJECTS = dict.fromkeys(VIEWS, ("cut", "probe", "typo", "rollout")) | {
     "scheduler": ("probe", "typo", "rollout"),
     "api_server": ("probe", "typo", "rollout"),
-    "traffic": ("cut", "rollout"),
+    "dns": ("cut", "service"),
+    "traffic": ("cut", "rollout", "service"),
     "raft": ("partition",),
 }
 FIRST_WORDS = {"scheduler": "The scheduler takes"}

@@ -25,6 +25,8 @@ def name_briefly(user: str) -> str:
 def describe_action(ask: AccessAttributes, *, has_scope: bool = True) -> str:
     name = f" named {ask.name}" if ask.name and has_scope else ""
     place = f" in namespace {ask.namespace}" if ask.namespace and has_scope else ""
+    if has_scope and not (ask.namespace or ask.name or ask.path):
+        place = " cluster-wide"
     return f"{ask.verb} {ask.path or ask.full_resource}{name}{place}"
 
 

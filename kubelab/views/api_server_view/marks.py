@@ -142,7 +142,7 @@ def _name_field(path: FieldPath, value: object, *, has_value: bool) -> str:
         return (
             f"{key} {format_value(value)}" if key in ADDRESSES else f"{key}: {format_value(value)}"
         )
-    return key if value is None else f"the field {key}"
+    return str(key) if value is None else f"the field {key}"
 
 
 def _is_short(value: object) -> bool:

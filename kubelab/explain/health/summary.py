@@ -116,7 +116,8 @@ def list_troubles(problems: Problems) -> list[Problem]:
         who = f"{format_count(len(group), 'pod')} of {name}" if get_workload(pod) else f"pod {name}"
         verb = "are" if group[1:] else "is"
         if first.reason == "failed" and get_workload(pod) and not is_deleted(pod):
-            text = f"{who.replace(' pod', ' failed pod', 1)} {verb} still listed ({status})"
+            label = PodSummary(pod).label
+            text = f"{who.replace(' pod', ' failed pod', 1)} {verb} still listed ({label})"
             troubles.append(first._replace(text=text, reason="left over"))
         else:
             counted = (
@@ -142,6 +143,9 @@ def _describe_status(problems: Problems, pod: Obj, problem: Problem) -> str:
         return "down" if problem.reason == "node lost" else "being restarted repeatedly"
     if status == "Running":
         return "not Ready"
+    if status.removeprefix("Init:") in ("Completed", "Error", "OOMKilled"):
+        # kubectl shows how the container has ended, even for a pod that is about to be removed.
+        return "Terminating" if problem.reason == "terminating" else f"listed as {status}"
     is_adjective = (
         status.startswith(("Pending", "Terminat")) or get(pod, "status", "phase") == "Failed"
     )

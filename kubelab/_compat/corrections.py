@@ -15,6 +15,7 @@ Before 0.10.0, nginx looked up only the first server of an upstream when it star
 Before 0.11.0, `kubectl delete -A` implied `--all`, and a program's lookup of one record type
 skipped /etc/hosts. nginx ignored `resolve`, the Host header and most variables, and `proxy_pass`
 and `curl -L` dropped all headers. uvicorn crashed, and Redis kept a list after its last pop.
+The salts of an app's password hashes and the times in its signed tokens came from the host.
 
 Before 0.11.0, a load's lookup that went to a dead DNS pod could fail all of its requests.
 

@@ -71,6 +71,7 @@ def describe_timeout(seconds: float) -> str:
     """Return the log line of a proxy that has given up sooner than a real one would."""
     return (
         f"kubelab: a backend did not respond within {seconds:g} seconds, after which this proxy "
-        "tries another or answers 504. That limit is kubelab's. A real nginx waits 60 seconds by "
-        "default, so a backend that is only slow can work on a real cluster."
+        "tries another or answers 504. If the backend is unreachable, for example because of a "
+        "NetworkPolicy or a failed node, a real proxy fails too. If it is only slow, the cause may "
+        "be kubelab's limit, because a real nginx waits 60 seconds for a response by default."
     )

@@ -21,19 +21,17 @@ from typing import Any
 from kubelab.node.programs.pyapp import caveats, compiler, hooks, packing, syntax
 from kubelab.node.programs.pyapp.library import catalog, files, logs, system
 from kubelab.node.programs.pyapp.snapshot import AppModule, Heap, Snapshot
-from kubelab.node.programs.pyapp.tasks import STAND_IN_ADVICE, NotSimulated, get_current_run
+from kubelab.node.programs.pyapp.tasks import (
+    STAND_IN_ADVICE,
+    AttributeNotSimulated,
+    ModuleNotSimulated,
+    NotSimulated,
+    get_current_run,
+)
 
 MAX_TRACEBACK_FRAMES = 30
 # The snapshots of an app that exits with this many bytes are compressed.
 MIN_PACKED_BYTES = 4 << 20
-
-
-class ModuleNotSimulated(NotSimulated, ModuleNotFoundError):
-    """Raised for an import that kubelab cannot provide."""
-
-
-class AttributeNotSimulated(NotSimulated, AttributeError):
-    """Raised for a part of a simulated module that kubelab does not provide."""
 
 
 class SimulatedModule(ModuleType):

@@ -54,6 +54,18 @@ class NotSimulated(Exception):
     """Raised in an app that uses something that kubelab does not simulate."""
 
 
+class ModuleNotSimulated(NotSimulated, ModuleNotFoundError):
+    """Raised for an import that kubelab cannot provide."""
+
+
+class AttributeNotSimulated(NotSimulated, AttributeError):
+    """Raised for a part of a simulated module that kubelab does not provide."""
+
+
+class ArgumentNotSimulated(NotSimulated, TypeError):
+    """Raised for an argument that a real library accepts, but its simulation does not."""
+
+
 class SleepRequest(NamedTuple):
     """A pause. It ends early if another task notifies `channel`, and can keep a core busy."""
 

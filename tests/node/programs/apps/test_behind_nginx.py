@@ -190,6 +190,31 @@ def test_the_shorter_timeouts_are_named_in_the_logs(lab):
     assert "within 2 seconds" in lab.logs("-n ingress-nginx deploy/ingress-nginx-controller")
 
 
+def test_a_timeout_does_not_excuse_an_unreachable_backend(lab):
+    policy = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy"}
+    spec = {"podSelector": {"matchLabels": {"app": "api"}}}
+    lab.c.apply({**policy, "metadata": {"name": "deny"}, "spec": spec})
+    lab.c.run(2)
+    assert "504" in lab.sh("curl -sm 20 http://front:8080/show/Host")
+    assert "a real proxy fails too" in lab.logs("front")
+
+
+def test_a_session_says_once_that_it_lost_a_cookie_and_the_advice_works(lab):
+    script = """
+    import requests
+    session, url = requests.Session(), "http://front:8080"
+    response = session.post(f"{url}/login", {"user": "ada"}, allow_redirects=False)
+    cookie = response.headers["Set-Cookie"].partition(";")[0]
+    for headers in ({"Cookie": cookie}, {}, {}):
+        print(session.get(f"{url}/show/Cookie", headers=headers).text)
+    requests.post(f"{url}/login", {"user": "ada"})
+    """
+    lab.run("user", script, spec={"restartPolicy": "Never"})
+    notice = "kubelab: requests keeps no cookies here"
+    lines = [line.partition(";")[0] for line in lab.logs("user").splitlines()]
+    assert lines == ["user=ada", notice, "-", "-", notice]
+
+
 @pytest.mark.sweep
 @pytest.mark.parametrize("path", ["", "/longer/"])
 def test_a_server_that_proxies_to_itself_runs_out_of_connections(lab, path):

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable
+from functools import partial
 from itertools import accumulate
 from typing import TYPE_CHECKING
 
+from kubelab._compat.corrections import use_correction
 from kubelab.node.programs.pyapp.library import (
     clients,
     files,
@@ -18,7 +20,7 @@ from kubelab.node.programs.pyapp.library import (
     system,
     threads,
 )
-from kubelab.node.programs.pyapp.tasks import NotSimulated
+from kubelab.node.programs.pyapp.tasks import ModuleNotSimulated, NotSimulated
 from kubelab.sim.host import optional
 
 if TYPE_CHECKING:
@@ -44,6 +46,17 @@ def _create_flask(interpreter: Interpreter) -> dict[str, object]:
     return flask_app.build_flask_module(interpreter)
 
 
+def _create_flask_dependency(name: str, interpreter: Interpreter) -> dict[str, object]:
+    """Return a real module's attributes, but with the cluster's clock and random numbers."""
+    optional.require(name, "this app", ModuleNotSimulated)
+    replacements: dict[str, object] = {}
+    if optional.can_import("flask", "this app") and use_correction(since=(0, 11)):
+        from kubelab.node.programs.pyapp.library import flask_app
+
+        replacements = flask_app.build_replacements(name, interpreter)
+    return {**vars(sys.modules[name]), **replacements}
+
+
 SIMULATED: dict[str, Callable[[Interpreter], dict[str, object]]] = {
     "argparse": system.build_argparse_module,
     "configparser": files.build_configparser_module,
@@ -56,6 +69,7 @@ SIMULATED: dict[str, Callable[[Interpreter], dict[str, object]]] = {
     "http.server": servers.build_http_server_module,
     "io": files.build_io_module,
     "itertools": iterators.build_itertools_module,
+    "itsdangerous": partial(_create_flask_dependency, "itsdangerous"),
     "logging": logs.build_logging_module,
     "os": system.build_os_module,
     "os.path": files.build_os_path_module,
@@ -78,6 +92,8 @@ SIMULATED: dict[str, Callable[[Interpreter], dict[str, object]]] = {
     "urllib.request": clients.build_urllib_request_module,
     "uuid": system.build_uuid_module,
     "waitress": servers.build_waitress_module,
+    "werkzeug": partial(_create_flask_dependency, "werkzeug"),
+    "werkzeug.security": partial(_create_flask_dependency, "werkzeug.security"),
 }
 
 

@@ -9,12 +9,12 @@ import base64
 import datetime
 import io
 import json as json_module
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from email.message import Message
 from functools import partial, partialmethod
 from http import HTTPStatus
 from types import SimpleNamespace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NoReturn
 from urllib import error as url_errors
 from urllib import parse
 from urllib.request import Request
@@ -23,8 +23,13 @@ from urllib.response import addinfourl
 from kubelab.network.addresses import is_address
 from kubelab.network.payloads import Exchange
 from kubelab.node.programs.pyapp.library.attributes import define_exception
-from kubelab.node.programs.pyapp.library.system import get_hostname
-from kubelab.node.programs.pyapp.tasks import NetworkRequest, get_current_run
+from kubelab.node.programs.pyapp.library.system import OUTPUT, get_hostname
+from kubelab.node.programs.pyapp.tasks import (
+    ArgumentNotSimulated,
+    AttributeNotSimulated,
+    NetworkRequest,
+    get_current_run,
+)
 
 if TYPE_CHECKING:
     from kubelab.node.programs.pyapp.interpreter import Interpreter
@@ -33,6 +38,16 @@ if TYPE_CHECKING:
 DEFAULT_TIMEOUT_SECONDS = 127.0
 MAX_REDIRECTS = 10
 METHODS = ("get", "post", "put", "patch", "delete", "head", "options")
+COOKIE_ADVICE = (
+    'read response.headers["Set-Cookie"], with allow_redirects=False, and send '
+    'headers={"Cookie": "NAME=VALUE"}'
+)
+# The parts of the real `requests` that are refused by name. Any other name is the app's mistake.
+_MISSING_ARGUMENTS = "cert cookies files hooks proxies"
+_MISSING_FROM_SESSION = "adapters cookies hooks mount params prepare_request proxies send"
+_MISSING_FROM_RESPONSE = (
+    "apparent_encoding close cookies history is_redirect iter_content iter_lines links raw request"
+)
 
 gaierror = define_exception("socket.gaierror", OSError)
 RequestException = define_exception("requests.exceptions.RequestException", OSError)
@@ -93,6 +108,17 @@ class Headers(Message):
             self[name] = value
 
 
+def _describe_missing(owner: str, name: str) -> str:
+    advice = f"; {COOKIE_ADVICE}" if name == "cookies" else ""
+    return f"{name!r} of requests.{owner} is not simulated{advice}"
+
+
+def _refuse_attribute(owner: str, name: str, missing: str) -> NoReturn:
+    if name in missing.split():
+        raise AttributeNotSimulated(_describe_missing(owner, name))
+    raise AttributeError(f"{owner!r} object has no attribute {name!r}")
+
+
 class Response:
     def __init__(self, url: str, exchange: Exchange) -> None:
         self.url, self.status_code = url, exchange.status
@@ -116,6 +142,9 @@ class Response:
             vars(error)["response"] = self
             raise error
 
+    def __getattr__(self, name: str) -> object:
+        _refuse_attribute("Response", name, _MISSING_FROM_RESPONSE)
+
     def __bool__(self) -> bool:
         return self.ok
 
@@ -136,12 +165,15 @@ def _fetch(
     *,
     follow: bool = True,
     verify: object = True,
+    on_response: Callable[[Response], None] | None = None,
 ) -> Response:
     pairs = tuple((str(name), str(value)) for name, value in headers.items() if value is not None)
     text = body.decode("utf-8", "surrogateescape")
     for _ in range(MAX_REDIRECTS):
         arguments = ("curl", url, method, pairs, text, timeout, verify is not True)
         response = Response(url, send_request(NetworkRequest(arguments, url, timeout, method)))
+        if on_response:
+            on_response(response)
         location = response.headers["Location"]
         if not (follow and location and response.status_code in (301, 302, 303, 307, 308)):
             return response
@@ -155,6 +187,21 @@ class Session:
     def __init__(self) -> None:
         self.headers: dict[str, object] = {"User-Agent": "python-requests/2.32.3"}
         self.auth: tuple[str, str] | None = None
+        self._cookie_hosts: set[str | None] = set()
+        self._has_warned = False
+
+    def __getattr__(self, name: str) -> object:
+        _refuse_attribute("Session", name, _MISSING_FROM_SESSION)
+
+    def _report_lost_cookie(self, sent: Iterable[str], response: Response) -> None:
+        """Log once that a request has gone without a cookie that its server set earlier."""
+        host = parse.urlsplit(response.url).hostname
+        is_lost = host in self._cookie_hosts and "cookie" not in map(str.lower, sent)
+        if is_lost and not self._has_warned:
+            self._has_warned = True
+            OUTPUT.write(f"kubelab: requests keeps no cookies here; {COOKIE_ADVICE}\n")
+        if "Set-Cookie" in response.headers:
+            self._cookie_hosts.add(host)
 
     def request(
         self,
@@ -170,7 +217,12 @@ class Session:
         allow_redirects: bool = True,
         verify: object = True,
         stream: bool = False,
+        **others: object,
     ) -> Response:
+        for name in others:
+            if name in _MISSING_ARGUMENTS.split():
+                raise ArgumentNotSimulated(_describe_missing("request", name))
+            raise TypeError(f"Session.request() got an unexpected keyword argument {name!r}")
         url, sent = str(url), dict(self.headers)
         if "://" not in url:
             raise MissingSchema(f"Invalid URL {url!r}: No scheme supplied.")
@@ -194,6 +246,7 @@ class Session:
                 timeout_to_seconds(timeout),
                 follow=allow_redirects,
                 verify=verify,
+                on_response=partial(self._report_lost_cookie, sent),
             )
         except OSError as error:
             parts = parse.urlsplit(url)

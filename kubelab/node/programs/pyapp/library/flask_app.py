@@ -13,6 +13,7 @@ import os
 import posixpath
 from collections.abc import Callable
 from contextlib import suppress
+from types import FunctionType
 from typing import IO, TYPE_CHECKING, Any, NoReturn
 
 import flask
@@ -20,6 +21,7 @@ import flask.ctx
 import flask.sessions
 import itsdangerous
 import jinja2
+from werkzeug import security
 from werkzeug.datastructures import FileStorage, MultiDict
 from werkzeug.formparser import FormDataParser
 
@@ -156,6 +158,27 @@ class Config(flask.Config):
 class _Signer(itsdangerous.TimestampSigner):
     def get_timestamp(self) -> int:
         return int(system.get_current_time())
+
+
+class _TimedSerializer(itsdangerous.TimedSerializer):
+    default_signer = _Signer
+
+
+class _URLSafeTimedSerializer(itsdangerous.URLSafeTimedSerializer):
+    default_signer = _Signer
+
+
+def _generate_salt(length: int) -> str:
+    if length <= 0:
+        raise ValueError("Salt length must be at least 1.")
+    return "".join(get_current_run().interpreter.entropy.choices(security.SALT_CHARS, k=length))
+
+
+def _generate_password_hash(*args: object, **options: object) -> str:
+    # Werkzeug takes no salt as an argument, and the host's own module must keep its secure one.
+    real = security.generate_password_hash
+    scope = {**vars(security), "gen_salt": _generate_salt}
+    return str(FunctionType(real.__code__, scope, None, real.__defaults__)(*args, **options))
 
 
 class _SessionInterface(flask.sessions.SecureCookieSessionInterface):
@@ -297,6 +320,19 @@ def _log_request(line: str) -> None:
     if not logger.hasHandlers():
         logger.addHandler(logs.StreamHandler())
     logger.info("%s", line)
+
+
+def build_replacements(module: str, interpreter: Interpreter) -> dict[str, object]:
+    """Replace the parts of Flask's dependencies that would give another result after a wait."""
+    if module == "werkzeug":
+        return {"security": interpreter.import_simulated("werkzeug.security")}
+    if module == "werkzeug.security":
+        return {"gen_salt": _generate_salt, "generate_password_hash": _generate_password_hash}
+    return {
+        "TimestampSigner": _Signer,
+        "TimedSerializer": _TimedSerializer,
+        "URLSafeTimedSerializer": _URLSafeTimedSerializer,
+    }
 
 
 def build_flask_module(interpreter: Interpreter) -> dict[str, object]:

@@ -1,6 +1,7 @@
 """The `redis` client for an app. It sends each command to the simulated Redis over the network.
 
-Upstream: redis-py. Not simulated: pipelines, publish and subscribe, scripts and passwords.
+Upstream: redis-py. Not simulated: pipelines, publish and subscribe, scripts, and more than one
+database.
 """
 
 from __future__ import annotations
@@ -16,7 +17,13 @@ from kubelab.network.payloads import Exchange
 from kubelab.node.programs import redis_protocol, redis_waiters
 from kubelab.node.programs.pyapp.library import clients
 from kubelab.node.programs.pyapp.library.attributes import define_exception
-from kubelab.node.programs.pyapp.tasks import NetworkRequest, NotSimulated, get_current_run
+from kubelab.node.programs.pyapp.library.system import OUTPUT
+from kubelab.node.programs.pyapp.tasks import (
+    ArgumentNotSimulated,
+    NetworkRequest,
+    NotSimulated,
+    get_current_run,
+)
 
 if TYPE_CHECKING:
     from kubelab.node.programs.pyapp.interpreter import Interpreter
@@ -42,7 +49,7 @@ class Redis:
         self,
         host: str = "localhost",
         port: int = 6379,
-        db: int = 0,
+        db: int | str = 0,
         password: str | None = None,
         socket_timeout: float | None = None,
         socket_connect_timeout: float | None = None,
@@ -50,6 +57,8 @@ class Redis:
         **options: Any,
     ) -> None:
         self._host, self._port, self._decode = host, port, decode_responses
+        if db and str(db) != "0":
+            OUTPUT.write(f"kubelab: Redis database {db} shares its keys with all others here\n")
         self._password = password
         self._timeout = socket_timeout or socket_connect_timeout
         self._read_timeout = socket_timeout
@@ -62,7 +71,7 @@ class Redis:
         return cls(
             parts.hostname or "localhost",
             parts.port or 6379,
-            **{"password": parts.password, **options},
+            **{"db": parts.path.strip("/"), "password": parts.password, **options},
         )
 
     def execute_command(self, *words: object) -> Any:
@@ -96,17 +105,40 @@ class Redis:
         return value
 
     def __getattr__(self, name: str) -> Any:
-        if name in _PLAIN.split():
-            return partial(self.execute_command, name)
-        if name in _BOOLEAN.split():
-            return lambda *words: bool(self.execute_command(name, *words))
+        if name in f"{_PLAIN} {_BOOLEAN}".split():
+            return partial(self._call, name)
         if name.startswith("_"):
             raise AttributeError(name)
-        raise NotSimulated(f"the Redis client's method {name!r} is not simulated")
+        methods = [one for one in vars(Redis) if not one.startswith("_")]
+        choices = ", ".join(sorted([*methods, *_PLAIN.split(), *_BOOLEAN.split()]))
+        raise NotSimulated(
+            f"the Redis client's method {name!r} is not simulated; you can use {choices}"
+        )
+
+    def _call(self, command: str, /, *words: object, **options: object) -> object:
+        if command in ("lpop", "rpop") and (len(words) == 2 or "count" in options):
+            raise ArgumentNotSimulated(f"{command} with a count is not simulated; pop in a loop")
+        if options:
+            raise ArgumentNotSimulated(
+                f"keyword arguments of the Redis client's {command} are not simulated; pass "
+                f"{', '.join(options)} by position"
+            )
+        reply = self.execute_command(command, *words)
+        return bool(reply) if command in _BOOLEAN.split() else reply
 
     def set(
-        self, name: str, value: object, ex: object = None, px: object = None, nx: bool = False
+        self,
+        name: str,
+        value: object,
+        ex: object = None,
+        px: object = None,
+        nx: bool = False,
+        **others: object,
     ) -> bool | None:
+        if others:
+            raise ArgumentNotSimulated(
+                f"the Redis client's set simulates only ex, px and nx, got {', '.join(others)}"
+            )
         options = (*(("EX", ex) if ex else ()), *(("PX", px) if px else ()), *("NX",) * nx)
         return True if self.execute_command("SET", name, value, *options) else None
 
@@ -197,7 +229,7 @@ def _parse_timeout(timeout: float | None) -> float:
         seconds = math.nan
     if seconds < 0:
         raise ResponseError("timeout is negative")
-    if not math.isfinite(seconds):
+    if not math.isfinite(seconds * 1e9):
         raise ResponseError("timeout is not a float or out of range")
     return seconds
 

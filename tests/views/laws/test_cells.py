@@ -14,7 +14,7 @@ pytestmark = pytest.mark.slow
 PULSE = """
 apiVersion: v1
 kind: Pod
-metadata: {name: pulse}
+metadata: {name: pulse, labels: {app: pulse}}
 spec:
   containers:
   - name: pulse
@@ -33,6 +33,7 @@ def find_server_node(c):
 CHANGES = {
     "cut": lambda c: c.faults.stop_node(find_server_node(c)),
     "probe": lambda c: c.apply(PULSE),
+    "headless": lambda c: (c.apply(PULSE), c.kubectl("expose pod pulse --cluster-ip=None")),
     "typo": lambda c: c.kubectl("set image deployment web nginx=nginx:nope"),
     "rollout": lambda c: c.kubectl("set image deployment web nginx=nginx:1.28"),
     "scale": lambda c: c.kubectl("scale deployment web --replicas=3"),
@@ -52,12 +53,12 @@ CHECKS = {
 SUBJECTS = dict.fromkeys(VIEWS, ("cut", "probe", "typo", "rollout")) | {
     "scheduler": ("probe", "typo", "rollout"),
     "api_server": ("probe", "typo", "rollout"),
-    "dns": ("cut", "service"),
+    "dns": ("cut", "service", "headless", "typo", "rollout"),
     "traffic": ("cut", "rollout", "service"),
     "raft": ("partition",),
 }
 FIRST_WORDS = {"scheduler": "The scheduler takes"}
-WAITS = {"cut": (60, 200, 600), "probe": (1, 80, 600), "typo": (1, 40, 600)}
+WAITS = {"cut": (60, 200, 600), "probe": (1, 80, 600), "typo": (1, 40, 600), "headless": (80, 600)}
 
 
 @cache

@@ -48,6 +48,14 @@ def test_an_output_follows_until_the_cluster_is_displayed_again(notebook):
     assert "shop" in first.press("now").text and not first.is_earlier
 
 
+def test_an_earlier_output_still_offers_the_steps_of_its_cells_wait(notebook):
+    notebook.run(WEB)
+    first = notebook.run(f"{POWER_CUT}; c.run(60)", "views.controllers(c)")
+    notebook.run(SHOP, "views.controllers(c)")
+    assert first.is_earlier and first.head["is_at_end"]
+    assert first.press("replay").text.startswith("You power off node-2")
+
+
 def test_going_to_now_shows_what_the_last_cell_does(notebook):
     first = notebook.run('k("create configmap a")', "views.etcd(c)")
     last = notebook.run('k("create configmap b")', "views.etcd(c)")

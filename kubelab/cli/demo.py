@@ -1,7 +1,8 @@
 """`kubelab demo`: trace a Deployment from `apply` to its first HTTP response.
 
 The demo applies a Deployment and a Service to a new cluster, then calls the Service by name from
-another pod. It prints the chapters of both stories, as the map and the DNS view tell them.
+another pod. It prints the chapters of both stories, as the map and the DNS view tell them, and
+the keys that the first one added to etcd.
 """
 
 from __future__ import annotations
@@ -13,8 +14,6 @@ from typing import TextIO
 from kubelab import views
 from kubelab.cluster.cluster import Cluster
 from kubelab.explain.chapters.chapter import Chapter
-from kubelab.sim.kernel import Event
-from kubelab.sim.links import get_role
 
 MAX_WIDTH = 100
 WEB = """
@@ -45,31 +44,14 @@ spec:
   containers: [{name: client, image: "kubelab/sleep:1"}]
 """
 
-# ANSI colors by component role. The name is always printed as well.
-COLORS = {
-    "you": 1,
-    "apiserver": 34,
-    "etcd": 33,
-    "controller-manager": 32,
-    "scheduler": 35,
-    "kubelet": 36,
-    "runtime": 36,
-    "kernel": 36,
-    "kube-proxy": 35,
-    "coredns": 93,
-    "resolver": 93,
-    "tools": 1,
-}
-
 
 class EventPrinter:
-    """Prints chapters, or single events."""
+    """Prints the sections of the demo."""
 
     def __init__(self, out: TextIO, cluster: Cluster) -> None:
         self.out = out
         self.cluster = cluster
         self.use_color = out.isatty()
-        self.told = 0
 
     def print_heading(self, text: str) -> None:
         self.out.write(f"\n{text}\n{'-' * len(text)}\n")
@@ -85,22 +67,15 @@ class EventPrinter:
             lines += _wrap(chapter.why, indent, indent)
             self.out.writelines(f"{line}\n" for line in lines)
 
-    def print_event(self, event: Event) -> None:
-        seconds = (event.ns - self.cluster.world.epoch) / 1e9
-        who = f"{event.actor} > {event.target}" if event.actor != event.target else event.actor
-        if self.use_color:
-            who = f"\033[{COLORS.get(get_role(event.target), 0)}m{who:<34}\033[0m"
-        text = self.cluster.tell(event)
-        because = f"   (caused by event {event.cause})" if event.cause else ""
-        self.out.write(f"{event.id:>6}  t+{seconds:>8.3f}  {who:<34}  {text}{because}\n")
-        self.told += 1
-
-    def print_causes(self, what: str) -> list[Event]:
-        """Print and return the chain of events that led to an object."""
-        chain = self.cluster.why(what)
-        for event in chain:
-            self.print_event(event)
-        return chain
+    def print_keys(self, since: int) -> None:
+        """Print each key that was written after a revision, with its writers in order."""
+        writers: dict[str, list[str]] = {}
+        for change in self.cluster.changes(since=since):
+            writers.setdefault(change.key, []).append(change.writer.partition("/")[0])
+        width = max(map(len, writers))
+        self.out.write(f"  {'KEY':{width}}  WRITES  BY\n")
+        for key, names in writers.items():
+            self.out.write(f"  {key:{width}}  {len(names):6}  {', '.join(dict.fromkeys(names))}\n")
 
 
 def run_demo(out: TextIO, *, seed: int = 0) -> int:
@@ -112,10 +87,14 @@ def run_demo(out: TextIO, *, seed: int = 0) -> int:
     out.write("Started a cluster with 3 nodes, CoreDNS and a pod named client.\n")
     printer.print_heading("You apply a Deployment with 3 replicas and a Service")
     out.write(textwrap.indent(WEB.lstrip(), "  ") + "\n")
+    revision = cluster.revision
     cluster.apply(WEB)
     cluster.settle()
     printer.print_chapters(views.architecture(cluster).chapters)
+    printer.print_heading("What the API server stored in etcd, apart from Events and heartbeats")
+    printer.print_keys(revision)
     printer.print_heading("From pod client: curl http://web/")
+    out.write("  curl asks DNS for the name's IPv4 (A) and IPv6 (AAAA) addresses.\n\n")
     exchange = cluster.curl("default/client", "http://web/")
     printer.print_chapters(views.dns(cluster).chapters)
     out.write(

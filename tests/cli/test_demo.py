@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import re
 import subprocess
 import sys
 
@@ -23,6 +24,8 @@ def test_demo_runs_from_apply_to_response_deterministically() -> None:
         "The ReplicaSet controller creates 3 new pods of web.",
         "The scheduler spreads 3 new pods",
         "The EndpointSlice controller adds",
+        "/registry/deployments/default/web ",
+        "/registry/replicasets/default/web-",
         "From pod client: curl http://web/",
         "CoreDNS finds Service web",
         "send the request to pod web-",
@@ -30,6 +33,8 @@ def test_demo_runs_from_apply_to_response_deterministically() -> None:
     )
     positions = [told.index(part) for part in parts]
     assert positions == sorted(positions)
+    writers = re.findall(r"/registry/pods/\S+ +\d+  (.*)", told)
+    assert writers == ["controller-manager, scheduler, kubelet"] * 3
     assert max(map(len, told.splitlines())) <= 100
 
 

@@ -76,17 +76,10 @@ def test_a_view_of_kubernetes_refuses_a_standalone_etcd(name):
         getattr(views, name)(EtcdCluster(1))
 
 
-def test_the_earlier_check_still_knows_the_views_of_a_standalone_etcd():
-    from kubelab.views.stage.given import OF_ETCD, cluster_of
-
-    from kubelab.views.core.arguments import ETCD_VIEWS
-
+@pytest.mark.parametrize("name", ["raft", "etcd", "timeline"])
+def test_a_view_of_etcd_accepts_a_standalone_etcd(name):
     members = EtcdCluster(1)
-    assert OF_ETCD == ETCD_VIEWS == ("raft", "etcd", "timeline")
-    for name in OF_ETCD:
-        assert cluster_of(members, name) is getattr(views, name)(members).cluster
-    with pytest.raises(Misuse, match=r"views\.owners needs a Cluster"):
-        cluster_of(members, "owners")
+    assert getattr(views, name)(members).cluster is members
 
 
 @pytest.mark.parametrize("name", ["client", "default/client", "pod/client", "pods/default/client"])

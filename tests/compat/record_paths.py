@@ -32,6 +32,8 @@ RELEASES = {
     "52a03f7": TABLE,
 }
 FOLDERS = ("kubelab", "generators")
+# 0.10.0 pointed these paths of a deleted module at one that has none of its functions.
+DELETED = {"kubelab.views.core.stepping.plain", "kubelab.views.stage.stepping.plain"}
 
 
 def run_git(*arguments):
@@ -103,7 +105,7 @@ def main():
         renames = follow_renames(release)
         for path, target in find_targets(release).items():
             if resolve(path, table.MOVED) not in current:
-                if target not in renames:
+                if target not in renames or path in DELETED:
                     continue
                 missing[path] = renames[target]
             parent, _, child = path.rpartition(".")

@@ -18,6 +18,7 @@ from kubelab.control_plane.etcd.cluster import Call, Etcd, EtcdCluster
 from kubelab.control_plane.etcd.cluster import Watch as EtcdWatch
 from kubelab.network.payloads import Exchange, Resolution
 from kubelab.network.podclient import DnsClient
+from kubelab.node.runtime.process import Process
 from kubelab.sim.interface.tables import Tabular
 from kubelab.sim.trace import Event, Events
 from kubelab.views.charts import Series
@@ -93,4 +94,5 @@ def test_help_and_tab_show_only_the_public_api(c):
     for name in ("await_answer", "row_of", "whereabouts", "image", "private_registry"):
         assert f" {name}(" not in text and name not in dir(c) and hasattr(c, name)
     assert "history" not in dir(c.etcd)
+    assert {"forwards", "is_resumed"} <= set(vars(Process)) - set(dir(Process))
     assert views.scheduler.__name__ == "scheduler"

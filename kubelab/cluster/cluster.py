@@ -1382,6 +1382,16 @@ class Cluster(InspectionMixin):
 
         Whatever also happens in an unchanged fork is left out. Requests are not tested.
 
+        The report names the pods that move, wait, are preempted, are blocked or do not become
+        ready, and the Services that lose their last ready endpoint, even if they recover. These
+        attributes also count as effects:
+
+        - `unhealthy`: a diagnosis of each workload, or pod without one, that ends with more missing
+          or failing pods.
+        - `faults`: nodes and components that are down, and why the cluster refuses writes.
+        - `gone`: deleted objects, except for Events, Leases and those that only follow their owner.
+        - `scaled_down`: workloads that want fewer pods, with the numbers `before` and `after`.
+
         Args:
             change: A function that modifies the fork that it receives.
             seconds: How long to simulate, including the time that `change` takes.
@@ -1435,6 +1445,9 @@ class Cluster(InspectionMixin):
         ax: Axes | None = None,
     ) -> Figure:
         """Plot the cluster's history over simulated time, with every change to its pods.
+
+        The chart is computed from the recorded writes. Only the reconciliations of `queue` are
+        sampled.
 
         Args:
             what: `pods` for the number of pods, `requests` for their CPU and memory requests, or
@@ -1518,6 +1531,15 @@ class Cluster(InspectionMixin):
     ) -> Futures:
         """Run an experiment once for each of several values, each time on a new fork.
 
+        A seed varies the arrival of requests, ties in the scheduler and an app's `random` module,
+        but not the timers that are already running. All runs start from this cluster, so create
+        pods in `change` if their placement should vary too.
+
+        In the dictionary that `change` returns, a number that a run lacks can be None. Any other
+        return value is ignored. `measure` gets a copy of the finished fork. "Settled after" is the
+        time that `settle` took. `to_records` and `to_pandas` have every run, with the varied value
+        in the column `value`.
+
         Args:
             change: A function that takes a fork and a value, and modifies the fork. If it returns
                 a dictionary of numbers, they become further columns.
@@ -1566,6 +1588,8 @@ class Cluster(InspectionMixin):
     @staticmethod
     def get_interrupted_sweep() -> Futures:
         """Return the finished runs of the sweep that was last interrupted, on any cluster.
+
+        They stay in memory until you interrupt another sweep.
 
         Returns:
             A result like that of `sweep`. It is empty if no sweep has been interrupted.

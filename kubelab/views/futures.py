@@ -272,6 +272,9 @@ class Futures(Tabular, ResultList[Future]):
     ) -> Figure:
         """Plot the results. With several seeds, the chart shows their mean and their range.
 
+        As in Kubernetes, a Terminating pod can stay Ready until it stops, so in a rollout, Ready
+        pods can outnumber those that a Service uses.
+
         Args:
             state: `Ready` or a pod status draws the number of such pods over time, with a line
                 for each value, until shortly after the last change. The name of a column (with

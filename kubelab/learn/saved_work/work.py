@@ -108,6 +108,14 @@ def save_work(path: str | os.PathLike[str] = DEFAULT_NAME) -> WorkReport:
     the commands that you typed in tasks, and your seed. You can restore it later or hand it in.
     Notebooks are included as they were last saved.
 
+    Outside a copy of the course, the working directory is saved. Virtual environments, other work
+    files, symbolic links and tasks' untouched starting files are left out. So are hidden files,
+    except for `.dockerignore`, `.gitignore` and `.helmignore`. Earlier versions of tasks' files are
+    added while there is room, newest first.
+
+    Work that exceeds the grader's limits, contains a damaged archive, or has a solution of over
+    1,000 commands is saved with a warning.
+
     Args:
         path: The file to write. An existing file is first copied to `NAME.previous.zip`, unless
             this kernel has saved or restored it.
@@ -144,6 +152,15 @@ def restore_work(path: str | os.PathLike[str] = DEFAULT_NAME) -> WorkReport:
     Progress is merged. If you have changed any other file in the meantime, your version stays, and
     the saved one is written next to it as `NAME.restored.EXT`. Unlike the button, this function
     does not ask whether the file is yours.
+
+    The button asks if the seeds differ, or if both sides have work on tasks but share no history.
+    Starting from the same notebook is not shared history. A lesson's web page does not ask about
+    work from the browser's storage. It keeps the parts of a file that it cannot show, such as the
+    project, for the next save.
+
+    A file that is damaged, too large or from a newer release is refused before anything is written.
+    Names that are not valid on every system are left out. Scripts stay executable, except in a
+    task's folder. The restored seed applies to every notebook that does not set another.
 
     Args:
         path: The file to read. It can also be a saved notebook, whose tasks are then restored.

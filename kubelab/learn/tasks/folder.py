@@ -2,6 +2,9 @@
 
 Every call reads the disk again, because JupyterLab and other kernels change the same folder. A file
 that cannot be written stays in memory, and is written as soon as the disk accepts it.
+
+An open task follows a renamed course folder, and writes its current files again if its own folder
+is deleted. It follows no symbolic link, even if `my-tasks` itself is one.
 """
 
 from __future__ import annotations

@@ -2,6 +2,11 @@
 
 It may be another person's, so only its own notebook uses it. It is kept in a file next to the
 progress file, because Run All clears the outputs that it came from.
+
+The student's first change to a task restores its work, and its seed if the student has none. If the
+task was solved and then reset or changed, the earlier pass is not restored, so that a class cannot
+inherit it from a teacher's demo. If the folder has different work, that replaces the cell's output
+only after a change or a passed Check. The grader never restores work.
 """
 
 from __future__ import annotations

@@ -50,6 +50,9 @@ def api_server(
     The view shows your latest request. If that came with others, or made a controller create pods,
     it prefers one that was refused, and then one that a LimitRange, a policy or a webhook changed.
 
+    In a task or an exam, it shows only your own requests, and names no binding or admission object
+    that the response does not.
+
     Args:
         cluster: The cluster.
         what: Choose only among the requests for this object, such as `pod/hello`.

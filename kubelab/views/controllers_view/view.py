@@ -41,6 +41,22 @@ def controllers(
 
     Your own operators appear beside the controllers of the controller manager.
 
+    A row compares these values:
+
+    - Deployment: its replicas, and those of its new and old ReplicaSets.
+    - ReplicaSet: its replicas, and its pods that have not ended and are not terminating.
+    - StatefulSet: its replicas, and its new and old pods, including terminating ones.
+    - DaemonSet: the eligible nodes, and its new and old pods, except those that may stay on a node
+      with a `NoSchedule` taint.
+    - Job: the pods that should run now, and its active pods.
+    - EndpointSlice: the Ready pods that the Service selects, and the ready endpoints.
+    - Autoscaler: the replicas that it last calculated, and those of its target.
+
+    A lit row has the values that its controller compared before it acted, or the whole gap if the
+    step covers several reconciliations. The others are counted from the stored objects, so a
+    stopped controller manager still shows its gaps. If a story needs more than five rows, a
+    controller's objects share one, which adds up their numbers.
+
     Args:
         cluster: The cluster.
         controller: Show only this controller.

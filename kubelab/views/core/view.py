@@ -283,6 +283,14 @@ class View(Nesting, PublicApi):
     def step(self, n: int = 1) -> View:
         """Step forward, advancing the cluster if the view is at the present.
 
+        Without `by`, a step is a decision on the map and in the cluster, controllers and owners
+        views, a stage in the API server view, and a message in the scheduler, etcd, DNS, kubelet,
+        traffic and Raft views. The buttons still step by chapter. Only `by` and Step size in the
+        menu change them, and this method then follows them to any other size.
+
+        With `play=True`, the buttons take the small steps too, as they do in the Raft view of an
+        `EtcdCluster` that has only been started. A question has its own steps for both.
+
         Args:
             n: The number of steps.
 
@@ -343,6 +351,13 @@ class View(Nesting, PublicApi):
         """Skip to the end of the story, advancing the cluster as far as that takes.
 
         Unlike the End button, this also lets the unfinished work of earlier actions run its course.
+
+        After an edit to the Corefile, both run until CoreDNS has reloaded it, which takes up to two
+        simulated minutes.
+
+        The ending names a fault that holds up your action, even an earlier one, and says why an app
+        is still stuck after an attempted repair. Faults and loads that decide nothing are listed
+        under Details. Counts of Ready pods are those in the API.
 
         Returns:
             This view.
@@ -406,6 +421,15 @@ class View(Nesting, PublicApi):
 
     def replay(self) -> View:
         """Go to the first step of what the view shows, so that you can step through it again.
+
+        The steps of a scheduler, DNS or etcd view cover what it draws or lists, back to the
+        previous view or the fork. Repeats are folded to stay within 20 steps. A tab, a question, a
+        task and a view that you gave a subject keep to one story or subject. A fork keeps the
+        divisions between stories, and a rewind drops the later ones.
+
+        If a cell checks its last change with requests or lookups, the etcd, controllers, owners,
+        kubelet and Raft views still step through that change. The map, the workbench and a view
+        with `by` tell the request instead.
 
         Returns:
             This view.

@@ -59,6 +59,9 @@ def dashboard(
 ) -> View:
     """Open the workbench, in which you change the cluster, watch what follows, and undo it.
 
+    If the open tab has nothing to step through, `step` advances the cluster by one decision.
+    `frame` is always the map's.
+
     Args:
         cluster: The cluster.
         by: The size of a step: `message`, `decision`, `chapter` or `outcome`. By default, the

@@ -105,6 +105,11 @@ def traffic(
 ) -> View:
     """Show a request from a pod, hop by hop.
 
+    The buttons replay the requests since the previous display, with any changes to the Service in
+    between, in up to 20 steps. With a `url`, Step sends a request if there is none to replay,
+    whereas the first call of `step` always sends one. A request to a node port is drawn on the node
+    that has the address.
+
     Args:
         cluster: The cluster.
         pod: The client pod, or `internet` for a host outside the cluster. The default is the pod

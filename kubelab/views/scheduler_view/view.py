@@ -63,6 +63,11 @@ def scheduler(
 ) -> View:
     """Show how the scheduler filters and scores nodes for a pod and its replicas.
 
+    Unless you name a pod, up to three other apps since the previous display appear as chips. Each
+    takes one step, unless it found no node or preempted. A pod that was already Pending gets a chip
+    only once it finds a node or preempts. The bars show the nodes at the time of the decision, so
+    they lack pods that were placed later.
+
     Args:
         cluster: The cluster.
         pod: The pod, as `web`, `shop/web` or `deploy/web`. The name of a workload stands for its

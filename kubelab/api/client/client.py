@@ -26,6 +26,7 @@ from kubelab.api.credentials.users import (
     SERVICE_ACCOUNT,
     get_effective_groups,
 )
+from kubelab.api.helpers.origins import find_redacted_error
 from kubelab.api.objects import EMPTY, Obj, freeze, get, namespace_of
 from kubelab.api.rest import MERGE_PATCH, SHARED, STRATEGIC_PATCH, Request, Response, build_url
 from kubelab.sim.kernel import Component, Event
@@ -247,9 +248,8 @@ class Client(Component):
         if not response.ok:
             # Some servers return plain text instead of a Status.
             message = response.message or str(response.body or response.status).strip()[:120]
-            if _can_quote_secret(request, status):
-                # The API server has noted this error without the values.
-                self.note(message=f"status {status}")
+            if _can_quote_secret(request):
+                self.note(**find_redacted_error(self.world, response))
             else:
                 self.note(reason=response.reason, message=message)
             if status in (401, 403) and request.user == self.user:
@@ -452,7 +452,7 @@ class Client(Component):
             self.informers[informer].resume()
 
 
-def _can_quote_secret(request: Request, status: int) -> bool:
-    """Check for an error in which the decoder or a webhook may repeat a Secret or a token."""
+def _can_quote_secret(request: Request) -> bool:
+    """Check whether the error of a decoder or a webhook could repeat a Secret or a token."""
     is_secret = not {"secrets", "tokenreviews"}.isdisjoint(request.path.split("/")[-2:])
-    return is_secret and request.method != "GET" and status in (400, 403, 422)
+    return is_secret and request.method != "GET"

@@ -18,7 +18,9 @@ from typing import Any
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, get
+from kubelab.api.rest import Response
 from kubelab.sim.kernel import World, parse_timestamp
+from kubelab.sim.records.passages import PASSAGES_KEY
 
 
 def find_root_cause(world: World, number: int | None) -> int:
@@ -40,6 +42,19 @@ def find_write_event(world: World, revision: int) -> int | None:
         if index < len(written) and written[index][0] == revision:
             return int(written[index][1])
     return None
+
+
+def find_redacted_error(world: World, response: Response) -> dict[str, str]:
+    """Return the reason and message of the response being delivered, without a Secret's values."""
+    cause = world.cause or 0
+    records = world.trace[cause - 1].detail.get(PASSAGES_KEY) if cause > world.trace.begins else ()
+    errors = [one for one in records or () if one.get("code") == response.status]
+    if len(errors) == 1 and "message" in errors[0]:
+        return {"reason": errors[0]["reason"], "message": errors[0]["message"]}
+    if not errors and response.reason in ("NotFound", "AlreadyExists", "Conflict"):
+        # The server keeps no record of a component's lost race, whose message has only a name.
+        return {"reason": response.reason, "message": response.message}
+    return {"message": f"status {response.status}"}
 
 
 def was_bound_before_history(world: World, pod: Obj | None) -> bool:

@@ -8,6 +8,7 @@ Upstream: Request and Response in net/http, and k8s.io/client-go/rest for the pa
 
 from __future__ import annotations
 
+from http import HTTPStatus
 from typing import Any, NamedTuple
 from urllib.parse import quote
 
@@ -21,6 +22,13 @@ JSON_PATCH = "application/json-patch+json"
 MERGE_PATCH = "application/merge-patch+json"
 STRATEGIC_PATCH = "application/strategic-merge-patch+json"
 APPLY_PATCH = "application/apply-patch+yaml"
+
+_STATUS_PHRASES = {
+    **{status.value: status.phrase for status in HTTPStatus},
+    # Python 3.13 has renamed these, but Go has not.
+    413: "Request Entity Too Large",
+    422: "Unprocessable Entity",
+}
 
 # In-process components accept this media type, much as real components request protobuf. They
 # receive the server's own objects, each with its kind, instead of a serialized copy.
@@ -116,3 +124,8 @@ def resolve_kind(word: str) -> Kind:
         text = f'the server doesn\'t have a resource type "{word}"{hint}'
         raise errors.new_status_error(404, text, "NotFound", {})
     return kind
+
+
+def format_status(code: int) -> str:
+    """Return a status code with its phrase, such as `201 Created`."""
+    return f"{code} {_STATUS_PHRASES.get(code, '')}".strip()

@@ -8,18 +8,11 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Mapping
 from datetime import datetime, timedelta
-from http import HTTPStatus
 from typing import Protocol
 
-from kubelab.api.rest import Response
+from kubelab.api.rest import Response, format_status
 
 REQUEST_LEVEL = 6
-PHRASES = {
-    **{status.value: status.phrase for status in HTTPStatus},
-    # Python 3.13 has renamed these, but Go has not.
-    413: "Request Entity Too Large",
-    422: "Unprocessable Entity",
-}
 
 
 class Server(Protocol):
@@ -51,7 +44,7 @@ class RequestLog:
         start, status = self._read_clock(), ""
         try:
             response = self.server.request(method, path, body, headers)
-            status = f"{response.status} {PHRASES.get(response.status, '')}".strip()
+            status = format_status(response.status)
             return response
         finally:
             # As upstream, a request without a response is logged with an empty status.

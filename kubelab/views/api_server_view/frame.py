@@ -7,8 +7,9 @@ from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.credentials.users import MASTERS
+from kubelab.api.rest import format_status
 from kubelab.explain.captions import Caption
-from kubelab.explain.records.passages import Access, Passage, read_passage
+from kubelab.explain.records.passages import Access, Passage, Refusal, read_passage
 from kubelab.explain.sentences import shorten_note
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.passages import CACHE, DROPPED, FIELD_MANAGER, Outcome, Stage, format_field
@@ -28,7 +29,6 @@ from kubelab.views.api_server_view.model import (
 from kubelab.views.api_server_view.naming import (
     UNNAMED,
     YOU,
-    format_status,
     format_tag,
     name_actor,
     name_sender,
@@ -163,6 +163,8 @@ def _label_stage(passage: Passage, stage: str) -> str:
         return "Watch cache"
     if stage == Stage.DECODING and passage.steps[-1].actor == FIELD_MANAGER:
         return "Merging"
+    if stage == Stage.VALIDATION and passage.subresource == "eviction":
+        return "Eviction check"
     return ROWS.get(stage, stage.capitalize())
 
 
@@ -201,6 +203,12 @@ def _tell_wait(passage: Passage) -> Scene:
     return Scene(caption, make_panel("No response", note=why), "waiting", "waiting")
 
 
+def _is_named_in_response(refusal: Refusal) -> bool:
+    # A LimitRange is never named, although its name may be a word of the message, such as `memory`.
+    texts = refusal.message, *(one.message for one in refusal.causes)
+    return refusal.actor.kind != "LimitRange" and any(refusal.actor.name in one for one in texts)
+
+
 def _hide_causes(passage: Passage) -> Passage:
     """Leave out the bindings and admission objects that the response itself does not name."""
 
@@ -216,7 +224,7 @@ def _hide_causes(passage: Passage) -> Passage:
         for one in passage.steps
     )
     refusal = passage.refusal
-    if refusal and refusal.actor.kind and refusal.actor.name not in refusal.message:
+    if refusal and refusal.actor.kind and not _is_named_in_response(refusal):
         refusal = refusal._replace(actor=UNNAMED._replace(part=refusal.actor.part))
     return passage._replace(
         access=hide(passage.access),

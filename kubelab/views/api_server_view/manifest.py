@@ -66,9 +66,9 @@ class Field(NamedTuple):
     is_leaf: bool = True
 
 
-def show_body(title: str, body: object, note: str = "") -> Panel:
+def show_body(title: str, body: object) -> Panel:
     """Show a body as it was sent."""
-    return _build_panel(title, list(_Writer((), (), (), Weight.SENT).write(body)), note)
+    return _build_panel(title, list(_Writer((), (), (), Weight.SENT).write(body)), "")
 
 
 def show_object(
@@ -223,6 +223,9 @@ def _rank(fields: Sequence[Field]) -> dict[int, int]:
         elif actor == ETCD and weight is Weight.ROUTINE:
             # The resourceVersion is all that the step of storage adds.
             weight = Weight.NOTABLE
+        elif weight is Weight.METADATA and path == ("metadata", "resourceVersion"):
+            # In a body, it decides whether the update conflicts.
+            weight = Weight.ROUTINE
         turns[weight, actor] += 1
         order[at] = weight, turns[weight, actor] if weight < Weight.SENT else _rank_sent(path), at
     parents = {one.path: at for at, one in enumerate(fields) if not one.is_leaf}

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from http.client import responses
-
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.explain.records.passages import Passage
@@ -85,9 +83,3 @@ def name_subject(passage: Passage) -> str:
     if passage.name and not (is_generated and not passage.revision):
         return f"{kind} {passage.name}"
     return f"the new {kind}" if passage.verb == "create" else f"the {pluralize(kind)}"
-
-
-def format_status(code: int) -> str:
-    # Python 3.13 has renamed these two.
-    phrases = {**responses, 413: "Request Entity Too Large", 422: "Unprocessable Entity"}
-    return f"{code} {phrases.get(code, '')}".strip()

@@ -45,7 +45,7 @@ def add_panel(picture: Picture, panel: Panel, x: float, y: float, w: float, h: f
     if panel["lines"]:
         ranked = [(one["rank"], _draw_line(one, w)) for one in panel["lines"]]
     else:
-        ranked = list(enumerate(_draw_table(panel, w)))
+        ranked = _draw_table(panel, w)
     y += TITLE_HEIGHT
     for at, block in enumerate([*_fit(ranked, room, panel["omitted"]), *below]):
         facts = (constant(block.text),)
@@ -117,7 +117,8 @@ def _draw_line(line: Line, w: float) -> Block:
     return Block(body, height, " ".join([*rows, tag]))
 
 
-def _draw_table(panel: Panel, w: float) -> list[Block]:
+def _draw_table(panel: Panel, w: float) -> list[tuple[int, Block]]:
+    """Return the rows with their ranks. A failed check is the last to be left out."""
     rows = [one["cells"] for one in panel["entries"]]
     if not rows:
         return []
@@ -126,13 +127,16 @@ def _draw_table(panel: Panel, w: float) -> list[Block]:
     first = min(max(measure_text(one, 12) for one in labels) + 14, room * 0.55)
     wanted = [min(max(map(len, column)), 24) + 3 for column in columns]
     widths = [first, *((room - first) * one / sum(wanted) for one in wanted)]
-    blocks = [_draw_entry(one, widths, w) for one in panel["entries"]]
+    blocks = [
+        (at if one["state"] == "failed" else at + len(rows), _draw_entry(one, widths, w))
+        for at, one in enumerate(panel["entries"])
+    ]
     heading = "".join(
         draw_label(INSET + sum(widths[:at]), 14, text, widths[at], size=12, fill="muted")
         for at, text in enumerate(panel["columns"])
         if text
     )
-    return [Block(heading, PITCH + 4, ""), *blocks] if heading else blocks
+    return [(0, Block(heading, PITCH + 4, "")), *blocks] if heading else blocks
 
 
 def _draw_entry(entry: Entry, widths: Sequence[float], w: float) -> Block:

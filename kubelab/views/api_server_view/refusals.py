@@ -152,7 +152,7 @@ def _tell_quota(passage: Passage, refusal: Refusal) -> Scene:
 def _tell_conflict(passage: Passage, refusal: Refusal) -> Scene:
     sent, stored = refusal.versions
     entries = make_entry("in the request", sent, state="failed"), make_entry("in etcd", stored)
-    note = "Read the object again, and repeat the change on that version."
+    note = "The versions are compared before validation. Read the object again, and retry."
     title = f"{capitalize(name_subject(passage))} has changed since it was read"
     why = (
         f"The request is based on resourceVersion {sent}, but etcd has {stored}, so it is refused."

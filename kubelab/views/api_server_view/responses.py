@@ -125,10 +125,8 @@ def _describe_write(passage: Passage, marks: Sequence[Mark]) -> Caption:
             why = "It was already marked for deletion, and this request removed its last finalizer."
         return Caption(f"{capitalize(subject)} is deleted", why)
     if is_deletion(passage):
-        return Caption(
-            f"{capitalize(subject)} is marked for deletion, but still stored",
-            _explain_delay(passage),
-        )
+        # kubectl waits, so the object is often gone by the time that this step is shown.
+        return Caption(f"The request only marks {subject} for deletion", _explain_delay(passage))
     if overruled:
         return Caption(f"Only a part of the change to {subject} is stored", overruled)
     if notable := [one for one in marks if one.is_notable]:
@@ -165,7 +163,7 @@ def _describe_surprise(subject: str, notable: Sequence[Mark]) -> Caption:
     del others[name_actor(first.actor)]
     actor, pronoun = name_actor(first.actor), "them" if own[1:] else "it"
     title = f"{subject} is stored {'without' if is_dropped else 'with'} {name_fields(own)}"
-    why = f"The sender did not write that. {capitalize(actor)} set {pronoun}."
+    why = f"The sender did not write {pronoun}. {capitalize(actor)} set {pronoun}."
     if is_dropped and first.stage == Stage.DEFAULTS:
         why = f"The request had {pronoun}, but a field that the schema does not define is dropped."
     elif is_dropped:

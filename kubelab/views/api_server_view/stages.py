@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
+from kubelab.api.rest import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.records.passages import Passage, Step
 from kubelab.sim.interface.plurals import format_count, join_names
@@ -40,10 +41,10 @@ from kubelab.views.core.inspection.etcd_journal import get_journal
 from kubelab.views.etcd_view.woken import describe_receivers
 
 PATCH_TYPES = {
-    "application/json-patch+json": "a JSON patch",
-    "application/merge-patch+json": "a merge patch",
-    "application/strategic-merge-patch+json": "a strategic merge patch",
-    "application/apply-patch+yaml": "a server-side apply",
+    JSON_PATCH: "a JSON patch",
+    MERGE_PATCH: "a merge patch",
+    STRATEGIC_PATCH: "a strategic merge patch",
+    APPLY_PATCH: "a server-side apply",
 }
 VERBS = {"get": "read", "": "read", "update": "replace", "deletecollection": "delete"}
 REVIEWS = {
@@ -177,7 +178,7 @@ def tell_validation(passage: Passage, steps: Sequence[Step]) -> Scene:
     title = f"The {'change' if passage.old else name_kind(passage)} is valid"
     why = f"Validation checks each field against the {passage.kind} schema and its rules."
     if any(one.actor == ALLOCATOR and one.is_notable for one in marks):
-        why = "It manages the cluster's Service IPs and node ports, so that each is used only once."
+        why = "It runs just before validation, and assigns each Service IP and node port only once."
         return Scene(Caption(describe_notable(marks)[0], f"{why} {title}."), panel, "valid")
     if ignored := [one for one in marks if one.is_notable]:
         why = explain_overruling(passage, ignored[0])

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from kubelab import views
 from kubelab.api.objects import freeze, thaw
 from kubelab.api.rest import (
     APPLY_PATCH,
@@ -80,7 +81,7 @@ def assert_same(recorded, stored):
         assert recorded in (stored, HIDDEN)
 
 
-def assert_adds_up(c, passage):
+def assert_adds_up(c, passage, is_converted=False):
     assert passage.outcome == Outcome.STORED, passage.refusal
     stored = thaw(read_object(c, passage.revision, passage.key))
     stored["metadata"]["resourceVersion"] = str(passage.revision)
@@ -88,7 +89,9 @@ def assert_adds_up(c, passage):
     # A stage that fails to record its change would leave it to one of these steps.
     assert not any(step.changes for step in passage.steps if step.actor == SERVER)
     if Stage.DEFAULTS in passage.stages:
-        assert (Stage.STORAGE, REGISTRY) not in [step[:2] for step in passage.steps]
+        late = [step for step in passage.steps if step[:2] == (Stage.STORAGE, REGISTRY)]
+        paths = [[change.path for change in step.changes] for step in late]
+        assert paths == ([[("apiVersion",)]] if is_converted else [])
         assert list(passage.stages) == [*CHECKS, Stage.STORAGE]
 
 
@@ -117,6 +120,34 @@ def test_the_recorded_changes_turn_the_sent_object_into_the_stored_one(c, exampl
     current["metadata"]["finalizers"] = ["example.com/keep"]
     assert_adds_up(c, send(c, "PUT", url, current)[0])
     assert_adds_up(c, send(c, "DELETE", url)[0])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("version", ["v1", "v2"])
+def test_the_changes_to_a_custom_resource_add_up_in_every_version(c, version):
+    spec = {"type": "object", "properties": {"size": {"type": "integer", "default": 30}}}
+    schema = {"openAPIV3Schema": {"type": "object", "properties": {"spec": spec, "status": spec}}}
+    shared = {"served": True, "schema": schema, "subresources": {"status": {}}}
+    definition = {
+        "group": "food.example",
+        "scope": "Cluster",
+        "names": {"plural": "pizzas", "kind": "Pizza"},
+        "versions": [{"name": name, "storage": name == "v1", **shared} for name in ("v1", "v2")],
+    }
+    crd = {"metadata": {"name": "pizzas.food.example"}, "spec": definition}
+    send(c, "POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", crd)
+    c.settle()
+    url, metadata = f"/apis/food.example/{version}/pizzas", {"name": "p", "finalizers": ["a.b/c"]}
+    head = {"apiVersion": f"food.example/{version}", "kind": "Pizza", "metadata": metadata}
+    for request in [
+        ("POST", url, {**head, "spec": {"crust": "thin"}, "status": {}}),
+        ("PATCH", f"{url}/p", {"spec": {"size": 1, "crust": "thin"}}, MERGE_PATCH),
+        ("PATCH", f"{url}/p", [{"op": "remove", "path": "/spec/size"}], JSON_PATCH),
+        ("PATCH", f"{url}/p/status", {"spec": {"size": 2}, "status": {}}, MERGE_PATCH),
+        ("PATCH", f"{url}/p?fieldManager=a&force=true", {**head, "spec": {"size": 3}}, APPLY_PATCH),
+        ("DELETE", f"{url}/p"),
+    ]:
+        assert_adds_up(c, send(c, *request)[0], is_converted=version != "v1")
 
 
 def test_the_changes_between_any_two_trees_apply_in_order():
@@ -176,6 +207,9 @@ def test_each_change_names_who_made_it(hooked):
     assert authors["spec.containers[1].resources.limits"] == "small"
     assert authors["spec.containers[0].imagePullPolicy"] == authors["spec.dnsPolicy"] == "default"
     assert authors["spec.volumes"] == "ServiceAccount"
+    lines = views.api_server(c).frame["panel"]["lines"]
+    tags = {line["text"].strip(): line["tag"] for line in lines}
+    assert tags["- name: proxy"] == "webhook guard.example.com"
     early = read_passage(c, passage.events[0], passage.events[0])
     assert (early.code, early.waiting.actor.name) == (0, "guard.example.com")
 

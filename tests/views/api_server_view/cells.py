@@ -163,8 +163,8 @@ CELLS = TEXTBOOK | {
     "absent": Cell((), "get pod nosuch", "404", "does not exist", "not found"),
     "no namespace": Cell((), f"{RUN} -n nosuch", "404", "NamespaceLifecycle", "not found"),
     "delete": Cell((BOARD,), "delete configmap board", "200", "is deleted", "deleted at"),
-    "grace": Cell((RUN,), "delete pod hello", "200", "still stored", "deletionTimestamp"),
-    "eviction": Cell((RUN,), evict, "201", "still stored", "deletionTimestamp"),
+    "grace": Cell((RUN,), "delete pod hello", "200", "only marks", "deletionTimestamp"),
+    "eviction": Cell((RUN,), evict, "201", "only marks", "deletionTimestamp"),
     "budget": Cell(
         (RUN, "create pdb one --selector=run=hello --min-available=1"),
         evict,

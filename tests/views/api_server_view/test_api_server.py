@@ -9,6 +9,9 @@ import pytest
 
 from kubelab import Cluster, diy, views
 from kubelab.api.objects import get
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.playing.stage import Stage
+from kubelab.views.api_server_view.drawing import draw
 from kubelab.views.core.drawing.picture import HEIGHT
 from tests.support.tiers import mark_others
 from tests.views.api_server_view.cells import (
@@ -169,12 +172,13 @@ SECRET = "{apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {key:
 SECRET_LINES = [
     "create secret generic other --from-literal=key=hunter22",
     """patch secret db -p '{"stringData":{"key":"hunter22"}}'""",
+    """patch secret db -p '{"stringData":{"$patch":"remove","key":"hunter22"}}'""",
     pipe("apply", SECRET),
     "get pods --token=hunter22",
 ]
 
 
-@pytest.mark.parametrize("line", mark_others(SECRET_LINES, "sweep", keep=SECRET_LINES[:2]))
+@pytest.mark.parametrize("line", mark_others(SECRET_LINES, "sweep", keep=SECRET_LINES[:3]))
 def test_secrets_stay_out_of_the_view_and_its_exports(line):
     view = open_after("create secret generic db")
     page = Buttons(view)
@@ -184,6 +188,11 @@ def test_secrets_stay_out_of_the_view_and_its_exports(line):
     text = views.export(view) + views.sheet(view) + repr(view) + view.story()
     assert "hunter22" not in text
     assert b64encode(b"hunter22").decode()[:8] not in text
+
+
+def test_the_client_still_says_why_a_secret_is_refused():
+    c = open_after("create secret generic db --as=ann").cluster
+    assert "secrets is forbidden" in views.architecture(c).told
 
 
 def test_a_large_value_is_shortened():
@@ -221,6 +230,48 @@ def test_a_task_shows_neither_its_setup_nor_its_causes():
         assert not re.search(
             "LimitRange small|ann-reads|Role reader", views.sheet(view) + repr(view)
         )
+
+
+@pytest.mark.parametrize("in_exam", [False, True])
+def test_a_real_task_begins_without_a_request(in_exam):
+    c = Stage(packs.load_item(*packs.resolve_location("cka/refused")), in_exam=in_exam).cluster
+    assert "not sent a request" in views.api_server(c).told
+    c.kubectl(BOARD)
+    assert "board is stored" in views.api_server(c).told
+
+
+def test_a_task_names_only_the_refuser_that_the_response_names():
+    c = run_cell("budget")
+    c.history.hides_causes = True
+    assert "PodDisruptionBudget one forbids" in views.api_server(c).told
+    assert list_marked(views.api_server(c))[-1] == "Eviction check"
+    perform(c, LIMITS.replace("small", "memory").replace("default", "max"))
+    perform(c, write_pod(resources={"limits": {"memory": "1Gi"}}).replace("hello", "big"))
+    assert "The LimitRanger plugin refuses" in views.api_server(c).told
+
+
+def test_a_task_does_not_say_where_a_refused_value_came_from():
+    c = boot().fork()
+    c.history.hides_causes = True
+    run_cell("foreign limit", c)
+    for show in (views.api_server, Cluster.show):
+        assert "from LimitRange" not in Buttons(show(c)).head["sentence"]["text"]
+        assert (
+            "from LimitRange" in Buttons(show(run_cell("foreign limit"))).head["sentence"]["text"]
+        )
+
+
+def test_a_phone_keeps_the_row_that_does_not_match():
+    grant = "create rolebinding ann-views --clusterrole=view --user=ann"
+    view = open_after(grant, "get deploy coredns -n kube-system --as=ann")
+    texts = [text for _, text in TEXT.findall(draw(view.frame, 372).svg())]
+    assert any("more line" in text for text in texts)
+    assert "namespace" in texts
+
+
+def test_a_long_body_keeps_its_resource_version():
+    view = open_after(WEB, "get deploy web -o yaml > web.yaml", "replace -f web.yaml").replay()
+    assert "resourceVersion" in read_picture(view)
 
 
 def test_the_tab_keeps_its_stage_while_another_is_open():

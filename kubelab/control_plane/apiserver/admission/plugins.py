@@ -113,10 +113,10 @@ def _set_default_storage_class(server: APIServer, pending: PendingRequest, obj: 
     if default_class is None:
         return obj
     pending.record_mutation("DefaultStorageClass", name_of(default_class))
-    obj = with_(obj, ("spec", "storageClassName"), name_of(default_class))
+    changed: Obj = with_(obj, ("spec", "storageClassName"), name_of(default_class))
     actor = Actor("DefaultStorageClass", "StorageClass", name_of(default_class))
-    pending.progress.add(Stage.MUTATING, actor, obj)
-    return obj
+    pending.progress.add(Stage.MUTATING, actor, changed)
+    return changed
 
 
 def _set_default_ingress_class(server: APIServer, pending: PendingRequest, obj: Obj) -> Obj:
@@ -129,10 +129,10 @@ def _set_default_ingress_class(server: APIServer, pending: PendingRequest, obj: 
     if default_class is None:
         return obj
     pending.record_mutation("DefaultIngressClass", name_of(default_class))
-    obj = with_(obj, ("spec", "ingressClassName"), name_of(default_class))
+    changed: Obj = with_(obj, ("spec", "ingressClassName"), name_of(default_class))
     actor = Actor("DefaultIngressClass", "IngressClass", name_of(default_class))
-    pending.progress.add(Stage.MUTATING, actor, obj)
-    return obj
+    pending.progress.add(Stage.MUTATING, actor, changed)
+    return changed
 
 
 def add_topology_labels(server: APIServer, pod: Obj, node: str) -> Obj:

@@ -268,7 +268,7 @@ class Peer(PendingCalls):
         for index, _, entry in reversed(entries):
             if isinstance(entry, Entry) and entry.is_from_user:
                 self.note(user_entry=index)
-                return index
+                return int(index)
         return 0
 
     def _note_majority(self, committed: tuple[LogEntry, ...]) -> None:

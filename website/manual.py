@@ -23,7 +23,7 @@ ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
 from kubelab._compat.manual import MOVED_PAGES  # noqa: E402
-from website import frame, reference, service_workers  # noqa: E402
+from website import frame, lessons, reference, service_workers  # noqa: E402
 
 # Pages outside docs/, and their names in the manual.
 OUTSIDE_PAGES = {
@@ -42,6 +42,9 @@ REDIRECT = (
 )
 LINK = re.compile(r"\[([^\[\]]*)\]\((?![a-z]+:)([^)#\s]+)(#[^)\s]*)?\)")
 LOGO_LINK = re.compile(r'<a href="[^"]*"(?=[^>]*\bmd-logo\b)')
+TABLE_HEADER = re.compile(r"^\|.*\n\|[ |-]+\n", re.MULTILINE)
+GLOSSARY_ROW = re.compile(r"^\| (.+?) \| (.+) \| (.+?) \|$", re.MULTILINE)
+UNBOOSTED_TERM_LENGTH = 20
 MARKER = re.compile(r"<!-- generated: (\w+) -->")
 
 
@@ -89,6 +92,11 @@ def list_redirects() -> dict[str, str]:
     return {translate(old): translate(new) for old, new in MOVED_PAGES.items()}
 
 
+def _split_glossary(markdown: str) -> str:
+    """Give each term a heading, because the search treats a whole table as one paragraph."""
+    return GLOSSARY_ROW.sub(r"## \1\n\n\2 Explained in \3.\n", TABLE_HEADER.sub("", markdown))
+
+
 def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, files: Files) -> str:
     """Translate repository links into links within the site, and fill in generated sections."""
     name = page.file.src_uri
@@ -106,10 +114,16 @@ def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, files: Fil
             return link[0]  # MkDocs reports the broken link.
         if path.endswith(".ipynb"):
             up, notebook = "../" * (name.count("/") + 1), path.removeprefix("notebooks/")
-            return f'<a href="{up}course/lab/index.html?path={notebook}">{text}</a>'
+            address = f"course/lab/index.html?path={notebook}"
+            # A link that names the file asks for the notebook itself.
+            if ".ipynb" not in text:
+                address = lessons.PAGES.get(notebook, address)
+            return f'<a href="{up}{address}">{text}</a>'
         repository = frame.repository()
         return f"[{text}]({repository}/blob/main/{path}{fragment})" if repository else text
 
+    if name == "glossary.md":
+        markdown = _split_glossary(markdown)
     markdown = LINK.sub(translate, markdown).replace('src="docs/', 'src="')
     return MARKER.sub(lambda marker: reference.SECTIONS[marker[1]](), markdown)
 
@@ -120,9 +134,19 @@ def on_post_page(output: str, page: Page, config: MkDocsConfig) -> str:
     return LOGO_LINK.sub(f'<a href="{home}"', output)
 
 
+def _rank_terms(index_path: Path) -> None:
+    """Favor short terms, because a search for "taint" also matches the rarer TaintToleration."""
+    index = json.loads(index_path.read_text("utf-8"))
+    for entry in index["docs"]:
+        if entry["location"].startswith("glossary.html#"):
+            entry["boost"] = UNBOOSTED_TERM_LENGTH / len(entry["title"])
+    index_path.write_text(json.dumps(index, separators=(",", ":")), "utf-8")
+
+
 def on_post_build(config: MkDocsConfig) -> None:
-    """Write the redirects, and a service worker that caches the whole manual."""
+    """Rank the terms, and write the redirects and a service worker that caches the manual."""
     folder = Path(config.site_dir)
+    _rank_terms(folder / "search/search_index.json")
     for old, new in list_redirects().items():
         if "#" not in old:
             redirect = REDIRECT.format(up="../" * old.count("/"), new=new)

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from generators import glossary
 from kubelab import Cluster, views
 from kubelab.learn.whatif.cell import open_cell
 from tests.learn.core.lesson import tell
@@ -17,7 +18,7 @@ from tests.support.tidy import ROOT
 
 pytest.importorskip("mkdocs", reason="no MkDocs: pip install -e '.[site]'")
 
-from website import manual, reference
+from website import lessons, manual, reference
 
 pytestmark = pytest.mark.slow
 
@@ -40,6 +41,17 @@ def test_search_finds_the_generated_references(built):
     assert (methods & offered) | set(views.__all__) <= titles
     assert {"kubelab serve", "kubelab practice", "%kubectl", "%%manifest"} <= titles
     assert not [entry for entry in entries if entry["location"].startswith("teaching/answers")]
+
+
+def test_each_term_has_a_short_search_entry_and_leads_to_its_lesson(built):
+    entries = json.loads((built / "search/search_index.json").read_text("utf-8"))["docs"]
+    texts = [entry["text"] for entry in entries if entry["location"].startswith("glossary.html#")]
+    rows = glossary.ROW.findall(glossary.SOURCE.read_text("utf-8"))
+    assert len(texts) == len(rows) and max(map(len, texts)) < 500
+    page = (built / "glossary.html").read_text("utf-8")
+    notebooks = set(re.findall(r'\?path=(.+?)"', page))
+    assert "more/etcd.ipynb" in notebooks and notebooks.isdisjoint(lessons.PAGES)
+    assert 'href="../lessons/scheduler/"' in page
 
 
 def test_the_gallery_has_a_picture_of_every_view(built):

@@ -130,6 +130,18 @@ export class Figure {
     passAnswers();
   }
 
+  // On a phone, Step is below the screen after an answer. It has its place once the options are gone.
+  revealPlayer() {
+    const root = this.el.querySelector(".kl");
+    const watch = new MutationObserver(() => {
+      watch.disconnect();
+      // If not everything fits, the later parts win.
+      for (const part of [".kl-bar", ".kl-headline", ".kl-player"])
+        root.querySelector(part).scrollIntoView({ block: "nearest" });
+    });
+    watch.observe(root, { attributeFilter: ["data-asking"] });
+  }
+
   followReader(model) {
     const send = model.send;
     model.send = (message) => {
@@ -140,7 +152,11 @@ export class Figure {
       }
       send(message);
       const step = model.get().head.position - (this.isStory ? 0 : 1);
-      if (step !== this.place.step) keepPlace(this.player.id, step ? { step, choice } : null);
+      if (step !== this.place.step) {
+        keepPlace(this.player.id, step ? { step, choice } : null);
+        this.offer.withdraw();
+      }
+      if (message.command === "guess") this.revealPlayer();
       this.place = { step, choice };
       // In a new tab, the link opens the playground at the same step.
       this.link.hash = `question=${this.player.id}${step ? `&step=${step}&choice=${choice}` : ""}`;
@@ -158,8 +174,10 @@ export class Figure {
     const send = model.send,
       hadFocus = this.offer.hasFocus;
     model.send = (message) => {
-      if (message.command === "guess" && this.el.querySelector("[data-asking]"))
+      if (message.command === "guess" && this.el.querySelector("[data-asking]")) {
         this.keepAnswer(message.value);
+        this.revealPlayer();
+      }
       send(message);
     };
     this.close?.();

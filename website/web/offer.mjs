@@ -130,6 +130,11 @@ export class LiveOffer {
     if (this.box === document.activeElement) yes.focus();
   }
 
+  // A download that has begun keeps showing its progress.
+  withdraw() {
+    if (!this.isBusy) this.box.remove();
+  }
+
   dismiss() {
     this.box.remove();
     this.anchor?.focus({ preventScroll: true });

@@ -17,6 +17,7 @@ from tests.learn.whatif.test_questions import QUESTIONS
 from tests.project.site.conftest import (
     BELOW,
     LAPTOP,
+    PHONE,
     Files,
     count_bytes,
     find_outside_window,
@@ -118,6 +119,24 @@ def test_each_page_has_its_own_preview_and_no_broken_link(site):
     images = {path.read_bytes() for path in previews}
     assert len(images) == len(previews)
     assert {struct.unpack(">II", image[16:24]) for image in images} == {(1200, 630)}
+
+
+@pytest.mark.promise
+@pytest.mark.parametrize("path", ["", "gallery/scheduler/too-big/"])
+def test_on_a_phone_an_answer_leads_to_step_and_a_step_closes_the_offer(visit, path):
+    visitor = visit(viewport=PHONE, reduced_motion="reduce")
+    page = visitor.page
+    page.goto(visitor.served + path)
+    if not path:
+        page.click(".leads a[href*=too-big]")
+    player = page.locator(".player:visible")
+    player.locator(".kl-option").first.click()
+    player.locator("[data-asking]").wait_for(state="detached")
+    assert is_in_sight(player.locator(".kl-main")) and is_in_sight(player.locator(".kl-what"))
+    player.locator("figcaption a").first.click()
+    player.get_by_role("button", name="Not now").wait_for()
+    player.locator(".kl").press("End")
+    assert not player.locator(".offer").count()
 
 
 def test_a_thumbnail_shows_the_cluster_before_the_commands(site):

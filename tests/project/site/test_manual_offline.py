@@ -38,3 +38,13 @@ def test_the_manual_leads_to_a_lessons_slides_and_plan(visit):
         page.click(f"a[href='slides/{name}.html']")
         page.wait_for_url(f"**/slides/{name}.html")
         assert page.locator(part).count() > 1
+
+
+@pytest.mark.promise
+def test_a_search_for_a_term_shows_its_definition_first(visit, site):
+    built(site / BELOW, "pages")
+    visitor = visit()
+    page = visitor.page
+    page.goto(visitor.served + "manual/?q=taint")
+    first = page.locator(".md-search-result__item").first
+    assert "repels pods" in first.inner_text() and first.bounding_box()["height"] < 300

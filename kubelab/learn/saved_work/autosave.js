@@ -48,7 +48,7 @@ function initialize({ model, connected }) {
   const anyFileChanged = context?._manager?.contents?.fileChanged;
   const lifetime = new AbortController();
   const { signal } = lifetime;
-  const { request } = connectToWork(model, { signal });
+  const { request } = connectToWork(model, { signal, onInterrupted: () => markStale() });
   let timer = null;
   let isStale = false;
 

@@ -59,7 +59,8 @@ export function render({
   const onLost = () => {
     if (isReport) warning.textContent = `${OUT_OF_DATE}. ${KERNEL_LOST}`;
   };
-  const { kernel, request } = connectToWork(model, { signal, onLost });
+  const onInterrupted = () => refreshInSight();
+  const { kernel, request } = connectToWork(model, { signal, onLost, onInterrupted });
   const ask = async (content) => (await request(content)).text;
   const drawReview = (missed) => {
     const buttons = missed.map(([question, title]) =>
@@ -89,7 +90,7 @@ export function render({
   };
   const refresh = async () => {
     const timer = setTimeout(onSlowRefresh, SLOW_REPLY_MS);
-    // This fails only if the kernel is lost, which `onLost` reports.
+    // `onLost` and `onInterrupted` handle the two ways in which this can fail.
     const reply = await request({ do: "refresh" }).catch(() => null);
     clearTimeout(timer);
     if (!reply) return;

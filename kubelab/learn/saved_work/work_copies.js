@@ -37,17 +37,23 @@ export async function saveDocument(context) {
 }
 
 // Connect to work.py. `request` resolves to the reply, and fails if the kernel is or becomes lost.
-export function connectToWork(model, { signal, onLost }) {
+// A dropped connection fails the open requests too, and then calls `onInterrupted`.
+export function connectToWork(model, { signal, onLost, onInterrupted }) {
   const pending = new Map();
-  const failAll = () => {
-    for (const { reject } of pending.values()) reject(new Error(KERNEL_LOST));
+  const failAll = (reason = KERNEL_LOST) => {
+    for (const { reject } of pending.values()) reject(new Error(reason));
     pending.clear();
   };
   const onKernelLost = () => {
     failAll();
     onLost?.();
   };
-  const kernel = watchKernel(model, { signal, onLost: onKernelLost });
+  const onReconnect = () => {
+    if (!pending.size) return;
+    failAll("The connection was interrupted. Try again.");
+    onInterrupted?.();
+  };
+  const kernel = watchKernel(model, { signal, onLost: onKernelLost, onReconnect });
   model.on("msg:custom", (reply, files) => {
     pending.get(reply.id)?.resolve({ ...reply, file: files?.length ? new Blob(files) : null });
     pending.delete(reply.id);

@@ -63,6 +63,21 @@ def test_a_practice_task_catches_up_after_a_dropped_connection(notebook):
     cell.get_by_role("log").get_by_text("configmap/mine created").wait_for()
 
 
+def test_work_can_be_saved_after_a_dropped_connection(notebook):
+    page, cell = notebook.page, notebook.cell("from kubelab import learn\nlearn.report()")
+    save = cell.get_by_role("button", name="Save my work")
+    save.wait_for()
+    page.evaluate(LOSE_REPLIES)
+    save.click()
+    cell.get_by_text("Waiting for the kernel").wait_for()
+    page.evaluate(f"() => {KERNEL}.reconnect()")
+    cell.get_by_text("The connection was interrupted. Try again.").wait_for()
+    assert cell.get_by_role("button", name="Hand in…").is_enabled()
+    cell.locator(".klq-alert[data-stale]:empty").wait_for(state="attached")
+    with page.expect_download():
+        save.click()
+
+
 def type_line(view, line, key="Enter"):
     field = view.get_by_label("Command line")
     field.fill(line)

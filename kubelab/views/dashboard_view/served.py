@@ -43,7 +43,7 @@ body > header {{ display: flex; gap: 12px; align-items: baseline; padding: 8px 1
 h1 {{ font-size: 16px; margin: 0; white-space: nowrap }}
 #cancel {{ position: fixed; top: 6px; right: 18px; z-index: 10; font: inherit }}
 main[inert] {{ opacity: .4 }}
-.kl .kl-menu :is([aria-label^=Dock], [aria-label^=Rewind]) {{ display: none }}
+.kl .kl-menu [aria-label^=Rewind] {{ display: none }}
 </style>
 <header><h1>{name}</h1><span id="status" role="status"></span>
 <button id="cancel" hidden>Cancel the command</button></header>

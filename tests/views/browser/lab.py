@@ -69,6 +69,9 @@ def find_chromium() -> str | None:
 class Lab:
     """A JupyterLab server and a browser that is connected to it."""
 
+    module = "jupyterlab"
+    route = "lab/tree"
+
     def __init__(
         self,
         folder: Path,
@@ -137,7 +140,7 @@ class Lab:
         """Return the command that starts JupyterLab, and its environment."""
         # Make the kernels import this checkout, even if it is not installed.
         path = os.pathsep.join(filter(None, [str(ROOT), os.environ.get("PYTHONPATH")]))
-        command = [sys.executable, "-m", "jupyterlab", f"--ServerApp.root_dir={self.folder}"]
+        command = [sys.executable, "-m", self.module, f"--ServerApp.root_dir={self.folder}"]
         return command, os.environ | {"PYTHONPATH": path}
 
     def _serve(self) -> None:
@@ -226,7 +229,7 @@ class Lab:
         page = self.context.new_page()
         page.set_default_timeout(1000 * START_SECONDS)
         page.on("console", self._console)
-        page.goto(f"{self.url}/lab/tree/{notebook}?reset&token={self.token}")
+        page.goto(f"{self.url}/{self.route}/{notebook}?reset&token={self.token}")
         page.wait_for_function(READY, polling=POLL_MS)
         if run:
             self.run_all(page)
@@ -281,6 +284,13 @@ class Lab:
     def failures(self, page: Any) -> list[str]:
         """List failed cells, widgets that did not render, console errors and external requests."""
         return list(page.evaluate(FAILED)) + self.trouble
+
+
+class Notebook7(Lab):
+    """Jupyter Notebook 7 in the place of JupyterLab."""
+
+    module = "notebook"
+    route = "notebooks"
 
 
 READY = """() => window.jupyterapp && jupyterapp.shell.currentWidget

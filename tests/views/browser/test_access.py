@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from kubelab import learn
 from kubelab.views.core.drawing.picture import MIN_FONT_SIZE
 from tests.views.browser.notebook import Notebook
 
@@ -174,3 +175,16 @@ def test_a_projector_has_large_words(notebook: Notebook) -> None:
     said = view.locator(".kl-what").evaluate("s => parseFloat(getComputedStyle(s).fontSize)")
     assert said >= 24
     assert "seed 7" in view.locator(".kl-place").inner_text()
+
+
+def test_a_screen_reader_gets_the_question_with_its_options_and_a_headline_once(stage):
+    root = stage.show(learn.what_if("tour/deploy", tabs=False)).root
+    question = root.locator(".kl-because").inner_text()
+    assert question.endswith("?")
+    assert root.get_by_role("group", name=question).locator(".kl-option").count() > 1
+    stage.press("Skip")
+    headline = root.locator(".kl-what").element_handle()
+    for key, is_kept in (("t", True), ("w", True), ("n", False)):
+        root.press(key)
+        stage.wait()
+        assert headline.evaluate("node => node.isConnected") == is_kept, key

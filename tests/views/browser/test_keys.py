@@ -5,6 +5,9 @@ import pytest
 from nbformat.v4 import new_code_cell, new_markdown_cell, new_notebook
 
 from kubelab import Cluster, views
+from tests.views.browser.bench import Bench
+from tests.views.browser.lab import Notebook7
+from tests.views.browser.notebook import Notebook
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
@@ -65,6 +68,37 @@ def test_in_jupyterlab_letters_leave_the_cell_alone_and_shift_enter_runs_it(
     target.press("Shift+Enter")
     page.locator(".jp-Cell").nth(count).wait_for()
     assert notebook.python("len(runs)") == "2"
+
+
+def test_notebook_7_leaves_a_view_its_keys_and_offers_no_docking(chromium, browser, tmp_path):
+    with Notebook7(tmp_path, chromium, browser=browser, reduced_motion=True) as lab:
+        notebook = Notebook(lab)
+        page = notebook.page
+        notebook.python("globals().update(runs=[])")
+        view = notebook.play(
+            "runs.append(1)\nc = Cluster(nodes=1)\nc.kubectl('run web --image=nginx')\nc.show()"
+        )
+        bench, cells = Bench(view), page.locator(".jp-Cell")
+        for key in ("ArrowRight", "ArrowRight", "ArrowLeft", "ArrowRight", "b"):
+            before = notebook.said(view)
+            view.press(key)
+            lab.idle(page)
+            assert notebook.said(view) != before, key
+        page.keyboard.type("xddma")
+        assert cells.count() == page.locator(".jp-CodeCell").count() == 2
+        assert "dock" not in view.locator(".kl-more").text_content().lower()
+
+        # In a file, Ctrl+Enter saves.
+        bench.type("vi notes.txt")
+        editor = view.locator("textarea:not(.kt-input):visible")
+        editor.fill("remember this")
+        editor.press("Control+Enter")
+        assert notebook.python("len(runs)") == "1"
+        assert "remember this" in bench.type("cat notes.txt").root.inner_text()
+
+        view.press("Shift+Enter")
+        cells.nth(2).wait_for()
+        assert notebook.python("len(runs)") == "2"
 
 
 @pytest.mark.sweep

@@ -238,3 +238,13 @@ def test_choosing_a_setting_closes_the_menu_that_would_cover_apply(stage):
     bench.use("plugin", "TaintToleration")
     assert not plugin.is_visible()
     assert "MostAllocated" in bench.press("Apply").command
+
+
+def test_on_a_phone_a_preview_brings_apply_into_sight(stage):
+    view = Cluster(nodes=5).show().settle().use("add-deployment").settle()
+    bench = Bench(stage.show(view, "phone").root).tab("Scheduler")
+    bench.use("selector")
+    picture = bench.root.locator(".kl-drawing")
+    assert picture.evaluate("picture => picture.scrollTop") > 0
+    frame, apply = picture.bounding_box(), picture.locator("[data-input=apply]").bounding_box()
+    assert frame["y"] < apply["y"] < frame["y"] + frame["height"] - apply["height"]

@@ -161,6 +161,8 @@ export function createExperiment(root, send) {
     const isAsking = Boolean(experiment.options) && !head.preview;
     box.toggleAttribute("data-asked", Boolean(head.experiment));
     root.toggleAttribute("data-asking", isAsking);
+    // Tab leads straight to the options, so a screen reader needs the question there.
+    box.ariaLabel = isAsking ? `Your prediction: ${head.sentence.text}` : "Your prediction";
     const key = JSON.stringify(experiment);
     if (key !== drawn) {
       fill(box, experiment.options ? buildOptions(experiment.options) : []);

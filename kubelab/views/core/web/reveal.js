@@ -6,6 +6,7 @@ const FIRST_PART = ".kl-task-bar, .kl-headline";
 // A highlighted piece outweighs this many that have only changed. Each keeps this far from an edge.
 const MAIN_WEIGHT = 4,
   MARGIN_PX = 6;
+const SCROLL_LABEL_PX = 16;
 
 const getIndex = (cell) => Number(cell?.dataset.windowedListIndex);
 const getPrompt = (cell) => cell.querySelector(".jp-InputPrompt")?.textContent ?? "";
@@ -83,4 +84,14 @@ export function revealSubject(holder, { pieces, head, width, height }, previous)
       .reduce((sum, { weight }) => sum + weight, 0);
   const offsets = [0, holder.scrollTop, ...marks.map(({ bottom }) => bottom - room)];
   holder.scrollTop = offsets.reduce((best, one) => (weigh(one) > weigh(best) ? one : best));
+}
+
+// Scroll a tall picture down to the button that applies the preview which a control has changed.
+export function revealApply(holder, controlName) {
+  const apply = holder.querySelector("button[data-style=primary]");
+  if (!apply || !holder.hasAttribute("data-scrolls")) return;
+  // A slider or a field must not move away while it is in use.
+  if (holder.querySelector(`input[data-input="${CSS.escape(controlName)}"]`)) return;
+  const hidden = apply.getBoundingClientRect().bottom - holder.getBoundingClientRect().bottom;
+  holder.scrollTop += Math.max(hidden + SCROLL_LABEL_PX + MARGIN_PX, 0);
 }

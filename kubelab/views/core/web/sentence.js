@@ -35,13 +35,17 @@ function buildDetails(text) {
 export function showSentence(box, head) {
   const [what, why] = head.headline;
   const part = head.parts > 1 ? ` (${head.part} of ${head.parts})` : "";
+  // A question can take the place of the ending.
+  const isOwn = what.map(([text]) => text).join("") === head.sentence?.what;
+  const text = isOwn ? head.sentence.details : "";
+  // A screen reader announces every rewrite, even if the words are the same.
+  const key = JSON.stringify([what, why, part, text || ""]);
+  if (key === box.filledWith) return;
+  box.filledWith = key;
   box.replaceChildren(
     make("p", { class: "kl-what" }, ...colorSpans(what), make("small", { text: part })),
     make("p", { class: "kl-because" }, ...colorSpans(why)),
   );
-  // A question can take the place of the ending.
-  const isOwn = what.map(([text]) => text).join("") === head.sentence?.what;
-  const text = isOwn ? head.sentence.details : "";
   // The same details stay open while the view is redrawn.
   if (text !== box.details?.text) box.details = text ? buildDetails(text) : null;
   if (box.details) {

@@ -28,6 +28,9 @@ const MOVES = [
   "mine",
 ];
 
+// Only JupyterLab has room for a panel beside the notebook.
+const canDock = () => Boolean(document.getElementById("jp-main-dock-panel"));
+
 export function controls(send, toggle, playback) {
   // A label has to contain the button's words, which a user who controls the page by voice says.
   const tool = (text, label, act, extra = {}) =>
@@ -170,12 +173,12 @@ export function controls(send, toggle, playback) {
     ),
     live(
       group(
-        "Save or dock this view",
+        canDock() ? "Save or dock this view" : "Save this view",
         save("SVG", "svg"),
         save("PNG", "png"),
         save("Animation", "animation"),
         pin,
-        command("Dock beside the notebook", "dock"),
+        canDock() ? command("Dock beside the notebook", "dock") : "",
       ),
     ),
     projector,

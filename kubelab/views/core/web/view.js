@@ -11,7 +11,7 @@ import { watchKeys } from "./keyboard.js";
 import { keepKeys } from "./notebook_keys.js";
 import { createPlayback } from "./playback.js";
 import { quiz } from "./quiz.js";
-import { revealSubject, revealView } from "./reveal.js";
+import { revealApply, revealSubject, revealView } from "./reveal.js";
 import { buildSections, showSections } from "./sections.js";
 import { createSizing } from "./sizing.js";
 import { createTaskPane } from "./task_pane.js";
@@ -156,6 +156,7 @@ export function render({ model, el, signal }) {
     else if (message.task || message.checked) continueSearch();
     parts.task?.afterPicture(message);
     parts.controls.receive(message, isMine);
+    if (message.used && shown?.head.console?.preview) revealApply(parts.holder, message.used);
     if (isNew) revealView(root, model);
     isNew = false;
     if (message.story) {

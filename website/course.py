@@ -83,6 +83,7 @@ CACHED_FILES = (
     "zstddec.mjs",
     "logo.svg",
 )
+NOTEBOOK_EXTENSION = "@jupyter-notebook/lab-extension"
 THEMES = "@jupyterlab/apputils-extension:themes"
 SETTINGS = "@jupyterlite/pyodide-kernel-extension:kernel"
 
@@ -209,6 +210,10 @@ def build(site: Path, work: Path, root: Path) -> None:
     config = json.loads(file.read_text("utf-8"))
     data = config["jupyter-config-data"]
     data["appName"] = "kubelab"
+    # JupyterLite takes every installed extension, but Notebook 7 is installed only for the tests.
+    data["federated_extensions"] = [
+        one for one in data["federated_extensions"] if one["name"] != NOTEBOOK_EXTENSION
+    ]
     # Let the tests, and pages that embed the course, control JupyterLab.
     data["exposeAppInBrowser"] = True
     data.setdefault("settingsOverrides", {})[THEMES] = {"adaptive-theme": True}

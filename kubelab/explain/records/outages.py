@@ -10,6 +10,7 @@ from kubelab.api.objects import Obj, get, key_of
 from kubelab.explain.index import index_of
 from kubelab.explain.past import inspect_at
 from kubelab.node.runtime.cri.api import RUNNING
+from kubelab.node.runtime.host_shell import HOST
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import Links
 
@@ -65,7 +66,8 @@ def _list_running_pods(world: World) -> dict[str, set[str]]:
         name.partition("/")[2]: {
             container.pod
             for container in getattr(runtime, "containers", {}).values()
-            if container.status.state == RUNNING
+            # An ssh session runs in a container too, which belongs to no pod.
+            if container.status.state == RUNNING and container.id != HOST
         }
         for name, runtime in components.items()
         if name.startswith("runtime/")

@@ -114,9 +114,7 @@ def read_rule_origin(
     if experiment and experiment.announced_service and not cursor.focus:
         if not has_changes(cluster, experiment.since, cursor.event):
             # The question opens on the rules that its commands will change.
-            node = choose_node(cluster, [cursor.read_store(cluster)], pod)
-            unchanged = RuleStory(node, experiment.announced_service, [], [], False, False)
-            return _read_origin(cluster, cursor, None, unchanged, pod)
+            return read_question_rules(cluster, cursor, options)
     story = get_story(cluster, cursor.event)
     if cursor.focus >= story.start:
         return None
@@ -131,6 +129,20 @@ def read_rule_origin(
     subject = cursor.chapter.subject if cursor.chapter and not cursor.is_ending else None
     key = subject.key if subject and subject.kind == "Service" else told.service
     return _read_origin(cluster, cursor, story, told._replace(service=key), pod)
+
+
+def read_question_rules(
+    cluster: ClusterLike, cursor: Cursor, options: Mapping[str, object]
+) -> RuleOrigin | None:
+    """Describe the rules that a question is about, unless the user has sent a request."""
+    pod, experiment = str(options["pod"]), get_desk(cluster).experiment
+    if not (experiment and experiment.announced_service) or cursor.focus:
+        return None
+    if not options.get("by_stage") or options.get("is_prediction") or not cursor.event:
+        return None
+    node = choose_node(cluster, [cursor.read_store(cluster)], pod)
+    unchanged = RuleStory(node, experiment.announced_service, [], [], False, False)
+    return _read_origin(cluster, cursor, None, unchanged, pod)
 
 
 def _read_origin(

@@ -72,6 +72,7 @@ from kubelab.views.request_view.rule_drawing import draw_rule_origin
 from kubelab.views.request_view.rule_origin import (
     describe_rule_origin,
     open_on_rules,
+    read_question_rules,
     read_rule_origin,
 )
 from kubelab.views.request_view.scene import (
@@ -241,6 +242,9 @@ def build_subject_frame(
     data = build_frame(cluster, cursor, options)
     origin = read_rule_origin(cluster, cursor, options)
     if origin is None:
+        # A question about rules has no request to wait for, so it keeps them during other changes.
+        if rules := read_question_rules(cluster, cursor, options):
+            return data | {"origin": rules, "explains": cursor.shows == STEP, "is_question": True}
         return data
     explains = cursor.shows == STEP
     if cursor.chapter and cursor.is_ending:

@@ -57,6 +57,14 @@ def test_a_look_before_the_verdict_leaves_the_questions_request_in_place(look):
     assert headlines == play("api-server/forbidden").headlines
 
 
+@pytest.mark.parametrize("id", ["api-server/stages", "api-server/watch"])
+def test_back_leaves_the_verdict_after_a_step_too_many(id):
+    page, headlines = take_page(id)
+    for command in ("now", "step", "back"):
+        page.ask(command)
+    assert page.head["sentence"]["text"] == headlines[-2]
+
+
 def test_validation_refuses_a_wrong_selector_but_not_a_missing_image():
     page, _ = take_page("api-server/invalid")
     assert read_stages(page).popitem() == ("Validation", "failed")

@@ -46,6 +46,17 @@ def test_the_news_of_a_failed_probe_reaches_the_rules():
     assert "to 3 endpoints" in ending and "Press Step" not in ending
 
 
+def test_the_rules_stay_in_the_picture_while_the_learner_adds_a_client():
+    page, _ = take_page("kube-proxy/not-ready")
+    # Released notebooks can use this name, so the question's start must leave it free.
+    assert "pod/client created" in type_command(page, "kubectl run client --image=nginx:1.27")
+    assert "Press Step to send" not in page.head["sentence"]["text"]
+    assert "Pod client is Ready" in press_end(page)
+    assert len(page.live.view.frame["origin"]["targets"]) == 2
+    assert page.use("hundred") == ""
+    assert [bool(row["count"]) for row in page.live.view.frame["endpoints"]] == [False, True, True]
+
+
 def test_a_wrong_port_fails_with_three_ready_endpoints():
     page, _ = take_page("kube-proxy/wrong-port")
     assert_in_order(

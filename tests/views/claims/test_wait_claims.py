@@ -281,3 +281,10 @@ def test_a_node_counts_down_the_rest_of_its_shutdown():
     c.run(21)
     titles = [chapter.title for chapter in views.architecture(c).chapters]
     assert "for the shutdown's grace period to end" in titles[titles.index("node-1 powers off") - 1]
+
+
+@pytest.mark.slow
+def test_an_ssh_session_is_not_an_unlisted_pod():
+    c = break_cluster("")
+    c.ssh("node-1", "sudo systemctl stop kubelet")
+    assert list(list_faults(c)) == ["the kubelet on node-1 is stopped"]

@@ -2,9 +2,9 @@ kind: Question
 title: What if a readiness probe fails?
 ask: The pod web-1 starts to fail its readiness probe. What does Kubernetes do with it?
 view: request
-subject: {pod: client, url: "http://web/"}
+subject: {pod: web-3, url: "http://web/"}
 start:
-  apply: [web.yaml, client.yaml]
+  apply: [web.yaml]
   do: |
     kubectl create service clusterip web --tcp=80:8080
     settle

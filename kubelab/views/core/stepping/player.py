@@ -320,7 +320,9 @@ class Player:
         # A view's own request ends with its result, so the time after that is no step to retrace.
         is_idle = not view.follows_story and cursors.is_same_stage(origin, arrival.cursor)
         is_last_step = arrival.is_over and not is_idle
-        if move is not moves.step:
+        # After a jump to the present, a question already shows the verdict that Step arrives at.
+        has_stayed = not (self._trail or origin.chapter) and origin.order == arrival.cursor.order
+        if move is not moves.step or (view.desk.experiment and has_stayed and not has_run):
             self._trail.restart(self.arrival)
         elif not arrival.notice or is_last_step or arrival.cursor == origin:
             self._trail.add(pending.origin, self.arrival)

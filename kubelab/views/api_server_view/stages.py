@@ -233,7 +233,8 @@ def tell_storage(passage: Passage, steps: Sequence[Step]) -> Scene:
         caption = Caption(f"etcd keeps {subject}, now with a deletionTimestamp", why)
         return Scene(caption, _show(passage, steps), revision)
     panel = _show(passage, steps)
-    panel["note"] = f"Key: {passage.key}"
+    # The note counts the folded fields, without which etcd would seem to hold only these.
+    panel["title"] = f"Key: {passage.key}"
     title = f"etcd stores {'the new version of ' if passage.old else ''}{subject}"
     return Scene(Caption(title, why), panel, revision)
 

@@ -115,3 +115,10 @@ def test_the_task_is_solved_by_making_room_in_the_quota():
     type_command(page, "kubectl delete deployment demo")
     press_end(page)
     assert task.check().good, task.results
+
+
+def test_the_step_into_etcd_admits_that_it_folds_the_defaults():
+    page = run_cell("api-server/stages")
+    next(head for head in iter_steps(page) if head["sentence"]["what"].startswith("etcd stores"))
+    svg = page.live.view.picture().svg()
+    assert "/registry/pods/default/web" in svg and "Not shown: 11 defaults" in svg

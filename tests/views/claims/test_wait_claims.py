@@ -286,5 +286,5 @@ def test_a_node_counts_down_the_rest_of_its_shutdown():
 @pytest.mark.slow
 def test_an_ssh_session_is_not_an_unlisted_pod():
     c = break_cluster("")
-    c.ssh("node-1", "sudo systemctl stop kubelet")
+    c.shell("node-1", "systemctl stop kubelet")
     assert list(list_faults(c)) == ["the kubelet on node-1 is stopped"]

@@ -110,13 +110,20 @@ def format_missing_pod(name: str, pods: list[str], remedy: str) -> str:
 
 
 def find_similar_pods(moment: Any, name: str) -> list[str]:
-    """Return the pods whose names start with `name`, in case the user gave their owner's name."""
+    """Return the pods that the user may have named by their owner, or without a namespace."""
     namespace, _, short = name.rpartition("/")
-    return [
-        pod["metadata"]["name"]
-        for pod in moment.list("Pod", namespace)
-        if pod["metadata"]["name"].startswith(f"{short}-")
+    similar = [
+        pod["metadata"]
+        for pod in moment.list("Pod")
+        if f"{pod['metadata']['name']}-".startswith(f"{short}-")
     ]
+    nearby = [pod["name"] for pod in similar if pod["namespace"] == namespace]
+    # A `deploy/web` that was not found arrives here with `deploy` as its namespace.
+    existing = [obj["metadata"]["name"] for obj in moment.list("Namespace")]
+    is_chosen = namespace != "default" and namespace in existing
+    if nearby or is_chosen:
+        return nearby
+    return [f"{pod['namespace']}/{pod['name']}" for pod in similar]
 
 
 def _format_value(given: Any) -> str:

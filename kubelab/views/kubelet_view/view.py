@@ -245,7 +245,7 @@ def _describe_life(
     data = {
         "pod": pod,
         "exists": obj is not None,
-        "alike": find_similar_pods(moment, pod),
+        "alike": [] if obj is not None else find_similar_pods(moment, pod),
         "stored": list(get_pod_state(obj)) if obj else absence,
         **life,
         "sends": [],

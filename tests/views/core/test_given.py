@@ -105,3 +105,17 @@ def test_what_fits_nothing_is_said(cluster: Any) -> None:
     assert "in namespace nope" in views.owners(cluster, "nope").picture().svg()
     view = views.traffic(cluster.fork(), "client", "ftp://web:99999/").act()
     assert "ftp://web:99999/ fails. curl: (3) URL rejected" in view.told
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("show", [views.scheduler, views.kubelet])
+def test_a_name_without_its_namespace_gets_a_suggestion_that_works(show):
+    c = Cluster(nodes=1, dns=False)
+    c.kubectl("create namespace library")
+    c.kubectl("run loans-db --image=nginx -n library")
+    c.settle()
+    for name in ("loans-db", "loans", "deploy/loans"):
+        assert "Choose library/loans-db." in str(show(c, name))
+    assert "There is no pod" not in str(show(c, "library/loans-db"))
+    for name in ("loan", "kube-public/loans-db"):
+        assert "Apply it" in str(show(c, name))

@@ -34,8 +34,6 @@ from tests.views.api_server_view.cells import (
 from tests.views.laws.test_player import Buttons
 from tests.views.truth import TEXT, find_problems
 
-pytestmark = pytest.mark.slow
-
 SAMPLE = [*TEXTBOOK, "foreign limit", "sidecar", "can-i no", "budget", "in a pod", "server down"]
 
 
@@ -58,6 +56,7 @@ def type_line(page, line):
     return page.press("type", kind="feed", text=line)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", mark_others(list(CELLS), "sweep", keep=SAMPLE))
 def test_the_last_picture_makes_the_point_and_each_step_adds_one_stage(name):
     c, cell = run_cell(name), CELLS[name]
@@ -81,6 +80,7 @@ def test_the_last_picture_makes_the_point_and_each_step_adds_one_stage(name):
     assert len(c.trace) == size
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "kind", "obj"),
     [
@@ -101,6 +101,7 @@ def test_the_marked_values_are_those_in_etcd(name, kind, obj):
         assert json.dumps(get(stored, *path)).strip('"') == value.strip('"'), field
 
 
+@pytest.mark.slow
 def test_consecutive_cells_on_one_cluster_each_show_their_own_request():
     c = boot().fork()
     for name, cell in TEXTBOOK.items():
@@ -124,6 +125,7 @@ def test_a_denial_gives_way_to_its_retry():
     assert view.frame["status"] == "200 OK"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("place", ["alone", "tab", "fork"])
 def test_a_typed_line_begins_its_own_request(place):
     view = open_after(BOARD)
@@ -164,6 +166,7 @@ def test_a_rewind_forgets_the_request():
     assert "board" in view.told
 
 
+@pytest.mark.slow
 def test_exports_have_the_steps_of_a_mere_read():
     assert views.sheet(open_after("get pods")).count("<li><b>") == 5
 
@@ -178,6 +181,7 @@ SECRET_LINES = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("line", mark_others(SECRET_LINES, "sweep", keep=SECRET_LINES[:3]))
 def test_secrets_stay_out_of_the_view_and_its_exports(line):
     view = open_after("create secret generic db")
@@ -195,6 +199,7 @@ def test_the_client_still_says_why_a_secret_is_refused():
     assert "secrets is forbidden" in views.architecture(c).told
 
 
+@pytest.mark.slow
 def test_a_large_value_is_shortened():
     body = {"metadata": {"name": "big"}, "data": {"file": "<b>x " * 200_000}}
     view = open_after(lambda c: c.request("POST", MAPS, body)).replay()
@@ -203,6 +208,7 @@ def test_a_large_value_is_shortened():
     assert "<b>" not in view.picture().svg()
 
 
+@pytest.mark.slow
 def test_one_of_several_servers_is_named():
     c = Cluster(nodes=1, apiservers=2)
     c.settle()
@@ -211,12 +217,14 @@ def test_one_of_several_servers_is_named():
     assert "You → apiserver-2" in read_picture(views.api_server(c))
 
 
+@pytest.mark.slow
 def test_a_quiz_asks_whether_each_stage_passes():
     view = views.api_server(run_cell("missing verb"), play=True).replay()
     view.guess("Yes").step().guess("Yes").step()
     assert view.state()["head"]["score"] == "1 of 2 right"
 
 
+@pytest.mark.slow
 def test_a_task_shows_neither_its_setup_nor_its_causes():
     c = open_after(LIMITS, *READER).cluster
     c.history.setup_end, c.history.hides_causes = len(c.trace), True
@@ -232,6 +240,7 @@ def test_a_task_shows_neither_its_setup_nor_its_causes():
         )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("in_exam", [False, True])
 def test_a_real_task_begins_without_a_request(in_exam):
     c = Stage(packs.load_item(*packs.resolve_location("cka/refused")), in_exam=in_exam).cluster
@@ -240,6 +249,7 @@ def test_a_real_task_begins_without_a_request(in_exam):
     assert "board is stored" in views.api_server(c).told
 
 
+@pytest.mark.slow
 def test_a_task_names_only_the_refuser_that_the_response_names():
     c = run_cell("budget")
     c.history.hides_causes = True
@@ -250,6 +260,7 @@ def test_a_task_names_only_the_refuser_that_the_response_names():
     assert "The LimitRanger plugin refuses" in views.api_server(c).told
 
 
+@pytest.mark.slow
 def test_a_task_does_not_say_where_a_refused_value_came_from():
     c = boot().fork()
     c.history.hides_causes = True
@@ -261,6 +272,7 @@ def test_a_task_does_not_say_where_a_refused_value_came_from():
         )
 
 
+@pytest.mark.slow
 def test_a_phone_keeps_the_row_that_does_not_match():
     grant = "create rolebinding ann-views --clusterrole=view --user=ann"
     view = open_after(grant, "get deploy coredns -n kube-system --as=ann")
@@ -269,11 +281,13 @@ def test_a_phone_keeps_the_row_that_does_not_match():
     assert "namespace" in texts
 
 
+@pytest.mark.slow
 def test_a_long_body_keeps_its_resource_version():
     view = open_after(WEB, "get deploy web -o yaml > web.yaml", "replace -f web.yaml").replay()
     assert "resourceVersion" in read_picture(view)
 
 
+@pytest.mark.slow
 def test_the_tab_keeps_its_stage_while_another_is_open():
     bench = open_after(RUN).cluster.show().select("tab", "api_server")
     page = Buttons(bench)
@@ -284,6 +298,7 @@ def test_the_tab_keeps_its_stage_while_another_is_open():
     assert page.headline == stage
 
 
+@pytest.mark.slow
 def test_a_long_manifest_keeps_what_admission_refuses():
     manifest = write_pod(env=ENV, securityContext={"privileged": True})
     view = open_after(*CELLS["pod security"].setup, manifest)
@@ -291,12 +306,14 @@ def test_a_long_manifest_keeps_what_admission_refuses():
     assert "privileged: true" in read_picture(view.replay())
 
 
+@pytest.mark.slow
 def test_a_fork_in_the_middle_of_a_request_can_finish_it():
     fork = open_after(RUN).replay().step(2).fork()
     assert "waiting for etcd" in fork.told
     assert "Pod hello is stored" in Buttons(fork).press("step")
 
 
+@pytest.mark.slow
 def test_a_learners_server_shows_no_older_request():
     c = open_after(BOARD).cluster
     c.replace("apiserver", diy.get_lab("apiserver").solution)
@@ -304,6 +321,7 @@ def test_a_learners_server_shows_no_older_request():
     assert "Nothing was recorded" in views.api_server(c).told
 
 
+@pytest.mark.slow
 def test_a_saved_cluster_opens_without_a_request(tmp_path):
     open_after(BOARD).cluster.save(tmp_path / "saved.kubelab")
     c = Cluster.open(tmp_path / "saved.kubelab")

@@ -397,6 +397,12 @@ class APIServer(CacherMixin, WebhookMixin):
     def _commit_write(self, pending: PendingRequest, write: ConditionalWrite) -> None:
         """Write in one transaction, provided that the object has not changed since it was read."""
         if pending.dry:
+            # As upstream, the dry run of a create looks the key up, although it never writes it.
+            is_taken = not write.expected and self._get_cached_target(pending, write)
+            if is_taken and use_correction(since=(0, 11)):
+                pending.progress.enter(Stage.STORAGE, ETCD)
+                self._refuse_taken_key(pending, write)
+                return
             pending.progress.evidence["outcome"] = Outcome.DRY_RUN
             # In a dry run, an existing object keeps its resourceVersion and a new one has none.
             stamp = write.stamp and write.expected
@@ -452,15 +458,21 @@ class APIServer(CacherMixin, WebhookMixin):
                 pending, get_list_watch.build_response(self, pending, write.status, body)
             )
         elif write.expected == 0:
-            kind = pending.route.kind
-            existing = self.get_cached_object(kind.prefix, write.key.removeprefix(kind.prefix))
-            is_terminating = bool(get(existing, "metadata", "deletionTimestamp"))
-            error = errors.already_exists(kind, write.name, terminating=is_terminating)
-            self.note(exists=write.key)
-            self._finish_request(pending, Response(error.code, EMPTY, error.status))
+            self._refuse_taken_key(pending, write)
         else:
             self.note(conflict=write.key)
             self._process_with_stored(pending, result.responses[0].response_range)
+
+    def _get_cached_target(self, pending: PendingRequest, write: ConditionalWrite) -> Obj | None:
+        prefix = pending.route.kind.prefix
+        return self.get_cached_object(prefix, write.key.removeprefix(prefix))
+
+    def _refuse_taken_key(self, pending: PendingRequest, write: ConditionalWrite) -> None:
+        existing = self._get_cached_target(pending, write)
+        is_terminating = bool(get(existing, "metadata", "deletionTimestamp"))
+        error = errors.already_exists(pending.route.kind, write.name, terminating=is_terminating)
+        self.note(exists=write.key)
+        self._finish_request(pending, Response(error.code, EMPTY, error.status))
 
     def _read_from_etcd(self, pending: PendingRequest) -> None:
         """Read an object from etcd before returning an error that was based on the cache."""

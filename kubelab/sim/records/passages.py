@@ -22,6 +22,8 @@ class Stage:
     AUTHORIZATION = "authorization"
     # Reading the path, options and body. This stage is recorded only if it refuses the request.
     DECODING = "decoding"
+    # Merging a server-side apply into the stored object. It too is recorded only if it refuses.
+    MERGING = "merging"
     DEFAULTS = "defaults"
     MUTATING = "mutating admission"
     VALIDATION = "validation"

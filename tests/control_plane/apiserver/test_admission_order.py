@@ -114,6 +114,13 @@ def test_the_map_marks_the_stage_that_refused(guarded):
         assert [stages["admission"], stages["validation"]] == marks
 
 
+def test_a_dry_run_finds_a_taken_name_unless_old_work_is_replayed(c):
+    path, body = "/api/v1/namespaces?dryRun=All", {"metadata": {"name": "default"}}
+    assert c.request("POST", path, body).reason == "AlreadyExists"
+    with replaying(before=(0, 11)):
+        assert c.request("POST", path, body).status == 201
+
+
 def test_the_quota_is_last_for_updates_and_old_work_replays_in_the_old_order(guarded):
     c = guarded.fork()
     c.kubectl("create service clusterip web --tcp=80 -n t")

@@ -71,7 +71,7 @@ def handle_apply(server: APIServer, pending: PendingRequest) -> ConditionalWrite
             type_, None, config, applied, who, time, force=force
         )
         return store.plan_create(server, pending, new, managers)
-    progress.enter(Stage.STORAGE, FIELD_MANAGER)
+    progress.enter(Stage.MERGING, FIELD_MANAGER)
     requested_version = get(config, "metadata", "resourceVersion")
     errors.require_version(kind, name_of(old), requested_version, revision)
     last = get(old, "metadata", "annotations", LAST_APPLIED) if who.name == "kubectl" else None

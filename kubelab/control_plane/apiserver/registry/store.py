@@ -117,14 +117,14 @@ def plan_create(
     progress.add(Stage.DEFAULTS, with_definition(DEFAULT, kind), obj)
     if managers is None:
         managers = field_manager.update_managed_fields(server, pending, kind, EMPTY, obj)
-    progress.enter(Stage.VALIDATION, ESCALATION)
-    rbac.check_escalation(server, pending.request, kind, obj)
     create_route = route if route.verb == "create" else route._replace(verb="create")
     obj = admission.admit(server, pending, create_route, obj)
     mutated = dynamic.run_mutating_admission(server, pending, kind, "CREATE", obj, None)
     if mutated is not obj:
         # Run the built-in plugins again on the mutated object.
         obj = admission.admit(server, pending, create_route, mutated)
+    progress.enter(Stage.VALIDATION, ESCALATION)
+    rbac.check_escalation(server, pending.request, kind, obj)
     chance = server.chance
     if kind.kind == "ServiceAccount" and pending.request.user == "system:kube-controller-manager":
         # Recorded attempts refer to generated names, so these accounts must not shift them.

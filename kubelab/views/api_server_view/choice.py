@@ -18,7 +18,7 @@ from kubelab.explain.index import index_of
 from kubelab.explain.records.passages import Passage, list_requests, read_passage
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.passages import SCHEMA, Stage, is_own_request
-from kubelab.views.api_server_view.marks import SENDER, list_marks
+from kubelab.views.api_server_view.marks import list_marks
 from kubelab.views.core.desk import get_desk
 
 MUTATOR_KINDS = ("LimitRange", "MutatingWebhookConfiguration", "MutatingAdmissionPolicyBinding")
@@ -138,7 +138,7 @@ def _skip_migration(passages: Sequence[Passage]) -> Passage:
 def _is_empty_patch(passage: Passage) -> bool:
     if passage.method != "PATCH" or passage.refusal or not passage.old:
         return False
-    return all(one.actor != SENDER for one in list_marks(passage, passage.steps))
+    return not any(one.is_requested for one in list_marks(passage, passage.steps))
 
 
 def find_display(cluster: ClusterLike, request: int) -> int:

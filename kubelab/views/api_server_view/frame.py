@@ -12,7 +12,7 @@ from kubelab.explain.captions import Caption
 from kubelab.explain.records.passages import Access, Passage, Refusal, read_passage
 from kubelab.explain.sentences import shorten_note
 from kubelab.sim.kernel import Event
-from kubelab.sim.records.passages import CACHE, DROPPED, FIELD_MANAGER, Outcome, Stage, format_field
+from kubelab.sim.records.passages import CACHE, DROPPED, Outcome, Stage, format_field
 from kubelab.views.api_server_view import access, stages
 from kubelab.views.api_server_view.choice import Choice, Target
 from kubelab.views.api_server_view.marks import format_value, list_marks
@@ -39,7 +39,11 @@ from kubelab.views.core.drawing.evidence import cite
 
 MAX_CACHED_REQUESTS, MAX_LISTED_CHANGES, MAX_LISTED_LENGTH = 8, 100, 40
 # These stages are rare, and take the row of the one that they replace.
-STAND_INS = {Stage.DECODING: Stage.DEFAULTS, Stage.PROXY: Stage.STORAGE}
+STAND_INS = {
+    Stage.DECODING: Stage.DEFAULTS,
+    Stage.MERGING: Stage.DEFAULTS,
+    Stage.PROXY: Stage.STORAGE,
+}
 UNWRITTEN = {Outcome.DRY_RUN: "skipped in a dry run", Outcome.UNCHANGED: "nothing to write"}
 NETWORK_ERRORS = {
     "refused": "The connection was refused, so no stage has seen the request.",
@@ -142,7 +146,7 @@ def _iter_stops(cluster: ClusterLike, passage: Passage) -> Iterator[Stop]:
             frame["is_refused"] = scene.caption.is_failure
             if note := UNWRITTEN.get(passage.outcome):
                 rows[Stage.STORAGE] = Row(stage=Stage.STORAGE, label="etcd", note=note, state="")
-        for (path, action, old, new), _, actor, _ in (one for one in marks if one.stage == stage):
+        for (path, action, old, new), _, actor, *_ in (one for one in marks if one.stage == stage):
             value = shorten_note(format_value(old if action == DROPPED else new), MAX_LISTED_LENGTH)
             changes.append([format_field(path), value, action, format_tag(actor)])
         frame["rows"] = [rows.get(one["stage"], one) for one in frame["rows"]]
@@ -161,8 +165,6 @@ def _format_result(passage: Passage) -> str:
 def _label_stage(passage: Passage, stage: str) -> str:
     if stage == Stage.STORAGE and passage.steps[-1].actor == CACHE:
         return "Watch cache"
-    if stage == Stage.DECODING and passage.steps[-1].actor == FIELD_MANAGER:
-        return "Merging"
     if stage == Stage.VALIDATION and passage.subresource == "eviction":
         return "Eviction check"
     return ROWS.get(stage, stage.capitalize())

@@ -151,7 +151,7 @@ class _Writer:
             return max(self.unmarked, Weight.METADATA if is_minor else Weight.SENT)
         if mark.is_notable:
             return Weight.NOTABLE
-        if mark.actor == SENDER:
+        if mark.is_requested:
             return Weight.REQUESTED
         if mark.stage in self.unfolded:
             return Weight.ROUTINE

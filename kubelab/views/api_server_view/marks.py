@@ -50,12 +50,18 @@ VERBS = {ADDED: "adds", CHANGED: "changes", DROPPED: "drops"}
 
 
 class Mark(NamedTuple):
-    """A change. It is notable if it follows from the user's own objects, or overrules the user."""
+    """A change to one field.
+
+    Attributes:
+        is_notable: Whether it follows from the user's own objects, or overrules the user.
+        is_requested: Whether the request makes it, be it by removing a field that has a default.
+    """
 
     change: Change
     stage: str
     actor: Actor
     is_notable: bool
+    is_requested: bool
 
 
 def list_marks(passage: Passage, steps: Sequence[Step]) -> list[Mark]:
@@ -67,12 +73,17 @@ def list_marks(passage: Passage, steps: Sequence[Step]) -> list[Mark]:
         # Another item takes the index of one that was dropped.
         key = path, number if change.action == DROPPED and isinstance(path[-1], int) else -1
         earlier = marks.pop(key, None)
-        was_dropped = (
-            earlier and earlier.change.action == DROPPED and earlier.change.old == change.new
-        )
-        if was_dropped and step.actor.is_routine:
+        # Defaulting also rewrites what was sent, such as stringData, which is no default.
+        is_converted = step.actor == DEFAULT and passage.kind == "Secret" and path[0] == "data"
+        actor = DECODER if is_converted or (step.actor == DEFAULT and change.old) else step.actor
+        is_requested = step is requested or is_converted
+        if earlier and earlier.change.action == DROPPED and step.actor.is_routine:
             # A replacement leaves out the defaults and the UID, which the server puts back.
-            continue
+            # A Secret's values are hidden, so they only seem to be the same.
+            if earlier.change.old == change.new and not is_converted:
+                continue
+            if step.actor == DEFAULT and path[0] != "status":
+                change, is_requested = Change(path, CHANGED, earlier.change.old, change.new), True
         overrules = bool(earlier) and step.actor == REGISTRY and path[0] != "metadata"
         is_notable = step is not requested and (overrules or not step.actor.is_routine)
         field = _descend(path, change.new)[0]
@@ -80,14 +91,8 @@ def list_marks(passage: Passage, steps: Sequence[Step]) -> list[Mark]:
         is_empty = step.actor == DECODER and not (change.old or change.new)
         if LAST_APPLIED not in field and not is_empty:
             is_notable = is_notable and field[-1] not in BOOKKEEPING
-            marks[key] = Mark(change, step.stage, _find_actor(passage, step, change), is_notable)
+            marks[key] = Mark(change, step.stage, actor, is_notable, is_requested)
     return list(marks.values())
-
-
-def _find_actor(passage: Passage, step: Step, change: Change) -> Actor:
-    """Defaulting also rewrites what was sent, such as stringData, which is no default."""
-    is_converted = passage.kind == "Secret" and change.path[0] == "data"
-    return DECODER if step.actor == DEFAULT and (change.old or is_converted) else step.actor
 
 
 def _descend(path: FieldPath, value: object) -> tuple[FieldPath, object]:
@@ -179,7 +184,10 @@ def describe_changes(marks: Sequence[Mark]) -> str:
             _, _, old, new = own[0].change
             has_values = len(own) == 1 and _is_short(old) and _is_short(new) and old != new
             values = f" from {format_value(old)} to {format_value(new)}" if has_values else ""
-            clauses.append(f"{verb} {join_names(dict.fromkeys(names), 2)}{values}")
+            # A hidden value may have been replaced by the same one.
+            is_hidden = any(one.change.old == one.change.new for one in own)
+            fields = join_names(dict.fromkeys(names), 2)
+            clauses.append(f"{'overwrites' if is_hidden else verb} {fields}{values}")
         elif own:
             clauses.append(f"{verb} {name_fields(own)}")
     return ", and ".join(clauses)

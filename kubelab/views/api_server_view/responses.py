@@ -11,12 +11,19 @@ from kubelab.api.rest import ADMIN
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.records.passages import Access, Passage, apply_steps
 from kubelab.sim.interface.plurals import format_count, join_names
-from kubelab.sim.records.passages import ADDED, DEFAULT, DROPPED, REGISTRY, Outcome, Stage
+from kubelab.sim.records.passages import (
+    ADDED,
+    DEFAULT,
+    DROPPED,
+    REGISTRY,
+    Outcome,
+    Stage,
+    format_field,
+)
 from kubelab.views.api_server_view import access
 from kubelab.views.api_server_view.manifest import show_object
 from kubelab.views.api_server_view.marks import (
     MAX_VALUE_LENGTH,
-    SENDER,
     Mark,
     describe_changes,
     list_marks,
@@ -135,11 +142,19 @@ def _describe_write(passage: Passage, marks: Sequence[Mark]) -> Caption:
         why = "A warning goes back to the client, but does not stop the request."
         return Caption(f"{capitalize(subject)} is stored, with a warning", why)
     if passage.old:
-        changes = describe_changes([one for one in marks if one.actor == SENDER])
-        why = f"The new version of {subject} is stored. The response does not wait for any effects."
-        changes = changes or f"changes only the bookkeeping in the metadata of {subject}"
-        return Caption(f"The {passage.method} request {changes}", why)
+        return _describe_update(passage, [one for one in marks if one.is_requested])
     return _describe_creation(passage, [one for one in marks if one.change.action == ADDED])
+
+
+def _describe_update(passage: Passage, requested: Sequence[Mark]) -> Caption:
+    subject = name_subject(passage)
+    why = f"The new version of {subject} is stored. The response does not wait for any effects."
+    if reset := [one for one in requested if one.actor == DEFAULT]:
+        field = format_field(reset[0].change.path)
+        why = f"The request removes {field}, so that field gets its default value."
+    changes = describe_changes(requested)
+    changes = changes or f"changes only the bookkeeping in the metadata of {subject}"
+    return Caption(f"The {passage.method} request {changes}", why)
 
 
 def _explain_delay(passage: Passage) -> str:

@@ -192,7 +192,8 @@ def tell_validating_admission(passage: Passage, steps: Sequence[Step]) -> Scene:
     checks = [one for one in actors if one.kind and one.name not in passage.ignored]
     why = "Quotas, policies and webhooks could refuse it here, but none does."
     if checks:
-        why = f"It passes the checks of {join_names(map(name_actor, checks))}."
+        # A policy that only warns or audits lets a request through although its check fails.
+        why = f"It is checked by {join_names(map(name_actor, checks))}, and is not refused."
     why = join_sentences(why, _describe_ignored(passage, steps))
     caption = Caption("Validating admission accepts the request", why)
     note = format_tag(checks[0]) if len(checks) == 1 else "accepted"

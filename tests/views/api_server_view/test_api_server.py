@@ -15,11 +15,13 @@ from kubelab.views.api_server_view.drawing import draw
 from kubelab.views.core.drawing.picture import HEIGHT
 from tests.support.tiers import mark_others
 from tests.views.api_server_view.cells import (
+    BINDING,
     BOARD,
     CELLS,
     ENV,
     LIMITS,
     MAPS,
+    POLICY,
     READER,
     RUN,
     TEXTBOOK,
@@ -118,6 +120,15 @@ def test_an_object_can_be_chosen():
     assert "No request for Pod other" in views.api_server(c, "pod/other").told
     with pytest.raises(ValueError, match="invalid object reference"):
         views.api_server(c, "a/b/c/d")
+
+
+def test_a_policy_that_only_warns_is_not_said_to_pass():
+    policy = POLICY.partition("mutations:")[0].replace("reinvocationPolicy: Never, ", "")
+    policy += 'validations: [{expression: "false"}]}}'
+    binding = BINDING.replace("policyName", "validationActions: [Warn], policyName")
+    view = open_after(*(one.replace("Mutating", "Validating") for one in (policy, binding)), RUN)
+    assert "with a warning" in view.told
+    assert "Policy mesh, and is not refused" in view.back(3).told
 
 
 def test_a_denial_gives_way_to_its_retry():

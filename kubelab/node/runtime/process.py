@@ -27,7 +27,7 @@ from kubelab.node.runtime.filesystem.accounts import PASSWD, find_account
 from kubelab.node.runtime.filesystem.files import FileSystem
 from kubelab.node.runtime.resource_usage import busy_threads
 from kubelab.node.runtime.upstream import Upstream
-from kubelab.sim.interface.public import PublicApi
+from kubelab.sim.interface.public import HidesInternals
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.tree import Obj
@@ -107,7 +107,7 @@ def build_image_files(base: images.ImageReference, custom: CustomImage | None) -
     return base_images.NGINX_INCLUDES | files if base_images.CONFIGURATION in files else files
 
 
-class Process(PublicApi):
+class Process(HidesInternals):
     """A running container, as seen from inside."""
 
     _internal = ("forwards", "is_resumed")

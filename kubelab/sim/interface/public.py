@@ -21,13 +21,17 @@ class _PublicApiType(type):
         return _filter_visible_names(cls, super().__dir__())
 
 
-class PublicApi(metaclass=_PublicApiType):
+class HidesInternals(metaclass=_PublicApiType):
     """A base class that omits the names in `_internal` from `dir()`. Subclasses add their own."""
 
     _internal: tuple[str, ...] = ()
 
     def __dir__(self) -> list[str]:
         return _filter_visible_names(type(self), super().__dir__())
+
+
+class PublicApi(HidesInternals):
+    """An object that controls a cluster from outside. A program in the cluster cannot keep one."""
 
     def __repr__(self) -> str:
         names = ", ".join(name for name in dir(self) if not name.startswith("_"))

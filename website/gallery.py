@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from html import escape
 from pathlib import Path
 
@@ -33,7 +33,7 @@ OLD_PAGES = {
 def build(site: Path, recordings: Mapping[str, Recording]) -> None:
     """Write the gallery of the questions that have been recorded."""
     for name in sorted(QUESTIONS.keys() & recordings.keys()):
-        _write_question(site / "gallery" / name, recordings[name])
+        _write_question(site / "gallery" / name, recordings[name], recordings)
     _write_index(site, recordings)
     for name, target in {"index": "", **OLD_PAGES}.items():
         redirect = f'<meta http-equiv="refresh" content="0; url=../gallery/{target}">'
@@ -47,13 +47,14 @@ def format_colors(group: Group) -> str:
     return f'style="--tint:var(--kl-tint-{group.color});--deep:var(--kl-deep-{group.color})"'
 
 
-def _write_question(folder: Path, recording: Recording) -> None:
+def _write_question(folder: Path, recording: Recording, recorded: Container[str]) -> None:
     name, title, group = recording.id, recording.title, QUESTIONS[recording.id]
     lesson = name.partition("/")[0]
     anchor = f"#{name}" if name in lessons.list_experiments(lesson) else ""
     others = "".join(
         f'<a href="../../{one}/"{" aria-current=page" if one == name else ""}>{escape(text)}</a>'
         for one, text in group.questions.items()
+        if one in recorded
     )
     values = {
         "colors": format_colors(group),

@@ -16,6 +16,8 @@ Before 0.11.0, `kubectl delete -A` implied `--all`, and a program's lookup of on
 skipped /etc/hosts. nginx ignored `resolve`, the Host header and most variables, and `proxy_pass`
 and `curl -L` dropped all headers. uvicorn crashed, and Redis kept a list after its last pop.
 The salts of an app's password hashes and the times in its signed tokens came from the host.
+nginx ignored `try_files`, and did not redirect `/api` to a proxied `/api/`. curl and wget called
+many statuses Unknown, and an app's log did not say that a loop was slowed down.
 
 Before 0.11.0, a load's lookup that went to a dead DNS pod could fail all of its requests.
 

@@ -199,5 +199,13 @@ def match_location(body: Sequence[Directive], path: str) -> tuple[str, tuple[Dir
     return best[1], best[2]
 
 
+def find_location(body: Sequence[Directive], name: str) -> Directive | None:
+    """Return the location with exactly this name or path. Regular expressions do not count."""
+    for block in body:
+        if block.name == "location" and block.words in ((name,), ("=", name), ("^~", name)):
+            return block
+    return None
+
+
 def _prefix_length(candidate: tuple[str, str, tuple[Directive, ...]]) -> int:
     return len(candidate[1])

@@ -47,7 +47,12 @@ LENIENT = {
     "proxy_set_header": (ANY, 2, 2),
     "proxy_redirect": (ANY, 1, 2),
     "underscores_in_headers": (("http", "server"), 1, 1),
+    "try_files": (("server", "location"), 2, MANY),
 }
+REWRITE_ADVICE = (
+    "to remove a location's prefix, end the URL of proxy_pass with a slash, and to redirect, "
+    "use return"
+)
 # Directives that only tune a real server.
 HARMLESS = re.compile(
     r"(worker|keepalive|tcp|gzip|sendfile)(_\w+)?|\w+_(temp_path|buffers?|buffer_size|hash_\w+)"
@@ -92,7 +97,7 @@ def check_directives(
             if name not in LENIENT:
                 raise BadConfiguration(f"{problem} in {directive.place}")
             yield f"kubelab: a real nginx would not start: {problem} in {directive.place}"
-        if name in ("proxy_set_header", "proxy_pass", "add_header"):
+        if name in ("proxy_set_header", "proxy_pass", "add_header", "return", "try_files"):
             for variable in list_unknown_variables(" ".join(directive.words)):
                 yield f'kubelab: "${variable}" in {directive.place} is not simulated and is empty'
         if name.endswith("_cache_path") and directive.words:
@@ -104,7 +109,8 @@ def check_directives(
         elif name == "proxy_redirect" and "".join(directive.words).startswith("~"):
             yield f"kubelab: the pattern in {directive.place} is not simulated and has no effect"
         elif name not in LENIENT and not HARMLESS.fullmatch(name):
-            yield f'kubelab: "{name}" in {directive.place} is not simulated and has no effect'
+            notice = f'kubelab: "{name}" in {directive.place} is not simulated and has no effect'
+            yield f"{notice}; {REWRITE_ADVICE}" if name == "rewrite" else notice
 
 
 def is_round_robin(upstream: Sequence[Directive]) -> bool:

@@ -50,8 +50,7 @@ def rewrite_redirect(
         if location and location.startswith(old):
             location = new + location.removeprefix(old)
             if location.startswith("/"):
-                port = "" if variables.port == 80 else f":{variables.port}"
-                location = f"http://{variables.host}{port}{location}"
+                location = variables.origin + location
             return modify_headers(headers, [HeaderModifier("set", "Location", location)])
     return headers
 

@@ -26,6 +26,8 @@ class Variables(NamedTuple):
     hostname: str
     server_name: str = ""
     proxy_host: str = ""
+    # The path and query with which `try_files` has replaced those of the request.
+    replaced_uri: str = ""
 
     @property
     def host(self) -> str:
@@ -33,8 +35,17 @@ class Variables(NamedTuple):
         return named if named != dialed and use_correction(since=(0, 11)) else dialed
 
     @property
+    def origin(self) -> str:
+        """The scheme, host and port with which nginx begins a redirect to itself."""
+        return f"http://{self.host}" if self.port == 80 else f"http://{self.host}:{self.port}"
+
+    @property
+    def uri(self) -> str:
+        return self.replaced_uri or self.request.path
+
+    @property
     def path(self) -> str:
-        return self.request.path.partition("?")[0]
+        return self.uri.partition("?")[0]
 
     def get_header(self, name: str) -> str:
         return get_header(self.request.headers, name)
@@ -58,7 +69,7 @@ _BASIC: dict[str, Callable[[Variables], str]] = {
     "host": lambda one: one.host,
     "uri": lambda one: one.path,
     "request_uri": lambda one: one.request.path,
-    "args": lambda one: one.request.path.partition("?")[2],
+    "args": lambda one: one.uri.partition("?")[2],
     "remote_addr": lambda one: one.client,
     "server_addr": lambda one: one.address,
     "server_port": lambda one: str(one.port),

@@ -74,6 +74,7 @@ MIME_TYPES = {
 WORKER_CONNECTIONS = 1024
 # Without `always`, `add_header` applies only below this status.
 FIRST_ERROR_STATUS = 400
+MAX_INTERNAL_REDIRECTS = 10
 
 
 class ServerBlock(NamedTuple):
@@ -91,6 +92,15 @@ class MatchedRequest(NamedTuple):
     variables: Variables
     prefix: str = ""
     scopes: Scopes = ()
+    # The response, if the search for a location has already decided it.
+    response: HttpResponse | None = None
+
+    def locate(self, path: str) -> str:
+        """Return the file for a path, according to `alias` or `root`."""
+        if alias := find_directive(self.scopes[0], "alias"):
+            return alias[0] + (path.removeprefix(self.prefix) if self.prefix else "")
+        root = find_directive(inherit(self.scopes, "root"), "root")
+        return (root[0] if root else DOCUMENT_ROOTS[self.server]) + path
 
     def finish(self, process: Process, response: HttpResponse) -> HttpResponse:
         """Complete and log the response to a proxied request."""
@@ -377,11 +387,63 @@ class WebServer(Server):
             site = next((one for one in sites if variables.host in one.names), site)
         prefix, body = nginx_config.match_location(site.body, variables.path)
         variables = variables._replace(server_name=site.names[0] if site.names else "")
-        return MatchedRequest(self.name, variables, prefix, (body, site.body, self.paths))
+        matched = MatchedRequest(self.name, variables, prefix, (body, site.body, self.paths))
+        return self._try_files(process, self._redirect_to_slash(matched))
+
+    def _redirect_to_slash(self, matched: MatchedRequest) -> MatchedRequest:
+        """Redirect `/api` to a proxied location `/api/`, unless it has a location of its own."""
+        variables, outer = matched.variables, matched.scopes[1:]
+        longer = nginx_config.find_location(outer[0], f"{variables.path}/")
+        if longer is None or matched.prefix == variables.path:
+            return matched
+        if not find_directive(longer.body, "proxy_pass") or not use_correction(since=(0, 11)):
+            return matched
+        location = variables.origin + variables.substitute("$uri/$is_args$args")
+        response = self.problem(301)._replace(headers=(("Location", location),))
+        return matched._replace(scopes=(longer.body, *outer), response=response)
+
+    def _try_files(self, process: Process, matched: MatchedRequest) -> MatchedRequest:
+        """Apply `try_files`: take the first file that exists, or else follow its last argument."""
+        for _ in range(MAX_INTERNAL_REDIRECTS):
+            variables, scopes = matched.variables, matched.scopes
+            body, site = scopes[:2]
+            # A location does not inherit the server's directive.
+            words = find_directive(body if body or matched.prefix else site, "try_files")
+            # `return` and the access rules come first.
+            is_answered = matched.response or inherit(scopes, "return")
+            if len(words) < 2 or is_answered or _is_denied(scopes, variables.client):
+                return matched
+            if not use_correction(since=(0, 11)):
+                return matched
+            for word in words[:-1]:
+                path = variables.substitute(word.removesuffix("/"))
+                exists = process.files.is_directory if word.endswith("/") else process.files.is_file
+                if exists(matched.locate(path)):
+                    uri = path + variables.substitute("$is_args$args")
+                    return matched._replace(variables=variables._replace(replaced_uri=uri))
+            if code := re.fullmatch(r"=(\d{3})", words[-1], re.ASCII):
+                return matched._replace(response=self._handle_return([code[1]]))
+            if words[-1].startswith("@"):
+                named = nginx_config.find_location(site, words[-1])
+                if named is None:
+                    process.log(f'[error] could not find named location "{words[-1]}"')
+                    return matched._replace(response=self.problem(500))
+                prefix, body = "", named.body
+            else:
+                variables = variables._replace(replaced_uri=variables.substitute(words[-1]))
+                prefix, body = nginx_config.match_location(site, variables.path)
+            matched = MatchedRequest(self.name, variables, prefix, (body, *scopes[1:]))
+        process.log(
+            "[error] rewrite or internal redirection cycle while internally redirecting to "
+            f'"{matched.variables.path}"'
+        )
+        return matched._replace(response=self.problem(500))
 
     def answer(self, process: Process, matched: MatchedRequest) -> HttpResponse | Forward:
         """Apply `return` and the access rules, and then proxy the request or serve a file."""
-        _, variables, prefix, scopes = matched
+        variables, scopes = matched.variables, matched.scopes
+        if matched.response is not None:
+            return matched.response
         if not scopes:
             # A reload has removed the port while the request was waiting.
             return self.problem(503)
@@ -394,11 +456,8 @@ class WebServer(Server):
         target = find_directive(body, "proxy_pass")
         if target:
             return self._handle_proxy_pass(process, target[0], matched)
-        alias = find_directive(body, "alias")
-        root = (find_directive(inherit(scopes, "root"), "root") or (DOCUMENT_ROOTS[self.name],))[0]
-        place = alias[0] + (path[len(prefix) :] if prefix else "") if alias else root + path
         index = find_directive(inherit(scopes, "index"), "index") or ("index.html",)
-        return self._serve_file(process, place, path, index)
+        return self._serve_file(process, matched.locate(path), path, index)
 
     def _handle_return(self, words: list[str]) -> HttpResponse:
         """Handle `return CODE [TEXT or URL]`."""
@@ -416,8 +475,9 @@ class WebServer(Server):
         scheme, _, rest = matched.variables.substitute(target).partition("://")
         name, slash, path = rest.partition("/")
         # With a variable, as in `http://api$request_uri`, the URL's path replaces the whole path.
-        tail = "" if "$" in target and is_corrected else request.path[len(matched.prefix) :]
-        path = f"/{path}{tail}" if slash else request.path
+        uri = matched.variables.uri
+        tail = "" if "$" in target and is_corrected else uri[len(matched.prefix) :]
+        path = f"/{path}{tail}" if slash else uri
         upstream = self.balanced.get(name)
         if upstream and not upstream.servers:
             return self.problem(502)

@@ -7,6 +7,7 @@ import threading
 
 import pytest
 
+from kubelab._compat.corrections import replaying
 from kubelab.addons.ingress.nginx import MANIFEST
 from tests.node.programs.apps.conftest import Lab
 
@@ -54,6 +55,11 @@ server {
     location /api/ { proxy_pass http://api:5000/; }
     location /off/ { proxy_pass http://api:5000/; proxy_redirect off; }
     location /fixed/ { proxy_pass http://api:5000/show/X-Outer$is_args$args; }
+    location /named { try_files /missing @api; }
+    location @api { proxy_pass http://api:5000; add_header X-Shop named always; }
+    location /other { try_files $uri /api/show/X-Outer; }
+    location /code { try_files $uri $uri/ =410; }
+    location /cycle { try_files $uri /cycle; }
     location /set/ {
         proxy_pass http://api:5000/;
         proxy_set_header Host $host;
@@ -83,6 +89,11 @@ CASES = {
     "/show/Host,X-Forwarded-For,X-Outer": ["api:5000|-|yes"],
     "/show/A-B,Upgrade -H A_B:1 -H Upgrade:x": ["-|-"],
     "/show/X-Outer -I": ["Content-Length: 3"],
+    "/api?a=1": ["HTTP/1.1 301 Moved Permanently", "Location: http://front:8080/api/?a=1"],
+    "/named": ["X-Shop: named"],
+    "/other": ["yes"],
+    "/code": ["HTTP/1.1 410 Gone"],
+    "/cycle": ["HTTP/1.1 500 Internal Server Error"],
     "/fixed/more?a=1": ["yes"],
     "/set/show/Host,X-Forwarded-Host -H Host:Shop:81": ["shop|Shop:81"],
     "/set/show/X-Real-IP,X-Forwarded-For,X-Forwarded-Proto": ["CLIENT|CLIENT|http"],
@@ -154,6 +165,19 @@ def test_a_real_nginx_gives_the_same_responses(tmp_path):
         server.server_close()
 
 
+def test_a_single_page_app_falls_back_to_its_index(lab):
+    site = "server { listen 8080; root /site; location / { try_files $uri $uri/ /index.html; } }"
+    dockerfile = "FROM nginx\nCOPY site /etc/nginx/conf.d/default.conf\nCOPY html /site"
+    pages = {"html/index.html": "app", "html/a.css": "style", "html/help/index.html": "help"}
+    lab.run("spa", {"Dockerfile": dockerfile, "site": site, **pages}, port=8080)
+    bodies = [lab.get(f"spa:8080{path}").body for path in ("/", "/a.css?v=1", "/help/", "/a/b")]
+    assert bodies == ["app", "style", "help", "app"]
+    assert lab.get("spa:8080/help").status == 301
+    assert '"GET /a/b HTTP/1.1" 200' in lab.logs("spa") and "kubelab" not in lab.logs("spa")
+    with replaying(before=(0, 11)):
+        assert lab.get("spa:8080/a/b").status == 404
+
+
 @pytest.mark.parametrize("host", ["localhost", "127.0.0.1", "app.internal"])
 def test_a_sidecar_is_found_in_the_hosts_file(lab, host):
     aliases = [{"ip": "127.0.0.1", "hostnames": ["app.internal"]}]
@@ -172,10 +196,11 @@ def test_an_unknown_server_with_resolve_is_skipped_and_the_request_logged_once(l
 
 def test_what_has_no_effect_says_so(lab):
     more = "proxy_set_header A $request_id; proxy_set_header B; proxy_read_timeout 9;"
-    run_nginx(lab, "edge", proxy_to("api:5000", f"{more} proxy_redirect ~a b;"))
+    run_nginx(lab, "edge", proxy_to("api:5000", f"{more} proxy_redirect ~a b; rewrite a b;"))
     assert lab.get("http://edge:8080/show/A,B").body == "-|-"
     for words in ('"$request_id"', "would not start", '"proxy_read_timeout"', "the pattern"):
         assert words in lab.logs("edge")
+    assert "end the URL of proxy_pass with a slash" in lab.logs("edge")
     assert "-b NAME=VALUE" in lab.sh("curl -s -b jar http://edge:8080/ 2>&1")
 
 

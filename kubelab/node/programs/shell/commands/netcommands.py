@@ -18,6 +18,7 @@ from urllib.parse import quote_plus, urljoin, urlsplit
 
 from kubelab._compat.corrections import use_correction
 from kubelab.api.command_line import NotSimulated, Syntax
+from kubelab.api.rest import format_status
 from kubelab.network.addresses import join_host_port
 from kubelab.network.dns.upstream import ONLY_SITE, PUBLIC_NAME
 from kubelab.network.headers import Headers
@@ -241,23 +242,14 @@ def on_network_result(script: Script, result: Any) -> Any:
     return _finish_curl(script, result, *words)
 
 
-_REASONS = {
-    200: "OK",
-    201: "Created",
-    204: "No Content",
-    301: "Moved Permanently",
-    302: "Found",
-    400: "Bad Request",
-    401: "Unauthorized",
-    403: "Forbidden",
-    404: "Not Found",
-    405: "Method Not Allowed",
-    500: "Internal Server Error",
-    501: "Not Implemented",
-    502: "Bad Gateway",
-    503: "Service Unavailable",
-    504: "Gateway Timeout",
-}
+# Work that was recorded before 0.11.0 saw a reason phrase only for these.
+_BASIC_STATUSES = (200, 201, 204, 301, 302, 400, 401, 403, 404, 405, 500, 501, 502, 503, 504)
+
+
+def _format_status_line(status: int) -> str:
+    if status in _BASIC_STATUSES or use_correction(since=(0, 11)):
+        return f"HTTP/1.1 {format_status(status)}"
+    return f"HTTP/1.1 {status} Unknown"
 
 
 def _write_body(script: Script, tool: str, output: str, body: str) -> int:
@@ -282,7 +274,7 @@ def _finish_wget(
     if exchange.error:
         script.error(format_wget_error(exchange.error, host, address))
         return 1
-    line = f"HTTP/1.1 {exchange.status} {_REASONS.get(exchange.status, 'Unknown')}"
+    line = _format_status_line(exchange.status)
     if headers:
         script.error(f"  {line}")
     if exchange.status >= 400:
@@ -339,7 +331,7 @@ def _finish_curl(
         if loud:
             script.error(exchange.error)
     else:
-        status = f"HTTP/1.1 {exchange.status} {_REASONS.get(exchange.status, 'Unknown')}"
+        status = _format_status_line(exchange.status)
         head = [
             status,
             *(f"{name}: {value}" for name, value in getattr(exchange.payload, "headers", ())),

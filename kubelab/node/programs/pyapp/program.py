@@ -10,6 +10,7 @@ from contextvars import Context
 from functools import partial
 from typing import NamedTuple
 
+from kubelab._compat.corrections import use_correction
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
 from kubelab.node.programs.pyapp import launchers, profiles, tasks
 from kubelab.node.programs.pyapp.interpreter import Interpreter
@@ -44,6 +45,11 @@ MAX_REQUESTS, MAX_THREADS = 1000, 400
 # After its first waits, a task is slowed to this average rate. Otherwise, a tight loop of requests
 # or short sleeps would make the simulation crawl.
 UNTHROTTLED_WAITS, MAX_WAITS_PER_SECOND = 200, 10
+THROTTLING_NOTICE = (
+    f"kubelab: a loop of this app is slowed to {MAX_WAITS_PER_SECOND} network calls or sleeps per "
+    "second, to keep the simulation fast. It would do more work on a real cluster. Each thread "
+    "and each replica has its own limit."
+)
 # The loops of a request get checkpoints after this many waits.
 WAITS_WITHOUT_CHECKPOINTS = 10
 # CPU time below the first value delays nothing. Above the second, it can be that of a busy thread.
@@ -100,7 +106,7 @@ class PythonApp(Program, LiveProgram):
         self.profiles = profiles.Profiles()
         # The memory that the sampled requests of loads would have leaked.
         self.sampled_bytes = self.reported_bytes = 0
-        self.drains = self.has_noted_sets = False
+        self.drains = self.has_noted_sets = self.has_noted_throttling = False
         # The cluster's seed, which a sweep can change while the app runs.
         self.seed: int | str = 0
         # The exit code, once the process only waits for its remaining threads or requests.
@@ -299,6 +305,11 @@ class PythonApp(Program, LiveProgram):
         elapsed = (process.now - job.task.started_ns) / 1e9
         pause = (job.waits - UNTHROTTLED_WAITS) / MAX_WAITS_PER_SECOND - elapsed
         job.asleep_ns = process.now + round(seconds * 1e9)
+        own_seconds = seconds + (request.seconds if isinstance(request, SleepRequest) else 0)
+        if pause > own_seconds and not self.has_noted_throttling and use_correction(since=(0, 11)):
+            # Otherwise, the backlog of a correct queue worker would look like its own fault.
+            self.has_noted_throttling = True
+            process.log(THROTTLING_NOTICE)
         if isinstance(request, NetworkRequest):
             if request.repeat_on is not None:
                 _schedule_long_wait(process, key, max(pause, seconds))

@@ -48,6 +48,15 @@ def test_workers_take_turns_and_get_each_job_once(lab):
     assert sorted(f"{lab.logs('a')} {lab.logs('b')}".split()[1::2]) == list("123456789")
 
 
+def test_a_worker_that_is_slowed_down_says_so_once(lab):
+    lab.c.kubectl("delete pod b --grace-period=1")
+    push(lab, "1 " * 100)
+    assert "kubelab" not in lab.logs("a")
+    push(lab, "1 " * 400)
+    lab.c.run(3)
+    assert lab.logs("a").count("kubelab: a loop of this app is slowed") == 1
+
+
 def test_a_dead_worker_takes_no_job(lab):
     lab.c.kubectl("delete pod a --grace-period=1")
     push(lab, "1")

@@ -1,5 +1,7 @@
 """What a usual app asks of its libraries works, or is refused by name."""
 
+import re
+
 import pytest
 
 from tests.node.programs.apps.conftest import Lab
@@ -59,6 +61,32 @@ def test_a_signed_token_expires_in_simulated_time(deployed):
         print("expired")
     """
     assert run_script(deployed, script) == ["ada", "expired"]
+
+
+def test_cookies_expire_in_simulated_time(deployed):
+    pytest.importorskip("flask")
+    script = """
+    import time
+    from flask import Flask, Response, redirect, session
+    app = Flask("app")
+    app.secret_key = "key"
+    @app.get("/<kind>")
+    def login(kind):
+        session.permanent = True
+        response = redirect("/") if kind == "redirect" else Response("hello")
+        response.set_cookie("theme", "dark", max_age=3600)
+        time.sleep(1)
+        response.delete_cookie("old")
+        return response, 202
+    app.run("0.0.0.0")
+    """
+    lab = deployed.fork()
+    lab.run("app", script)
+    for kind in ("redirect", "plain"):
+        output = lab.sh(f"curl -si app:5000/{kind}")
+        dates = re.findall(r"Expires=\w+, (.*? \d\d):", output)
+        assert dates == ["01 Jan 2026 01", "01 Jan 1970 00", "01 Feb 2026 00"]
+        assert output.startswith("HTTP/1.1 202 Accepted")
 
 
 def test_only_the_apps_own_mistakes_look_like_real_errors(deployed):

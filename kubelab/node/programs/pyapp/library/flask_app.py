@@ -13,6 +13,7 @@ import os
 import posixpath
 from collections.abc import Callable
 from contextlib import suppress
+from datetime import datetime, timedelta, timezone
 from types import FunctionType
 from typing import IO, TYPE_CHECKING, Any, NoReturn
 
@@ -181,7 +182,33 @@ def _generate_password_hash(*args: object, **options: object) -> str:
     return str(FunctionType(real.__code__, scope, None, real.__defaults__)(*args, **options))
 
 
+def _add_to_current_time(duration: timedelta) -> datetime:
+    return datetime.fromtimestamp(system.get_current_time(), timezone.utc) + duration
+
+
+class Response(flask.Response):
+    def set_cookie(
+        self,
+        key: str,
+        value: str = "",
+        max_age: timedelta | int | None = None,
+        expires: str | datetime | float | None = None,
+        *args: Any,
+        **options: Any,
+    ) -> None:
+        if expires is None and max_age is not None:
+            # Werkzeug would derive the date from the host's clock.
+            age = max_age if isinstance(max_age, timedelta) else timedelta(seconds=max_age)
+            expires = _add_to_current_time(age)
+        super().set_cookie(key, value, max_age, expires, *args, **options)
+
+
 class _SessionInterface(flask.sessions.SecureCookieSessionInterface):
+    def get_expiration_time(
+        self, app: flask.Flask, session: flask.sessions.SessionMixin
+    ) -> datetime | None:
+        return _add_to_current_time(app.permanent_session_lifetime) if session.permanent else None
+
     def open_session(self, app: flask.Flask, request: flask.Request) -> Any:
         session = super().open_session(app, request)
         if session is not None:
@@ -236,6 +263,7 @@ class Blueprint(_ResourcesMixin, flask.Blueprint):
 class Flask(_ResourcesMixin, flask.Flask):
     config_class = Config
     request_class = _Request
+    response_class = Response
     session_interface = _SessionInterface()
 
     def __init__(self, import_name: str, *args: Any, **options: Any) -> None:
@@ -342,6 +370,7 @@ def build_flask_module(interpreter: Interpreter) -> dict[str, object]:
         "Flask": Flask,
         "Blueprint": Blueprint,
         "Config": Config,
+        "Response": Response,
         "send_file": send_file,
         "send_from_directory": send_from_directory,
     }

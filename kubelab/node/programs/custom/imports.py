@@ -22,6 +22,12 @@ from kubelab.node.runtime.custom_images.image import CustomImage
 _CATCHES_IMPORT_ERROR = re.compile(r"\b(ImportError|ModuleNotFoundError|(Base)?Exception)\b")
 _LAUNCHERS = ("flask", "gunicorn", "waitress-serve")
 
+# Queue workers often use these, and would fail only when their first job arrives.
+_MISSING_REDIS_METHODS = {
+    "pipeline": "send the commands one at a time",
+    "pubsub": "use a list, with rpush and blpop",
+}
+
 
 class _Import(NamedTuple):
     """An import of a library. It is conditional if it is inside a function or a branch."""
@@ -53,6 +59,12 @@ def check_imports(image: CustomImage, installed: Sequence[str]) -> tuple[list[st
         elif top in packages.PROVIDERS and catalog.is_real(top) and find_spec(top) is None:
             package = packages.PROVIDERS[top]
             problems[top] = f"{top} is not installed here; run `pip install {package}`"
+    if any(one.module == "redis" for one in app.imports):
+        for method, place in app.redis_calls.items():
+            problems[method] = (
+                f"{place} calls {method}(), which kubelab's Redis client lacks, so the app will "
+                f"fail here if that line runs; {_MISSING_REDIS_METHODS[method]}"
+            )
     for first, *rest in commands:
         name = rest[1] if rest[:1] == ["-m"] and rest[1:] else posixpath.basename(first)
         if name in _LAUNCHERS:
@@ -79,6 +91,8 @@ class _App:
         self.files, self.words = dict(image.files), words
         self.imports: list[_Import] = []
         self.errors: list[str] = []
+        # The first place that calls each of the methods which the Redis client lacks.
+        self.redis_calls: dict[str, str] = {}
         # The files to read, each with whether it is imported conditionally.
         self.queue = [(path, False) for path in self._find_entry_points(image)]
         visited: dict[tuple[str, bool], None] = {}
@@ -126,6 +140,10 @@ class _App:
         except (SyntaxError, ValueError, RecursionError, MemoryError) as error:
             self.errors.append(f"{path} cannot be compiled: {error}")
             return
+        for call in ast.walk(tree):
+            match call:
+                case ast.Call(func=ast.Attribute(attr=name)) if name in _MISSING_REDIS_METHODS:
+                    self.redis_calls.setdefault(name, f"{path}:{call.lineno}")
         for node, is_nested in statements:
             roots, names = self.roots, [alias.name for alias in node.names]
             modules = names
@@ -157,7 +175,12 @@ def _iter_imports(
     elif isinstance(node, ast.If) and ast.unparse(node.test).endswith("TYPE_CHECKING"):
         children = [*node.orelse]
     elif isinstance(node, (ast.Try, ast.With)):
-        guards = [*node.items] if isinstance(node, ast.With) else [h.type for h in node.handlers]
+        # A handler that raises, like the one in Django's manage.py, only rewords the failure.
+        guards = (
+            [*node.items]
+            if isinstance(node, ast.With)
+            else [h.type for h in node.handlers if not isinstance(h.body[-1], ast.Raise)]
+        )
         if any(g is None or _CATCHES_IMPORT_ERROR.search(ast.unparse(g)) for g in guards):
             return
     for child in children:

@@ -67,6 +67,19 @@ def test_unsupported_imports_are_found_from_the_command(lab, command):
     assert 'CMD ["stand-in"]' in advice
 
 
+@pytest.mark.parametrize("handler", ["raise ImportError('no Django') from error", "pass"])
+def test_an_import_whose_failure_is_raised_again_gets_the_advice(lab, handler):
+    source = f"try: import django\nexcept ImportError as error: {handler}"
+    assert ('CMD ["stand-in"]' in str(build(lab, "", source))) == (handler != "pass")
+
+
+@pytest.mark.parametrize("module", ["redis", "json"])
+def test_a_redis_pipeline_is_named_before_the_first_job(lab, module):
+    source = f"import {module}\ndef work(r):\n    with r.pipeline() as p: p.execute()"
+    report = str(build(lab, "RUN pip install redis", source))
+    assert ("app.py:3 calls pipeline()" in report) == (module == "redis")
+
+
 def test_a_syntax_error_is_a_warning(lab):
     assert "app.py, line 2" in build(lab, "", "\nprint 1").warnings[0]
 

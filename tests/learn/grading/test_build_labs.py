@@ -106,7 +106,8 @@ def test_a_solved_lab_gets_full_marks(name, tmp_path, in_process, magics):
         Path("lab.ipynb").write_text(notebook)
         assert f"your {name} component" in learn.save_work("work.zip").plain()
         files = {"notebook.ipynb": notebook, "work.zip": Path("work.zip").read_bytes()}
-    rows = grade(tmp_path, f"build/{name}", files).values()
+    # The grader's limit is in real time, so a busy machine would otherwise decide the mark.
+    rows = grade(tmp_path, f"build/{name}", files, "--time-limit", "1800").values()
     assert [row[f"build/{name}"] for row in rows] == ["1", "1"]
 
 

@@ -111,6 +111,7 @@ class Passage(NamedTuple):
         author: The component that wants the request, which the client may stand in for.
         kind: The kind of the object, or "" for a path such as `/healthz`.
         name: The object's name, or its generateName until the server has generated one.
+        selector: The label and field selectors of a request for a collection.
         credential: `token`, `certificate` or `none`, or "" for a component's connection.
         caller: The user who impersonates `access.user`, if any.
         access: The decision on this request, or None if authentication refused it.
@@ -138,6 +139,7 @@ class Passage(NamedTuple):
     namespace: str
     name: str
     subresource: str
+    selector: str
     credential: str
     caller: str
     access: Access | None
@@ -241,6 +243,7 @@ def build_passage(start: Event, events: Iterable[Event]) -> Passage | None:
         namespace=detail.get("namespace", ""),
         name=detail.get("name") or facts.get("name", ""),
         subresource=detail.get("subresource", ""),
+        selector=facts.get("selector", ""),
         credential=detail.get("credential", ""),
         caller=detail.get("caller", ""),
         access=_read_access(facts.get("access")),

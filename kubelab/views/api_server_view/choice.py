@@ -106,7 +106,7 @@ def _choose_latest(cluster: ClusterLike, starts: Sequence[Event]) -> Passage | N
     own = _read(cluster, [one for one in sent if get_root(one.id) > shown] or sent)
     telling = [one for one in own if not _is_look(one)]
     if not telling:
-        return max(reversed(own), key=lambda one: _is_main_read(cluster, one), default=None)
+        return max(reversed(own), key=_is_main_read, default=None)
     last = _skip_migration(telling)
     if last.subresource == "eviction":
         # A drain evicts the system's pods last, but the user's own say more.
@@ -176,10 +176,9 @@ def _is_look(passage: Passage) -> bool:
     return passage.method == "GET" and is_admin and not _is_refused(passage)
 
 
-def _is_main_read(cluster: ClusterLike, passage: Passage) -> bool:
+def _is_main_read(passage: Passage) -> bool:
     """Rule out discovery, and what `kubectl describe` looks up about its object."""
-    has_selector = "selector" in cluster.trace[passage.events[0] - 1].detail
-    return passage.kind not in ("", "Event", "Lease") and not has_selector
+    return passage.kind not in ("", "Event", "Lease") and not passage.selector
 
 
 def _is_altered(passage: Passage) -> bool:

@@ -93,6 +93,12 @@ def show_object(
             one._replace(weight=Weight.FOLDED) if one.weight is Weight.METADATA else one
             for one in fields
         ]
+    if passage.verb == "delete":
+        # The finalizers decide whether the object goes or stays.
+        fields = [
+            one._replace(weight=Weight.SENT) if "finalizers" in one.path and not one.mark else one
+            for one in fields
+        ]
     if any(
         one.is_leaf and one.weight < Weight.FOLDED for one in fields if one.path not in IDENTITY
     ):

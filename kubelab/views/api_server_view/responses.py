@@ -6,10 +6,9 @@ import json
 from collections.abc import Sequence
 from http import HTTPStatus
 
-from kubelab.api.objects import EMPTY, get
-from kubelab.api.rest import ADMIN
+from kubelab.api.rest import ADMIN, MERGE_PATCH
 from kubelab.explain.captions import Caption, join_sentences
-from kubelab.explain.records.passages import Access, Passage, apply_steps
+from kubelab.explain.records.passages import Access, Passage
 from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.records.passages import (
     ADDED,
@@ -37,6 +36,7 @@ from kubelab.views.api_server_view.stages import (
     describe_ignored,
     describe_notable,
     describe_purpose,
+    explain_delay,
     explain_overruling,
     is_deletion,
     show_read,
@@ -133,7 +133,7 @@ def _describe_write(passage: Passage, marks: Sequence[Mark]) -> Caption:
         return Caption(f"{capitalize(subject)} is deleted", why)
     if is_deletion(passage):
         # kubectl waits, so the object is often gone by the time that this step is shown.
-        return Caption(f"The request only marks {subject} for deletion", _explain_delay(passage))
+        return Caption(f"The request only marks {subject} for deletion", explain_delay(passage))
     if overruled:
         return Caption(f"Only a part of the change to {subject} is stored", overruled)
     if notable := [one for one in marks if one.is_notable]:
@@ -149,21 +149,15 @@ def _describe_write(passage: Passage, marks: Sequence[Mark]) -> Caption:
 def _describe_update(passage: Passage, requested: Sequence[Mark]) -> Caption:
     subject = name_subject(passage)
     why = f"The new version of {subject} is stored. The response does not wait for any effects."
-    if reset := [one for one in requested if one.actor == DEFAULT]:
+    dropped = [one.path for one in passage.requested if one.action == DROPPED]
+    if passage.content_type == MERGE_PATCH and any(int in map(type, path) for path in dropped):
+        why = "A merge patch replaces a list as a whole, so whatever it leaves out is removed."
+    elif reset := [one for one in requested if one.actor == DEFAULT]:
         field = format_field(reset[0].change.path)
         why = f"The request removes {field}, so that field gets its default value."
     changes = describe_changes(requested)
     changes = changes or f"changes only the bookkeeping in the metadata of {subject}"
     return Caption(f"The {passage.method} request {changes}", why)
-
-
-def _explain_delay(passage: Passage) -> str:
-    obj = apply_steps(passage.submitted or passage.old or EMPTY, passage.steps)
-    if finalizers := get(obj, "metadata", "finalizers") or get(obj, "spec", "finalizers"):
-        return f"It stays until its finalizers are removed: {join_names(finalizers)}."
-    if seconds := get(obj, "metadata", "deletionGracePeriodSeconds"):
-        return f"Its kubelet has to stop the containers, within {seconds} s, before it is removed."
-    return ""
 
 
 def _describe_surprise(subject: str, notable: Sequence[Mark]) -> Caption:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import get
+from kubelab.api.objects import EMPTY, get
 from kubelab.api.rest import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from kubelab.explain.captions import Caption, join_sentences
-from kubelab.explain.records.passages import Passage, Step
+from kubelab.explain.records.passages import Passage, Step, apply_steps
 from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.records.passages import (
     ALLOCATOR,
@@ -68,7 +68,11 @@ def describe_purpose(passage: Passage) -> str:
         return f"{SUBRESOURCE_ACTIONS[passage.subresource]} {subject}"
     if passage.subresource:
         return f"{verb} the {passage.subresource} subresource of {subject}"
-    return f"{verb} {subject.replace('the new ', 'a new ')}"
+    return f"{verb} {subject.replace('the new ', 'a new ')}{_describe_selector(passage)}"
+
+
+def _describe_selector(passage: Passage) -> str:
+    return f" matching {passage.selector}" if passage.selector else ""
 
 
 def tell_request(passage: Passage, sender: str) -> Scene:
@@ -84,7 +88,8 @@ def tell_request(passage: Passage, sender: str) -> Scene:
         panel = show_body(f"The body, {form}" if form else "The body", passage.body)
     else:
         values = {"kind": passage.kind, "namespace": passage.namespace, "name": passage.name}
-        values = {"verb": passage.verb, **values} if passage.kind else {"path": passage.path}
+        values = {"verb": passage.verb, **values, "selector": passage.selector}
+        values = values if passage.kind else {"path": passage.path}
         entries = (make_entry(*one) for one in values.items() if one[1])
         panel = make_panel("What the method and the path ask for", *entries)
     return Scene(Caption(title, why), panel)
@@ -120,6 +125,13 @@ def tell_defaults(passage: Passage, steps: Sequence[Step]) -> Scene:
         why = join_sentences(why, f"It also fills in {count}." if defaults else "")
         caption = Caption(f"The API server drops {name_fields(unknown)}", why)
         return Scene(caption, panel, f"{format_count(len(unknown), 'field')} dropped")
+    # A default that only returns to its stored value has no mark.
+    filled = {change.path for one in steps if one.actor == DEFAULT for change in one.changes}
+    restored = len(filled - {one.change.path for one in marks})
+    if restored and not defaults:
+        title = f"The API server puts back {format_count(restored, 'default')}"
+        why = "A default that the request removes is filled in again, with the same value."
+        return Scene(Caption(title, why), panel, f"{restored} put back")
     if not defaults:
         why = "No field that has a default is missing."
         if passage.old:
@@ -127,6 +139,8 @@ def tell_defaults(passage: Passage, steps: Sequence[Step]) -> Scene:
         return Scene(Caption("There are no defaults to add", why), panel, "none needed")
     title = next(iter(describe_notable(defaults)), f"The API server fills in {count}")
     why = "A field that the request leaves out gets its default value."
+    if restored:
+        why += f" It also puts back {restored} that the stored object already had."
     return Scene(Caption(title, why), panel, note)
 
 
@@ -203,7 +217,7 @@ def tell_validating_admission(passage: Passage, steps: Sequence[Step]) -> Scene:
 def count_items(passage: Passage) -> str:
     if passage.items is None:
         return name_subject(passage)
-    return format_count(passage.items, name_kind(passage))
+    return format_count(passage.items, name_kind(passage)) + _describe_selector(passage)
 
 
 def show_read(passage: Passage) -> Panel:
@@ -221,6 +235,8 @@ def tell_storage(passage: Passage, steps: Sequence[Step]) -> Scene:
             caption = Caption("The watch cache answers, instead of etcd", why)
             return Scene(caption, show_read(passage), "instead of etcd")
         why = "A read changes nothing, so it skips admission and validation."
+        if passage.selector:
+            why = "etcd knows nothing of selectors, so the API server reads them all and filters."
         return Scene(
             Caption(f"The API server reads {subject} from etcd", why), show_read(passage), "read"
         )
@@ -231,7 +247,9 @@ def tell_storage(passage: Passage, steps: Sequence[Step]) -> Scene:
         return Scene(caption, panel, f"deleted at {revision}")
     why = f"The write gets {revision}, which becomes the object's resourceVersion."
     if is_deletion(passage):
-        caption = Caption(f"etcd keeps {subject}, now with a deletionTimestamp", why)
+        caption = Caption(
+            f"etcd keeps {subject}, now with a deletionTimestamp", explain_delay(passage) or why
+        )
         return Scene(caption, _show(passage, steps), revision)
     panel = _show(passage, steps)
     # The note counts the folded fields, without which etcd would seem to hold only these.
@@ -242,6 +260,15 @@ def tell_storage(passage: Passage, steps: Sequence[Step]) -> Scene:
 
 def is_deletion(passage: Passage) -> bool:
     return passage.method == "DELETE" or passage.subresource == "eviction"
+
+
+def explain_delay(passage: Passage) -> str:
+    obj = apply_steps(passage.submitted or passage.old or EMPTY, passage.steps)
+    if finalizers := get(obj, "metadata", "finalizers") or get(obj, "spec", "finalizers"):
+        return f"It stays until its finalizers are removed: {join_names(finalizers)}."
+    if seconds := get(obj, "metadata", "deletionGracePeriodSeconds"):
+        return f"Its kubelet has to stop the containers, within {seconds} s, before it is removed."
+    return ""
 
 
 def tell_proxy(passage: Passage, steps: Sequence[Step]) -> Scene:
@@ -272,7 +299,9 @@ def tell_watches(cluster: ClusterLike, passage: Passage) -> Scene | None:
         return Scene(Caption("The write wakes no component", why), panel, "no component wakes")
     names = [_add_article(one) for one in woken]
     note = f"wakes {format_count(len(names), 'component') if names[1:] else names[0]}"
-    return Scene(Caption(f"The write wakes {join_names(names, 2)}", why), panel, note)
+    # "And 1 more" is hardly shorter than the third name.
+    listed = join_names(names, 2 if names[3:] else 3)
+    return Scene(Caption(f"The write wakes {listed}", why), panel, note)
 
 
 def _add_article(label: str) -> str:

@@ -56,6 +56,11 @@ def evict(c):
     c.request("POST", f"{PODS}/hello/eviction", body)
 
 
+def merge_container(**container):
+    patch = {"spec": {"template": {"spec": {"containers": [container]}}}}
+    return f"patch deploy web --type=merge -p '{json.dumps(patch)}'"
+
+
 def display(c):
     views.api_server(c).note_display()
 
@@ -160,6 +165,16 @@ CELLS = TEXTBOOK | {
         "changes replicas from 3 to 1. The request removes spec.replicas",
         "3 → 1",
     ),
+    "merge patch": Cell(
+        (WEB,),
+        merge_container(name="cache", image="redis"),
+        "200",
+        "adds the container cache, and drops the container nginx. A merge patch replaces a list",
+        "4 filled in",
+    ),
+    "defaults put back": Cell(
+        (WEB,), merge_container(name="nginx", image="httpd"), "200", "to httpd", "4 put back"
+    ),
     "stringData": Cell(
         ("create secret generic db --from-literal=password=old",),
         """patch secret db -p '{"stringData":{"password":"new"}}'""",
@@ -202,6 +217,13 @@ CELLS = TEXTBOOK | {
         "healthy",
     ),
     "describe": Cell((RUN, display), "describe pod hello", "200", "returns pod hello", "etcd"),
+    "selector": Cell(
+        (RUN, WEB, display),
+        "get pods -l app=web --field-selector=status.phase=Running",
+        "200",
+        "returns 1 pod matching app=web,status.phase=Running",
+        "app=web",
+    ),
     "cache": Cell(
         (), lambda c: c.request("GET", f"{PODS}?resourceVersion=0"), "200", "0 pods", "Watch cache"
     ),

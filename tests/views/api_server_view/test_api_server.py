@@ -131,6 +131,13 @@ def test_a_policy_that_only_warns_is_not_said_to_pass():
     assert "Policy mesh, and is not refused" in view.back(3).told
 
 
+def test_the_step_into_etcd_shows_the_finalizer_that_keeps_an_object():
+    keep = """patch configmap board -p '{"metadata":{"finalizers":["example.com/backup"]}}'"""
+    view = open_after(BOARD, keep, "delete configmap board --wait=false").back(2)
+    assert "deletionTimestamp. It stays until its finalizers" in view.told
+    assert "finalizers: [example.com/backup]" in read_picture(view)
+
+
 def test_a_denial_gives_way_to_its_retry():
     view = open_after("get pods --as=ann", *READER, "get pods --as=ann")
     assert view.frame["status"] == "200 OK"

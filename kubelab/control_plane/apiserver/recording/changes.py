@@ -39,7 +39,7 @@ def _compare(old: object, new: object, path: FieldPath, rows: list[Row]) -> None
 
 
 def _compare_lists(old: Arr, new: Arr, path: FieldPath, rows: list[Row]) -> None:
-    if len(old) == len(new):
+    if len(old) == len(new) and not any(map(_has_other_name, old, new)):
         for at, item in enumerate(new):
             _compare(old[at], item, (*path, at), rows)
         return
@@ -55,6 +55,13 @@ def _compare_lists(old: Arr, new: Arr, path: FieldPath, rows: list[Row]) -> None
         _compare(item, new[place], (*path, place), rows)
         at = place + 1
     rows += [((*path, added), ADDED, None, new[added]) for added in range(at, len(new))]
+
+
+def _has_other_name(old: object, new: object) -> bool:
+    """Check whether an item has taken another one's place, as one container that of another."""
+    if type(old) is not Obj or type(new) is not Obj:
+        return False
+    return "name" in old and "name" in new and old["name"] != new["name"]
 
 
 def _identify(item: object) -> str:

@@ -174,6 +174,10 @@ def _get_name(obj: object) -> str:
 
 def _describe_request(request: Request, body: object, is_secret: bool) -> Record:
     record: Record = {"author": request.author, "is_dry_run": bool(request.query.get("dryRun"))}
+    if request.method in ("GET", "DELETE"):
+        selectors = request.query.get("labelSelector"), request.query.get("fieldSelector")
+        if text := ",".join(map(str, filter(None, selectors))):
+            record["selector"] = redaction.shorten(text, redaction.MAX_TEXT)
     if body is not None:
         record["content_type"] = decoding.get_header(request, "Content-Type")
         record |= {"body": _redact_object(body, is_secret), "name": _get_name(body)}

@@ -96,6 +96,6 @@ def test_the_slides_ask_first_and_then_reveal_one_row_in_each_frame(monkeypatch)
     concealed = [frame.count('class="concealed"') for frame in table.body.split("<figure>")[1:]]
     assert concealed == list(range(len(read_table()), -1, -1))
     *earlier, last = table.body.split("<figure>")[1:]
-    assert "but nothing can change" in last and "withheld" not in last
+    assert "but you cannot change it" in last and "withheld" not in last
     assert all("withheld" in frame for frame in earlier)
     assert "stop scheduler" in table.notes and "five minutes" in table.notes

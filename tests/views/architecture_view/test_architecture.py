@@ -13,7 +13,7 @@ from kubelab.views.architecture_view.steps import is_write
 from kubelab.views.core.drawing.picture import HEIGHT
 from tests.support.tiers import mark_others
 from tests.views import worlds
-from tests.views.truth import Audit, find_problems, frames
+from tests.views.truth import TEXT, Audit, find_problems, frames
 from tests.views.worlds import random_world, seeds
 
 CLAIMED = {
@@ -114,6 +114,9 @@ def test_a_rejection_comes_from_the_stage_that_rejected(command, stage):
     assert arrows(view.picture()) == [("apiserver-1", "you")]
     outcomes = view.frame["stages"]["apiserver-1"]
     assert [name for name, outcome in outcomes.items() if outcome == "failed"] == [stage]
+    # The bar is drawn from right to left, and ends with the stage that has refused.
+    drawn = [text for _, text in TEXT.findall(view.picture().svg()) if text in outcomes]
+    assert drawn[0] == stage
 
 
 @pytest.mark.slow

@@ -333,6 +333,8 @@ def _draw_api_server(picture: Picture, box: Box, data: Frame) -> None:
     names = _list_replicas(data, "apiserver")
     outcomes: dict[str, str] = next(iter(data["stages"].values()), {})
     stages = [stage for stage in STAGES if stage in outcomes]
+    # A refusal ends the request, and validating admission can refuse it after validation.
+    stages.sort(key=lambda stage: outcomes[stage] == "failed")
     if data["selection"][1] in names and not stages:
         stages = list(STAGES)
     elif data["is_whole"]:

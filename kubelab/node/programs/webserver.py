@@ -526,9 +526,11 @@ class WebServer(Server):
             "Date": timestamp,
             "Content-Type": "text/html",
             "Content-Length": str(len(answer.body.encode("utf-8", "surrogateescape"))),
-            **dict(answer.headers),
         }
-        return answer._replace(headers=tuple(headers.items()))
+        headers.update(row for row in answer.headers if row[0] in headers)
+        # Any other header can repeat, as Set-Cookie does.
+        others = [row for row in answer.headers if row[0] not in headers]
+        return answer._replace(headers=(*headers.items(), *others))
 
 
 def _is_denied(scopes: Scopes, client: str) -> bool:

@@ -59,6 +59,7 @@ server {
     location @api { proxy_pass http://api:5000; add_header X-Shop named always; }
     location /other { try_files $uri /api/show/X-Outer; }
     location /code { try_files $uri $uri/ =410; }
+    location /twice { add_header Set-Cookie a=1; add_header Set-Cookie b=2; return 200 ok; }
     location /cycle { try_files $uri /cycle; }
     location /set/ {
         proxy_pass http://api:5000/;
@@ -93,6 +94,7 @@ CASES = {
     "/named": ["X-Shop: named"],
     "/other": ["yes"],
     "/code": ["HTTP/1.1 410 Gone"],
+    "/twice": ["Set-Cookie: a=1", "Set-Cookie: b=2"],
     "/cycle": ["HTTP/1.1 500 Internal Server Error"],
     "/fixed/more?a=1": ["yes"],
     "/set/show/Host,X-Forwarded-Host -H Host:Shop:81": ["shop|Shop:81"],

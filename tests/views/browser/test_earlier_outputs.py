@@ -5,6 +5,9 @@ from pathlib import Path
 
 import pytest
 
+from kubelab import Cluster, views
+from tests.views.browser.stage import SCREENS
+
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
 README = Path(__file__).parents[3] / "README.md"
@@ -29,3 +32,16 @@ def test_the_readme_reads_from_top_to_bottom(notebook):
     assert outputs.locator(".kl-what").all_inner_texts() == own
     notebook.press(etcd, "Go to now")
     assert "earlier moment" not in etcd.locator(".kl-place").inner_text()
+
+
+def test_on_a_phone_the_way_back_covers_no_button(stage, monkeypatch):
+    # JupyterLab leaves this much of a phone's 390 pixels to an output.
+    monkeypatch.setitem(SCREENS, "phone", (274, 740))
+    c = Cluster(nodes=1)
+    c.kubectl("run web --image=nginx")
+    c.settle()
+    stage.show(views.api_server(c), "phone")
+    stage.press("Back")
+    player = stage.root.locator(".kl-player").bounding_box()
+    now = stage.root.get_by_role("button", name="Go to now").bounding_box()
+    assert now["x"] >= player["x"] + player["width"] or now["y"] >= player["y"] + player["height"]

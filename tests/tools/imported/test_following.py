@@ -258,6 +258,15 @@ def test_followed_cluster_is_read_only_but_its_fork_is_not(mock, live):
     assert live.moment().revision == before and not copy.followed
 
 
+def test_the_api_server_view_says_that_no_requests_are_recorded(mock, live):
+    mock.cluster.tell("pods", "ADDED", POD)
+    assert live.run_until("pod/web jsonpath={.metadata.name}=web", 10)
+    live.kubectl("get pods")
+    for view in (views.api_server(live), views.api_server(live, "pod/web").back()):
+        headline = view.state()["head"]["sentence"]["text"]
+        assert headline.startswith("No requests are recorded for a followed cluster")
+
+
 def test_views_work_before_and_after_changes(mock, live):
     for show in (views.architecture, views.cluster, views.etcd, views.timeline, views.scheduler):
         assert show(live).state()["words"].alt

@@ -19,6 +19,7 @@ and `curl -L` dropped all headers. uvicorn crashed, and Redis kept a list after 
 The salts of an app's password hashes and the times in its signed tokens came from the host.
 nginx ignored `try_files`, and did not redirect `/api` to a proxied `/api/`. curl and wget called
 many statuses Unknown, and an app's log did not say that a loop was slowed down.
+A repeated `add_header` kept only its last value.
 
 Before 0.11.0, a load's lookup that went to a dead DNS pod could fail all of its requests.
 

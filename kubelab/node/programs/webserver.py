@@ -528,8 +528,10 @@ class WebServer(Server):
             "Content-Length": str(len(answer.body.encode("utf-8", "surrogateescape"))),
         }
         headers.update(row for row in answer.headers if row[0] in headers)
-        # Any other header can repeat, as Set-Cookie does.
+        # The response's own values replace those defaults. Others, such as Set-Cookie, can repeat.
         others = [row for row in answer.headers if row[0] not in headers]
+        if len(dict(others)) < len(others) and not use_correction(since=(0, 11)):
+            others = list(dict(others).items())
         return answer._replace(headers=(*headers.items(), *others))
 
 

@@ -167,6 +167,12 @@ def test_a_real_nginx_gives_the_same_responses(tmp_path):
         server.server_close()
 
 
+def test_recorded_work_can_replay_with_the_last_of_a_repeated_header(lab):
+    with replaying(before=(0, 11)):
+        output = lab.sh("curl -si http://front:8080/twice")
+    assert "Set-Cookie: b=2" in output and "a=1" not in output
+
+
 def test_a_single_page_app_falls_back_to_its_index(lab):
     site = "server { listen 8080; root /site; location / { try_files $uri $uri/ /index.html; } }"
     dockerfile = "FROM nginx\nCOPY site /etc/nginx/conf.d/default.conf\nCOPY html /site"

@@ -5,9 +5,6 @@ from pathlib import Path
 
 import pytest
 
-from kubelab import Cluster, views
-from tests.views.browser.stage import SCREENS
-
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
 README = Path(__file__).parents[3] / "README.md"
@@ -34,14 +31,16 @@ def test_the_readme_reads_from_top_to_bottom(notebook):
     assert "earlier moment" not in etcd.locator(".kl-place").inner_text()
 
 
-def test_on_a_phone_the_way_back_covers_no_button(stage, monkeypatch):
-    # JupyterLab leaves this much of a phone's 390 pixels to an output.
-    monkeypatch.setitem(SCREENS, "phone", (274, 740))
-    c = Cluster(nodes=1)
-    c.kubectl("run web --image=nginx")
-    c.settle()
-    stage.show(views.api_server(c), "phone")
-    stage.press("Back")
-    player = stage.root.locator(".kl-player").bounding_box()
-    now = stage.root.get_by_role("button", name="Go to now").bounding_box()
-    assert now["x"] >= player["x"] + player["width"] or now["y"] >= player["y"] + player["height"]
+def test_on_a_phone_go_to_now_and_replay_leave_the_player_free(open_bench, notebook):
+    for cell in re.findall(r"```python\n(.*?)```", README.read_text("utf-8"), re.DOTALL)[:2]:
+        open_bench(cell)
+    # Beside the file browser, this leaves an output as narrow as on a screen of 390 pixels.
+    notebook.page.set_viewport_size({"width": 640, "height": 844})
+    notebook.page.locator(".kubelab-live .kl[data-stacked]").first.wait_for()
+    output = notebook.page.locator(".kubelab-live .kl").first
+    buttons = output.locator(".kl-status > button:visible")
+    assert buttons.all_inner_texts() == ["Go to now", "Replay"]
+    player, status = output.locator(".kl-player, .kl-status").evaluate_all(
+        "nodes => nodes.map(node => node.getBoundingClientRect().toJSON())"
+    )
+    assert status["left"] >= player["right"] or status["top"] >= player["bottom"]

@@ -38,6 +38,7 @@ def test_on_a_phone_go_to_now_and_replay_leave_the_player_free(open_bench, noteb
     notebook.page.set_viewport_size({"width": 640, "height": 844})
     notebook.page.locator(".kubelab-live .kl[data-stacked]").first.wait_for()
     output = notebook.page.locator(".kubelab-live .kl").first
+    assert 250 < output.bounding_box()["width"] < 300
     buttons = output.locator(".kl-status > button:visible")
     assert buttons.all_inner_texts() == ["Go to now", "Replay"]
     player, status = output.locator(".kl-player, .kl-status").evaluate_all(

@@ -30,6 +30,7 @@ RELEASES = {
     "2db9b8f": TABLE,
     "ab7a3c9": TABLE,
     "52a03f7": TABLE,
+    "e4e5a75": TABLE,
 }
 FOLDERS = ("kubelab", "generators")
 # 0.10.0 pointed these paths of a deleted module at one that has none of its functions.

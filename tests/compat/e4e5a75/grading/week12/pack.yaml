@@ -1,0 +1,3 @@
+format: 7
+title: Week 12
+order: [refused, migrate, theme, viewer, second-app]

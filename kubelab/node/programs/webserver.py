@@ -14,10 +14,12 @@ request, because stored attempts may rely on that, and logs when it makes a diff
 from __future__ import annotations
 
 import json
+import posixpath
 import re
 from contextlib import suppress
 from ipaddress import ip_address, ip_network
 from typing import Any, NamedTuple
+from urllib.parse import unquote
 
 from kubelab._compat.corrections import use_correction
 from kubelab.network.addresses import is_address
@@ -57,6 +59,7 @@ REASON_PHRASES = {
     400: "Bad Request",
     403: "Forbidden",
     404: "Not Found",
+    405: "Not Allowed",
     500: "Internal Server Error",
     502: "Bad Gateway",
     503: "Service Temporarily Unavailable",
@@ -97,6 +100,9 @@ class MatchedRequest(NamedTuple):
 
     def locate(self, path: str) -> str:
         """Return the file for a path, according to `alias` or `root`."""
+        # Dots are resolved after decoding, so that `%2e%2e` cannot leave the root.
+        ending = "/" if path.endswith("/") else ""
+        path = posixpath.normpath(unquote(path)).rstrip("/") + ending
         if alias := find_directive(self.scopes[0], "alias"):
             return alias[0] + (path.removeprefix(self.prefix) if self.prefix else "")
         root = find_directive(inherit(self.scopes, "root"), "root")
@@ -137,8 +143,12 @@ class MatchedRequest(NamedTuple):
 
 def get_software(name: str, process: Process) -> str:
     """Return the server's name and version, which follows the tag of its image."""
-    version = process.env.get(f"{name.upper()}_VERSION", "")
-    match = re.match(r"\d+\.\d+(\.\d+)?", version if process.custom else process.image.tag)
+    version, base = process.image.tag, process.image.last
+    if process.custom:
+        # The tag of another base, such as python:3.13, says nothing about an installed server.
+        inherited = version if base_images.ALIASES.get(base, base) == name else ""
+        version = process.env.get(f"{name.upper()}_VERSION", inherited)
+    match = re.match(r"\d+\.\d+(\.\d+)?", version)
     if match is None or f"/{match[0]}." in SOFTWARE[name]:
         return SOFTWARE[name]
     return re.sub(r"[\d.]+", match[0] if match[1] else f"{match[0]}.0", SOFTWARE[name])
@@ -457,7 +467,12 @@ class WebServer(Server):
         if target:
             return self._handle_proxy_pass(process, target[0], matched)
         index = find_directive(inherit(scopes, "index"), "index") or ("index.html",)
-        return self._serve_file(process, matched.locate(path), path, index)
+        response = self._serve_file(process, matched.locate(path), path, index)
+        method = variables.request.method
+        if self.name != "nginx" or method in ("GET", "HEAD"):
+            return response
+        # nginx looks for the file before it refuses a POST, and refuses other methods at once.
+        return response if method == "POST" and response.status != 200 else self.problem(405)
 
     def _handle_return(self, words: list[str]) -> HttpResponse:
         """Handle `return CODE [TEXT or URL]`."""

@@ -1,5 +1,6 @@
 """A Flask app behind `proxy_pass` sees and answers what it would behind a real nginx."""
 
+import json
 import shutil
 import socket
 import subprocess
@@ -184,6 +185,35 @@ def test_a_single_page_app_falls_back_to_its_index(lab):
     assert '"GET /a/b HTTP/1.1" 200' in lab.logs("spa") and "kubelab" not in lab.logs("spa")
     with replaying(before=(0, 11)):
         assert lab.get("spa:8080/a/b").status == 404
+
+
+def test_files_are_only_read_and_their_paths_decoded(lab):
+    site = """server { listen 8080; root /site;
+        location / { try_files $uri /index.html; }
+        location /plain/ { }
+    }"""
+    dockerfile = "FROM nginx:1.27-alpine\nCOPY site /etc/nginx/conf.d/default.conf\nCOPY html /site"
+    pages = {"html/index.html": "app", "html/my file.txt": "text"}
+    lab.run("spa", {"Dockerfile": dockerfile, "site": site, **pages}, port=8080)
+    assert lab.get("spa:8080/my%20file.txt").body == "text"
+    assert lab.get("spa:8080/%2e%2e/etc/nginx/nginx.conf").body == "app"
+    for request, status in {"POST /a": 405, "POST /plain/a": 404, "PUT /plain/a": 405}.items():
+        method, path = request.split()
+        output = lab.sh(f"curl -si -X {method} spa:8080{path}")
+        assert output.startswith(f"HTTP/1.1 {status}") and "Server: nginx/1.27.0" in output
+    assert "nginx/1.27.0" in lab.c.terminal("kubectl exec spa -- nginx -v")
+
+
+def test_curl_counts_the_lookup_and_the_redirects(lab):
+    config = {"nameservers": ["10.96.9.9", "10.96.0.10"], "searches": ["default.svc.cluster.local"]}
+    config["options"] = [{"name": "ndots", "value": "5"}]
+    spec = {"dnsPolicy": "None", "dnsConfig": config}
+    lab.c.kubectl(["run", "late", "--image=nginx", f"--overrides={json.dumps({'spec': spec})}"])
+    lab.c.run(15)
+    curl = "kubectl exec late -- curl -s -o /dev/null -w '%{time_total}'"
+    once = float(lab.c.terminal(f"{curl} front:8080/api"))
+    assert round(once) == 5
+    assert round(float(lab.c.terminal(f"{curl} -L front:8080/api"))) == 10
 
 
 @pytest.mark.parametrize("host", ["localhost", "127.0.0.1", "app.internal"])

@@ -66,7 +66,7 @@ READ_COMMANDS = (
 )
 # Real Redis commands that are not simulated.
 UNSIMULATED_COMMANDS = (
-    "acl bgsave blpop brpop client cluster command debug decrby eval exec getset hello hmget hmset "
+    "acl bgsave client cluster command debug decrby eval exec getset hello hmget hmset "
     "lindex lrem memory monitor mset multi persist publish rename replicaof role save scan select "
     "sentinel shutdown slaveof slowlog spop strlen subscribe time type xadd xread zadd zrange"
 )
@@ -420,6 +420,10 @@ class Redis(TcpServer):
             command = self._pop_or_wait
         if name == "config" and len(args) == 2 and args[0].lower() == "get":
             return encoded(self.setting(process, args[1]))
+        if name in ("blpop", "brpop"):
+            return (
+                f"-kubelab: the Redis command {name.upper()} is simulated only in Python apps\r\n"
+            )
         if name == "config" or name in UNSIMULATED_COMMANDS.split():
             return f"-kubelab: the Redis command {name.upper()} is not simulated\r\n"
         if command is None:

@@ -65,6 +65,7 @@ class ClientRequest(NamedTuple):
     seconds: float = CONNECT_SECONDS
     # Whether any server certificate is accepted, regardless of who signed it.
     trusts: bool = False
+    started_ns: int = 0
 
 
 class PodClients(Component):
@@ -160,6 +161,7 @@ class PodClients(Component):
         request = HttpRequest(method, host, path, (*kept, *headers), body, tls, certificate)
         source, conf = self._get_pod_network(pod, source_ip, resolv_conf)
         errand = ClientRequest("curl", reply_to, token, pod, source, host, port, "TCP", request)
+        errand = errand._replace(started_ns=self.now)
         if resolve.lower().startswith(f"{host}:{port}:") and source:
             address = resolve.split(":", 2)[2].strip("[]")
             errand = errand._replace(seconds=seconds or CONNECT_SECONDS, trusts=trusts)
@@ -299,9 +301,8 @@ class PodClients(Component):
             text = f"curl: (6) {words}" if errand.program == "curl" else words
             exchange = Exchange(0, "", None, _build_dns_hops(self.node, resolution), text)
             self._note_error(errand.token, text, errand.host)
-            self.send(
-                errand.reply_to, "finished", errand.token, exchange._replace(resolution=resolution)
-            )
+            exchange = exchange._replace(resolution=resolution, elapsed_ns=self._measure(errand, 0))
+            self.send(errand.reply_to, "finished", errand.token, exchange)
             return
         self._connect(number, errand)
 
@@ -362,7 +363,7 @@ class PodClients(Component):
             exchange = Exchange(
                 0, body, outcome.pod or None, hops, "", payload, errand.resolution, address
             )
-        exchange = exchange._replace(elapsed_ns=outcome.elapsed_ns)
+        exchange = exchange._replace(elapsed_ns=self._measure(errand, outcome.elapsed_ns))
         self.note(program=errand.program, pod=errand.pod, host=errand.host, port=errand.port)
         self.note(status=exchange.status, answered_by=exchange.pod)
         self._note_tool(errand.program, errand.reply_to, errand.token)
@@ -376,6 +377,10 @@ class PodClients(Component):
             self.note(server_error=server_error)
         self._note_load(errand)
         self.send(errand.reply_to, "finished", errand.token, exchange)
+
+    def _measure(self, errand: ClientRequest, connection_ns: int) -> int:
+        """Return a request's duration. An HTTP client counts its lookup, but ping does not."""
+        return self.now - errand.started_ns if errand.program == "curl" else connection_ns
 
     def _note_tool(self, program: str, reply_to: str, token: object) -> None:
         """Record the command that sent a request. The user's own HTTP requests are curl's."""

@@ -5,18 +5,19 @@ Upstream: OpenSSH, with keys that are already in place as they are in the exams.
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from typing import Any
 
 from kubelab._compat.corrections import use_correction
-from kubelab.api.command_line import Options, Syntax
+from kubelab.api.command_line import NotSimulated, Options, Syntax
 from kubelab.node.programs.shell.language import control
 from kubelab.node.runtime.cri.api import CallResult
 from kubelab.node.runtime.host_shell import HOST
 from kubelab.node.runtime.login import CONNECTION_FAILED
 
-# The options for keys, users and ports are harmless, because every login is root's and succeeds.
-SSH = Syntax("n t", harmless="i= o= p= l= F= J= q T A C 4", stops_after=1)
+# The options for keys and users are harmless, because every login is root's and succeeds.
+SSH = Syntax("n t o= p=", harmless="i= l= F= J= q T A C 4", stops_after=1)
 MAX_SESSIONS = 50
 
 
@@ -27,7 +28,12 @@ def parse_arguments(args: list[str]) -> Options:
     if command[:1] == ["--"]:
         del options.operands[1]
     elif command and command[0].startswith("-") and use_correction(since=(0, 7)):
-        return replace(SSH, stops_after=2).parse(args)
+        options = replace(SSH, stops_after=2).parse(args)
+    settings = [re.fullmatch(r"(?i)port[= ]+(.*)", one) for one in options.get_all("o")]
+    for port in [*options.get_all("p"), *(match[1] for match in settings if match)]:
+        if port != "22":
+            advice = "ssh logs in to nodes, on port 22. For a shell in a pod, use kubectl exec"
+            raise NotSimulated(f"port {port}", advice)
     return options
 
 

@@ -82,6 +82,14 @@ def test_the_options_of_ssh_can_follow_the_host(c, start, options):
     assert c.terminal(f"{start}ssh node-1 {options} uname -n").strip() == "node-1"
 
 
+@pytest.mark.parametrize("start", ["", "ssh node-1 "])
+@pytest.mark.parametrize("line", ["-p {} ann@node-1", "node-1 -p{}", "-o Port={} node-1"])
+def test_ssh_refuses_any_port_but_its_own(c, start, line):
+    assert c.terminal(f"{start}ssh {line.format(22)} uname -n").strip() == "node-1"
+    output = c.terminal(f"{start}ssh {line.format(32222)} uname -n || true")
+    assert "port 32222 is not simulated" in output and "node-1\n" not in output
+
+
 @pytest.mark.parametrize(
     ("spec", "is_warned"),
     [

@@ -106,3 +106,8 @@ def test_results_timeouts_and_errors(lab):
         *("None 0.5", "None 22.0", "TimeoutError 23.0"),
         *["ResponseError 0.0"] * 3,
     ]
+
+
+def test_redis_cli_says_where_blocking_pops_work(lab):
+    output = lab.c.terminal("kubectl exec deploy/redis -- redis-cli blpop jobs 1 || :")
+    assert "only in Python apps" in output

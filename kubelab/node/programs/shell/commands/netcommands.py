@@ -303,8 +303,10 @@ def _finish_curl(
     url: str,
     method: str,
     sent: str,
+    redirects_ns: str = "0",
 ) -> int | type[WAIT]:
     """Print curl's output: the body, plus any details requested with -v, -I, -i or -w."""
+    exchange = exchange._replace(elapsed_ns=int(redirects_ns) + exchange.elapsed_ns)
     location = dict(getattr(exchange.payload, "headers", ())).get("Location")
     if "L" in letters and location and exchange.status in (301, 302, 303, 307, 308):
         # Each redirect adds an L, so the letters count them.
@@ -316,7 +318,10 @@ def _finish_curl(
             _ = urlsplit(target).port
             more = _build_redirected_request(exchange.status, url, target, method, sent)
             words = ("curl", output, f"{letters}L", format_, target, more[0], json.dumps(more[1:]))
-            return _send_request(script, "curl", target, *words, more=(*more, "k" in letters))
+            spent = str(exchange.elapsed_ns)
+            return _send_request(
+                script, "curl", target, *words, spent, more=(*more, "k" in letters)
+            )
     loud, code = "s" not in letters or "S" in letters, 0
     host = urlsplit(url).hostname or ""
     port = urlsplit(url).port or (443 if url.startswith("https:") else 80)

@@ -9,7 +9,7 @@ from kubelab.explain.captions import Caption
 from kubelab.explain.records.passages import Access, Grant, Passage
 from kubelab.explain.records.permissions import explain_access, name_object, name_user
 from kubelab.views.api_server_view.model import Entry, Panel, Scene, make_entry, make_panel
-from kubelab.views.api_server_view.naming import capitalize
+from kubelab.views.core.inspection.request_names import capitalize
 
 CREDENTIALS = {"token": "bearer token", "certificate": "client certificate", "none": "none"}
 MAX_RULE_VALUES = 4

@@ -15,7 +15,7 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.records.passages import CACHE, DROPPED, Outcome, Stage, format_field
 from kubelab.views.api_server_view import access, stages
 from kubelab.views.api_server_view.choice import Choice, Target
-from kubelab.views.api_server_view.marks import format_value, list_marks
+from kubelab.views.api_server_view.marks import list_marks
 from kubelab.views.api_server_view.model import (
     REQUEST,
     RESPONSE,
@@ -26,16 +26,18 @@ from kubelab.views.api_server_view.model import (
     Scene,
     make_panel,
 )
-from kubelab.views.api_server_view.naming import (
-    UNNAMED,
-    YOU,
-    format_tag,
-    name_actor,
-    name_sender,
-)
 from kubelab.views.api_server_view.refusals import tell_refusal
 from kubelab.views.api_server_view.responses import tell_response
 from kubelab.views.core.drawing.evidence import cite
+from kubelab.views.core.inspection.request_names import (
+    UNNAMED,
+    YOU,
+    format_tag,
+    hide_actor,
+    name_actor,
+    name_sender,
+)
+from kubelab.views.core.inspection.yaml_lines import format_value
 
 MAX_CACHED_REQUESTS, MAX_LISTED_CHANGES, MAX_LISTED_LENGTH = 8, 100, 40
 # These stages are rare, and take the row of the one that they replace.
@@ -219,19 +221,13 @@ def _hide_causes(passage: Passage) -> Passage:
             return decision
         return decision._replace(grants=(), reason="")
 
-    steps = tuple(
-        one._replace(actor=UNNAMED)
-        if one.stage in (Stage.MUTATING, Stage.VALIDATING) and not one.actor.is_routine
-        else one
-        for one in passage.steps
-    )
     refusal = passage.refusal
     if refusal and refusal.actor.kind and not _is_named_in_response(refusal):
         refusal = refusal._replace(actor=UNNAMED._replace(part=refusal.actor.part))
     return passage._replace(
         access=hide(passage.access),
         review=hide(passage.review),
-        steps=steps,
+        steps=tuple(map(hide_actor, passage.steps)),
         refusal=refusal,
         waiting=None,
     )

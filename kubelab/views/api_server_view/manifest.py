@@ -18,12 +18,11 @@ from kubelab.views.api_server_view.marks import (
     LAST_APPLIED,
     SENDER,
     Mark,
-    format_value,
-    list_children,
     list_marks,
 )
 from kubelab.views.api_server_view.model import Line, Panel, make_panel
-from kubelab.views.api_server_view.naming import format_tag
+from kubelab.views.core.inspection.request_names import format_tag
+from kubelab.views.core.inspection.yaml_lines import format_indent, format_value, list_children
 
 MAX_LINES, MAX_FLOW_LENGTH = 24, 30
 SIGNS = {ADDED: "+", CHANGED: "~", DROPPED: "−"}
@@ -252,17 +251,12 @@ def _build_panel(title: str, fields: Sequence[Field], note: str) -> Panel:
     tagged: list[Mark] = []
     for at in kept:
         path, text, mark, weight, _ = fields[at]
-        indent = "  " * (
-            sum(isinstance(part, str) for part in path[:-1]) + isinstance(path[0], int)
-        )
         opens_item = (
             len(path) > 1 and isinstance(path[-2], int) and fields[at - 1].path == path[:-1]
         )
-        if opens_item or isinstance(path[-1], int):
-            indent = f"{indent[:-2]}- "
         mark = mark if weight < Weight.SENT else None
         line = Line(
-            text=indent + text,
+            text=format_indent(path, opens_item=opens_item) + text,
             tone=_choose_tone(mark, weight),
             sign=SIGNS[mark.change.action] if mark else "",
             tag=_format_author(mark) if mark and mark not in tagged else "",

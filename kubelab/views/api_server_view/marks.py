@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
-from kubelab.api.formats.yamltext import to_yaml
 from kubelab.explain.records.passages import Passage, Step, locate_changes
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.records.passages import (
@@ -21,10 +19,11 @@ from kubelab.sim.records.passages import (
     FieldPath,
 )
 from kubelab.views.api_server_view.model import REQUEST
+from kubelab.views.core.inspection.request_names import is_conversion
+from kubelab.views.core.inspection.yaml_lines import format_value, list_children
 
-MAX_VALUE_LENGTH, MAX_QUOTED_LENGTH, MAX_PAIR_LENGTH, MAX_FLOW_ITEMS = 100, 24, 44, 8
+MAX_QUOTED_LENGTH, MAX_PAIR_LENGTH = 24, 44
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
-FIRST_KEYS = ("apiVersion", "kind", "metadata", "name", "image")
 # Stands for the client, whose request makes the first changes to a stored object.
 SENDER = Actor("this request")
 # What to call an item of these lists and maps.
@@ -73,9 +72,8 @@ def list_marks(passage: Passage, steps: Sequence[Step]) -> list[Mark]:
         # Another item takes the index of one that was dropped.
         key = path, number if change.action == DROPPED and isinstance(path[-1], int) else -1
         earlier = marks.pop(key, None)
-        # Defaulting also rewrites what was sent, such as stringData, which is no default.
         is_converted = step.actor == DEFAULT and passage.kind == "Secret" and path[0] == "data"
-        actor = DECODER if is_converted or (step.actor == DEFAULT and change.old) else step.actor
+        actor = DECODER if is_conversion(passage, step, change) else step.actor
         is_requested = step is requested or is_converted
         if earlier and earlier.change.action == DROPPED and step.actor.is_routine:
             # A replacement leaves out the defaults and the UID, which the server puts back.
@@ -102,29 +100,6 @@ def _descend(path: FieldPath, value: object) -> tuple[FieldPath, object]:
         ((key, item),) = list_children(value)
         return _descend((*path, key), item)
     return path, value
-
-
-def list_children(tree: object) -> Sequence[tuple[str | int, object]]:
-    if isinstance(tree, dict):
-        keys = dict.fromkeys([*(key for key in FIRST_KEYS if key in tree), *tree])
-        return [(key, tree[key]) for key in keys]
-    return list(enumerate(tree)) if isinstance(tree, list) else []
-
-
-def format_value(value: object) -> str:
-    """Write a value as YAML on one line, which is cut off if it is long."""
-    if isinstance(value, dict):
-        keys = sorted(value, key=lambda key: key not in ("name", "key"))[:MAX_FLOW_ITEMS]
-        items = [f"{key}: {format_value(value[key])}" for key in keys]
-        text = "{" + ", ".join(items + ["…"] * (len(value) > len(items))) + "}"
-    elif isinstance(value, list):
-        items = [format_value(item) for item in value[:MAX_FLOW_ITEMS]]
-        text = "[" + ", ".join(items + ["…"] * (len(value) > len(items))) + "]"
-    elif isinstance(value, str) and "\n" in value:
-        text = json.dumps(value[:MAX_VALUE_LENGTH], ensure_ascii=False)
-    else:
-        text = to_yaml(value).strip().replace("\n", " ")
-    return text if len(text) <= MAX_VALUE_LENGTH else f"{text[: MAX_VALUE_LENGTH - 1]}…"
 
 
 def _name_field(path: FieldPath, value: object, *, has_value: bool) -> str:

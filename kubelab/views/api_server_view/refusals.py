@@ -15,8 +15,13 @@ from kubelab.sim.records.passages import ESCALATION, FIELD_MANAGER, IMPERSONATIO
 from kubelab.views.api_server_view.access import CREDENTIALS, tell_authorization
 from kubelab.views.api_server_view.manifest import show_body, show_object
 from kubelab.views.api_server_view.model import Panel, Scene, make_entry, make_panel
-from kubelab.views.api_server_view.naming import capitalize, format_tag, name_actor, name_subject
 from kubelab.views.api_server_view.stages import describe_purpose, is_deletion
+from kubelab.views.core.inspection.request_names import (
+    capitalize,
+    format_tag,
+    name_actor,
+    name_subject,
+)
 
 MAX_ERROR_LENGTH = 600
 # The title, the reason and the row's note for the checks that belong to no plugin.

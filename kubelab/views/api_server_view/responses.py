@@ -22,14 +22,12 @@ from kubelab.sim.records.passages import (
 from kubelab.views.api_server_view import access
 from kubelab.views.api_server_view.manifest import show_object
 from kubelab.views.api_server_view.marks import (
-    MAX_VALUE_LENGTH,
     Mark,
     describe_changes,
     list_marks,
     name_fields,
 )
 from kubelab.views.api_server_view.model import Scene
-from kubelab.views.api_server_view.naming import capitalize, name_actor, name_subject
 from kubelab.views.api_server_view.stages import (
     REVIEWS,
     count_items,
@@ -41,6 +39,8 @@ from kubelab.views.api_server_view.stages import (
     is_deletion,
     show_read,
 )
+from kubelab.views.core.inspection.request_names import capitalize, name_actor, name_subject
+from kubelab.views.core.inspection.yaml_lines import MAX_VALUE_LENGTH
 
 PANEL_TITLES = {Outcome.STORED: "{}, as stored", Outcome.DRY_RUN: "{}, as it would be stored"}
 

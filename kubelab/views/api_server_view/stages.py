@@ -29,7 +29,8 @@ from kubelab.views.api_server_view.marks import (
     name_fields,
 )
 from kubelab.views.api_server_view.model import Panel, Scene, make_entry, make_panel
-from kubelab.views.api_server_view.naming import (
+from kubelab.views.core.inspection.etcd_journal import get_journal
+from kubelab.views.core.inspection.request_names import (
     YOU,
     capitalize,
     format_tag,
@@ -37,7 +38,6 @@ from kubelab.views.api_server_view.naming import (
     name_kind,
     name_subject,
 )
-from kubelab.views.core.inspection.etcd_journal import get_journal
 from kubelab.views.etcd_view.woken import describe_receivers
 
 PATCH_TYPES = {

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
-from kubelab.explain.records.passages import Passage
+from kubelab.explain.records.passages import Passage, Step
 from kubelab.explain.records.writers import iter_causes
 from kubelab.sim.interface.plurals import pluralize
 from kubelab.sim.links import get_role
@@ -16,6 +16,8 @@ from kubelab.sim.records.passages import (
     SCHEMA,
     SERVER,
     Actor,
+    Change,
+    Stage,
 )
 from kubelab.views.core.drawing.palette import get_label
 
@@ -54,6 +56,18 @@ def name_actor(actor: Actor) -> str:
     if actor.kind and actor.kind != "Namespace":
         return f"{actor.kind} {actor.name}"
     return ACTOR_NAMES[actor][1] if actor in ACTOR_NAMES else f"the {actor.part} plugin"
+
+
+def hide_actor(step: Step) -> Step:
+    """Leave out the name of an admission object, which in a task is for the learner to find."""
+    is_admission = step.stage in (Stage.MUTATING, Stage.VALIDATING)
+    return step._replace(actor=UNNAMED) if is_admission and not step.actor.is_routine else step
+
+
+def is_conversion(passage: Passage, step: Step, change: Change) -> bool:
+    """Check whether a step only rewrites what was sent, as defaulting does with stringData."""
+    is_secret_data = passage.kind == "Secret" and change.path[0] == "data"
+    return step.actor == DECODER or (step.actor == DEFAULT and bool(is_secret_data or change.old))
 
 
 def name_sender(cluster: ClusterLike, passage: Passage) -> str:

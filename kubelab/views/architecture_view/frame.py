@@ -18,6 +18,7 @@ from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import list_leading
 from kubelab.explain.readers.transitions import PRESSURES
 from kubelab.explain.records.outages import Outages
+from kubelab.explain.traffic.deliveries import find_delivery
 from kubelab.network.load_balancer import is_manual
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import Event, World
@@ -112,8 +113,12 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     hops = [steps.describe_hop(trace, message, is_brief=is_whole) for message in messages]
     if event and is_refusal(event):
         hops[-1]["failed"] = True
+    if delivery := find_delivery(trace, leading[0]) if leading else None:
+        hops = [steps.describe_delivery(delivery)]
     recent = traffic.read_traffic(state, index)
     involved = _list_involved(hops, acting, chapter)
+    if delivery and delivery.translation:
+        involved.append(f"kube-proxy/{delivery.translation.node}")
     data: Frame = {
         "focus": cursor.focus,
         "is_whole": is_whole,
@@ -138,6 +143,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         data["leaderless"] = leaderless
     if stand_ins := get_stand_in_names(cluster, cursor.event):
         data["stand_ins"] = stand_ins
+    if delivery:
+        data["has_delivery"], data["why"] = True, delivery.describe()
     if event is None:
         return data
     if not steps.is_write(event):

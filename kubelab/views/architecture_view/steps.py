@@ -26,6 +26,8 @@ from kubelab.explain.records.writers import (
     list_messages,
 )
 from kubelab.explain.story import get_story
+from kubelab.explain.traffic.deliveries import Delivery
+from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.links import get_role
 from kubelab.sim.records.passages import Stage
@@ -221,6 +223,9 @@ def get_step_messages(trace: Trace, event: Event, *, is_whole: bool = False) -> 
         event = cause if event.ns - cause.ns <= SECOND else event
     if event.target in (event.actor, "faults"):
         return []
+    if is_whole and get_depth_change(event) > 0 and get_role(event.actor) == "runtime":
+        # The runtime simulates a pod's programs, but has no part in their requests.
+        return []
     if event.verb == "watched" and event.cause and not is_whole:
         cause = trace[(_find_original_message(trace, event).cause or event.id) - 1]
         if cause.verb == "watch_response":
@@ -321,6 +326,20 @@ def describe_hop(trace: Trace, event: Event, *, is_brief: bool = False) -> Hop:
         or event.detail.get("verdict") in ("dropped", "rejected")
         or event.detail.get("refused") is True
         or bool(event.detail.get("error")),
+    }
+
+
+def describe_delivery(delivery: Delivery) -> Hop:
+    """Describe the whole way of a query or a request as one message between two pods."""
+    answer, translation = delivery.answer, delivery.translation
+    label = "DNS query" if delivery.is_query else "request"
+    return {
+        "sender": get_event_handler(delivery.start),
+        "receiver": cite(answer, "target" if delivery.is_query else "answered_by"),
+        "label": f"routed by {translation.node}'s rules" if translation else label,
+        "facts": [cite(translation.event, "target")] if translation else [],
+        "watch": False,
+        "failed": False,
     }
 
 

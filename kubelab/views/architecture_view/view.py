@@ -149,6 +149,7 @@ def describe_frame(data: Frame) -> Words:
         alt=alt,
         sentence=data.get("sentence", ""),
         why=data.get("why", ""),
+        explains_story="has_delivery" in data,
         tables=tuple(table for table in tables if table.rows),
     )
 

@@ -8,11 +8,12 @@ from functools import lru_cache
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.links import get_role
 from kubelab.views.architecture_view.frame import Frame
-from kubelab.views.architecture_view.layout import LANE, MAX_DETAILED_NODES, Box, Layout
+from kubelab.views.architecture_view.layout import GAP, LANE, MAX_DETAILED_NODES, Box, Layout
 from kubelab.views.architecture_view.picture import control_plane, network, path_drawing
 from kubelab.views.architecture_view.picture.disks import draw_disks, list_disks_on
 from kubelab.views.architecture_view.picture.fleet import draw_fleet
 from kubelab.views.architecture_view.picture.nodes import draw_nodes
+from kubelab.views.architecture_view.picture.pods import Ports
 from kubelab.views.architecture_view.steps import Hop
 from kubelab.views.core.drawing import diagram
 from kubelab.views.core.drawing.diagram import Point, draw_verdict, get_deep_shade
@@ -66,7 +67,8 @@ def draw(data: Frame, width: float) -> Picture:
         draw_disks(picture, layout.shelf, untied, ports if layout.has_one_row else {})
     control_plane.draw_etcd(picture, layout.column, data)
     _draw_waits(picture, layout, data)
-    _draw_messages(picture, layout, data)
+    if not ("has_delivery" in data and _draw_delivery(picture, layout, data["hops"][0], ports)):
+        _draw_messages(picture, layout, data)
     if not data["hops"]:
         _draw_obstacles(picture, layout, data)
     return picture
@@ -161,6 +163,49 @@ def _get_middle(points: list[Point]) -> Point:
     """Return the point on a route to the API server beside which its label goes."""
     (x, start), (_, end) = points[:2]
     return x, end if len(points) > 2 else (start + end) / 2
+
+
+def _draw_delivery(picture: Picture, layout: Layout, hop: Hop, ports: Ports) -> bool:
+    """Draw a message from pod to pod, in the lane below the nodes. Return whether it fits there."""
+    pods = [one for one in picture.pieces if one.key.startswith("pod/")]
+    source, target = (
+        next((one for one in pods if end["value"] in one.stands_for), None)
+        for end in (hop["sender"], hop["receiver"])
+    )
+    if source is None or target is None or layout.has_path or not layout.has_one_row:
+        return False
+    y = layout.network.y - GAP
+    start, end = (_route_to_lane(one, ports, y) for one in (source, target))
+    if start[-1] == end[-1]:
+        # A Service can send a pod's request back to it, and the pods of a list share a port.
+        x = target.x + target.w
+        end = [(x, end[0][1]), (x + GAP, end[0][1]), (x + GAP, y)]
+    left, right = sorted((start[-1][0], end[-1][0]))
+    half = measure_text(hop["label"], 12) / 2 + GAP
+    center = (left + right) / 2
+    if right - left < 2 * half:
+        center = right + half if right + 2 * half < layout.get_lane_end(y) else left - half
+    diagram.add_arrow(
+        picture,
+        source.key,
+        target.key,
+        [*start, *end[::-1]],
+        sender=hop["sender"],
+        receiver=hop["receiver"],
+        tone="you",
+        words=hop["label"],
+        at=(center, y),
+        facts=hop["facts"],
+    )
+    return True
+
+
+def _route_to_lane(pod: Piece, ports: Ports, y: float) -> list[Point]:
+    """Return the route from a pod down to a lane. That of a listed pod runs beside the list."""
+    box, port = _get_box(pod), ports.get(pod.key, ())
+    if len(port) > 1:
+        return [(box.x, box.cy), (port[0][0] - 2, box.cy), (port[0][0] - 2, y)]
+    return [(box.cx, box.bottom), (box.cx, y)]
 
 
 def _draw_messages(picture: Picture, layout: Layout, data: Frame) -> None:

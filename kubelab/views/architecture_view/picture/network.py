@@ -37,7 +37,7 @@ PILL_HEIGHT, MAX_TITLE_WIDTH = 32, 180
 
 
 def has_network(data: Frame) -> bool:
-    is_needed = data["clients"] or "internet" in data["involved"]
+    is_needed = data["clients"] or "internet" in data["involved"] or "has_delivery" in data
     return bool(is_needed or (data["services"] and not data["shows_requests"]))
 
 

@@ -258,6 +258,9 @@ def _find_second_object(root: Field) -> Mistake | None:
     if not any(key.value == "kind" for key in repeated):
         return None
     advice = "A second object begins here, so put a line with --- above it."
+    if not any(key.value in ("apiVersion", "metadata") for key in repeated):
+        # A reference to another object has a kind too.
+        advice = "This kind replaces an earlier one. Indent it under its field, such as roleRef."
     return Mistake(repeated[0].start_mark.line, "", advice)
 
 

@@ -50,28 +50,34 @@ def write_cell(random, number):
     return code, random.choice(VIEWS)
 
 
-def read_alone(cluster, shown):
-    """Read an output in a notebook that ends with its cell."""
-    with Notebook(cluster) as notebook:
-        return notebook.run("", shown).read()
+def read_alone(sources):
+    """Read an output in a notebook that ends with its cell.
+
+    A fork would not do, because its view is a second display, and says that nothing is new.
+    """
+    with Notebook() as notebook:
+        notebook.run(SETUP)
+        outputs = [notebook.run(code, shown) for code, shown in sources]
+        return outputs[-1].read()
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", mark_others(list(range(40)), "sweep", keep=1))
 def test_later_cells_leave_an_output_alone(seed, monkeypatch):
     monkeypatch.delenv("KUBELAB_STILL", raising=False)
-    random, cells = Random(seed), []
+    random, cells, sources = Random(seed), [], ()
     with Notebook() as notebook:
         c = notebook.c
         notebook.run(SETUP)
         for number in range(CELLS):
             code, shown = write_cell(random, number)
             output = notebook.run(code, shown)
-            cells.append((output, output.screen, c.fork(), shown))
+            sources = (*sources, (code, shown))
+            cells.append((output, output.screen, c.fork(), sources))
         if random.random() < 0.5:
             # A cell runs again, which closes its output.
-            output, _, _, shown = cells.pop(random.randrange(CELLS))
-            notebook.run(write_cell(random, CELLS)[0], shown)
+            output, _, _, sources = cells.pop(random.randrange(CELLS))
+            notebook.run(write_cell(random, CELLS)[0], sources[-1][1])
             output.live.close()
         last = notebook.run('k("create configmap last")', "c.show()")
         if random.random() < 0.5:
@@ -81,9 +87,10 @@ def test_later_cells_leave_an_output_alone(seed, monkeypatch):
             remaining = len(random.choice(cells)[2].trace)
             notebook.run(f"c.rewind({remaining}); k('create namespace other'); c.run(60)", VIEWS[1])
         size = len(c.trace)
-        for output, screen, cluster, shown in cells:
+        for output, screen, cluster, sources in cells:
+            shown = sources[-1][1]
             assert output.is_earlier and output.screen == screen, shown
             assert (output.head["undone"] == GONE) == (len(cluster.trace) > remaining), shown
             if has_ended(cluster):
-                assert output.read() == read_alone(cluster, shown), shown
+                assert output.read() == read_alone(sources), shown
         assert len(c.trace) == size

@@ -226,6 +226,8 @@ def run_terminal(variables: dict[str, Any], line: str, cell: str | None = None) 
             cluster = find_current_cluster(variables)
         before = cluster.terminal_session.cluster
         pause = float(options.get("p", "1"))
+        if "f" not in options:
+            cluster.terminal_session.advise_on_real_files(line if cell is None else cell)
         with cluster.startup.track_call(cluster) if pause else nullcontext():
             result = cluster.terminal(
                 line if cell is None else cell,

@@ -27,4 +27,7 @@ def _open_terminal(cluster: ClusterLike) -> TerminalLike:
     session = TerminalSession(cluster)
     # The stand-ins build images, whose Python code would run on the host without a sandbox.
     session.disable_commands(STAND_INS, "cannot run in the dashboard. Use `kubelab shell`.")
+    session.disable_commands(
+        ["helm"], "cannot run in the dashboard. Use the real Helm where you type the real kubectl."
+    )
     return session

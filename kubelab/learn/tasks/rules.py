@@ -55,6 +55,10 @@ def set_commands(
     terminal.disable_commands(list_forbidden_verbs(allowed), "is not allowed in this task")
     tools = [tool for tool in ("etcdctl", "etcdutl") if tool not in allowed]
     terminal.disable_commands(tools, "runs on a node, after `ssh NODE`")
+    # A cell can serve the notebook's cluster to Helm, but not a task's.
+    terminal.disable_commands(
+        ["helm"], "needs a real shell. Start the task with `kubelab practice`."
+    )
     if not has_stand_ins:
         # A built image can run Python, which replaying a hand-in must never do.
         terminal.disable_commands(STAND_INS, "is not available in a task")

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 import shlex
+import shutil
+import sys
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import Any
@@ -50,7 +52,8 @@ REAL_SHELL = "Use `kubelab shell` on your own computer"
 KERNEL_COMMANDS = (*nodecommands.COMMANDS, *iptables.COMMANDS, *sockets.COMMANDS)
 # The programs that lab sheets use but that this terminal cannot offer, with advice for each group.
 UNAVAILABLE = {
-    "helm": f"{REAL_SHELL}, where the real Helm works with the simulated cluster.",
+    # Its advice depends on the machine. See `advise_on_helm`.
+    "helm": "",
     "git gh": f"It has no internet access. Create the files with an editor. Or: {REAL_SHELL}.",
     "apt apt-get apk yum dnf brew snap choco pip pip3 npm": (
         "Nothing can be installed here, but kubectl, minikube, kind, k3d and docker are built in."
@@ -75,12 +78,24 @@ ADVICE = {name: advice for names, advice in UNAVAILABLE.items() for name in name
 WATCH = Syntax("n|interval= t|no-title x|exec", "c|color d differences=? p|precise", stops_after=1)
 
 
+def advise_on_helm() -> str:
+    """Say how to run the real Helm from where this terminal runs."""
+    if sys.platform == "emscripten":
+        return "A browser cannot run Helm either, so use Binder or your own computer."
+    way = "use `kubelab shell`, where the real Helm works with a simulated cluster."
+    if "ipykernel" in sys.modules:
+        way = "run `server = {cluster}.serve()` in a cell, and then `!helm …` for the real Helm."
+    if shutil.which("helm"):
+        return f"Instead, {way}"
+    return f"Install Helm (https://helm.sh/docs/intro/install), and {way}"
+
+
 def report_unavailable(name: str, script: Script, args: list[str]) -> int:
     """Explain that a program cannot run here."""
     computer = get_computer(script)
     # After `kind create cluster`, kubectl no longer uses the notebook's own cluster.
     cluster = "c" if computer.cluster is computer.home else "c.terminal_session.cluster"
-    advice = ADVICE[name].replace("{cluster}", cluster)
+    advice = (ADVICE[name] or advise_on_helm()).replace("{cluster}", cluster)
     script.error(f"kubelab: {name} cannot run in this terminal. {advice}")
     return 127
 

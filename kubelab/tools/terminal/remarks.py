@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import re
+import shlex
 import unicodedata
 from dataclasses import dataclass, field
-from posixpath import basename, splitext
+from os.path import exists, isfile
+from posixpath import basename, isabs, normpath, splitext
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.tools.terminal import command_text, manifest_errors
@@ -117,6 +119,25 @@ def advise_on_warning(command: str, stderr: str, cluster: ClusterLike) -> list[s
     if patches.UNKNOWN_FIELD_WARNING not in stderr:
         return []
     return _advise_on_arguments(command, stderr, cluster)
+
+
+def advise_on_real_files(command: str, files: TerminalFiles) -> Remarks:
+    """Say how `%%terminal` gets the files that a command names and only the real folder has."""
+    hints = {}
+    for path, use, _ in command_text.PathReader(files.script.variable).iter_paths(command):
+        is_read = use not in (command_text.WRITE, command_text.URL)
+        if not (path and is_read) or isabs(path) or ".." in path or not exists(path):
+            continue
+        # The home directory always exists, and has hidden files of its own.
+        names = files.list_names(path) if files.is_directory(path) else []
+        if files.text(path) is None and all(name.startswith(".") for name in names):
+            # `--files` copies a folder's contents, and a file without its folder.
+            source = basename(path) if isfile(path) and normpath(path) == basename(path) else "."
+            hints[path] = (
+                f"{path} is beside the notebook, but this terminal has its own files. "
+                f"Begin the cell with `%%terminal --files {shlex.quote(source)}`."
+            )
+    return Remarks(hints=hints)
 
 
 def _suggest_file(path: str, files: TerminalFiles) -> list[str]:

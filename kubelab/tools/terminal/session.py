@@ -653,6 +653,15 @@ class TerminalSession:
         """
         return self._read_folder(text, in_cell=False)[0]
 
+    def advise_on_real_files(self, text: str) -> None:
+        """Prepare hints for a `%%terminal` cell whose commands name files beside the notebook."""
+        files = TerminalFiles(self._computer.shell)
+        self._remarks = {
+            command: remarks.advise_on_real_files(command, files)
+            for _, command, is_complete in split_commands(_split_lines(text))
+            if is_complete
+        }
+
     def read_cell_files(self, text: str) -> tuple[Copies, Mapping[str, str]]:
         """Read what an experiment's commands need: the copies, and the files for `lend_files`."""
         return self._read_folder(text, in_cell=True)

@@ -240,6 +240,9 @@ export function createFileTabs({ connection, launch, labels, onApply }) {
     isShellIdle = isIdle;
     draw();
   }
+  function recheckErrors() {
+    for (const editor of editors.values()) if (editor.errors.length) editor.checkAfter(0);
+  }
   const forEach = (act) => () => [...editors.keys()].forEach(act);
   return {
     box,
@@ -249,6 +252,7 @@ export function createFileTabs({ connection, launch, labels, onApply }) {
     canOpen,
     setShellIdle,
     beforeCommand,
+    recheckErrors,
     isEmpty: () => !editors.size,
     saveAll: forEach(save),
     warn: forEach((name) => editors.get(name).warn()),

@@ -254,6 +254,8 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
   // Apply has no player beside it, so it goes on to the result once its command has run.
   function afterPicture(message) {
     revealNews();
+    // An error can depend on the cluster, as an immutable field's does.
+    if (message.update && !message.checked) files.recheckErrors();
     if (!isApplying || (message.has_output === undefined && !message.refusal)) return;
     isApplying = false;
     if (!message.refusal && !head.is_over && !hasOnlyTerminal) send({ command: "finish" });
@@ -263,7 +265,6 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     fitGoals();
     // New hints take their room from the terminal, whose last line must stay in sight.
     if (hasOnlyTerminal) parts.dock.fit();
-    if (news.tries && isCrowded() && showsFiles() && files.box.offsetHeight) setFolded(true);
     if (news.tries) reveal(findFailure());
     if (news.hints_given) reveal(hints.lastChild);
     if (news.alert) reveal(alert);

@@ -15,7 +15,7 @@ MAX_MERGED = 4
 MAX_TITLE_LENGTH = 85
 SENTENCE_STARTS = (
     "You ", "Your ", "The ", "A ", "No ", "Pod ", "Key ", "It ", "Its ", "Every ", "Controller ",
-    "Scheduler ", "As ",
+    "Scheduler ", "As ", "There ",
 )  # fmt: skip
 # A clause that starts with any other word may start with a name.
 COMMON_WORDS = (

@@ -283,6 +283,12 @@ class Story:
         """Check for a retry of something that failed before a change that may have fixed it."""
         return wait.timer is waits.RETRY and 0 < wait.cause < self._possible_fix
 
+    def _is_first_run(self, trace: Trace, wait: Wait) -> bool:
+        """Check for a CronJob's timer that has not yet fired without news, as under Forbid."""
+        if wait.timer is not waits.SCHEDULE:
+            return False
+        return not wait.cause or trace[wait.cause - 1].ns <= self.quiet_ns + MIN_WAIT_NS
+
     def _build_tail(self, cluster: ClusterLike) -> Chapter | None:
         world, trace, patience = cluster.world, cluster.trace, self.quiet_ns + MIN_WAIT_NS
         if self.is_cycling(cluster):
@@ -300,7 +306,7 @@ class Story:
             wait
             for wait in self._list_awaited(cluster)
             if not wait.timer.recurs
-            or wait.timer is waits.SCHEDULE
+            or self._is_first_run(trace, wait)
             or self._is_first_retry(wait)
             or world.now < self.quiet_ns + 2 * MIN_WAIT_NS
         ]

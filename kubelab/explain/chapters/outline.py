@@ -142,7 +142,7 @@ class Outline:
             milestones = sorted(chapter.milestones, key=lambda one: one.key != lead[0].key)
             chapter = chapter._replace(milestones=tuple(milestones), actor=lead[0].actor)
         else:
-            title, why = _describe_change(draft)
+            title, why = describe_change(draft.milestones, draft.rules)
         self.chapters.append(chapter._replace(title=title, why=why))
         self._grouping.known.update((one.step, one.subject) for one in draft.milestones)
 
@@ -208,10 +208,10 @@ def _is_churn(draft: Draft) -> bool:
     return is_network and len({one.key for one in draft.milestones}) > 1
 
 
-def _describe_change(draft: Draft) -> tuple[str, str]:
-    title, rest = split_title(write_title(draft.milestones))
-    rules = write_title(draft.rules) if draft.rules else ""
-    return title, join_sentences([rest, write_reason(draft.milestones), rules])
+def describe_change(group: Sequence[Milestone], rules: Sequence[Milestone] = ()) -> tuple[str, str]:
+    """Return the title and the reason for milestones with the same key."""
+    title, rest = split_title(write_title(group))
+    return title, join_sentences([rest, write_reason(group), write_title(rules) if rules else ""])
 
 
 def _fold(chapters: list[Chapter]) -> Chapter:

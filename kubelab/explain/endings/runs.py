@@ -73,7 +73,10 @@ class Runs:
             yield Fact("history", one.values)
 
     def _iter_conflicts(self) -> Iterator[Fact]:
-        holds = (one.hold for one in self.story.milestones if one.subject == self.app.subject)
+        # A run that was held back before the story began has no milestone in it.
+        holds = [one.hold for one in self.story.milestones if one.subject == self.app.subject]
+        still_open = self.story.cluster.world.holds.list_open()
+        holds += [one for one in still_open if one.subject == self.app.subject]
         if self._list_decisions("overlap-job"):
             yield Fact("Allow")
         elif replaced := {one.values["job"] for one in self._list_decisions("replace-job")}:

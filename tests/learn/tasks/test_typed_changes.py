@@ -127,3 +127,46 @@ def test_a_click_in_the_past_applies_to_the_present():
     page.ask("replay")
     assert page.live.view.is_past and page.use("power-node-2", True) == ""
     assert page.task.journal.list_work() == [SCALE, START]
+
+
+def read_headline(page):
+    return ["".join(span[0] for span in line) for line in page.head["headline"]]
+
+
+@pytest.mark.parametrize("way", mark_others(["continue", "finish", "check"], "sweep", keep=1))
+def test_nothing_waits_for_a_short_ttl(way):
+    page = open_page("project/pod")
+    page.type("kubectl create job report --image=busybox -- sleep 12")
+    page.type("""kubectl patch job report -p '{"spec": {"ttlSecondsAfterFinished": 60}}'""")
+    for _ in range(3):
+        page.check() if way == "check" else page.ask(way)
+    assert "Complete" in str(page.task.cluster.kubectl("get job report"))
+    assert not page.head["pending"]
+
+
+def test_no_wait_is_offered_for_a_schedule_that_a_stuck_job_blocks():
+    page = open_page("app-jobs/repair")
+    spec = '{"spec": {"schedule": "*/2 * * * *", "concurrencyPolicy": "Forbid"}}'
+    page.type(f"kubectl patch cronjob backup -p '{spec}'")
+    page.type("skip 4m")
+    page.task.session.folder.write(page.task.item.solution_files)
+    page.type("kubectl apply -f backup/")
+    page.type("skip 5m")
+    what, why = read_headline(page)
+    assert not page.head["pending"] and "is stuck" in what and "Forbid held it back" in why
+
+
+@pytest.mark.sweep
+def test_the_headline_follows_each_change_of_an_autoscaled_app():
+    page = open_page("app-autoscaling/rush")
+    page.task.session.folder.write(page.task.item.solution_files)
+    page.type("kubectl apply -f web/")
+    page.type("load http://web/ 24")
+    page.type("skip 2m")
+    page.type('kubectl patch deployment web -p \'{"spec": {"replicas": null}}\'')
+    assert "deletes 9 pods of web" in read_headline(page)[0]
+    sizes = []
+    while page.ask("continue") and page.head["pending"] and not page.head["pending"]["time"]:
+        sizes.append(page.task.cluster.get("deployment/web")["spec"]["replicas"])
+        assert read_headline(page)[0].endswith(f"scales Deployment web up to {sizes[-1]}.")
+    assert len(set(sizes)) > 1

@@ -11,8 +11,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.control_plane.controllers.narration import ACTORS
-from kubelab.explain.chapters.chapter import CHANGE, CHAPTER, ENDING, STEP, WAIT, Chapter
+from kubelab.explain.chapters.chapter import ACTION, CHANGE, CHAPTER, ENDING, STEP, WAIT, Chapter
 from kubelab.explain.chapters.grouping import MAX_TOLD_WORKLOADS
+from kubelab.explain.chapters.latest_change import find_latest_change
+from kubelab.explain.chapters.outline import describe_change
 from kubelab.explain.endings.record import Rank
 from kubelab.explain.endings.traffic import are_failures_outdated, is_own_outage, measure_traffic
 from kubelab.explain.endings.wording import (
@@ -30,7 +32,7 @@ from kubelab.explain.records.load_counts import list_failure_periods
 from kubelab.explain.records.outages import find_last_link_change, list_faults_until
 from kubelab.explain.records.waits import DEADLINES, Wait, format_duration, list_pending_waits
 from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper
-from kubelab.explain.story import find_latest_start, find_story_span, get_story
+from kubelab.explain.story import Story, find_latest_start, find_story_span, get_story
 from kubelab.explain.wording.decisions import describe_actor
 from kubelab.explain.wording.naming import name_leader
 from kubelab.explain.wording.titles import MAX_REASON_LENGTH
@@ -241,6 +243,8 @@ def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
         if countdown and len(why) > MAX_REASON_LENGTH:
             why = join_sentences([cause, countdown])
         return Headline(to_upper(title), why)
+    if not is_over and (change := _describe_task_change(view, story, last)):
+        return change._replace(why=join_sentences([change.why, countdown]))
     changes = [one for one in (*story.outline.chapters, last) if one and one.kind == CHANGE]
     if changes and moves.opens_midway(view):
         # The counts of a cluster that is healthy for the moment say nothing about the cell.
@@ -250,6 +254,19 @@ def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
     when = "Earlier," if is_over else "Latest:"
     why = f"{when} {to_lower(latest)}." if 0 < len(latest) < MAX_REASON_LENGTH else ""
     return Headline(to_upper(summary.counts), why)
+
+
+def _describe_task_change(view: View, story: Story, last: Chapter | None) -> Headline | None:
+    """Name the latest change in a task, whose learner has not stepped through the chapters."""
+    if view.outermost.task_pane is None or view.position.is_stepping:
+        return None
+    # The setup may contain the cause that the learner has to find.
+    events = range(view.cluster.history.setup_end + 1, view.cursor.event + 1)
+    if group := find_latest_change(story.waves, events):
+        return Headline(*describe_change(group))
+    if last and last.kind in (ACTION, CHANGE) and last.start in events:
+        return Headline(last.title, last.why, is_failure=last.is_failure)
+    return None
 
 
 def _summarize(view: View) -> Summary:

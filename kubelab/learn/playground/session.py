@@ -50,6 +50,7 @@ from kubelab.views.core.view import View
 from kubelab.views.core.widgets import widget as live
 from kubelab.views.core.widgets.editing import close_editor
 from kubelab.views.dashboard_view.tabs import MAP, TABS
+from kubelab.views.dashboard_view.view import Workbench
 
 # Version 3 only added kinds of action and fields of the cursor, so version 2 needs no conversion.
 # In version 5, a task has the same rules as in a notebook, and Start over keeps its files.
@@ -374,9 +375,9 @@ class Playground(worker.Page):
         if self.session is not None and practice.PACKS in Path(_locate_item(self.start)).parents:
             state["pack"] = self.session.entry.pack.title
         if self.live is not None and not self._hides_workbench:
-            view = self.live.root.inner or self.live.root
+            tab, view = cast(Workbench, self.live.root).get_resting_tab()
             state["view"] = {
-                "scene": self.live.root.describe_tabs()["tab"],
+                "scene": tab,
                 "options": get_plain_options(view),
                 "by": view.by,
                 # JavaScript would round the time if it were a number.

@@ -157,12 +157,17 @@ def is_shown(slot: Slot, options: Mapping[str, object]) -> bool:
 
 
 def retell(cluster: ClusterLike, story: Story, options: Mapping[str, object]) -> list[Chapter]:
-    """Return the user's actions, the chapters that light or change a row, and the ending."""
+    """Return the user's actions, the chapters that light or change a row, and the ending.
+
+    A tab that the user has opened from the map has `every_chapter`, and so keeps step with it.
+    """
     script, controller = _get_script(cluster, story), options.get("controller")
+    tails = story.list_chapters(cluster)[len(script.scenes) :]
+    if options.get("every_chapter") and controller is None:
+        return [*(one.chapter for one in script.scenes), *tails]
     # The player asks several times for each step.
     if controller not in script.kept:
         script.kept[controller] = _choose_chapters(script.scenes, options)
-    tails = story.list_chapters(cluster)[len(script.scenes) :]
     return [*script.kept[controller], *(one for one in tails if _is_always_told(one, options))]
 
 

@@ -24,6 +24,7 @@ class Nesting:
 
     _internal: tuple[str, ...] = (
         "bring_output",
+        "can_look_inside",
         "describe_tabs",
         "end_preview",
         "follow_terminal",
@@ -33,6 +34,7 @@ class Nesting:
         "is_preview",
         "is_tab",
         "list_shared_controls",
+        "look_inside",
         "note_display",
         "open_tab",
         "outer",
@@ -123,6 +125,14 @@ class Nesting:
     def follow_terminal(self) -> View:
         """Return the view to display for the cluster that the command line's kubectl uses."""
         return cast("View", self)
+
+    @property
+    def can_look_inside(self) -> bool:
+        """Whether `look_inside` can lead to a detour."""
+        return False
+
+    def look_inside(self, tab: str, *, request: int = 0) -> None:
+        """Open a tab for the page, as a detour if the map's chapter or `request` gives one."""
 
     def list_shared_controls(self, shown: View) -> list[Control]:
         """Return the controls that this view adds to any view inside it."""

@@ -29,6 +29,7 @@ from kubelab.views.core.inspection.topic import Topic
 from kubelab.views.core.kind import Kind
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view.reasons import KIND as REASONS
+from kubelab.views.dashboard_view.tabs import NODE_ROLES, get_clicked_node
 from kubelab.views.etcd_view.story_keys import Opened, is_outside_story
 from kubelab.views.etcd_view.view import KIND as ETCD
 from kubelab.views.kubelet_view.view import KIND as KUBELET
@@ -109,7 +110,9 @@ def choose_tab_view(shown: Any, tab: str, cursor: Cursor) -> dict[str, Any] | No
     if tab == "scheduler":
         return {"pod": name if kind == "Pod" else None}
     if tab in ("node", "kubelet"):
-        return {"pod": topic.clicked_pod or None}
+        node = get_clicked_node(shown, *NODE_ROLES) if topic.clicked else ""
+        pod = topic.clicked_pod
+        return {"pod": pod or None, "node": None if pod else node or None}
     if tab == "etcd":
         key = get_journal(shown).find_key(kind, name) if kind else ""
         opened = Opened(key, cursor.event) if key else None
@@ -123,7 +126,10 @@ def choose_tab_view(shown: Any, tab: str, cursor: Cursor) -> dict[str, Any] | No
     kind, name = get_desk(shown).selection or ("", "")
     if kind == "Service":
         return _get_last_request_to(shown, name, cursor.event)
-    return _find_request(shown, cursor.event, lambda pod, _: kind != "Pod" or pod == name)
+    request = _find_request(shown, cursor.event, lambda pod, _: kind != "Pod" or pod == name)
+    if node := get_clicked_node(shown, "kube-proxy"):
+        return (request or {}) | {"node": node}
+    return request
 
 
 def choose_explanation(shown: Any, cursor: Cursor) -> tuple[Kind, dict[str, Any]] | None:

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from kubelab.api.objects import get
 from kubelab.explain.health.inference import is_ready
@@ -14,7 +14,11 @@ from kubelab.views.core.controls import objects, workloads
 from kubelab.views.core.controls.control import Control, make_menu
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view.attention import list_problems
-from kubelab.views.dashboard_view.tabs import MAP
+from kubelab.views.dashboard_view.chapter_requests import find_creation, find_request
+from kubelab.views.dashboard_view.tabs import MAP, NODE_ROLES
+
+if TYPE_CHECKING:
+    from kubelab.views.dashboard_view.view import Workbench
 
 MAX_PROBLEMS = 12
 # What a learner may ask about a healthy object.
@@ -40,21 +44,21 @@ VIEWS = {
     "operator": (("controllers", "What is it doing?"),),
     "coredns": (("dns", "How is a name looked up?"),),
     "kube-proxy": (("request", "How is a request routed?"),),
-    **dict.fromkeys(("kubelet", "runtime"), (("node", "How does it run a pod?"),)),
+    **dict.fromkeys(NODE_ROLES, (("node", "How does it run a pod?"),)),
 }
 
 
-def list_links(shown: View, tab: str, switch_to: Callable[[str], object]) -> list[Control]:
+def list_links(shown: View, bench: Workbench) -> list[Control]:
     """Return the selection's links, and the list of problems or the switch between two panes."""
 
     def link(name: str, label: str, target: str, item: tuple[str, str] | None = None) -> Control:
         def follow(view: View, _: str) -> None:
             view.desk.selection = item or view.desk.selection
-            switch_to(target)
+            bench.look_inside(target)
 
         return Control(name, label, apply=follow, place="selection")
 
-    kind, name = shown.desk.selection or ("", "")
+    tab, (kind, name) = bench.tab, shown.desk.selection or ("", "")
     targets = VIEWS.get(get_role(name) if kind == "component" else kind, ())
     question, is_healthy = _choose_question(shown, kind, name)
     if question:
@@ -64,6 +68,8 @@ def list_links(shown: View, tab: str, switch_to: Callable[[str], object]) -> lis
     if kind[:1].isupper():
         targets = (*targets, ("etcd", "Show its key in etcd"))
     links = [link(target, label, target) for target, label in targets if target != tab]
+    if bench.can_look_inside:
+        links = _add_requests(shown, bench, links)
     is_question = bool(links) and links[0].label.endswith("?")
     controls = [replace(links[0], style="link"), *links[1:]] if is_question else links
     if tab in ("etcd", "raft"):
@@ -78,6 +84,25 @@ def list_links(shown: View, tab: str, switch_to: Callable[[str], object]) -> lis
         ]
         controls.append(make_menu("problems", f"Needs attention: {len(problems)}", *entries))
     return controls
+
+
+def _add_requests(shown: View, bench: Workbench, links: list[Control]) -> list[Control]:
+    """Say which request the API server's link opens, or add a link to a pod's admission."""
+    cluster, (kind, name) = shown.cluster, shown.desk.selection or ("", "")
+    if kind == "Pod" and (creation := find_creation(cluster, name, shown.player.shared.event)):
+
+        def follow(view: View, _: str) -> None:
+            bench.look_inside("api_server", request=creation)
+
+        admission = Control(
+            "admission", "Show how it was admitted", apply=follow, place="selection"
+        )
+        return [*links[:-1], admission, *links[-1:]]
+    if links and links[0].name == "api_server" and (cursor := bench.find_map_chapter()):
+        request = find_request(cluster, cursor)
+        if request and not request.is_own:
+            return [replace(links[0], label="How did it handle your request?"), *links[1:]]
+    return links
 
 
 def _choose_question(shown: View, kind: str, name: str) -> tuple[str, bool]:

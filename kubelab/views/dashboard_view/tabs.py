@@ -27,6 +27,10 @@ OTHER_TABS = ("traffic", "request", "owners", "controllers", "timeline", "why", 
 TABS = (*MAIN_TABS, *HOMES, *OTHER_TABS)
 # These views turn to the subject of each new action.
 SUBJECT_TABS = ("scheduler", "etcd", "kubelet", "node")
+# These views can show a chapter's work stage by stage, and then lead back to the map.
+DETOUR_TABS = ("api_server", "scheduler", "dns", "request")
+# The components that lead to the Node tab.
+NODE_ROLES = ("kubelet", "runtime")
 # In a question, and in an export with `steps`, these tabs go decision by decision.
 DECISION_TABS = ("etcd", "owners", "controllers")
 
@@ -65,6 +69,13 @@ def list_tabs(
         label, title = f"{name} ×", "Close this view and go back"
         tabs += [{"name": tab, "label": label, "title": title, "target": home, "is_current": True}]
     return tabs
+
+
+def get_clicked_node(cluster: ClusterLike, *roles: str) -> str:
+    """Return the node of the selected component, if that has one of some roles."""
+    kind, name = get_desk(cluster).selection or ("", "")
+    role, _, node = name.partition("/")
+    return node if kind == "component" and role in roles else ""
 
 
 def open_tab(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption
@@ -32,23 +32,31 @@ from kubelab.views.core.desk import get_desk, lock_of
 from kubelab.views.core.drawing.picture import Picture
 from kubelab.views.core.kind import Size
 from kubelab.views.core.stepping import by_stop, by_story, moves, search
+from kubelab.views.core.stepping.detour import Detour
 from kubelab.views.core.stepping.landing import are_alike
 from kubelab.views.core.stepping.results import Arrival
+from kubelab.views.core.stepping.tour import is_exercise
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view import questions
 from kubelab.views.dashboard_view.attention import list_problems
 from kubelab.views.dashboard_view.links import list_links
 from kubelab.views.dashboard_view.saving import build_save_form
 from kubelab.views.dashboard_view.tabs import (
+    DETOUR_TABS,
     HOMES,
     MAP,
+    NODE_ROLES,
     OTHER_TABS,
     SUBJECT_TABS,
     TABS,
     choose_python_size,
+    get_clicked_node,
     list_tabs,
     open_tab,
 )
+
+if TYPE_CHECKING:
+    from kubelab.views.dashboard_view.detours import Plan
 
 NARROWING_TABS = (*SUBJECT_TABS, "request")
 
@@ -90,7 +98,7 @@ def dashboard(
 class Workbench(View):
     """A view of the map that displays one of its tabs."""
 
-    _internal = ("home", "steps_by_chapter", "tab")
+    _internal = ("find_map_chapter", "get_resting_tab", "home", "steps_by_chapter", "tab")
 
     tab = home = MAP
     steps_by_chapter = False
@@ -119,6 +127,61 @@ class Workbench(View):
                 self._switch_to(tab)
         self.bring_output()
         return self
+
+    @property
+    def can_look_inside(self) -> bool:
+        shown = self.innermost.owner
+        return self.game is None and hasattr(shown.cluster, "kubectl") and not is_exercise(shown)
+
+    def look_inside(self, tab: str, *, request: int = 0) -> None:
+        if not self.can_look_inside:
+            self.select("tab", tab)
+        elif tab in DETOUR_TABS and (plan := self._plan_detour(tab, request)):
+            view = self._open_afresh(tab).change(**plan.options)
+            if stages := plan.list_stages(view):
+                view.player.show_detour(Detour(tuple(stages)))
+        elif tab == "node" and self.tab == MAP and get_clicked_node(self.cluster, *NODE_ROLES):
+            # The same click stands for another pod in another chapter.
+            self._open_afresh(tab)
+        elif tab == "controllers":
+            # Step would otherwise pass the chapters of the scheduler and the kubelets unseen.
+            self.select("tab", tab).innermost.change(every_chapter=True)
+        else:
+            self.select("tab", tab)
+        self.innermost.refresh()
+
+    def _plan_detour(self, tab: str, request: int) -> Plan | None:
+        # Imported here, so that the map opens without loading every other view.
+        from kubelab.views.dashboard_view import detours
+
+        cluster = self.innermost.owner.cluster
+        if request:
+            return detours.plan_request(cluster, request)
+        cursor = self.find_map_chapter()
+        return detours.plan_detour(cluster, tab, cursor) if cursor else None
+
+    def _open_afresh(self, tab: str) -> View:
+        """Open a tab from the map, without the subject that it had earlier."""
+        self._switch_to(MAP)
+        (self._views or {}).pop(tab, None)
+        return self.select("tab", tab).innermost
+
+    def find_map_chapter(self) -> Cursor | None:
+        """Return the chapter that the map shows, unless another tab has moved on from it."""
+        shown = self.innermost.owner
+        shown.player.catch_up()
+        cursor, left = shown.position.cursor, (self._views or {}).get(MAP)
+        is_on_map = self.tab == MAP or shown.player.detour is not None
+        is_unmoved = left is not None and left[0].player.shared == cursor
+        return cursor if cursor.chapter and (is_on_map or is_unmoved) else None
+
+    def get_resting_tab(self) -> tuple[str, View]:
+        """Return the open tab and its view or, during a detour, the map to which it leads back."""
+        if self.open_tab.player.detour is None:
+            return self.tab, self.open_tab
+        view = self._get_view(MAP, self.position.cursor)
+        view.player.catch_up()
+        return MAP, view
 
     def follow_terminal(self) -> View:
         journal = get_journal(self._host)
@@ -171,7 +234,9 @@ class Workbench(View):
         if self._views is None and previous is not self:
             # A duplicate begins with only the tab that was open.
             self._views = {self.tab: (previous, None)}
-        if self._views and self.tab in NARROWING_TABS:
+        if self._views and previous.player.detour:
+            self._views.pop(self.tab, None)
+        elif self._views and self.tab in NARROWING_TABS:
             # What was selected inside a tab is no reason to open that tab afresh.
             self._views[self.tab] = previous, self.desk.click
         view = self._get_view(tab, previous.cursor)
@@ -354,7 +419,7 @@ class Workbench(View):
         if not hasattr(shown.cluster, "kubectl"):
             return []
         add = replace(additions.build_add_menu(shown), place="header", style="plain")
-        links = list_links(shown, self.tab, partial(self.select, "tab"))
+        links = list_links(shown, self)
         links += [questions.DEPLOY_WEB] if self._shows_start(shown) else []
         return [add, *links, additions.WAIT, build_save_form(shown)]
 

@@ -181,7 +181,13 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "shows_calls": bool(options.get("calls")),
     }
     pod = options["pod"]
-    if pod is None:
+    if pod is None and (node := options.get("node")):
+        # The node had no pod when the user clicked it, but a later step may give it one.
+        pod = Topic(cluster, cursor).find_pod_on(node)
+        if not pod:
+            pods = _list_pods(cluster, cursor, moment, outages)
+            return data | {"pods": pods, "node": node, "without_pods": f"Node {node}"}
+    elif pod is None:
         data["pods"] = _list_pods(cluster, cursor, moment, outages)
         chosen = choose_pod(cluster, cursor)
         subject = cursor.chapter.subject if cursor.chapter and cursor.shows == CHAPTER else None
@@ -650,7 +656,11 @@ def list_chapters(
 def describe_outcome(cluster: ClusterLike, options: Mapping[str, object]) -> str | Caption:
     """Say how the pod that is shown stands now."""
     event = len(cluster.trace)
-    pod = options["pod"] or _find_story_pod(cluster, event)
+    pod = options["pod"]
+    if not pod and (node := str(options.get("node") or "")):
+        pod = Topic(cluster, Cursor(event, 0)).find_pod_on(node)
+        return describe_pod(cluster, pod) if pod else f"Node {node} has no pods"
+    pod = pod or _find_story_pod(cluster, event)
     if not pod:
         pod = next(iter(lives.rank_pods(cluster.at(event=event), Outages(cluster, event))), "")
     return describe_pod(cluster, str(pod))

@@ -114,14 +114,15 @@ def changes_rules(cluster: ClusterLike, story: Story, options: Mapping[str, obje
 def read_rule_story(
     cluster: ClusterLike, story: Story, options: Mapping[str, object]
 ) -> RuleStory | None:
-    """Return what a story does to the client's node, or None if that is not to be told."""
+    """Return what a story does to the client's node or the chosen one, if that is to be told."""
     if story.start > story.seen or _is_hidden(cluster, story):
         return None
     known, pod, url = cluster.caches.of(_RuleStories), options["pod"], options.get("url")
-    key = story.start, story.seen, pod, url
+    node = str(options.get("node") or "")
+    key = story.start, story.seen, pod, url, node
     if key not in known or known[key][0] is not story.outline:
         evict_oldest(known, 8)
-        known[key] = story.outline, _read(cluster, story, str(pod), str(url or ""))
+        known[key] = story.outline, _read(cluster, story, str(pod), str(url or ""), node)
     return known[key][1]
 
 
@@ -135,12 +136,12 @@ def _is_hidden(cluster: ClusterLike, story: Story) -> bool:
     return not is_action(cluster, cluster.trace[story.start - 1])
 
 
-def _read(cluster: ClusterLike, story: Story, pod: str, url: str) -> RuleStory | None:
+def _read(cluster: ClusterLike, story: Story, pod: str, url: str, node: str) -> RuleStory | None:
     if all(map(_is_request, story.milestones)):
         # A request changes nothing, and has its own steps.
         return None
     then, now = cluster.at(event=story.start - 1), cluster.at(event=story.seen)
-    node = choose_node(cluster, (now, then), pod)
+    node = node or choose_node(cluster, (now, then), pod)
     syncs = list(iter_syncs(cluster, node, story.start, story.seen))[::-1]
     keys = _list_services(cluster, story, syncs)
     if url:

@@ -134,14 +134,15 @@ def read_rule_origin(
 def read_question_rules(
     cluster: ClusterLike, cursor: Cursor, options: Mapping[str, object]
 ) -> RuleOrigin | None:
-    """Describe the rules that a question is about, unless the user has sent a request."""
+    """Describe the rules that a question or a detour is about, unless a request is shown."""
     pod, experiment = str(options["pod"]), get_desk(cluster).experiment
-    if not (experiment and experiment.announced_service) or cursor.focus:
+    service = experiment.announced_service if experiment else options.get("service")
+    if not service or cursor.focus:
         return None
     if not options.get("by_stage") or options.get("is_prediction") or not cursor.event:
         return None
-    node = choose_node(cluster, [cursor.read_store(cluster)], pod)
-    unchanged = RuleStory(node, experiment.announced_service, [], [], False, False)
+    node = options.get("node") or choose_node(cluster, [cursor.read_store(cluster)], pod)
+    unchanged = RuleStory(str(node), str(service), [], [], False, False)
     return _read_origin(cluster, cursor, None, unchanged, pod)
 
 

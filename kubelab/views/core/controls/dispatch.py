@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import nullcontext
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
@@ -63,6 +63,13 @@ def list_controls(view: View, frame: dict[str, Any] | None = None) -> list[Contr
             selected = [*selected, *_offer_related_view(kind.related(view, *selection))]
     selected = [replace(one, place="selection") for one in selected]
     return [*controls, *selected, *view.outermost.list_shared_controls(view)]
+
+
+def iter_shared_controls(view: View) -> Iterator[Control]:
+    """Iterate over the controls that every tab has: those of the selection and the workbench."""
+    selection = view.desk.selection
+    yield from iter_controls(list_selection_controls(view, *selection) if selection else ())
+    yield from iter_controls(view.outermost.list_shared_controls(view))
 
 
 def _offer_related_view(related: tuple[str, Callable[[], View]] | None) -> list[Control]:

@@ -148,6 +148,7 @@ def _describe_buttons(view: View, track: dict[str, Sized] | None) -> dict[str, b
     is_at_end = is_finished or (can_replay and moves.opens_on_answer(view))
     is_at_end = is_at_end or moves.opens_midway(view)
     return {
+        "leads_back": view.player.detour is not None and view.player.detour.is_at_end,
         "can_start_over": can_start_over,
         "is_at_end": is_at_end,
         "can_continue": moves.can_continue(view) if is_finished else is_at_end,

@@ -93,6 +93,10 @@ class Topic:
         """The key of the clicked pod, or of a pod of the clicked workload, Service or node."""
         return self._find_pod(self.clicked) if self.clicked else ""
 
+    def find_pod_on(self, node: str) -> str:
+        """Return the key of the pod that matters most on a node, or an empty string."""
+        return self._find_pod(Subject("Node", node))
+
     def list_apps(self, subject: Subject) -> list[str]:
         """Return the app that an object is part of, or the apps that a Service selects."""
         if subject.kind == "Service":
@@ -177,9 +181,14 @@ class Topic:
         if subject.kind == "Pod":
             return subject.key
 
+        # A node has the pods of many apps, and the chapter says which of them matter now.
+        chapter = self.cursor.chapter if subject.kind in ("Node", "component") else None
+        told = {one.target for one in chapter.milestones} if chapter else set()
+
         def rank(pod: Obj) -> tuple[bool, ...]:
-            is_followed = key_of(pod) == self.cursor.pod
-            return not is_followed, namespace_of(pod) == "kube-system", not is_active(pod)
+            is_told, is_followed = ("Pod", key_of(pod)) in told, key_of(pod) == self.cursor.pod
+            is_system = namespace_of(pod) == "kube-system"
+            return not is_told, not is_followed, is_system, not is_active(pod)
 
         pods = self._list_pods(subject)
         return key_of(min(pods, key=rank)) if pods else ""

@@ -17,9 +17,10 @@ from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.desk import lock_of
 from kubelab.views.core.kind import BY_CHAPTER, Size
 from kubelab.views.core.stepping import budgets, cursors, moves, notices, projection, search
+from kubelab.views.core.stepping.detour import Detour, DetourStepper
 from kubelab.views.core.stepping.position import Position
 from kubelab.views.core.stepping.results import Arrival, Stepping, halt
-from kubelab.views.core.stepping.steppers import choose_stepper
+from kubelab.views.core.stepping.steppers import StoryStepper, choose_stepper
 from kubelab.views.core.stepping.tour import Tour
 from kubelab.views.core.stepping.trail import Trail
 from kubelab.views.core.stepping.verdicts import Verdict
@@ -54,6 +55,7 @@ class Player:
         is_fresh: Whether the page has yet to animate the step.
         is_between_steps: Whether Play has only moved the clock.
         has_moved: Whether the user has moved this view yet.
+        detour: The stages that the view shows, while the position stays at the map's chapter.
         narrow: For a tab, returns the options with which it shows the subject.
     """
 
@@ -61,7 +63,8 @@ class Player:
         self.view = view
         self.size = self.button_size = button_size
         self.python_by = python_by
-        self.stepper = choose_stepper(view)
+        self._stepper = choose_stepper(view)
+        self.detour: Detour | None = None
         self.tour = Tour(view)
         self.arrival = Arrival(Cursor(0, 0))
         self.opening: Cursor | None = None
@@ -78,11 +81,15 @@ class Player:
     def copy_for(self, view: View) -> Player:
         """Return a player that stands at the same step, for a copy of the view."""
         twin = copy(self)
-        twin.view, twin.stepper = view, choose_stepper(view)
+        twin.view, twin._stepper = view, choose_stepper(view)
         twin.tour = Tour(view, self.tour.chosen)
         twin.pinned_position, twin.is_fresh = None, False
         twin.forget_steps()
         return twin
+
+    @property
+    def stepper(self) -> StoryStepper:
+        return DetourStepper(self.view, self.detour) if self.detour else self._stepper
 
     @property
     def position(self) -> Position:
@@ -100,7 +107,7 @@ class Player:
     @property
     def can_continue(self) -> bool:
         """Whether the ending that is shown leaves the work of an earlier action unfinished."""
-        chapter = self.shared.chapter if self.has_reached_ending else None
+        chapter = self.shared.chapter if self.has_reached_ending and not self.detour else None
         return bool(chapter and chapter.ending and chapter.ending.unfinished)
 
     @property
@@ -156,6 +163,7 @@ class Player:
             self.catch_up()
             state, chosen = dict(vars(self)), self.tour.chosen
             try:
+                self.end_detour()
                 self.set_size(size)
                 yield
             finally:
@@ -169,6 +177,7 @@ class Player:
         """Prepare for the moves in a block, and then bring the other views along."""
         view = self.view
         with lock_of(view.cluster), search.batch(view.cluster):
+            self.end_detour()
             self.catch_up()
             if self.position.is_outdated:
                 self.forget_steps()
@@ -386,10 +395,24 @@ class Player:
     def forget_steps(self) -> None:
         self.pending, self._trail = None, Trail()
 
+    # Detours.
+
+    def show_detour(self, detour: Detour) -> None:
+        """Show a detour's stage. This does not move the position."""
+        self.detour, self.opening, self.has_moved = detour, None, True
+        self.arrival = Arrival(detour.cursor, self.position.cursor)
+        self.view.alert = ""
+
+    def end_detour(self) -> None:
+        """Show the chapter that was left, as any other tab does."""
+        if self.detour:
+            self.show_subject()
+
     # Following the shared position.
 
     def follow(self) -> None:
         """Show the position, after another view or a cell has moved it."""
+        self.detour = None
         cursor = projection.project_position(self.view, self.position)
         self.arrival, self.tour.chosen = Arrival(cursor, self.position.cursor), None
         self.is_between_steps = False
@@ -416,7 +439,7 @@ class Player:
 
     def follow_action(self) -> None:
         """Turn a tab to the new subject, if an action has been taken or undone."""
-        if self.view.pinned:
+        if self.view.pinned or self.detour:
             return
         if self.narrow and self._action != self.stepper.find_latest_change():
             self.follow_subject()
@@ -437,6 +460,9 @@ class Player:
         is_live = not (position.is_past or view.pinned)
         if position.cursor.event > len(trace) or (is_live and position.is_outdated):
             position.catch_up()
+        if self.detour and view.cluster.history.is_served:
+            # The present of a served cluster moves all the time, which is no reason to leave.
+            self.arrival = self.arrival._replace(shared=position.cursor)
         if cursor.event > len(trace) or view.is_stale:
             self.follow()
         elif is_live and cursor.ns and cursor.event == len(trace) and not self.is_between_steps:
@@ -452,7 +478,9 @@ class Player:
         if self.position.cursor.first_event < begins:
             event = max(self.position.cursor.event, begins)
             self.position.cursor = Cursor(event, 0, shows=STATE)
-        if cursor.first_event < begins:
+        if self.detour and self.detour.stages[0].cursor.first_event < begins:
+            self.end_detour()
+        elif cursor.first_event < begins:
             view.cursor = cursors.at_event(view, cursor.event)
             self.forget_steps()
         if view.desk.since is not None:

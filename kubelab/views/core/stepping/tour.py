@@ -159,7 +159,7 @@ def _can_tour(view: View) -> bool:
     kind, cluster = view.kind, view.cluster
     if kind.list_episodes is None or view.by != BY_CHAPTER or view.is_preview:
         return False
-    if view.is_tab and view.follows_story:
+    if view.player.detour or (view.is_tab and view.follows_story):
         return False
     # A view that can send a request of its own still replays those that the user has sent.
     if kind.has_stages_of_story and not (kind.is_general and kind.is_general(view.options)):

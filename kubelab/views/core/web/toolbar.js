@@ -73,12 +73,14 @@ export function controls(send, toggle, playback) {
     canStartOver = head.can_start_over || Boolean(head.experiment && !head.experiment.options);
     opensAtEnd = Boolean(head.is_at_end) && !hasMoved;
     const isSpent = Boolean(head.is_at_end) && !head.can_continue;
-    main.textContent = main.ariaLabel = opensAtEnd ? "Step through" : "Step";
+    const label = opensAtEnd ? "Step through" : "Step";
+    main.textContent = main.ariaLabel = head.leads_back ? "Back to the map" : label;
     main.title = isSpent && hasMoved ? "This is the last step" : main.textContent;
     // A disabled button would lose the focus, and the view its keys.
     main.toggleAttribute("data-spent", isSpent && hasMoved);
     finish.toggleAttribute("data-spent", isSpent);
     again.toggleAttribute("data-next", isSpent && hasMoved);
+    main.toggleAttribute("data-leads-back", Boolean(head.leads_back));
     player.toggleAttribute("data-opening", opensAtEnd);
     bar.dataset.wide ??= String(opensAtEnd);
   }

@@ -145,11 +145,17 @@ def _on_select(live: LiveView, content: Content) -> None:
     kind, name = str(content.get("kind", "")), str(content.get("name", ""))
     if kind == "outcome":
         live.show_result(live.view.descend(name))
-    elif kind in ("tab", "question") and live.root.describe_tabs():
+    elif kind == "tab" and live.root.describe_tabs():
+        live.root.look_inside(name)
+    elif kind == "question" and live.root.describe_tabs():
         live.root.select(kind, name)
     else:
         live.view.select(kind, name)
         live.view.owner.desk.selection = live.view.desk.selection
+
+
+def _on_look_inside(live: LiveView, content: Content) -> None:
+    live.root.look_inside("api_server", request=int(content["request"]))
 
 
 def _on_point(live: LiveView, content: Content) -> None:
@@ -264,6 +270,7 @@ COMMANDS: dict[str, Callable[[LiveView, Content], object]] = {
     "guess": _on_guess,
     "use": _on_use,
     "select": _on_select,
+    "look_inside": _on_look_inside,
     "do": _on_action,
     "point": _on_point,
     "stroke": _on_stroke,

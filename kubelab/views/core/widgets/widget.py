@@ -32,7 +32,7 @@ from kubelab.views.core.errors import describe_internal_error, is_internal
 from kubelab.views.core.exports import still
 from kubelab.views.core.inspection import causes
 from kubelab.views.core.stepping import outcome
-from kubelab.views.core.widgets import commands, earlier_output, page
+from kubelab.views.core.widgets import commands, earlier_output, on_detour, page
 from kubelab.views.core.widgets.bookmark import (
     GONE,
     Bookmark,
@@ -504,6 +504,9 @@ class LiveView:
 
     def run_command(self, content: commands.Content) -> None:
         """Carry out a command in the view that is displayed."""
+        player = self.view.owner.player
+        if player.detour and on_detour.handle_command(self, player.detour, content):
+            return
         with self.limiting_moves(content):
             commands.handle_command(self, content)
 

@@ -366,10 +366,10 @@ def asks_to_store(request: Request) -> bool:
 
 
 def _note_invocation(you: UserClient, request: Request) -> None:
-    """Record which run of a real tool sends a write, so that the views tell it as one story."""
+    """Record which run of a real tool sends a request, so that the views tell it as one story."""
     is_helm = str(request.headers.get("User-Agent")).startswith(f"{HELM}/")
     invocation = HELM if is_helm else request.headers.get("Kubectl-Session")
-    if invocation and request.method != "GET":
+    if invocation:
         you.note(invocation=invocation)
     if request.headers.get(COMMAND_HEADER) == DRAIN_COMMAND and request.method != "GET":
         # Without an eviction, its writes would be those of `kubectl cordon`.

@@ -10,6 +10,12 @@ RELEASE_RECORD = "/sh.helm.release.v1."
 MAX_HELM_PAUSE_NS = 2 * SECOND
 
 
+def is_same_command(last: Event, event: Event) -> bool:
+    """Check that no run of a real tool begins or ends between two requests, which may be reads."""
+    is_outside = "invocation" in last.detail or "invocation" in event.detail
+    return not is_outside or is_same_invocation(last, event)
+
+
 def is_same_invocation(last: Event, event: Event) -> bool:
     """Check whether two consecutive actions come from the same command."""
     invocation = event.detail.get("invocation")

@@ -23,6 +23,8 @@ from kubelab.sim.records.passages import (
 
 # The index lists an event that continues several requests under this name.
 SEVERAL = "several"
+# The events in which a kubelet or an aggregated API server answers.
+PEER_VERBS = ("kubelet_answered", "aggregated")
 
 
 class Step(NamedTuple):
@@ -126,6 +128,7 @@ class Passage(NamedTuple):
         code: The HTTP status, or 0 if the server has not answered.
         outcome: One of `Outcome` for a successful write, or else "".
         items: The length of a list.
+        peer: The component that has answered a request which the server passed on, if any.
     """
 
     events: tuple[int, ...]
@@ -160,6 +163,7 @@ class Passage(NamedTuple):
     key: str
     revision: int
     items: int | None
+    peer: str = ""
 
     @property
     def is_own(self) -> bool:
@@ -218,12 +222,13 @@ def read_latest_run(cluster: ClusterLike, event: Event) -> Passage | None:
 
 def build_passage(start: Event, events: Iterable[Event]) -> Passage | None:
     """Combine the records that some events, oldest first, have of the request in `start`."""
-    records = [
-        (event.id, record)
+    own = [
+        (event, record)
         for event in events
         for record in event.detail.get(PASSAGES_KEY, ())
         if record["request"] == start.id
     ]
+    records = [(event.id, record) for event, record in own]
     # While a saved cluster opens, the server's own requests have no event of their own.
     if not records or "method" not in start.detail:
         return None
@@ -231,6 +236,9 @@ def build_passage(start: Event, events: Iterable[Event]) -> Passage | None:
     facts = Obj({key: value for _, record in records for key, value in record.items()})
     detail, code, steps = start.detail, facts.get("code", 0), _read_steps(start.id, records)
     last = _read_step(facts["last"], records[-1][0]) if facts["last"] else None
+    answer = own[-1][0]
+    # The server also answers by itself, as when the kubelet cannot be reached.
+    has_peer = code and answer.verb in PEER_VERBS and answer.actor != answer.target
     return Passage(
         events=tuple(dict.fromkeys([start.id, *(event for event, _ in records)])),
         server=start.target,
@@ -264,6 +272,7 @@ def build_passage(start: Event, events: Iterable[Event]) -> Passage | None:
         key=facts.get("key", ""),
         revision=facts.get("revision", 0),
         items=facts.get("items"),
+        peer=answer.actor if has_peer else "",
     )
 
 

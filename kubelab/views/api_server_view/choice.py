@@ -2,20 +2,24 @@
 
 The candidates are the requests since the previous display, back to the last wait, and the pods that
 controllers have created because of them. A refusal comes first, then an object that admission has
-changed in an unusual way, and then the last request that is more than a look.
+changed in an unusual way, and then the last request that is more than a look. No display or wait
+separates the commands of a real client, so only the requests of the latest one count.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from http import HTTPStatus
-from itertools import takewhile
+from itertools import pairwise, takewhile
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.rest import ADMIN, JSON_PATCH
 from kubelab.explain.index import index_of
+from kubelab.explain.records.invocations import RELEASE_RECORD, is_same_command
 from kubelab.explain.records.passages import Passage, list_requests, read_passage
+from kubelab.explain.story import find_story_span
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.passages import SCHEMA, Stage, is_own_request
 from kubelab.views.api_server_view.marks import list_marks
@@ -24,6 +28,8 @@ from kubelab.views.core.desk import get_desk
 MUTATOR_KINDS = ("LimitRange", "MutatingWebhookConfiguration", "MutatingAdmissionPolicyBinding")
 # Only this many of the user's requests are read, and as many of the components'.
 MAX_CANDIDATES = 300
+# The selector by which `kubectl describe`, unlike `kubectl events`, lists an object's Events.
+DESCRIBED_KIND = re.compile(r"(?=.*involvedObject\.uid=).*involvedObject\.kind=(\w+)")
 
 
 class Target(NamedTuple):
@@ -92,7 +98,8 @@ def _choose_for(cluster: ClusterLike, starts: Sequence[Event], target: Target) -
     candidates = [one for one in telling if one.is_own] or telling or passages
     if not candidates:
         return None
-    since = _find_group_start(cluster, candidates[-1].events[0])
+    last = candidates[-1].events[0]
+    since = max(_find_group_start(cluster, last), _find_command_start(cluster, starts, last))
     return _prefer([one for one in candidates if one.events[0] > since], []) or candidates[-1]
 
 
@@ -101,18 +108,21 @@ def _choose_latest(cluster: ClusterLike, starts: Sequence[Event]) -> Passage | N
     if not sent:
         return None
     get_root, shown = cluster.trace.get_root_cause_id, find_display(cluster, sent[-1].id)
+    shown = max(shown, _find_command_start(cluster, sent, sent[-1].id))
     sent = [one for one in sent if one.id > shown]
     # An app that keeps polling must not take the place of what the user has just done.
     own = _read(cluster, [one for one in sent if get_root(one.id) > shown] or sent)
     telling = [one for one in own if not _is_look(one)]
     if not telling:
-        return max(reversed(own), key=_is_main_read, default=None)
+        return _choose_read(own)
+    # Helm ends by writing the record of its release, which says nothing about the chart.
+    telling = [one for one in telling if not _is_release_record(one)] or telling
     last = _skip_migration(telling)
     if last.subresource == "eviction":
         # A drain evicts the system's pods last, but the user's own say more.
         evictions = (one for one in reversed(telling) if one.subresource == "eviction")
         last = next((one for one in evictions if one.namespace != "kube-system"), last)
-    since = _find_group_start(cluster, last.events[0])
+    since = max(shown, _find_group_start(cluster, last.events[0]))
     group = [one for one in telling if one.events[0] > since]
     roots = {get_root(one.events[0]) for one in group}
     pods = [one for one in starts if one.id > since and _creates_pod(one)]
@@ -122,6 +132,20 @@ def _choose_latest(cluster: ClusterLike, starts: Sequence[Event]) -> Passage | N
         # After a mere scale or eviction, it is no news that admission changes the app's pods.
         caused = [one for one in caused if one.refusal]
     return _prefer(group, [one for one in caused if not one.is_own]) or last
+
+
+def _choose_read(passages: Sequence[Passage]) -> Passage | None:
+    """Return the last read, apart from discovery and what `kubectl describe` looks up."""
+    reads = [one for one in passages if one.kind] or list(passages)
+    for at in reversed(range(len(reads))):
+        if described := DESCRIBED_KIND.match(reads[at].selector):
+            # A node's Lease follows its Events, and so does a list such as a workload's pods.
+            later = [one for one in reads[at + 1 :] if one.kind != "Lease"]
+            if later and later[0].selector and later[0].kind != described[1]:
+                del later[0]
+            reads = later or [one for one in reads[:at] if one.kind == described[1]] or reads
+            break
+    return reads[-1] if reads else None
 
 
 def _skip_migration(passages: Sequence[Passage]) -> Passage:
@@ -151,7 +175,19 @@ def find_display(cluster: ClusterLike, request: int) -> int:
 def _find_group_start(cluster: ClusterLike, request: int) -> int:
     """The trace does not say which requests one command has sent, so go back to the last wait."""
     waits = [one[-1] for one in cluster.history.user_waits if one and one[-1] < request]
-    return max([find_display(cluster, request), *waits])
+    # A served cluster runs without any wait, and only kubectl and Helm identify their commands.
+    story = find_story_span(cluster, request)[0] - 1 if cluster.history.is_served else 0
+    return max([find_display(cluster, request), story, *waits])
+
+
+def _find_command_start(cluster: ClusterLike, starts: Sequence[Event], request: int) -> int:
+    """Return the last event before a real tool's command began or ended, up to a request."""
+    own = (one for one in reversed(starts) if one.actor == "you" and one.id <= request)
+    asks = (cluster.trace[one.cause - 1] for one in own if (one.cause or 0) > cluster.trace.begins)
+    for later, earlier in pairwise(asks):
+        if not is_same_command(earlier, later):
+            return later.id - 1
+    return 0
 
 
 def _prefer(own: Sequence[Passage], caused: Sequence[Passage]) -> Passage | None:
@@ -173,12 +209,14 @@ def _is_refused(passage: Passage) -> bool:
 
 def _is_look(passage: Passage) -> bool:
     is_admin = passage.access is not None and passage.access.user == ADMIN
-    return passage.method == "GET" and is_admin and not _is_refused(passage)
+    # Logs and exec go on to a kubelet, although their method can be GET.
+    stages = [one.stage for one in (*passage.steps, passage.waiting) if one]
+    is_relayed = bool(passage.subresource) and Stage.PROXY in stages
+    return passage.method == "GET" and is_admin and not (is_relayed or _is_refused(passage))
 
 
-def _is_main_read(passage: Passage) -> bool:
-    """Rule out discovery, and what `kubectl describe` looks up about its object."""
-    return passage.kind not in ("", "Event", "Lease") and not passage.selector
+def _is_release_record(passage: Passage) -> bool:
+    return f"/{passage.name}".startswith(RELEASE_RECORD) and not _is_refused(passage)
 
 
 def _is_altered(passage: Passage) -> bool:

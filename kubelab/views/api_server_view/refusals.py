@@ -15,7 +15,7 @@ from kubelab.sim.records.passages import ESCALATION, FIELD_MANAGER, IMPERSONATIO
 from kubelab.views.api_server_view.access import CREDENTIALS, tell_authorization
 from kubelab.views.api_server_view.manifest import show_body, show_object
 from kubelab.views.api_server_view.model import Panel, Scene, make_entry, make_panel
-from kubelab.views.api_server_view.stages import describe_purpose, is_deletion
+from kubelab.views.api_server_view.stages import describe_purpose, is_deletion, name_peer
 from kubelab.views.core.inspection.request_names import (
     capitalize,
     format_tag,
@@ -99,7 +99,8 @@ def _tell(passage: Passage, refusal: Refusal) -> Scene:
         )
     title = f"The API server cannot {describe_purpose(passage)}"
     why = "It cannot accept the request as it is written, so admission never sees it."
-    why = why if refusal.stage == Stage.DECODING else ""
+    if refusal.stage != Stage.DECODING:
+        why = f"The error comes from {name_peer(passage)}." if passage.peer else ""
     return _fail(title, why, _show_error(passage, refusal), "failed")
 
 

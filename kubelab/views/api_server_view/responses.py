@@ -37,6 +37,8 @@ from kubelab.views.api_server_view.stages import (
     explain_delay,
     explain_overruling,
     is_deletion,
+    name_peer,
+    show_proxy,
     show_read,
 )
 from kubelab.views.core.inspection.request_names import capitalize, name_actor, name_subject
@@ -97,7 +99,14 @@ def _tell_answer(passage: Passage, decision: Access) -> Scene:
             Caption(f"The API server opens a watch on {name_subject(passage)}", why),
             show_read(passage),
         )
-    if passage.verb == "deletecollection":
+    if passage.peer:
+        peer = capitalize(name_peer(passage))
+        if decision.user == ADMIN:
+            title = f"{peer} answers the request to {describe_purpose(passage)}"
+            why = "The API server checks the request, and then only relays the answer."
+            return Scene(Caption(title, why), show_proxy(passage))
+        why = f"{why} {peer} answers it."
+    elif passage.verb == "deletecollection":
         why = "It deletes each object separately, and those stages are not shown here."
     elif passage.kind in REVIEWS or passage.subresource == "token":
         why = "It computes the answer itself, and stores nothing."

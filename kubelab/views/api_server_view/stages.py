@@ -56,6 +56,8 @@ SUBRESOURCE_ACTIONS = {
     "eviction": "evict",
     "log": "read the logs of",
     "exec": "run a command in",
+    "attach": "attach to",
+    "portforward": "forward a port to",
     "token": "issue a token for",
 }
 
@@ -272,9 +274,24 @@ def explain_delay(passage: Passage) -> str:
 
 
 def tell_proxy(passage: Passage, steps: Sequence[Step]) -> Scene:
-    why = "The answer is not in etcd, so another component has to give it."
-    panel = make_panel("Passed on", make_entry("request", describe_purpose(passage)))
-    return Scene(Caption("The API server passes the request on", why), panel, "instead of etcd")
+    why = "The answer is not in etcd, so the API server cannot give it."
+    if passage.kind == "Pod" and passage.peer.startswith("kubelet/"):
+        why = "etcd only says which node the pod is on. Its containers and their logs are there."
+    title = f"The API server passes the request on to {name_peer(passage)}"
+    return Scene(Caption(title, why), show_proxy(passage), "instead of etcd")
+
+
+def name_peer(passage: Passage) -> str:
+    """Name the component that has answered a request which the API server passed on."""
+    role, _, node = passage.peer.partition("/")
+    if role == "kubelet":
+        return f"the kubelet on {node}"
+    return f"the aggregated API server {role}" if role and not node else "another component"
+
+
+def show_proxy(passage: Passage) -> Panel:
+    values = {"request": describe_purpose(passage), "answered by": name_peer(passage)}
+    return make_panel("Passed on", *(make_entry(*one) for one in values.items()))
 
 
 def tell_watches(cluster: ClusterLike, passage: Passage) -> Scene | None:

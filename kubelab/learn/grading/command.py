@@ -58,7 +58,8 @@ def build_parser() -> argparse.ArgumentParser:
         "folder",
         metavar="FOLDER",
         type=Path,
-        help="a zip file from Canvas or Moodle, or a folder with an entry for each student",
+        help="a zip file from Canvas, Moodle, Blackboard or Brightspace, or a folder with an "
+        "entry for each student",
     )
     parser.add_argument(
         "-o",

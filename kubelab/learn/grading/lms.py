@@ -1,12 +1,14 @@
-"""The file names in the zip files that Canvas and Moodle export and import.
+"""The file names in the zip files that learning management systems export and import.
 
 Upstream: Canvas's `lib/content_zipper.rb` and `infer_comment_context_from_filename`, and Moodle's
 `mod/assign/classes/downloader.php` and `mod/assign/feedback/file/importziplib.php`.
+The names of Blackboard and Brightspace follow public descriptions of their downloads.
 """
 
 from __future__ import annotations
 
 import re
+from collections.abc import Callable, Iterable
 from typing import NamedTuple
 
 # `lovelaceada_LATE_1001_70001_work.ipynb` or `lovelaceada_1001_link.html`. With anonymous grading,
@@ -20,6 +22,10 @@ CANVAS = re.compile(
 MOODLE = re.compile(
     r"(?P<prefix>(?P<name>.+?)(?:_(?P<id>\d+))?_assignsubmission_[a-z0-9]+)(?:_(?P<file>.*))?"
 )
+# `Week 6_ada_attempt_2026-10-01-10-00-00_work.zip`, beside a receipt that ends in `.txt`.
+BLACKBOARD = re.compile(r"[^_]+_(?P<name>.+?)_attempt_\d{4}(?:-\d\d){5}(?:_(?P<file>.+)|\.txt)")
+# `50101-88123 - Ada Lovelace - Oct 1, 2026 1000 AM` is a folder, or the start of a file name.
+BRIGHTSPACE = re.compile(r"(?P<id>\d+-\d+) - (?P<name>.+?) - .*?\d{4}.*?(?: - (?P<file>.+))?")
 
 
 class ExportedName(NamedTuple):
@@ -32,12 +38,23 @@ class ExportedName(NamedTuple):
     is_late: bool = False
 
 
-def parse_name(name: str, is_folder: bool) -> ExportedName | None:
-    """Parse a name at the top of an export. Return None if neither system would produce it."""
+def parse_name(
+    name: str, is_folder: bool, is_listed: Callable[[str], bool] = lambda _: False
+) -> ExportedName | None:
+    """Parse a name at the top of an export. Return None if no system would produce it."""
     if match := MOODLE.fullmatch(name):
         # All versions of Moodle accept the final underscore, and those before 4.1 require it.
         feedback = f"{match['prefix']}_/feedback.txt"
         return ExportedName(match["name"], match["id"] or "", match["file"] or "", feedback)
+    if not is_folder and (match := BLACKBOARD.fullmatch(name)):
+        # Both the title and the username can contain underscores. Unless the roster settles it,
+        # the longest reading applies, which never takes two students for one.
+        words = match["name"].split("_")
+        readings = ["_".join(words[start:]) for start in range(len(words))]
+        student = next(filter(is_listed, readings), readings[0])
+        return ExportedName(student, "", match["file"] or "", "")
+    if match := BRIGHTSPACE.fullmatch(name):
+        return ExportedName(match["name"], match["id"], match["file"] or "", "")
     if not is_folder and (match := CANVAS.fullmatch(name)):
         # Canvas accepts feedback only in reply to an uploaded file.
         student, file = match["name"] or match["anonymous"], match["file"] or match["page"]
@@ -45,6 +62,12 @@ def parse_name(name: str, is_folder: bool) -> ExportedName | None:
         is_late = bool(match["late"] or match["late_anonymous"])
         return ExportedName(student, identifier, file, name if match["file"] else "", is_late)
     return None
+
+
+def is_index(name: str, names: Iterable[str]) -> bool:
+    """Recognize the list of submissions that Brightspace adds to its export."""
+    tops = (one.partition("/")[0] for one in names)
+    return name == "index.html" and any(map(BRIGHTSPACE.fullmatch, tops))
 
 
 def clean_group_name(name: str) -> str:

@@ -171,9 +171,11 @@ def group_files(files: Files, scratch: Path, is_listed: Callable[[str], bool]) -
     for name, path in files.items():
         if name == course_files.RECORD_NAME or _is_left_by_notebook(name, files, in_tasks):
             continue
+        if lms.is_index(name, files):
+            continue
         top, slash, rest = unicodedata.normalize("NFC", name).partition("/")
         owner = top if slash else PurePosixPath(top.removesuffix(".gz")).stem
-        exported = None if is_listed(owner) else lms.parse_name(top, bool(slash))
+        exported = None if is_listed(owner) else lms.parse_name(top, bool(slash), is_listed)
         owner, lms_id, file, feedback, is_late = exported or (owner, "", top, "", False)
         submission = submissions.setdefault((fold_name(owner), lms_id), Submission(owner, lms_id))
         submission.is_late |= is_late

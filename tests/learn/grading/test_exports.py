@@ -422,3 +422,32 @@ def test_a_late_moodle_hand_in_is_reported_without_a_penalty():
     rows = read_grades(Path("grades"))
     assert "2 hours late" in rows["Ann"]["comments"] and rows["Ann"]["points"] == "1"
     assert not rows["Bo"]["comments"]
+
+
+DAY = "attempt_2026-10-01-10-00-00"
+OTHER_EXPORTS = {
+    "Blackboard": {
+        f"Week_6_a_lee_{DAY}.txt": "Name: Ann Lee (a_lee)\nAssignment: Week_6\n",
+        f"Week_6_a_lee_{DAY}_work.zip": make_zip({"a.yaml": make_config_map(17)}),
+        f"Week_6_lee_{DAY}.txt": "Name: Sam Lee (lee)\nAssignment: Week_6\n",
+        f"Week_6_lee_{DAY}_my_file.yaml": make_config_map(17),
+    },
+    "Brightspace": {
+        "index.html": "<html></html>",
+        "50101-88123 - Ann Lee - Oct 1, 2026 1000 AM/a.yaml": WRONG,
+        "50101-88123 - Ann Lee - Oct 2, 2026 900 AM/a.yaml": make_config_map(17),
+        "50102-88123 - Sam Lee - 1 October 2026 1000 AM - my - file.yaml": make_config_map(17),
+    },
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("system", OTHER_EXPORTS)
+def test_the_downloads_of_other_systems_match_the_roster(system):
+    roster = {"class.csv": "name,username,seed\nAnn Lee,a_lee,17\nSam Lee,lee,42\n"}
+    assert run(OTHER_EXPORTS[system], roster, "--roster", "class.csv") == 0
+    rows = read_grades(Path("grades"))
+    assert {name: (row["points"], row["review"]) for name, row in rows.items()} == {
+        "Ann Lee": ("1", ""),
+        "Sam Lee": ("0", ""),
+    }

@@ -17,9 +17,9 @@ from kubelab.learn.packs.items import QUESTION, Check, Pack
 from kubelab.learn.packs.loading.source import PackError
 from kubelab.learn.packs.playing import checks, folders, helm
 from kubelab.learn.packs.playing.runner import CommandFailedError, Runner
-from kubelab.learn.packs.playing.stage import SetupError, Stage
+from kubelab.learn.packs.playing.stage import SetupError, Stage, run_options
 from kubelab.learn.packs.results.rendering import escape_controls
-from kubelab.learn.packs.results.verdicts import fork_cluster, truncate_value
+from kubelab.learn.packs.results.verdicts import CheckFailedError, fork_cluster, truncate_value
 from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.tasks.session import TaskSession
 from kubelab.sim.running.history import EventLimitReached
@@ -96,7 +96,8 @@ def _run_seed(report: SelfTestResult, pack: Pack, name: str, seed: int, is_verbo
         report.check = max(report.check, time.perf_counter() - began)
         if len(true) != 1:
             problem = f"options {' and '.join(true)} are true" if true else "no option is true"
-            report.problems.append(f"seed {seed}: {problem}; exactly one must be true")
+            summary = f"seed {seed}: {problem}; exactly one must be true"
+            report.problems.append("\n  ".join([summary, *_describe_options(stage)]))
         return
     began = time.perf_counter()
     untouched = stage.run_checks()
@@ -115,6 +116,25 @@ def _run_seed(report: SelfTestResult, pack: Pack, name: str, seed: int, is_verbo
             report.problems.append(f"seed {seed}: a cheat passes every check:\n  {shown}")
         elif is_verbose:
             report.remarks.append(f"seed {seed}: a cheat is caught by: {caught.that}")
+
+
+def _describe_options(stage: Stage) -> Iterator[str]:
+    """Yield what the check of each false option saw, and then the question's evidence."""
+    runner = stage.fork()
+    runner.run(stage.item.broken)
+    for letter, failure in run_options(runner, stage.before).items():
+        if failure is not None:
+            yield f"{letter}) {_describe_failure(stage.item.lettered[letter].when, failure)}"
+    for evidence in runner.evidence:
+        yield f"$ {evidence.command}"
+        yield from evidence.output.splitlines()
+
+
+def _describe_failure(check: Check, failure: CheckFailedError) -> str:
+    # Only the author is shown a pattern.
+    wants = (f"{name}: {value}" for name, value in check.look.wants.items())
+    wanted = failure.wanted or ", ".join(wants)
+    return f"looked at {failure.looked_at} · saw {failure.saw} · wanted {wanted}"
 
 
 def _fork_for_script(stage: Stage) -> Runner:
@@ -229,13 +249,9 @@ def _run_solution(report: SelfTestResult, stage: Stage) -> None:
         return
     for result in stage.run_checks(runner):
         if result.failed is not None:
-            why = result.failed
-            # Only the author is shown a pattern.
-            wants = (f"{name}: {value}" for name, value in result.check.look.wants.items())
-            wanted = why.wanted or ", ".join(wants)
             report.problems.append(
                 f"seed {seed}: the solution fails “{result.check.that}”\n"
-                f"  looked at {why.looked_at} · saw {why.saw} · wanted {wanted}\n"
+                f"  {_describe_failure(result.check, result.failed)}\n"
                 "  to investigate, run: kubelab practice "
                 f"{shlex.quote(packs.get_item_argument(item))} --seed "
                 f"{seed} "

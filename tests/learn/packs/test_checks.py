@@ -239,3 +239,52 @@ def test_a_check_without_a_report_says_what_its_output_means(tmp_path, fields, s
     finding = run_check(tmp_path, f"that: t\n  {fields}\n  says: x", "settle").finding
     assert (finding.observation, finding.fork) == (saw, None)
     assert finding.command.startswith("kubectl get ")
+
+
+@pytest.mark.parametrize(
+    "flag", ["-n red", "-nred", "-n=red", "--namespace red", "--namespace=red"]
+)
+@pytest.mark.parametrize(
+    "form", ["{flag} {what} {rest}", "{what} {flag} {rest}", "{what} {rest} {flag}"]
+)
+@pytest.mark.parametrize(
+    ("kind", "rest"), [("wait", "condition=Available"), ("same", "{.spec.replicas}"), ("same", "")]
+)
+def test_a_namespace_flag_means_the_same_as_a_namespace_in_the_name(
+    tmp_path, flag, form, kind, rest
+):
+    def parse(text):
+        return load_task(tmp_path, f"{{that: t, {kind}: '{text.strip()}'}}").checks[0].look
+
+    text = form.format(flag=flag, what="deployment/api", rest=rest)
+    assert parse(text) == parse(f"deployment/red/api {rest}")
+
+
+@pytest.mark.parametrize(
+    ("check", "problem"),
+    [
+        ("same: deployment/red/api -n blue", "two namespaces, red and blue"),
+        ("same: deployment/api -A", "`same` must name an object"),
+        ("same: deployment/api -n", "`same` must name an object"),
+        ("wait: deployment/api -n red", "an object and a condition"),
+        (
+            "kubectl: get pod a -o jsonpath={.status.phase}",
+            "quotes around a text that contains `{`",
+        ),
+    ],
+)
+def test_a_check_that_cannot_be_read_says_why(tmp_path, check, problem):
+    with pytest.raises(PackError) as error:
+        load_task(tmp_path, f"{{that: t, {check}}}")
+    assert problem in str(error.value)
+
+
+@pytest.mark.slow
+def test_checks_with_a_namespace_flag_see_their_objects(tmp_path):
+    scale = "kubectl scale deployment coredns -n kube-system --replicas=0"
+    for check in (
+        "same: deployment/coredns -n kube-system",
+        "wait: 'deployment/coredns -n kube-system jsonpath={.spec.replicas}=2'",
+    ):
+        assert run_check(tmp_path, f"{{that: t, {check}}}", "settle") is None
+        assert "NotFound" not in run_check(tmp_path, f"{{that: t, {check}}}", scale).saw

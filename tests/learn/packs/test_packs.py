@@ -141,7 +141,12 @@ SLIPS = [
         "gives: 200",
         "options a and b are true; exactly one must",
     ),
-    ("kcna/lost-label", "count: 4", "count: 5", "no option is true; exactly one must"),
+    (
+        "kcna/lost-label",
+        "count: 4",
+        "count: 5",
+        "no option is true; exactly one must be true\n  a) looked at",
+    ),
 ]
 
 

@@ -51,6 +51,12 @@ WITHIN_SECONDS = 60
 MAX_ACCESS_WORDS = 20
 # One kind of object. Other flags of `kubectl get` would change the output that is read.
 _REPORT_TARGET = r"\w[\w./-]*(?: \w[\w.:-]*)?(?: -[ln] [\w./=!,-]+)*"
+# The namespace of `wait` and `same` can stand before or after the object, or at the end.
+_NAMESPACE_FLAG = r"(?:-n[= ]?|--namespace[= ]) *(?P<namespace>[a-z0-9][a-z0-9-]*)"
+_NAMESPACE_PLACES = (
+    rf"(?P<before>(?:\S+ +)?){_NAMESPACE_FLAG}(?P<after> .*|)",
+    rf"(?P<before>.* ){_NAMESPACE_FLAG}(?P<after>)",
+)
 
 
 def parse_check(fields: Fields) -> CheckSpec:
@@ -104,8 +110,24 @@ def parse_each(fields: Fields) -> str:
     return parse_command(fields, fields.get_string("each"))
 
 
+def _fold_namespace(fields: Fields, name: str, text: str) -> str:
+    """Turn `deployment/web -n shop …` into `deployment/shop/web …`."""
+    matches = (re.fullmatch(place, text.strip()) for place in _NAMESPACE_PLACES)
+    flag = next(filter(None, matches), None)
+    if flag is None:
+        return text
+    rest = (flag["before"] + flag["after"].lstrip()).strip()
+    what, _, expression = rest.partition(" ")
+    kind, *parts = what.split("/")
+    if parts[:-1] not in ([], [flag["namespace"]]):
+        message = f"`{name}` names two namespaces, {parts[0]} and {flag['namespace']}; remove one"
+        raise fields.build_error(name, message)
+    # Without a name, the caller says which form it expects.
+    return f"{kind}/{flag['namespace']}/{parts[-1]} {expression}".strip() if parts else rest
+
+
 def _parse_wait(fields: Fields) -> CheckSpec:
-    text = fields.get_string("wait")
+    text = _fold_namespace(fields, "wait", fields.get_string("wait"))
     if len(text.split()) < 2 or "/" not in text.split()[0]:
         raise fields.build_error(
             "wait",
@@ -236,12 +258,13 @@ def _parse_curl(fields: Fields) -> CheckSpec:
 def _parse_same(fields: Fields) -> CheckSpec:
     rows = []
     for text in fields.get_strings("same"):
-        what, _, path = text.partition(" ")
-        if not 2 <= len(what.split("/")) <= 3:
+        what, _, path = _fold_namespace(fields, "same", text).partition(" ")
+        # JSONPath would take another flag for constant text, which is always the same.
+        if not 2 <= len(what.split("/")) <= 3 or path.strip().startswith("-"):
             raise fields.build_error(
                 "same",
-                "`same` must name an object and, optionally, a JSONPath, "
-                "such as `service/web {.spec.clusterIP}`",
+                "`same` must name an object and, optionally, a namespace and a JSONPath, "
+                "such as `service/web -n shop {.spec.clusterIP}`",
             )
         try:
             jsonpath.compile_template(path.strip() or "{}", allow_missing=True)

@@ -117,6 +117,10 @@ def _build_syntax_error(error: MarkedYAMLError, text: str, name: str) -> PackErr
         if ": " in line_text.partition(": ")[2]:
             message = "invalid YAML: quote a string that contains `: `, or use a `|` block"
             return PackError(name, line + 1, message)
+    culprit = lines[line][mark.column :][:1] if mark and line < len(lines) else ""
+    if culprit in ("{", "[") and "flow" in str(error.context):
+        message = f"inside `{{…}}` or `[…]`, put quotes around a text that contains `{culprit}`"
+        return PackError(name, line + 1, f"invalid YAML: {message}")
     if "\t" in (lines[line][:1] if line < len(lines) else ""):
         return PackError(name, line + 1, "invalid YAML: indent with spaces, not tabs")
     # The parser takes such a space for a part of a key, and may only fail on a later line.

@@ -30,6 +30,7 @@ from kubelab.learn.packs.loading.scripts import parse_duration
 from kubelab.learn.packs.playing import causes, checks, file_advice, helm, leftovers
 from kubelab.learn.packs.playing.checks import CheckResult, InitialState
 from kubelab.learn.packs.playing.runner import CommandFailedError, Runner
+from kubelab.learn.packs.results.verdicts import CheckFailedError
 from kubelab.sim.host import storage
 from kubelab.sim.running.history import EventLimitReached
 
@@ -293,9 +294,14 @@ def find_true_options(runner: Runner, before: InitialState) -> str:
 
 def check_options(runner: Runner, before: InitialState) -> str:
     """Collect the evidence in `runner.evidence`, and return the letters of the true options."""
+    failures = run_options(runner, before)
+    return "".join(letter for letter, failure in failures.items() if failure is None)
+
+
+def run_options(runner: Runner, before: InitialState) -> dict[str, CheckFailedError | None]:
+    """Collect the evidence, and return each option's failure, or None if the option is true."""
     runner.evidence = collect_evidence(runner)
-    return "".join(
-        letter
+    return {
+        letter: checks.run_check(runner.cluster, option.when, runner, before)
         for letter, option in runner.item.lettered.items()
-        if checks.run_check(runner.cluster, option.when, runner, before) is None
-    )
+    }

@@ -17,5 +17,5 @@ def pytest_configure(config: pytest.Config) -> None:
     config.add_cleanup(stack.close)
     folder = stack.enter_context(TemporaryDirectory(prefix="kubelab-nbval-"))
     patch = stack.enter_context(pytest.MonkeyPatch.context())
-    patch.setenv("KUBELAB_STILL", "1")
+    patch.setenv("KUBELAB_STILL", "notebook")
     patch.setenv("KUBELAB_PROGRESS", str(Path(folder) / "progress.json"))

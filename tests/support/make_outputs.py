@@ -17,6 +17,7 @@ from typing import Any
 
 from kubelab.learn.decks.records import MIME_TYPE
 from kubelab.learn.packs.course import LECTURE, MAIN_LESSONS, NOTEBOOK_FILES
+from kubelab.views.core.exports import still
 from tests.project.notebook_run.pictures import collect_pictures, link_pictures
 from tests.support.tidy import ROOT
 
@@ -147,7 +148,7 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("names", nargs="*", help="lesson IDs or paths below notebooks/")
     parser.add_argument("--show", action="store_true", help="print every output, stored or not")
     options = parser.parse_args(arguments)
-    os.environ["KUBELAB_STILL"] = "1"
+    os.environ["KUBELAB_STILL"] = still.FOR_NOTEBOOK
     if not options.names:
         from generators import readme_animation
 

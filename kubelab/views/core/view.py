@@ -983,8 +983,10 @@ class View(Nesting, PublicApi):
     def _repr_mimebundle_(self, **kwargs: Any) -> dict[str, str]:
         self.prepare_display()
         self.note_display()
-        if os.environ.get("KUBELAB_STILL"):
-            return still.render_bundle(self.follow_terminal().innermost.state())
+        if mode := os.environ.get("KUBELAB_STILL"):
+            # A published page has no cell to run, unlike the course's notebooks with their outputs.
+            note = still.STILL_NOTE if mode == still.FOR_NOTEBOOK else ""
+            return still.render_bundle(self.follow_terminal().innermost.state(), note)
         from kubelab.views.core.widgets import widget as live
 
         return live.show(self)

@@ -14,6 +14,8 @@ from kubelab.views.core.drawing.palette import LIGHT
 from kubelab.views.core.drawing.picture import FONT
 
 STILL_NOTE = "This is a still picture. Run the cell to get Step and the other controls."
+# The value of KUBELAB_STILL with which the outputs of the course's notebooks are stored.
+FOR_NOTEBOOK = "notebook"
 
 
 def render_bundle(state: dict[str, Any], note: str = STILL_NOTE) -> dict[str, str]:

@@ -117,3 +117,10 @@ def test_a_still_of_the_map_has_no_power_switch_but_says_which_node_is_off() -> 
     switches = [piece for piece in picture.pieces if piece.kind == "switch"]
     assert len(switches) == 2 and not any(piece.body in picture.svg() for piece in switches)
     assert "off, API" in picture.svg()
+
+
+@pytest.mark.parametrize("mode", ["1", still.FOR_NOTEBOOK])
+def test_only_a_picture_that_is_stored_for_a_notebook_asks_to_run_its_cell(monkeypatch, mode):
+    monkeypatch.setenv("KUBELAB_STILL", mode)
+    html = views.etcd(story())._repr_mimebundle_()["text/html"]
+    assert ("Run the cell" in html) == (mode == still.FOR_NOTEBOOK)

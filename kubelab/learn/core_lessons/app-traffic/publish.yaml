@@ -73,6 +73,17 @@ checks:
   hint: >-
     An empty `namespaceSelector` matches every namespace. The item for `shop` needs only its `podSelector`, and the controller's item needs a
     `namespaceSelector` for `kubernetes.io/metadata.name: ingress-nginx`.
+- that: nor can a pod in default that has the controller's label
+  after: |
+    kubectl run impostor --image=nginx:1.27 --labels=app=ingress-nginx
+    settle
+  curl: http://api/
+  from: impostor
+  gives: timeout
+  report: networkpolicy
+  hint: >-
+    Each dash under `from` allows another group, and a `podSelector` alone finds pods in the policy's own namespace. Remove the dash between the
+    controller's `namespaceSelector` and its `podSelector`, so that both must match.
 - that: the files in site/ build all this on a new cluster
   rebuild: site
   hint: >-
@@ -85,3 +96,7 @@ hints:
 solution_files:
   ingress.yaml: solutions/ingress.yaml
   policy.yaml: solutions/policy.yaml
+cheats:
+# The controller's namespace and its label are two items, so either one is enough.
+- |
+  kubectl patch networkpolicy api --type=json -p '[{"op": "add", "path": "/spec/ingress/0/from/-", "value": {"podSelector": {"matchLabels": {"app": "ingress-nginx"}}}}]'

@@ -2,7 +2,7 @@ kind: Task
 title: Give a team what it needs, and nothing more
 minutes: 12
 text: |
-  The namespace `sales` already exists. The user `ben` deploys apps there, but must not change its roles or quota, or see other namespaces.
+  The namespace `sales` already exists. The user `ben` manages Deployments and Services there, but must not change its roles or quota, or see other namespaces.
   The Deployment `dashboard` needs a ServiceAccount of its own, also named `dashboard`, that may only read the pods in `sales`.
   Allow at most 5 pods, and no privileged ones.
 start:

@@ -14,6 +14,7 @@ app-traffic/publish:
     - "sed 's/name: api/name: proxy/; s/app: shop/app: ingress-nginx/' site/policy.yaml > site/proxy.yaml"
     - "echo '      namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ingress-nginx}}' >> site/proxy.yaml"
     - *apply
+    both of the controller's selectors in one item: [*path, *proxy, "echo '      podSelector: {matchLabels: {app: ingress-nginx}}' >> site/policy.yaml", *apply]
   wrong:
     forget the policy: [*path, *apply]
     forget the path: [*proxy, *apply]
@@ -27,6 +28,7 @@ app-traffic/publish:
     the real controller's label: [*path, *proxy, "echo '      podSelector: {matchLabels: {app.kubernetes.io/name: ingress-nginx}}' >> site/policy.yaml", *apply]
     a label that the namespace lacks: [*path, *proxy, "sed -i 's|kubernetes.io/metadata.||' site/policy.yaml", *apply]
     only a podSelector: [*path, "echo '    - podSelector: {matchLabels: {app: ingress-nginx}}' >> site/policy.yaml", *apply]
+    the controller's selectors in two items: [*path, *proxy, "echo '    - podSelector: {matchLabels: {app: ingress-nginx}}' >> site/policy.yaml", *apply]
     a misspelled Service: [*path, *proxy, "sed -i s/api,/apis,/ site/ingress.yaml", *apply]
     an Ingress without a class: [*proxy, "kubectl create ingress api --rule='shop.example.com/v1*=api:80'", *apply]
     a policy for other pods: [*path, *proxy, "sed -i 's/app: api/app: apis/' site/policy.yaml", *apply]
@@ -44,6 +46,7 @@ app-traffic/publish:
     the real controller's label: the client has the label app=ingress-nginx
     a label that the namespace lacks: has the label kubernetes.io/metadata.name=ingress-nginx
     only a podSelector: no namespaceSelector
+    the controller's selectors in two items: that has the controller's label
     a misspelled Service: apis, which does not exist
     an Ingress without a class: no ingressClassName
     a policy for other pods: No NetworkPolicy selects

@@ -271,7 +271,8 @@ class DetectionTrial(ClusterTrial):
             if self.seconds > due + MAX_EVICTION_DELAY and not self.was_partitioned:
                 raise Violation(
                     f"Your controller did not evict pod {pod} until {self.seconds - since:.0f} s "
-                    f"after {node} was tainted, but it tolerates that for only {seconds} s.",
+                    f"after {node} was tainted, but it tolerates that for only {seconds} s. An "
+                    f"eviction may be at most {MAX_EVICTION_DELAY:.0f} s late.",
                     hint=hints.TOLERATION if seconds else hints.AT_ONCE,
                 )
             return

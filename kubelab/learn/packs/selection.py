@@ -1,4 +1,4 @@
-"""Choose the items for a session by the exam's domain weights, unsolved items first."""
+"""Choose the items for a session by the exam's domain weights."""
 
 from __future__ import annotations
 
@@ -13,13 +13,20 @@ HANDS_ON_EXAMS = ("cka", "ckad")
 
 
 def select_items(
-    pack: Pack, seed: int, minutes: int = 0, domain: str = "", *, exam: bool = False
+    pack: Pack,
+    seed: int,
+    minutes: int = 0,
+    domain: str = "",
+    *,
+    exam: bool = False,
+    prefers_unsolved: bool = False,
 ) -> list[tuple[Pack, str]]:
     """Return a pack's items in the order to attempt them, limited to `minutes` if given.
 
     A pack that defines its own order is a lesson and keeps that order. Otherwise, items that need
-    Helm are left out where it cannot run. Raises NotFoundError if no
-    item has the given domain.
+    Helm are left out where it cannot run. Unsolved items come first in plain practice. With
+    `minutes` or `exam`, they do so only with `prefers_unsolved`, because an interrupted exam must
+    come back with the same tasks. Raises NotFoundError if no item has the given domain.
     """
     if pack.order and not minutes and not domain:
         return [(pack, name) for name in pack.order]
@@ -40,7 +47,8 @@ def select_items(
                 f"{pack.name} has no domain {domain!r}; its domains are: {known}"
             )
         areas = {wanted: areas[wanted]}
-    progress = get_progress_store().entries
+    is_fixed = (minutes or exam) and not prefers_unsolved
+    progress = {} if is_fixed else get_progress_store().entries
     for items in areas.values():
         order = {item.id: chance.random() for item in items}
         items.sort(

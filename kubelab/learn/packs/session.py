@@ -25,6 +25,10 @@ from kubelab.learn.packs.results.rendering import Note, Renderable, escape_contr
 
 # Naming the root cause of an incident earns this share of its points.
 ROOT_CAUSE_SHARE = 0.2
+ASK_FOR_CAUSE = (
+    f"For {ROOT_CAUSE_SHARE:.0%} of the points, also name the object or component that was the "
+    "root cause, as in: cause deployment/NAME"
+)
 # The script commands, other than kubectl, that are available in the learner's shell.
 ACTS = ("skip", "settle", "ssh", "write_file", *scripts.REPAIR_VERBS)
 COMMANDS = (
@@ -157,6 +161,9 @@ class PracticeSession:
         self.began = clock() if clock is not None else None
         self.at = 0
         self.over = False
+        # What follows the final score, such as how to get other tasks.
+        self.closing_note = ""
+        self._has_announced_deadline = False
         # This is false during a replay, whose answers were counted when they were first given.
         self.saves_progress = True
         # The tasks that the learner has opened, by position, so that they can return to them.
@@ -230,6 +237,9 @@ class PracticeSession:
         if item.kind == QUESTION:
             lines += [f"  {letter}) {option.says}" for letter, option in item.lettered.items()]
             lines.append("You can inspect the cluster first. To choose an option, type: answer a")
+        if item.kind == INCIDENT and self.exam:
+            # Otherwise, `check` asks for it once the repair is done.
+            lines.append(ASK_FOR_CAUSE)
         if item.files:
             lines.append(f"Files in your working directory: {', '.join(item.files)}")
         return TextOutput(*lines)
@@ -414,6 +424,25 @@ class PracticeSession:
         left = self.get_seconds_remaining()
         return self.exam and left is not None and left <= 0
 
+    @property
+    def is_deadline_due(self) -> bool:
+        """Whether the time has run out, and the learner has yet to be told."""
+        left = self.get_seconds_remaining()
+        return left is not None and left <= 0 and not (self.over or self._has_announced_deadline)
+
+    def announce_deadline(self) -> TextOutput:
+        """Say that the time is up. An exam is graded as it stands."""
+        self._has_announced_deadline = True
+        if not self.exam:
+            return TextOutput(
+                "Time is up. You can go on, but the score will mark that work as late."
+            )
+        # Grading takes a moment, which must not make the work late.
+        was_late = self.entry.late
+        self.finish()
+        self.entry.late = was_late
+        return TextOutput("Time is up, and your work has been graded. Type `score` or `exit`.")
+
     def _leave_item(self) -> None:
         """Grade the current item before leaving it."""
         if self.entry.begun and self.item.kind != QUESTION and (self.exam or self.entry.share < 1):
@@ -572,6 +601,8 @@ class PracticeSession:
         if again := self.lessons_to_review():
             lines.append("Lessons to review (run `kubelab lab` to open the course):")
             lines += [f"  {course.get_notebook_title(number)}" for number in again]
+        if self.over and self.closing_note:
+            lines.append(self.closing_note)
         return TextOutput(*lines)
 
     def lessons_to_review(self) -> list[str]:

@@ -105,14 +105,15 @@ def choose_task(path: str) -> list[tuple[Pack, str]]:
 
 
 def choose_exam(path: str, minutes: int, seed: int, solved: list[str]) -> list[tuple[Pack, str]]:
-    """Choose tasks as `kubelab practice --exam` does: by domain weight, unsolved ones first."""
+    """Choose tasks by domain weight, as `kubelab practice --exam` does, but unsolved ones first."""
     if not 1 <= minutes <= MAX_EXAM_MINUTES:
         raise ValueError(f"an exam takes from 1 to {MAX_EXAM_MINUTES} minutes, got {minutes}")
     for name in solved:
         get_progress_store().get_entry(name.removeprefix(f"{PACKS}/"))["passed"] = True
     pack, _ = packs.resolve_location(path)
     files = {n: file for n, file in pack.files.items() if f"{path}/{n}" not in CERTIFICATE_TASKS}
-    return selection.select_items(replace(pack, files=files), seed, minutes, exam=True)
+    pack = replace(pack, files=files)
+    return selection.select_items(pack, seed, minutes, exam=True, prefers_unsolved=True)
 
 
 def describe(task: TaskCommands) -> dict[str, Any]:

@@ -147,6 +147,10 @@ def _run_practice(arguments: argparse.Namespace) -> int:
     sitting = PracticeSession(
         chosen, seed, exam=arguments.exam, minutes=arguments.minutes, clock=wall_clock
     )
+    if not alone:
+        is_sample = arguments.minutes and not all(name for _, name in places)
+        others = ". For others, use another seed or none." if is_sample else ""
+        sitting.closing_note = f"To repeat these tasks, use --seed {seed}{others}"
     if arguments.solved:
         sitting.stage.runner.run(sitting.item.solution, strict=False)
     received = signals.collect_signals(*KEYBOARD_SIGNALS, *TERMINATION_SIGNALS)
@@ -156,7 +160,6 @@ def _run_practice(arguments: argparse.Namespace) -> int:
             return 128 + received[0]
         terminal.run(received)
         summary = f"\n{sitting.finish().plain()}\n"
-        summary += "" if alone else f"To repeat these tasks, use --seed {seed}\n"
         try:
             sys.stdout.write(summary)
             sys.stdout.flush()

@@ -82,7 +82,8 @@ def practice(
         what: A task such as `cka/refused`, a pack such as `cka`, or the path of your own pack. Omit
             it to list the packs.
         seed: A seed that varies the names and the order of the tasks.
-        minutes: Choose tasks that fit into this many minutes.
+        minutes: Choose tasks that fit into this many minutes. The seed alone then selects them.
+            A notebook has no timer.
         domain: Choose tasks from this domain only.
         resume: Replay the commands that you typed the last time you opened a task with this seed.
 
@@ -109,7 +110,10 @@ def practice(
                 f"the pack {pack.name} has no items", "add a file with `kind: Task` and a `title`"
             )
         problem = saved_notebooks.adopt_saved_work()
-        task = Practice(PracticeSession(chosen, seed), resume)
+        sitting = PracticeSession(chosen, seed)
+        if minutes and not name:
+            sitting.closing_note = f"For other tasks, pass another seed, such as seed={seed + 1}."
+        task = Practice(sitting, resume)
         task.alert = f"{problem} {task.alert}".strip()
         return task
     except (PackError, SetupError, packs.NotFoundError) as error:
@@ -312,8 +316,17 @@ class Practice(Renderable):
         if word in IMMEDIATE_COMMANDS:
             self.said = self._printed = self.session.output.plain()
         else:
-            self._run_session_command(word)
+            self._run_typed_command(word)
         self._redraw()
+
+    def _run_typed_command(self, word: str) -> None:
+        """Run a session command, and answer in the terminal, where the learner is looking."""
+        session, self.said = self.session, ""
+        self._run_session_command(word)
+        # Another task has a terminal of its own.
+        if self.said and self.session is session:
+            session.journal.transcript += f"{self.said}\n"
+            self._printed = self.said
 
     def _handle_terminal(self, message: Mapping[str, object]) -> None:
         """Handle a message from `terminal.js`."""
@@ -347,7 +360,7 @@ class Practice(Renderable):
         sets_status = word in IMMEDIATE_COMMANDS and journal.terminal.is_idle
         if word in SESSION_COMMANDS and has_prompt and not sets_status:
             journal.transcript += f"{journal.terminal.prompt}{word}\n"
-            self._run_session_command(word)
+            self._run_typed_command(word)
             self._redraw()
         elif text in CONTROL_KEYS:
             journal.enter(CONTROL_KEYS[text], None)

@@ -15,6 +15,8 @@ import subprocess
 import sys
 import tempfile
 import threading
+from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -29,6 +31,7 @@ PATH = "/kubelab/practice"
 HELP = (
     "Commands: check · hint · next · back · again · solution · score · answer WORD · skip 5m · exit"
 )
+EXAM_HELP = "Commands: task · next · back · again · answer WORD · cause OBJECT · skip 5m · exit"
 FILES_NOTICE = (
     f"If a task's file replaces one of yours, yours is kept in {REPLACED_FOLDER}/.\n"
     "All files here are deleted when you exit, so copy out those that you want to keep."
@@ -179,13 +182,27 @@ class Terminal:
     def run(self, signals: list[int]) -> None:
         """Open the shell and wait for it to exit. `signals` collects the signals received."""
         command, environment = shells.prepare_shell_command(self.folder, self.settings)
-        sys.stdout.write(f"{self.sitting.task().plain()}\n\n{HELP}\n{FILES_NOTICE}\n")
+        commands = EXAM_HELP if self.sitting.exam else HELP
+        sys.stdout.write(f"{self.sitting.task().plain()}\n\n{commands}\n{FILES_NOTICE}\n")
         sys.stdout.flush()
-        _wait_for_shell(subprocess.Popen(command, env=environment, cwd=self.work), signals)
+        shell = subprocess.Popen(command, env=environment, cwd=self.work)
+        _wait_for_shell(shell, signals, self.watch_deadline)
         # A closed terminal can signal more than once, even after Python has removed its handlers at
         # shutdown. The signals cannot be ignored any earlier, because the shell would inherit that.
         for number in (*KEYBOARD_SIGNALS, *TERMINATION_SIGNALS):
             signal.signal(number, signal.SIG_IGN)
+
+    def watch_deadline(self) -> None:
+        """Tell the learner when the time is up, whatever they are typing."""
+        with self.lock:
+            if not self.sitting.is_deadline_due:
+                return
+            with self.sitting.stage.cluster.lock:
+                notice = self.sitting.announce_deadline().plain()
+        # The shell or an editor may have put the terminal into raw mode, or it may be gone.
+        with suppress(OSError):
+            sys.stdout.write(f"\r\n{notice}\r\n")
+            sys.stdout.flush()
 
     def end(self) -> None:
         """Stop the server and remove the temporary folder."""
@@ -194,7 +211,9 @@ class Terminal:
         shutil.rmtree(self.folder, ignore_errors=True)
 
 
-def _wait_for_shell(shell: subprocess.Popen[bytes], signals: list[int]) -> None:
+def _wait_for_shell(
+    shell: subprocess.Popen[bytes], signals: list[int], on_poll: Callable[[], None]
+) -> None:
     """Wait for the shell to exit, and terminate it if the terminal closes."""
     while True:
         try:
@@ -203,6 +222,7 @@ def _wait_for_shell(shell: subprocess.Popen[bytes], signals: list[int]) -> None:
         except subprocess.TimeoutExpired:
             if any(number in TERMINATION_SIGNALS for number in signals):
                 break
+        on_poll()
     shell.send_signal(signal.SIGHUP)
     try:
         shell.wait(EXIT_TIMEOUT_SECONDS)

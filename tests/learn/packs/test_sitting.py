@@ -167,6 +167,31 @@ def test_exam_withholds_feedback_until_the_end(week3):
     assert "workloads 8 of 8 · storage not started" in ended
 
 
+@pytest.mark.parametrize("exam", [True, False])
+def test_the_deadline_is_announced_once_and_ends_only_an_exam(week3, exam):
+    now = [datetime(2026, 1, 1, 12, tzinfo=timezone.utc)]
+    chosen = [packs.resolve_location("week3/gone")]
+    sitting = PracticeSession(chosen, exam=exam, minutes=10, clock=lambda: now[0])
+    assert ("cause deployment/NAME" in sitting.task().plain()) == exam
+    sitting.stage.runner.run(sitting.item.solution)
+    sitting.cause("configmap/settings")
+    assert not sitting.is_deadline_due
+    now[0] += timedelta(minutes=10, seconds=3)
+    assert sitting.is_deadline_due and "Time is up" in sitting.announce_deadline().plain()
+    assert not sitting.is_deadline_due and sitting.over == exam
+    assert sitting.entry.share == 1 and not sitting.entry.late
+
+
+def test_typed_commands_answer_in_the_terminal(week3):
+    mine = practice("week3", minutes=1)
+    for line in ("score", "ssh node-1", "check", "exit", "next"):
+        mine.run_commands(line)
+        if line not in ("ssh node-1", "exit"):
+            assert mine.said and mine.said in "\n".join(mine.lines), line
+            assert not mine.get_state()["remark"]
+    assert mine.said.endswith("For other tasks, pass another seed, such as seed=1.")
+
+
 def test_unsolved_items_point_to_their_notebooks(week3):
     sitting = PracticeSession([packs.resolve_location("week3/more")])
     assert "more/rolling-updates.ipynb" in sitting.finish().plain()
@@ -183,12 +208,17 @@ def test_items_are_drawn_by_weight(week3):
     assert sum(packs.load_item(pack, n).minutes for _, n in select_items(pack, 5, minutes=48)) <= 48
     first = select_items(pack, 5)[0][1]
     assert select_items(pack, 5) == select_items(pack, 5) != select_items(pack, 6)
+    exams = [{"minutes": 48}, {"exam": True}]
+    drawn = [select_items(pack, 5, **options) for options in exams]
     (week3.parent / "kubelab-progress.json").write_text(
         json.dumps({"version": 1, "entries": {f"week3/{first}": {"passed": True}}})
     )
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("kubelab.learn.packs.results.progress._OPEN", {})
         assert select_items(pack, 5)[0][1] != first
+        for options, chosen in zip(exams, drawn, strict=True):
+            assert select_items(pack, 5, **options) == chosen
+            assert select_items(pack, 5, **options, prefers_unsolved=True)[0][1] != first
     with pytest.raises(packs.NotFoundError, match="its domains are: storage, workloads"):
         select_items(pack, 5, domain="networking")
 

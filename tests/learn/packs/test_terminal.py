@@ -228,3 +228,25 @@ def test_interrupt_during_startup_cleans_up(home, number, moment):
     assert not list((home / "tmp").iterdir())
     assert not shown.strip()
     assert status in (-number, 128 + number)
+
+
+@pytest.mark.sweep
+def test_an_exam_ends_by_itself_when_time_is_up(home):
+    # The exam's clock jumps ahead once this file exists.
+    program = (
+        "import datetime, os, sys; from kubelab.learn.tasks import command; "
+        "clock = command.wall_clock; "
+        "command.wall_clock = lambda: clock() + datetime.timedelta(hours=os.path.exists('late')); "
+        "sys.exit(command.main(sys.argv[2:]))"
+    )
+    (home / "late_clock.py").write_text(program)
+    me = Learner(home, "week3/one", "--exam", "--minutes", "5", program=("late_clock",))
+    assert "cause OBJECT" in me.seen and "hint" not in me.seen
+    me.types("kubectl scale deployment --all --replicas=2")
+    (home / "late").touch()
+    assert "your work has been graded" in me.until("`exit`.")
+    score = me.types("score")
+    assert "6 of 6" in score and "after the time limit" not in score
+    os.write(me.terminal, b"exit\n")
+    me.until("6 of 6")
+    assert me.process.wait(20) == 0

@@ -36,8 +36,8 @@ from kubelab.control_plane.apiserver.access import (
 )
 from kubelab.control_plane.apiserver.access.default_roles import index_default_roles
 from kubelab.control_plane.apiserver.access.node_authorizer import NodeGraph
-from kubelab.control_plane.apiserver.admission import admission
-from kubelab.control_plane.apiserver.admission import enabled_plugins as chosen
+from kubelab.control_plane.apiserver.admission import chain
+from kubelab.control_plane.apiserver.admission.interfaces import RetryAdmission
 from kubelab.control_plane.apiserver.admission.webhooks import WebhookCallNeeded, WebhookMixin
 from kubelab.control_plane.apiserver.handlers import dispatch, get_list_watch, response_forms
 from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite, PendingRequest
@@ -74,9 +74,8 @@ class APIServer(CacherMixin, WebhookMixin):
     # More settings from the manifest: anonymous access, authorizers, admission plugins, the node
     # port range and default tolerations (see `node/kubeadm/flag_effects.py`).
     anonymous_auth, authorizers = True, rbac.AUTHORIZERS
-    left_out: frozenset[str] = frozenset()
-    added: frozenset[str] = frozenset()
-    choose_plugins = staticmethod(chosen.resolve_plugins)
+    admission_plugins = chain.KUBEADM_PLUGINS
+    choose_plugins = staticmethod(chain.resolve_plugins)
     node_ports, toleration_seconds = service_allocator.PORTS, (300, 300)
 
     def __init__(
@@ -255,7 +254,7 @@ class APIServer(CacherMixin, WebhookMixin):
                 return
         try:
             outcome = self._run_handler(pending)
-        except admission.RetryAdmission as wait:
+        except RetryAdmission as wait:
             self._schedule_retry(pending, wait)
             return
         except WebhookCallNeeded as call:
@@ -289,7 +288,7 @@ class APIServer(CacherMixin, WebhookMixin):
         """Return a request's response or the write that it needs, or None if it has to wait."""
         return dispatch.dispatch(self, pending)
 
-    def _schedule_retry(self, pending: PendingRequest, wait: admission.RetryAdmission) -> None:
+    def _schedule_retry(self, pending: PendingRequest, wait: RetryAdmission) -> None:
         """Schedule an admission retry, or fail the request if it has no retries left."""
         pending.tries += 1
         error = wait.error

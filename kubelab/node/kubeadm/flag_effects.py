@@ -72,7 +72,7 @@ def list_ignored_plugins(world: World, call: Invocation) -> list[str]:
     """Return the admission plugins in an API server's flags that are not simulated."""
     lists = (_parse_plugin_list(call.flags, verb) for verb in ("enable", "disable"))
     try:
-        return sorted(world.components["apiserver-1"].choose_plugins(*lists)[2])
+        return sorted(world.components["apiserver-1"].choose_plugins(*lists)[1])
     except ValueError:
         return []
 
@@ -130,7 +130,7 @@ def configure_api_server(server: Any, given: Mapping[str, str], process: Process
     server.anonymous_auth = given.get("anonymous-auth", "true") == "true"
     modes = tuple(mode for mode in given.get("authorization-mode", "").split(",") if mode)
     server.authorizers = modes or ("AlwaysAllow",)
-    server.left_out, server.added, _ = server.choose_plugins(
+    server.admission_plugins, _ = server.choose_plugins(
         _parse_plugin_list(given, "enable"), _parse_plugin_list(given, "disable")
     )
     ports = given.get("service-node-port-range")

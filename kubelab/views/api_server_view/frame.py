@@ -152,6 +152,10 @@ def _iter_stops(cluster: ClusterLike, passage: Passage) -> Iterator[Stop]:
             value = shorten_note(format_value(old if action == DROPPED else new), MAX_LISTED_LENGTH)
             changes.append([format_field(path), value, action, format_tag(actor)])
         frame["rows"] = [rows.get(one["stage"], one) for one in frame["rows"]]
+        if passage.subresource == "eviction":
+            # The budget is checked after both admission stages, and its row is Validation's.
+            at = list(ROWS).index(Stage.VALIDATION)
+            frame["rows"].insert(at + 1, frame["rows"].pop(at))
         frame["changes"] = list(changes)
         frame["server"] = passage.server if "apiserver-2" in cluster.world.components else ""
         yield Stop(event, label, frame)

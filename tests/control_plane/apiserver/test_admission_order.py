@@ -121,12 +121,9 @@ def test_a_dry_run_finds_a_taken_name_unless_old_work_is_replayed(c):
         assert c.request("POST", path, body).status == 201
 
 
-def test_the_quota_is_last_for_updates_and_old_work_replays_in_the_old_order(guarded):
+def test_the_quota_is_last_for_updates(guarded):
     c = guarded.fork()
     c.kubectl("create service clusterip web --tcp=80 -n t")
     headers = {"Content-Type": "application/merge-patch+json"}
     patch = "PATCH", "/api/v1/namespaces/t/services/web", {"spec": {"type": "NodePort"}}, headers
     assert "ValidatingAdmissionPolicy" in c.request(*patch).message
-    with replaying(before=(0, 11)):
-        assert "exceeded quota" in c.request(*patch).message
-        assert send_pod(c, "limit range", "policy").status == 422

@@ -19,7 +19,6 @@ from kubelab.api.credentials.users import get_effective_groups
 from kubelab.api.objects import EMPTY, Arr, Obj, freeze, get, merge_fields, uid_of
 from kubelab.api.rest import Response
 from kubelab.control_plane.apiserver.bootstrap import PORT
-from kubelab.control_plane.apiserver.handlers import decoding
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 from kubelab.sim.kernel import SECOND, format_timestamp
 from kubelab.sim.records.passages import CACHE, Stage
@@ -62,16 +61,13 @@ def serve_oidc_discovery(server: APIServer, path: str) -> Response | None:
     return None
 
 
-def create_token(server: APIServer, pending: PendingRequest) -> Response:
+def create_token(server: APIServer, pending: PendingRequest, body: Obj) -> Response:
     """Issue a token in response to a POST to serviceaccounts/NAME/token."""
     route = pending.route
     account = server.get_cached_object("/registry/serviceaccounts/", route.key)
     if account is None:
         pending.progress.enter(Stage.STORAGE, CACHE)
         raise errors.not_found(route.kind, route.name)
-    body = decoding.parse_body(pending.request)
-    if not isinstance(body, dict):
-        raise errors.bad_request("EOF")
     pending.progress.enter(Stage.VALIDATION)
     spec = body.get("spec") or EMPTY
     requested = spec.get("expirationSeconds")

@@ -1,4 +1,4 @@
 """Admission control, which mutates or rejects requests after they are authorized.
 
-`admission.py` runs the chain. The larger plugins have their own files.
+`chain.py` lists the plugins in order, and runs them. The larger plugins have their own files.
 """

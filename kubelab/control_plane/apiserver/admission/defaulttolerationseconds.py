@@ -10,22 +10,20 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import lru_cache
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from kubelab.api.objects import NOTHING, Arr, Obj
-from kubelab.control_plane.apiserver.routes import Route
+from kubelab.control_plane.apiserver.admission.interfaces import AdmissionRequest
 from kubelab.sim.tree import memoize_by_identity
-
-if TYPE_CHECKING:
-    from kubelab.control_plane.apiserver.server import APIServer
 
 KEYS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 
 
-def add_default_tolerations(server: APIServer, route: Route, obj: Obj, user: str) -> Obj:
+def add_default_tolerations(request: AdmissionRequest) -> Obj:
     """Add the two default tolerations if they are missing."""
+    obj = request.obj
     existing = obj["spec"].get("tolerations") or NOTHING
-    full = _make_toleration_adder(server.toleration_seconds)(existing)
+    full = _make_toleration_adder(request.server.toleration_seconds)(existing)
     return obj if full is existing else Obj(obj, spec=Obj(obj["spec"], tolerations=full))
 
 

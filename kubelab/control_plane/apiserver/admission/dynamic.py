@@ -1,68 +1,53 @@
-"""The second part of the admission chain: kind-specific plugins, CEL policies and webhooks.
+"""The four admission plugins that run the cluster's CEL policies and webhooks.
 
-Mutation runs before object validation, and validating admission runs after it. Matching is skipped
-if the cluster has no policies or webhooks.
-
-Upstream: the plugin order in pkg/kubeapiserver/options/plugins.go. Mutation of the `scale`
-subresource is not simulated.
+Upstream: k8s.io/apiserver/pkg/admission/plugin. Mutation of the `scale` subresource is not
+simulated.
 """
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
-from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj
-from kubelab.control_plane.apiserver.admission import matching, plugins, policies, webhooks
+from kubelab.control_plane.apiserver.admission import policies, webhooks
+from kubelab.control_plane.apiserver.admission.interfaces import AdmissionRequest
+from kubelab.control_plane.apiserver.admission.matching import build_attributes
 from kubelab.control_plane.apiserver.defaults import defaults
-from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 from kubelab.control_plane.apiserver.recording.progress import with_definition
 from kubelab.sim.records.passages import DEFAULT, Stage
 
-if TYPE_CHECKING:
-    from kubelab.control_plane.apiserver.server import APIServer
+
+def run_mutating_policies(request: AdmissionRequest) -> Obj | None:
+    if request.pending.door == "scale":
+        return None
+    mutated = policies.mutate(request.server, request.pending, build_attributes(request))
+    return _finish_mutation(request, mutated)
 
 
-def run_mutating_admission(
-    server: APIServer,
-    pending: PendingRequest,
-    kind: Kind,
-    operation: str,
-    obj: Obj,
-    old: Obj | None,
-) -> Obj:
-    """Apply the mutating plugins, policies and webhooks. May raise ApiError or `Call`."""
-    obj = plugins.run_mutating_plugins(server, pending, kind, operation, obj, old)
-    if not matching.has_dynamic_admission(server) or pending.door == "scale":
-        return obj
-    attrs = matching.build_attributes(pending, kind, operation, obj, old)
-    disabled, mutated = server.left_out, obj
-    if "MutatingAdmissionPolicy" not in disabled:
-        mutated = policies.mutate(server, pending, attrs)
-    if "MutatingAdmissionWebhook" not in disabled:
-        mutated = webhooks.mutate(server, pending, attrs._replace(obj=mutated))
-    if mutated != obj:
+def run_mutating_webhooks(request: AdmissionRequest) -> Obj | None:
+    if request.pending.door == "scale":
+        return None
+    mutated = webhooks.mutate(request.server, request.pending, build_attributes(request))
+    return _finish_mutation(request, mutated)
+
+
+def _finish_mutation(request: AdmissionRequest, mutated: Obj) -> Obj | None:
+    """Record a change, and fill in the defaults of the fields that it has added."""
+    pending, kind = request.pending, request.kind
+    if mutated is request.obj:
+        return None
+    # A body such as an Eviction is not stored, and does not have the fields of its resource.
+    if request.operation == "CREATE" and pending.door:
+        return mutated
+    if mutated != request.obj:
         pending.record_mutation("dynamic")
-    if mutated is obj:
-        return obj
     defaulted = defaults.apply_defaults(kind, mutated)
     if defaulted != mutated:
         pending.progress.add(Stage.MUTATING, with_definition(DEFAULT, kind), defaulted)
     return defaulted
 
 
-def run_validating_admission(
-    server: APIServer,
-    pending: PendingRequest,
-    kind: Kind,
-    operation: str,
-    obj: Obj | None,
-    old: Obj | None,
-) -> None:
-    """Raise ApiError if a policy or webhook denies a request, or `WebhookCallNeeded`."""
-    if matching.has_dynamic_admission(server):
-        attrs = matching.build_attributes(pending, kind, operation, obj, old)
-        if "ValidatingAdmissionPolicy" not in server.left_out:
-            policies.validate(server, pending, attrs)
-        if "ValidatingAdmissionWebhook" not in server.left_out:
-            webhooks.validate(server, pending, attrs)
+def run_validating_policies(request: AdmissionRequest) -> None:
+    policies.validate(request.server, request.pending, build_attributes(request))
+
+
+def run_validating_webhooks(request: AdmissionRequest) -> None:
+    webhooks.validate(request.server, request.pending, build_attributes(request))

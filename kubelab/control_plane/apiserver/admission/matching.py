@@ -16,7 +16,7 @@ from kubelab.api import kinds, selectors
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.api.objects import EMPTY, NOTHING, Obj, labels_of, name_of
 from kubelab.control_plane.apiserver.access.authentication import get_user_info
-from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
+from kubelab.control_plane.apiserver.admission.interfaces import AdmissionRequest
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -64,11 +64,18 @@ def has_dynamic_admission(server: APIServer) -> bool:
     return bool([prefix for prefix in SOURCES if server.caches[prefix].objects])
 
 
-def build_attributes(
-    pending: PendingRequest, kind: Kind, operation: str, obj: Obj | None, old: Obj | None
-) -> Attributes:
-    """Build the admission attributes of a pending request."""
-    route = pending.route
+def get_type_meta(kind: Kind, subresource: str) -> dict[str, str]:
+    """Return the apiVersion and kind of the object that admission sees, such as an Eviction."""
+    if subresource not in ("scale", "eviction", "token"):
+        return {"apiVersion": kind.api_version, "kind": kind.kind}
+    body = kinds.get_subresource(kind, subresource)
+    return {"apiVersion": f"{body.group}/{body.version}", "kind": body.kind}
+
+
+def build_attributes(request: AdmissionRequest) -> Attributes:
+    """Describe a request as policies and webhooks see it."""
+    pending, kind, operation, old = request.pending, request.kind, request.operation, request.old
+    route, obj = pending.route, request.obj or None
     name = name_of(obj) if obj is not None and not route.name else route.name
     options = {"CREATE": "CreateOptions", "UPDATE": "UpdateOptions"}.get(operation, "DeleteOptions")
     query_options = {

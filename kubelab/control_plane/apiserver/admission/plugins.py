@@ -1,23 +1,21 @@
 """Admission plugins that apply only to certain kinds or users.
 
-The mutating plugins set the default StorageClass and IngressClass, and copy topology labels to
-bound pods. The validating plugins restrict a node to its own objects (NodeRestriction), and require
-permission for a signer to approve or sign certificates.
+They set the default StorageClass and IngressClass, protect storage with finalizers, taint new
+nodes, copy topology labels to bound pods, restrict a node to its own objects, and guard
+certificates. `chain.py` has their order.
 
-Upstream: plugin/pkg/admission/{storage/storageclass/setdefault, network/defaultingressclass,
-podtopologylabels, noderestriction, certificates}.
+Upstream: plugin/pkg/admission/{storage, network/defaultingressclass, nodetaint, podtopologylabels,
+priority, noderestriction, certificates}.
 """
 
 from __future__ import annotations
 
 import base64
 import binascii
-from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from kubelab.api import errors
 from kubelab.api.helpers.volumes import get_default_class
-from kubelab.api.kinds import Kind
 from kubelab.api.objects import (
     EMPTY,
     NOTHING,
@@ -31,7 +29,7 @@ from kubelab.api.objects import (
 )
 from kubelab.api.rbac.rules import AccessAttributes
 from kubelab.control_plane.apiserver.access import rbac
-from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
+from kubelab.control_plane.apiserver.admission.interfaces import AdmissionRequest
 from kubelab.sim.records.passages import Actor, Stage
 
 if TYPE_CHECKING:
@@ -57,167 +55,137 @@ KUBELET_LABEL_NAMESPACES = ("kubelet.kubernetes.io", "node.kubernetes.io")
 ALREADY_DEFAULT = "PriorityClass {} is already marked as default. Only one default can exist"
 MIRROR = "kubernetes.io/config.mirror"
 QUOTA_CHECKED_ON_UPDATE = (("", "Service"), ("", "PersistentVolumeClaim"))
-NODE_RESTRICTION = Actor("NodeRestriction")
-
-
-def run_mutating_plugins(
-    server: APIServer,
-    pending: PendingRequest,
-    kind: Kind,
-    operation: str,
-    obj: Obj,
-    old: Obj | None,
-) -> Obj:
-    """Run the mutating plugins on a created or updated object. May raise ApiError."""
-    if NODES in pending.request.groups:
-        enforce_node_restriction(server, pending, kind, operation, obj, old)
-    if operation == "CREATE" and not pending.route.subresource:
-        name, filler = DEFAULTERS.get((kind.group, kind.kind), ("", None))
-        if filler is not None and name not in server.left_out:
-            obj = filler(server, pending, obj)
-    return obj
-
-
-def run_validating_plugins(
-    server: APIServer,
-    pending: PendingRequest,
-    kind: Kind,
-    operation: str,
-    obj: Obj | None,
-    old: Obj | None,
-) -> None:
-    """Run the validating plugins, and raise ApiError if one rejects the request."""
-    if operation == "DELETE" and NODES in pending.request.groups:
-        enforce_node_restriction(server, pending, kind, operation, obj, old)
-    if kind.kind == "PriorityClass" and obj is not None and obj.get("globalDefault"):
-        for other in server.caches["/registry/priorityclasses/"].list_objects():
-            if other.get("globalDefault") and name_of(other) != name_of(obj):
-                pending.progress.enter(Stage.VALIDATING, Actor("Priority"))
-                text = ALREADY_DEFAULT.format(name_of(other))
-                raise errors.new_forbidden(kind, name_of(obj), text)
-    if kind.kind == "CertificateSigningRequest" and obj is not None:
-        _admit_certificate_request(server, pending, kind, obj, old)
+NOT_READY = "node.kubernetes.io/not-ready"
+PROTECTION_FINALIZERS = {
+    "PersistentVolumeClaim": "kubernetes.io/pvc-protection",
+    "PersistentVolume": "kubernetes.io/pv-protection",
+    "VolumeAttributesClass": "kubernetes.io/vac-protection",
+}
 
 
 # Defaults.
 
 
-def _set_default_storage_class(server: APIServer, pending: PendingRequest, obj: Obj) -> Obj:
+def set_default_storage_class(request: AdmissionRequest) -> Obj | None:
     """Set the default StorageClass on a claim. An empty class name counts as already set."""
+    obj, beta = request.obj, "volume.beta.kubernetes.io/storage-class"
     spec = obj.get("spec")
-    beta = "volume.beta.kubernetes.io/storage-class"
     if not spec or spec.get("storageClassName") is not None or beta in annotations_of(obj):
-        return obj
-    classes = server.caches["/registry/storageclasses/"].list_objects()
-    default_class = get_default_class(classes)
-    if default_class is None:
-        return obj
-    pending.record_mutation("DefaultStorageClass", name_of(default_class))
-    changed: Obj = with_(obj, ("spec", "storageClassName"), name_of(default_class))
-    actor = Actor("DefaultStorageClass", "StorageClass", name_of(default_class))
-    pending.progress.add(Stage.MUTATING, actor, changed)
-    return changed
+        return None
+    classes = request.server.caches["/registry/storageclasses/"].list_objects()
+    return _set_class(request, "StorageClass", "storageClassName", get_default_class(classes))
 
 
-def _set_default_ingress_class(server: APIServer, pending: PendingRequest, obj: Obj) -> Obj:
+def set_default_ingress_class(request: AdmissionRequest) -> Obj | None:
     """Set the default IngressClass on an Ingress that has no class."""
-    old = "kubernetes.io/ingress.class"
+    obj, old = request.obj, "kubernetes.io/ingress.class"
     if get(obj, "spec", "ingressClassName") is not None or old in annotations_of(obj):
-        return obj
-    classes = server.caches["/registry/ingressclasses/"].list_objects()
+        return None
+    classes = request.server.caches["/registry/ingressclasses/"].list_objects()
     default_class = get_default_class(classes, "ingressclass.kubernetes.io/is-default-class")
-    if default_class is None:
-        return obj
-    pending.record_mutation("DefaultIngressClass", name_of(default_class))
-    changed: Obj = with_(obj, ("spec", "ingressClassName"), name_of(default_class))
-    actor = Actor("DefaultIngressClass", "IngressClass", name_of(default_class))
-    pending.progress.add(Stage.MUTATING, actor, changed)
+    return _set_class(request, "IngressClass", "ingressClassName", default_class)
+
+
+def _set_class(request: AdmissionRequest, kind: str, field: str, default: Obj | None) -> Obj | None:
+    if default is None:
+        return None
+    plugin, name = f"Default{kind}", name_of(default)
+    request.pending.record_mutation(plugin, name)
+    changed: Obj = with_(request.obj, ("spec", field), name)
+    request.pending.progress.add(Stage.MUTATING, Actor(plugin, kind, name), changed)
     return changed
 
 
-def add_topology_labels(server: APIServer, pod: Obj, node: str) -> Obj:
+def add_protection_finalizer(request: AdmissionRequest) -> Obj:
+    """Add the finalizer that prevents deletion while a storage object is in use."""
+    obj, finalizer = request.obj, PROTECTION_FINALIZERS[request.kind.kind]
+    finalizers = get(obj, "metadata", "finalizers", default=NOTHING)
+    if finalizer not in finalizers:
+        obj = with_(obj, ("metadata", "finalizers"), [*finalizers, finalizer])
+    return obj
+
+
+def taint_new_node(request: AdmissionRequest) -> Obj:
+    """Taint a new node as not ready, so that no pod is scheduled before its first report."""
+    obj, taints = request.obj, get(request.obj, "spec", "taints", default=NOTHING)
+    if not any((one.get("key"), one.get("effect")) == (NOT_READY, "NoSchedule") for one in taints):
+        obj = with_(obj, ("spec", "taints"), [*taints, {"key": NOT_READY, "effect": "NoSchedule"}])
+    return obj
+
+
+def add_topology_labels(request: AdmissionRequest) -> Obj:
     """Copy a node's zone and region labels to a pod that is being bound to it."""
-    if "PodTopologyLabels" in server.left_out:
-        return pod
-    labels = labels_of(server.get_cached_object("/registry/minions/", node) or EMPTY)
+    pod = request.obj
+    node = request.server.get_cached_object("/registry/minions/", pod["spec"]["nodeName"])
+    labels = labels_of(node or EMPTY)
     for key in TOPOLOGY:
         if labels.get(key) and labels_of(pod).get(key) != labels[key]:
             pod = with_(pod, ("metadata", "labels", key), labels[key])
     return pod
 
 
-DEFAULTERS: dict[tuple[str, str], tuple[str, Callable[[Any, PendingRequest, Obj], Obj]]] = {
-    ("", "PersistentVolumeClaim"): ("DefaultStorageClass", _set_default_storage_class),
-    ("networking.k8s.io", "Ingress"): ("DefaultIngressClass", _set_default_ingress_class),
-}
+def check_default_priority(request: AdmissionRequest) -> None:
+    """Refuse a second default PriorityClass."""
+    if request.obj.get("globalDefault"):
+        for other in request.server.caches["/registry/priorityclasses/"].list_objects():
+            if other.get("globalDefault") and name_of(other) != name_of(request.obj):
+                raise request.forbid(ALREADY_DEFAULT.format(name_of(other)))
+
 
 # Certificates.
 
 
-def _admit_certificate_request(
-    server: APIServer, pending: PendingRequest, kind: Kind, obj: Obj, old: Obj | None
-) -> None:
-    signer = get(obj, "spec", "signerName", default="")
-    subresource, off = pending.route.subresource, server.left_out
-    if subresource == "approval" and "CertificateApproval" not in off:
-        _authorize_signer(server, pending, obj, kind, "approve", signer)
-    elif (
-        subresource == "status"
-        and "CertificateSigning" not in off
-        and (get(old, "status", "certificate") != get(obj, "status", "certificate"))
-    ):
-        _authorize_signer(server, pending, obj, kind, "sign", signer)
-    elif not subresource and old is None and signer == "kubernetes.io/kube-apiserver-client":
-        try:
-            pem = base64.b64decode(get(obj, "spec", "request", default=""))
-            content = base64.b64decode(b"".join(pem.split(b"\n")[1:-2])) + pem
-        except (binascii.Error, ValueError):
-            return
-        if b"system:masters" in content:
-            pending.progress.enter(Stage.VALIDATING, Actor("CertificateSubjectRestriction"))
-            text = f"use of {signer} signer with system:masters group is not allowed"
-            raise errors.new_forbidden(kind, name_of(obj), text)
+def check_approver(request: AdmissionRequest) -> None:
+    _authorize_signer(request, "approve")
 
 
-def _authorize_signer(
-    server: APIServer, pending: PendingRequest, obj: Obj, kind: Kind, verb: str, signer: str
-) -> None:
+def check_signer(request: AdmissionRequest) -> None:
+    if get(request.old, "status", "certificate") != get(request.obj, "status", "certificate"):
+        _authorize_signer(request, "sign")
+
+
+def check_subject(request: AdmissionRequest) -> None:
+    """Refuse a request for a client certificate in the group system:masters."""
+    signer = get(request.obj, "spec", "signerName")
+    if signer != "kubernetes.io/kube-apiserver-client":
+        return
+    try:
+        pem = base64.b64decode(get(request.obj, "spec", "request", default=""))
+        content = base64.b64decode(b"".join(pem.split(b"\n")[1:-2])) + pem
+    except (binascii.Error, ValueError):
+        return
+    if b"system:masters" in content:
+        raise request.forbid(f"use of {signer} signer with system:masters group is not allowed")
+
+
+def _authorize_signer(request: AdmissionRequest, verb: str) -> None:
     """Raise ApiError unless the user may act for a signer or for all signers in its domain."""
-    plugin = "CertificateApproval" if verb == "approve" else "CertificateSigning"
-    pending.progress.enter(Stage.VALIDATING, Actor(plugin))
-    domain = f"{signer.partition('/')[0]}/*"
-    for name in (signer, domain):
+    signer, sender = get(request.obj, "spec", "signerName", default=""), request.pending.request
+    for name in (signer, f"{signer.partition('/')[0]}/*"):
         ask = AccessAttributes(verb, "certificates.k8s.io", "signers", "", "", name)
-        if rbac.is_allowed(server, pending.request.user, pending.request.groups, ask)[0]:
-            pending.progress.leave()
+        if rbac.is_allowed(request.server, sender.user, sender.groups, ask)[0]:
+            request.pending.progress.leave()
             return
-    text = f'user not permitted to {verb} requests with signerName "{signer}"'
-    raise errors.new_forbidden(kind, name_of(obj), text)
+    raise request.forbid(f'user not permitted to {verb} requests with signerName "{signer}"')
 
 
 # Nodes.
 
 
-def enforce_node_restriction(
-    server: APIServer,
-    pending: PendingRequest,
-    kind: Kind,
-    operation: str,
-    obj: Obj | None,
-    old: Obj | None,
-) -> None:
+def enforce_node_restriction(request: AdmissionRequest) -> None:
     """Run NodeRestriction: raise ApiError 403 if a node modifies an object it does not own."""
+    server, pending, kind, operation, obj, old = request
     user = pending.request.user
-    if not user.startswith(NODE_USER) or "NodeRestriction" in server.left_out:
+    if NODES not in pending.request.groups or not user.startswith(NODE_USER):
         return
-    pending.progress.enter(Stage.MUTATING, NODE_RESTRICTION)
     node = user.removeprefix(NODE_USER)
-    subresource, name = (
-        pending.route.subresource,
-        pending.route.name or name_of(obj or old or EMPTY),
-    )
+    subresource, name = pending.route.subresource, pending.route.name or name_of(obj)
     problem = ""
-    if kind.kind == "Pod":
+    if kind.kind == "Pod" and subresource == "eviction":
+        pod = server.get_cached_object("/registry/pods/", pending.route.key)
+        if pod is not None and get(pod, "spec", "nodeName") != node:
+            problem = f"node {node} can only evict pods with spec.nodeName set to itself"
+    elif kind.kind == "Pod":
         problem = _admit_pod(server, node, subresource, operation, obj, old)
     elif kind.kind == "Node":
         problem = _admit_node(node, name, operation, obj, old)
@@ -236,7 +204,7 @@ def enforce_node_restriction(
 
 
 def _admit_pod(
-    server: APIServer, node: str, subresource: str, operation: str, obj: Obj | None, old: Obj | None
+    server: APIServer, node: str, subresource: str, operation: str, obj: Obj, old: Obj | None
 ) -> str:
     if subresource == "status":
         if get(old, "spec", "nodeName") != node:
@@ -244,7 +212,7 @@ def _admit_pod(
                 f'node "{node}" can only update pod status for pods with spec.nodeName set to '
                 "itself"
             )
-        if labels_of(old or EMPTY) != labels_of(obj or EMPTY):
+        if labels_of(old or EMPTY) != labels_of(obj):
             return f'node "{node}" cannot update labels through pod status'
         return ""
     if subresource:
@@ -256,7 +224,7 @@ def _admit_pod(
         if get(old, "spec", "nodeName") != node:
             return f'node "{node}" can only delete pods with spec.nodeName set to itself'
         return ""
-    if operation != "CREATE" or obj is None:
+    if operation != "CREATE":
         return (
             f'unexpected operation "{operation}", node "{node}" can only create and delete mirror '
             "pods"
@@ -300,10 +268,10 @@ def _admit_mirror_pod(server: APIServer, node: str, pod: Obj) -> str:
     return ""
 
 
-def _admit_node(node: str, name: str, operation: str, obj: Obj | None, old: Obj | None) -> str:
+def _admit_node(node: str, name: str, operation: str, obj: Obj, old: Obj | None) -> str:
     if name != node:
         return f'node "{node}" is not allowed to modify node "{name}"'
-    if obj is None:
+    if operation == "DELETE":
         return ""
     before, after = labels_of(old or EMPTY), labels_of(obj)
     changed = sorted(k for k in {**before, **after} if before.get(k) != after.get(k))

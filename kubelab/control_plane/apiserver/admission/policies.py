@@ -219,9 +219,9 @@ def build_cel_variables(
     kind = asked.kind
     own = kind.kind == "Namespace" and not kind.group
     namespace = "" if own else asked.namespace
-    about = {"group": kind.group, "version": kind.version, "kind": kind.kind}
-    if asked.subresource == "scale":
-        about = {"group": "autoscaling", "version": "v1", "kind": "Scale"}
+    type_meta = matching.get_type_meta(kind, asked.subresource)
+    group, _, version = type_meta["apiVersion"].rpartition("/")
+    about = {"group": group, "version": version, "kind": type_meta["kind"]}
     where = {"group": kind.group, "version": kind.version, "resource": kind.plural}
     request = {
         "kind": about,

@@ -8,9 +8,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from kubelab.api import errors, kinds
+from kubelab.api.objects import EMPTY
 from kubelab.api.rest import Response
 from kubelab.control_plane.apiserver.access import reviews
-from kubelab.control_plane.apiserver.admission import admission
+from kubelab.control_plane.apiserver.admission import admission, chain
+from kubelab.control_plane.apiserver.admission.interfaces import AdmissionRequest
 from kubelab.control_plane.apiserver.handlers import (
     decoding,
     get_list_watch,
@@ -76,7 +78,8 @@ def write(server: APIServer, pending: PendingRequest) -> ConditionalWrite | Resp
         special = special or subresources.HANDLERS.get(("*", route.subresource))
         if special is not None:
             if route.subresource in CONNECT_SUBRESOURCES[1:]:
-                admission.validate_admission(server, pending, route.kind, "CONNECT", None, None)
+                request = AdmissionRequest(server, pending, route.kind, "CONNECT", EMPTY)
+                chain.validate_admission(request)
             if route.subresource in CONNECT_SUBRESOURCES:
                 pending.progress.enter(Stage.PROXY)
             return special(server, pending)

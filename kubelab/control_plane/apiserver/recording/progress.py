@@ -34,6 +34,11 @@ class Progress:
         """Set the object that enters the stages, and the stored one that it would replace."""
         self.submitted, self.old, self.steps = obj, old, []
 
+    def turn_to(self, stored: Obj) -> None:
+        """Follow a stored object from here on, after the steps that have checked the body."""
+        self.submitted = self.old = stored
+        self.steps = [(stage, actor, None) for stage, actor, _ in self.steps]
+
     def enter(self, stage: str, actor: Actor = SERVER) -> None:
         """Begin a step that can refuse the request or make it wait."""
         self.current = stage, actor

@@ -27,7 +27,8 @@ from kubelab.api.objects import (
 )
 from kubelab.api.rest import Request, Response, build_url
 from kubelab.control_plane.apiserver import routes
-from kubelab.control_plane.apiserver.admission import admission
+from kubelab.control_plane.apiserver.admission import chain
+from kubelab.control_plane.apiserver.admission.interfaces import AdmissionRequest
 from kubelab.control_plane.apiserver.crd import lifecycle
 from kubelab.control_plane.apiserver.handlers import (
     decoding,
@@ -71,8 +72,9 @@ def delete(server: APIServer, pending: PendingRequest) -> ConditionalWrite | Res
     pending.progress.submit(old, old)
     pending.progress.enter(Stage.STORAGE, REGISTRY)
     _check_delete_preconditions(kind, old, revision, options)
-    admission.admit(server, pending, route, old)
-    admission.validate_admission(server, pending, kind, "DELETE", None, old)
+    request = AdmissionRequest(server, pending, kind, "DELETE", EMPTY, old)
+    chain.mutate(request)
+    chain.validate_admission(request)
     has_policy = any(
         options.get(key) is not None for key in ("propagationPolicy", "orphanDependents")
     )

@@ -28,6 +28,7 @@ from kubelab.api.objects import (
     with_,
 )
 from kubelab.api.rest import Response
+from kubelab.control_plane.apiserver.admission import chain
 from kubelab.control_plane.apiserver.handlers import decoding
 from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite, PendingRequest
 from kubelab.control_plane.apiserver.registry import deletion, store
@@ -53,10 +54,11 @@ def evict(server: APIServer, pending: PendingRequest) -> ConditionalWrite | Resp
     body_name = get(body, "metadata", "name", default="")
     if body_name and body_name != pending.route.name:
         raise errors.bad_request("name in URL does not match name in Eviction object")
-    old, revision = store.get_current(server, pending)
+    pending.dry = pending.dry or bool(get(body, "deleteOptions", "dryRun"))
+    body = chain.admit_subresource(server, pending, body)
     options = Obj(get(body, "deleteOptions", default=EMPTY))
-    pending.dry = pending.dry or bool(options.get("dryRun"))
-    pending.progress.submit(old, old)
+    old, revision = store.get_current(server, pending)
+    pending.progress.turn_to(old)
     pending.progress.enter(Stage.VALIDATION, EVICTION)
     changed = _plan_budget_update(server, pending, old)
     pending.progress.leave()

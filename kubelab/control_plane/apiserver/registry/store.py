@@ -30,7 +30,8 @@ from kubelab.api.objects import (
 from kubelab.api.rest import Response
 from kubelab.control_plane.apiserver import unsimulated
 from kubelab.control_plane.apiserver.access import authentication, rbac
-from kubelab.control_plane.apiserver.admission import admission, dynamic
+from kubelab.control_plane.apiserver.admission import chain
+from kubelab.control_plane.apiserver.admission.interfaces import AdmissionRequest
 from kubelab.control_plane.apiserver.crd import conversion_webhook
 from kubelab.control_plane.apiserver.defaults import defaults
 from kubelab.control_plane.apiserver.handlers import (
@@ -117,12 +118,7 @@ def plan_create(
     progress.add(Stage.DEFAULTS, with_definition(DEFAULT, kind), obj)
     if managers is None:
         managers = field_manager.update_managed_fields(server, pending, kind, EMPTY, obj)
-    create_route = route if route.verb == "create" else route._replace(verb="create")
-    obj = admission.admit(server, pending, create_route, obj)
-    mutated = dynamic.run_mutating_admission(server, pending, kind, "CREATE", obj, None)
-    if mutated is not obj:
-        # Run the built-in plugins again on the mutated object.
-        obj = admission.admit(server, pending, create_route, mutated)
+    obj = chain.mutate(AdmissionRequest(server, pending, kind, "CREATE", obj))
     progress.enter(Stage.VALIDATION, ESCALATION)
     rbac.check_escalation(server, pending.request, kind, obj)
     chance = server.chance
@@ -162,7 +158,7 @@ def plan_create(
     progress.leave(obj)
     # The client gets these warnings even if validating admission then rejects the object.
     pending.warn(*warnings.get_warnings(kind, obj))
-    admission.validate_admission(server, pending, kind, "CREATE", obj, None)
+    chain.validate_admission(AdmissionRequest(server, pending, kind, "CREATE", obj))
     pending.warn(*unsimulated.get_unsimulated_warnings(kind, obj, server.get_cached_object))
     _warn_about_images(server, pending, kind, obj, None)
     object_name = name_of(obj)
@@ -305,8 +301,7 @@ def plan_update(
     if managers is None:
         managers = field_manager.update_managed_fields(server, pending, kind, old, new, door)
     # Run the strategy after admission, so that values restored by admission are not changes.
-    new = admission.admit(server, pending, route, new)
-    new = dynamic.run_mutating_admission(server, pending, kind, "UPDATE", new, old)
+    new = chain.mutate(AdmissionRequest(server, pending, kind, "UPDATE", new, old))
     new = strategy.prepare_update(kind, old, new, route.subresource, format_timestamp(server.now))
     progress.add(Stage.VALIDATION, REGISTRY, new)
     progress.enter(Stage.VALIDATION, ESCALATION)
@@ -326,7 +321,7 @@ def plan_update(
     progress.leave(new)
     if not route.subresource:
         pending.warn(*warnings.get_warnings(kind, new, old))
-    admission.validate_admission(server, pending, kind, "UPDATE", new, old)
+    chain.validate_admission(AdmissionRequest(server, pending, kind, "UPDATE", new, old))
     if not route.subresource:
         pending.warn(*unsimulated.get_webhook_warnings(kind, new))
         _warn_about_images(server, pending, kind, new, old)

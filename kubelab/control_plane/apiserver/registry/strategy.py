@@ -298,36 +298,9 @@ def _update_daemonset(old: Obj, new: Obj) -> Obj:
     return result
 
 
-def _create_node(obj: Obj, who: Obj) -> Obj:
-    """Taint a new node as not ready, as the TaintNodesByCondition admission plugin does."""
-    taints = get(obj, "spec", "taints", default=NOTHING)
-    key = "node.kubernetes.io/not-ready"
-    if any(taint.get("key") == key and taint.get("effect") == "NoSchedule" for taint in taints):
-        return obj
-    result: Obj = with_(obj, ("spec", "taints"), [*taints, {"key": key, "effect": "NoSchedule"}])
-    return result
-
-
-def _add_finalizer(obj: Obj, finalizer: str) -> Obj:
-    """Add the finalizer that prevents deletion while an object is in use."""
-    finalizers = get(obj, "metadata", "finalizers", default=NOTHING)
-    if finalizer in finalizers:
-        return obj
-    return with_(obj, ("metadata", "finalizers"), [*finalizers, finalizer])  # type: ignore[no-any-return]
-
-
-def _create_claim(obj: Obj, who: Obj) -> Obj:
-    return _add_finalizer(obj, "kubernetes.io/pvc-protection")
-
-
 def _create_volume(obj: Obj, who: Obj) -> Obj:
-    obj = _add_finalizer(obj, "kubernetes.io/pv-protection")
     moment = obj["metadata"]["creationTimestamp"]
     return with_(obj, ("status", "lastPhaseTransitionTime"), moment)  # type: ignore[no-any-return]
-
-
-def _create_attributes_class(obj: Obj, who: Obj) -> Obj:
-    return _add_finalizer(obj, "kubernetes.io/vac-protection")
 
 
 def _create_definition(obj: Obj, who: Obj) -> Obj:
@@ -383,11 +356,8 @@ FIRST_STATUS: dict[tuple[str, str], Obj] = {
 CREATE: dict[tuple[str, str], Callable[[Obj, Obj], Obj]] = {
     ("", "Pod"): _create_pod,
     ("", "Namespace"): _create_namespace,
-    ("", "Node"): _create_node,
     ("", "PersistentVolume"): _create_volume,
     ("", "Service"): service_allocator.prepare_for_create,
-    ("", "PersistentVolumeClaim"): _create_claim,
-    ("storage.k8s.io", "VolumeAttributesClass"): _create_attributes_class,
     ("apps", "DaemonSet"): _create_daemonset,
     ("batch", "Job"): _create_job,
     ("certificates.k8s.io", "CertificateSigningRequest"): certificates.prepare_for_create,

@@ -30,7 +30,8 @@ from kubelab.api.objects import (
 )
 from kubelab.api.rest import Response
 from kubelab.control_plane.apiserver.access import tokens
-from kubelab.control_plane.apiserver.admission import plugins
+from kubelab.control_plane.apiserver.admission import chain
+from kubelab.control_plane.apiserver.admission.interfaces import AdmissionRequest
 from kubelab.control_plane.apiserver.handlers import decoding, get_list_watch
 from kubelab.control_plane.apiserver.handlers.patch import handle_patch
 from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite, PendingRequest
@@ -39,7 +40,7 @@ from kubelab.control_plane.apiserver.registry import eviction, scale, store
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.apiserver.streaming import pod_location, proxy
 from kubelab.sim.kernel import format_timestamp
-from kubelab.sim.records.passages import REGISTRY, Actor, Stage
+from kubelab.sim.records.passages import REGISTRY, Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -48,7 +49,6 @@ if TYPE_CHECKING:
 # Pods.
 
 BOUND = Obj(kind="Status", apiVersion="v1", metadata=EMPTY, status="Success", code=201)
-TOPOLOGY_LABELS = Actor("PodTopologyLabels")
 
 
 def handle_binding(server: APIServer, pending: PendingRequest) -> ConditionalWrite:
@@ -82,8 +82,8 @@ def handle_binding(server: APIServer, pending: PendingRequest) -> ConditionalWri
         )
     bound = Obj(old, spec=Obj(spec, nodeName=node))
     progress.submit(bound, old)
-    new = plugins.add_topology_labels(server, bound, node)
-    progress.add(Stage.MUTATING, TOPOLOGY_LABELS, new)
+    new = chain.admit_binding(AdmissionRequest(server, pending, kind, "CREATE", bound))
+    progress.enter(Stage.STORAGE, REGISTRY)
     annotations = get(body, "metadata", "annotations", default=EMPTY)
     for key, value in annotations.items():
         new = with_(new, ("metadata", "annotations", key), value)
@@ -136,6 +136,17 @@ def handle_ephemeral_containers(
             pending.progress.enter(Stage.VALIDATION)
             raise errors.new_invalid(pending.route.kind, name_of(old), problems)
     return outcome
+
+
+# Service accounts.
+
+
+def handle_token(server: APIServer, pending: PendingRequest) -> Response:
+    """Handle a POST of a TokenRequest."""
+    body = decoding.parse_body(pending.request)
+    if not isinstance(body, dict):
+        raise errors.bad_request("EOF")
+    return tokens.create_token(server, pending, chain.admit_subresource(server, pending, Obj(body)))
 
 
 # Namespaces.
@@ -202,5 +213,5 @@ HANDLERS: dict[
     ("Pod", "proxy"): proxy.proxy_to_pod,
     ("Service", "proxy"): proxy.proxy_to_service,
     ("Node", "proxy"): proxy.proxy_to_node,
-    ("ServiceAccount", "token"): tokens.create_token,
+    ("ServiceAccount", "token"): handle_token,
 }

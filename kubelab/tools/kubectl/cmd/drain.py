@@ -153,7 +153,7 @@ def _evict_pods(
         if dry_run or not session.flags.on("disable-eviction"):
             for pod in pods:
                 session.print(f"evicting pod {namespace_of(pod)}/{name_of(pod)}{dry_run}")
-        if dry_run:
+        if session.flags.get_string("dry-run") == "client":
             break
         blocked, is_late = [], session.now_ns > deadline
         for pod in pods:
@@ -163,7 +163,8 @@ def _evict_pods(
                 continue
             try:
                 _evict_pod(session, pod)
-                evicted.append(pod)
+                if not dry_run:
+                    evicted.append(pod)
             except ApiError as error:
                 if error.code == 429:
                     session.warn(f"{about} (will retry after 5s): {error.status.get('message')}")
@@ -180,7 +181,9 @@ def _evict_pod(session: Session, pod: Obj) -> None:
     """Send one eviction request. With `--disable-eviction`, delete the pod despite any budget."""
     namespace, name = namespace_of(pod), name_of(pod)
     grace = session.flags.get_int("grace-period", -1)
-    options = {"gracePeriodSeconds": grace} if grace >= 0 else None
+    options: dict[str, object] = {"gracePeriodSeconds": grace} if grace >= 0 else {}
+    if get_dry_run_suffix(session):
+        options["dryRun"] = ["All"]
     body = {
         "apiVersion": "policy/v1",
         "kind": "Eviction",
@@ -190,7 +193,7 @@ def _evict_pod(session: Session, pod: Obj) -> None:
     try:
         with session.ignoring(404):
             if session.flags.on("disable-eviction"):
-                session.call("DELETE", build_resource_path(POD, namespace, name), options)
+                session.call("DELETE", build_resource_path(POD, namespace, name), options or None)
             else:
                 session.call("POST", build_resource_path(POD, namespace, name, "eviction"), body)
     except ApiError as error:

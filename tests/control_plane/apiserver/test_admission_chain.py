@@ -1,0 +1,202 @@
+"""The two tables of admission plugins, the flags that switch them, and the requests that they see.
+
+`admission_order.txt` has two lines that kube-apiserver 1.34.3 logs at startup. It had every plugin
+enabled except EventRateLimit and ImagePolicyWebhook, which need a configuration.
+"""
+
+from pathlib import Path
+
+import pytest
+
+from kubelab import Cluster, KubectlError, views
+from kubelab.control_plane.apiserver.admission import chain
+from kubelab.explain.records.passages import list_requests, read_passage
+from kubelab.sim.records.passages import Stage
+
+LOG = Path(__file__).with_name("admission_order.txt").read_text().splitlines()
+# These also validate upstream, where they repeat a check that their mutating row has made.
+ONLY_MUTATING = {"ServiceAccount", "AlwaysPullImages", "PodNodeSelector", "RuntimeClass"}
+STORAGE = {"accessModes": ["ReadWriteOnce"]}
+CLAIM = {**STORAGE, "resources": {"requests": {"storage": "1Gi"}}}
+VOLUME = {**STORAGE, "capacity": {"storage": "1Gi"}, "hostPath": {"path": "/data"}}
+POLICY = """
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: keep}
+spec:
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [""]
+      apiVersions: [v1]
+      operations: [CREATE]
+      resources: [pods/eviction, serviceaccounts/token]
+  validations:
+  - expression: "false"
+    messageExpression: "'no ' + request.kind.kind + ' ' + object.apiVersion + ' ' + request.name"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: keep}
+spec: {policyName: keep, validationActions: [Deny]}
+"""
+SHORT_TOKENS = """
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata: {name: short}
+spec:
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [serviceaccounts/token]}
+  reinvocationPolicy: Never
+  mutations:
+  - patchType: JSONPatch
+    jsonPatch: {expression: '[JSONPatch{op: "add", path: "/spec/expirationSeconds", value: 600}]'}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata: {name: short}
+spec: {policyName: short}
+"""
+DRAIN = "drain node-1 --pod-selector=run=web --force --timeout=8s"
+
+
+def set_flags(c, enable=(), disable=()):
+    server = c.world.components["apiserver-1"]
+    server.admission_plugins, _ = chain.resolve_plugins(enable, disable)
+
+
+def read_last(c):
+    return read_passage(c, list_requests(c, len(c.trace))[-1])
+
+
+def create(c, path, **fields):
+    return c.request("POST", f"/api/v1/{path}", {"metadata": {"name": "a"}, **fields})
+
+
+@pytest.fixture(scope="module")
+def with_pod():
+    c = Cluster(nodes=1, dns=False)
+    c.settle()
+    c.kubectl("run web --image=nginx")
+    c.run(10)
+    return c
+
+
+@pytest.mark.parametrize(
+    ("table", "line", "absent"),
+    [(chain.MUTATING, LOG[0], set()), (chain.VALIDATING, LOG[1], ONLY_MUTATING)],
+    ids=["mutating", "validating"],
+)
+def test_the_order_is_the_one_that_a_real_server_logs(table, line, absent):
+    simulated = {plugin.name for plugin in chain.MUTATING + chain.VALIDATING} - absent
+    logged = line.rpartition(" ")[2].rstrip(".").split(",")
+    assert [plugin.name for plugin in table] == [name for name in logged if name in simulated]
+
+
+def test_the_flags_switch_every_row():
+    for name in (plugin.name for plugin in chain.MUTATING + chain.VALIDATING):
+        enabled, idle = chain.resolve_plugins([name], [])
+        assert name in enabled and not idle
+        assert name not in chain.resolve_plugins([], [name])[0]
+    assert chain.resolve_plugins(["EventRateLimit"], [])[1] == {"EventRateLimit"}
+
+
+@pytest.mark.parametrize(
+    ("plugin", "path", "spec", "field"),
+    [
+        (
+            "StorageObjectInUseProtection",
+            "namespaces/default/persistentvolumeclaims",
+            CLAIM,
+            ("metadata", "finalizers"),
+        ),
+        ("StorageObjectInUseProtection", "persistentvolumes", VOLUME, ("metadata", "finalizers")),
+        ("TaintNodesByCondition", "nodes", {"unschedulable": True}, ("spec", "taints")),
+    ],
+)
+def test_finalizers_and_taints_are_credited_to_their_plugin(c, plugin, path, spec, field):
+    without = c.fork()
+    assert create(c, path, spec=spec).body[field[0]][field[1]]
+    steps = [one for one in read_last(c).steps if field in [row.path for row in one.changes]]
+    assert [(one.stage, one.actor.part) for one in steps] == [(Stage.MUTATING, plugin)]
+    set_flags(without, disable=[plugin])
+    assert field[1] not in create(without, path, spec=spec).body[field[0]]
+
+
+def test_disabling_a_plugin_disables_both_of_its_rows(c):
+    set_flags(c, disable=["Priority"])
+    for name in "ab":
+        c.kubectl(f"create priorityclass {name} --value=1 --global-default")
+    c.kubectl("run web --image=nginx")
+    assert "priority" not in c.get("pod", "web")["spec"]
+
+
+@pytest.mark.parametrize(
+    ("plugin", "stage", "path", "status"),
+    [
+        ("DenyServiceExternalIPs", Stage.VALIDATING, "namespaces/default/services", 403),
+        ("NamespaceExists", Stage.VALIDATING, "namespaces/missing/services", 404),
+        ("AlwaysDeny", Stage.MUTATING, "namespaces/default/services", 403),
+    ],
+)
+def test_an_optional_plugin_refuses_in_its_own_stage(c, plugin, stage, path, status):
+    set_flags(c, enable=[plugin], disable=["NamespaceLifecycle"])
+    spec = {"ports": [{"port": 80}], "externalIPs": ["192.0.2.1"]}
+    assert create(c, path, spec=spec).status == status
+    refusal = read_last(c).refusal
+    assert (refusal.stage, refusal.actor.part) == (stage, plugin)
+
+
+@pytest.mark.parametrize(
+    ("command", "message"),
+    [
+        (DRAIN, "no Eviction policy/v1 web"),
+        (f"{DRAIN} --dry-run=server", "no Eviction policy/v1 web"),
+        ("create token default", "no TokenRequest authentication.k8s.io/v1 default"),
+    ],
+)
+def test_a_policy_can_refuse_an_eviction_or_a_token(with_pod, command, message):
+    c = with_pod.fork()
+    c.apply(POLICY)
+    c.run(1)
+    with pytest.raises(KubectlError, match=message):
+        c.kubectl(command)
+    assert "deletionTimestamp" not in c.get("pod", "web")["metadata"]
+
+
+def test_a_policy_can_change_a_token_request(c):
+    c.apply(SHORT_TOKENS)
+    c.run(1)
+    response = create(c, "namespaces/default/serviceaccounts/default/token", spec={})
+    assert response.body["spec"]["expirationSeconds"] == 600
+
+
+def test_the_budget_is_checked_after_admission(with_pod):
+    c = with_pod.fork()
+    body = {"metadata": {"name": "web"}}
+    assert c.request("POST", "/api/v1/namespaces/default/pods/web/eviction", body).ok
+    stages = [Stage.MUTATING, Stage.VALIDATING, Stage.VALIDATION, Stage.STORAGE]
+    assert list(read_last(c).stages)[2:] == stages
+    text = str(views.api_server(c))
+    assert text.rindex("Validating admission") < text.rindex("Eviction check")
+
+
+def test_a_dry_run_of_a_drain_asks_the_server_and_changes_nothing(with_pod):
+    c = with_pod.fork()
+    assert "drained (server dry run)" in c.kubectl(f"{DRAIN} --dry-run=server")
+    assert "drained (server dry run)" in c.kubectl(f"{DRAIN} --dry-run=server --disable-eviction")
+    assert c.get("pod", "web") == with_pod.get("pod", "web")
+    c.kubectl("create pdb web --selector=run=web --min-available=1")
+    c.run(2)
+    assert "drained (dry run)" in c.kubectl(f"{DRAIN} --dry-run=client")
+    with pytest.raises(KubectlError, match="disruption budget"):
+        c.kubectl(f"{DRAIN} --dry-run=server")
+
+
+def test_a_node_can_evict_only_its_own_pods(with_pod):
+    c = with_pod.fork()
+    own = c.get("pod", "web")["spec"]["nodeName"]
+    for node, status in (("elsewhere", 403), (own, 201)):
+        headers = {"Impersonate-User": f"system:node:{node}", "Impersonate-Group": "system:nodes"}
+        path = "/api/v1/namespaces/default/pods/web/eviction"
+        assert c.request("POST", path, {"metadata": {"name": "web"}}, headers).status == status

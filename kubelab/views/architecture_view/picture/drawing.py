@@ -67,7 +67,9 @@ def draw(data: Frame, width: float) -> Picture:
         draw_disks(picture, layout.shelf, untied, ports if layout.has_one_row else {})
     control_plane.draw_etcd(picture, layout.column, data)
     _draw_waits(picture, layout, data)
-    if not ("has_delivery" in data and _draw_delivery(picture, layout, data["hops"][0], ports)):
+    # The picture before a step has no hops yet.
+    has_delivery = "has_delivery" in data and data["hops"]
+    if not (has_delivery and _draw_delivery(picture, layout, data["hops"][0], ports)):
         _draw_messages(picture, layout, data)
     if not data["hops"]:
         _draw_obstacles(picture, layout, data)

@@ -164,6 +164,8 @@ class Player:
             state, chosen = dict(vars(self)), self.tour.chosen
             try:
                 self.end_detour()
+                # The view's options stay as they are, because it may return to a detour.
+                self._action = state["_action"]
                 self.set_size(size)
                 yield
             finally:
@@ -408,11 +410,19 @@ class Player:
         if self.detour:
             self.show_subject()
 
+    def continue_from_detour(self) -> None:
+        """End a detour by moving the position to its stage."""
+        stage, self.detour = self.arrival.cursor, None
+        with self.moving():
+            self.go(Arrival(stage))
+
     # Following the shared position.
 
     def follow(self) -> None:
         """Show the position, after another view or a cell has moved it."""
-        self.detour = None
+        if self.detour:
+            # The detour chose the subject, so the tab has to choose its own again.
+            self.detour, self._action = None, -1
         cursor = projection.project_position(self.view, self.position)
         self.arrival, self.tour.chosen = Arrival(cursor, self.position.cursor), None
         self.is_between_steps = False

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING
 from kubelab.views.core.controls import dispatch, messages
 from kubelab.views.core.stepping import moves
 from kubelab.views.core.stepping.detour import Detour
-from kubelab.views.core.stepping.results import Arrival
 from kubelab.views.core.widgets.commands import Content
 
 if TYPE_CHECKING:
@@ -38,8 +37,7 @@ def handle_command(live: LiveView, detour: Detour, content: Content) -> bool:
             _return_to_map(live)
         elif command in ("climb", "zoom"):
             # Smaller steps are the view's own, and continue from the stage that is shown.
-            with player.moving():
-                player.go(Arrival(detour.cursor))
+            player.continue_from_detour()
         return False
     return True
 

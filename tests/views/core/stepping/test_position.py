@@ -137,6 +137,8 @@ def test_the_etcd_tab_folds_status_reports_and_reaches_the_ending(page):
     press(page, "finish")
     page.select("tab", "etcd")
     type_line(page, "kubectl set image deployment/web nginx=nginx:1.28")
+    # A chapter would sum up the second and the third pod.
+    page.ask("climb", by="decision")
     told = " ".join(text for _, text, _ in walk(page))
     assert "status of ReplicaSet" not in told and told.count("The scheduler binds") == 3
     assert page.live.view.position.chapter.kind == "ending"
@@ -180,7 +182,10 @@ def test_a_lookup_and_a_write_wait_for_step(page):
     page = Page(views.dashboard(cluster).select("tab", "raft"))
     page.select("component", "etcd-1")
     assert page.use("selected-put") == ""
-    assert get_label(page) == "Your write" and "committed" in press(page, "step")[1]
+    for label in ("Your write", "Appended", "Copied", "Majority"):
+        assert get_label(page) == label and "is committed" not in read_screen(page)[1]
+        press(page, "step")
+    assert get_label(page) == "Committed" and "is committed" in read_screen(page)[1]
 
 
 @pytest.mark.slow

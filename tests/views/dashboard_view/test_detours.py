@@ -1,0 +1,283 @@
+"""Looking inside a component is a detour, from which the map goes on where it was left."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from kubelab import Cluster, views
+from kubelab.learn.playground import session
+from tests.support.page import Page
+from tests.support.tiers import mark_others
+
+CREATE = "kubectl create deployment shop --image=nginx:1.27 --replicas=2"
+EXPOSE = "kubectl expose deployment web --port=81 --target-port=80 --name=front"
+REQUEST = "kubectl exec client -- wget -qO- web"
+CLAIMS = """\
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: db}
+spec:
+  selector: {matchLabels: {app: db}}
+  template:
+    metadata: {labels: {app: db}}
+    spec:
+      containers: [{name: db, image: redis, volumeMounts: [{name: data, mountPath: /data}]}]
+  volumeClaimTemplates:
+  - metadata: {name: data}
+    spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+"""
+ALL = {"api_server", "scheduler", "dns", "request"}
+# The line that begins each story, and the detours that it has to offer.
+STORIES = {
+    "create": (CREATE, {"api_server", "scheduler"}),
+    "request": (REQUEST, ALL - {"scheduler"}),
+    "expose": (EXPOSE, {"api_server", "request"}),
+    "rollout": ("kubectl set image deployment web nginx=nginx:1.28", ALL - {"dns"}),
+    "lookup": ("kubectl exec client -- nslookup web", {"api_server", "dns"}),
+    "wrong name": ("kubectl exec client -- wget -qO- wbe", {"api_server", "dns"}),
+    "wrong port": ("kubectl exec client -- wget -T 2 -qO- web:81", ALL - {"scheduler"}),
+    "no node": ("kubectl set resources deployment web --requests=cpu=99", ALL - {"dns", "request"}),
+    "quota": (f"kubectl create quota few --hard=pods=4; {CREATE}", {"api_server", "scheduler"}),
+    "claims": ("kubectl apply -f db.yaml", {"api_server", "scheduler"}),
+    "power cut": ("stop_node node-1", ALL - {"dns"}),
+}
+
+
+@pytest.fixture(scope="module")
+def base():
+    cluster = Cluster(nodes=3)
+    cluster.kubectl("create deployment web --image=nginx:1.27 --replicas=2")
+    cluster.kubectl("expose deployment web --port=80")
+    cluster.kubectl("run client --image=busybox -- sleep infinity")
+    cluster.settle()
+    cluster.run(10)
+    return cluster
+
+
+def begin(base, line):
+    """Type a line into a new workbench, and show the first chapter of its story."""
+    cluster = base.fork()
+    cluster.terminal_session.write_file("/home/learner/db.yaml", CLAIMS)
+    page = Page(views.dashboard(cluster))
+    page.ask("type", kind="feed", text=line)
+    if page.head["is_over"]:
+        page.ask("replay")
+    return page
+
+
+def press(page, command="step"):
+    while page.ask(command)["update"]["head"]["searching"]:
+        pass
+
+
+def read_screen(page):
+    return page.head["sentence"]["text"], page.live.view.picture().svg()
+
+
+def get_headline(page):
+    return page.head["sentence"]["what"]
+
+
+def list_labels(page):
+    return [item[0] for item in page.head["chapters"]["items"]]
+
+
+def step_to(page, label):
+    while list_labels(page)[page.head["chapters"]["at"]] != label:
+        assert not page.head["is_over"]
+        press(page)
+    return page
+
+
+def follow_link(page, component, tab):
+    """Choose a component's question, and return its label."""
+    page.select("component", component)
+    label = next(one["label"] for one in page.head["controls"]["selection"] if one["name"] == tab)
+    page.use(tab)
+    return label
+
+
+def list_ways_in(cluster):
+    """List each component with its view. Without a component, the user clicks the tab."""
+    coredns = next(name for name in cluster.world.components if name.startswith("coredns/"))
+    links = [("apiserver-1", "api_server"), ("scheduler", "scheduler"), (coredns, "dns")]
+    proxies = [(f"kube-proxy/node-{number}", "request") for number in (1, 2, 3)]
+    return [*links, *proxies, ("", "scheduler"), ("", "dns")]
+
+
+def take_detours(page):
+    """Step through every detour of the chapter that is shown, and return their tabs."""
+    cluster, taken = page.live.view.cluster, set()
+    for component, tab in list_ways_in(cluster):
+        before = read_screen(page), page.head["mode"], len(cluster.trace), cluster.world.now
+        follow_link(page, component, tab) if component else page.select("tab", tab)
+        if page.live.view.player.detour:
+            taken.add(tab)
+            for index in range(count := len(list_labels(page))):
+                assert (page.head["tab"], page.head["chapters"]["at"]) == (tab, index)
+                assert page.head["leads_back"] == (index == count - 1)
+                assert not (page.head["is_at_end"] or page.head["is_over"] or page.head["alert"])
+                screen = read_screen(page)
+                press(page)
+                assert read_screen(page) != screen
+        else:
+            page.select("tab", "map")
+        page.select("", "")
+        assert page.head["tab"] == "map" and not page.head["leads_back"]
+        after = read_screen(page), page.head["mode"], len(cluster.trace), cluster.world.now
+        assert after == before, (component, tab)
+    return taken
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("story", mark_others(STORIES, "sweep", keep=["request"]))
+def test_detours_leave_the_story_complete_and_in_order(base, story):
+    line, offered = STORIES[story]
+    page, plain, taken = begin(base, line), begin(base, line), set()
+    while True:
+        taken |= take_detours(page)
+        screen = read_screen(page)
+        assert (screen, list_labels(page)) == (read_screen(plain), list_labels(plain))
+        if plain.head["is_over"]:
+            break
+        press(page), press(plain)
+        assert read_screen(page) != screen
+    assert taken == offered
+
+
+@pytest.mark.slow
+def test_the_scheduler_opens_on_the_queue_of_the_clicked_pod(base):
+    page = step_to(begin(base, CREATE), "Scheduled")
+    pod = page.live.view.cursor.chapter.milestones[-1].subject.key
+    page.select("Pod", pod)
+    page.select("tab", "scheduler")
+    assert list_labels(page) == ["Queue", "Filter", "Score", "Bind"]
+    assert f"takes {pod.partition('/')[2]} from its queue" in get_headline(page)
+    page.ask("chapter", index=2)
+    press(page, "back")
+    assert page.head["chapters"]["at"] == 1 and page.head["mode"] == "now"
+    press(page, "finish")
+    assert page.head["tab"] == "map" and "shop is running" in get_headline(page)
+
+
+@pytest.mark.slow
+def test_the_api_server_opens_the_chapters_request_or_else_the_command(base):
+    page = step_to(begin(base, CREATE), "Pods created")
+    assert follow_link(page, "apiserver-1", "api_server") == "How does it handle a request?"
+    assert page.live.view.frame["path"].endswith("/pods")
+    page.select("tab", "map")
+    step_to(page, "Scheduled")
+    assert follow_link(page, "apiserver-1", "api_server") == "How did it handle your request?"
+    assert "/deployments" in page.live.view.frame["path"]
+
+
+@pytest.mark.slow
+def test_a_pods_menu_leads_to_its_admission_and_not_to_a_later_request(base):
+    page = begin(base, "kubectl label pod client color=blue")
+    page.select("Pod", "default/client")
+    page.use("admission")
+    assert page.live.view.frame["method"] == "POST"
+    step_to(page, "Mutating admission")
+    assert "DefaultTolerationSeconds" in json.dumps(page.live.view.frame)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("line", [EXPOSE, REQUEST])
+@pytest.mark.parametrize("label", ["chapter", "Done"])
+def test_kube_proxy_opens_on_the_rules_of_its_own_node(base, line, label):
+    chapter = "Rules" if line == EXPOSE else "Response"
+    page = step_to(begin(base, line), chapter if label == "chapter" else label)
+    for node in ("node-1", "node-2", "node-3"):
+        follow_link(page, f"kube-proxy/{node}", "request")
+        assert f"on {node} " in get_headline(page)
+        page.select("tab", "map")
+
+
+@pytest.mark.slow
+def test_a_kubelet_opens_on_its_node_and_on_the_chapters_pod(base):
+    page = begin(base, CREATE)
+    for label in ("Create", "Scheduled", "Ready"):
+        chapter = step_to(page, label).live.view.cursor.chapter
+        placed = {one.subject.key for one in chapter.milestones if one.subject.kind == "Pod"}
+        shown = set()
+        for node in ("node-1", "node-2", "node-3"):
+            follow_link(page, f"kubelet/{node}", "node")
+            frame = page.live.view.frame
+            assert (frame["node"] or frame["bound"]) == node
+            shown.add(frame["pod"])
+            page.select("tab", "map")
+        assert placed <= shown
+    press(page := begin(base, "add_node"), "finish")
+    follow_link(page, "kubelet/node-4", "node")
+    assert get_headline(page) == "Node node-4 has no pods."
+
+
+@pytest.mark.slow
+def test_the_controllers_keep_step_with_the_map(base):
+    page, plain = begin(base, CREATE), begin(base, CREATE)
+    while not plain.head["is_over"]:
+        follow_link(page, "controller-manager", "controllers")
+        screen = read_screen(page)
+        press(page), press(plain)
+        assert read_screen(page) != screen
+        page.select("tab", "map")
+        assert get_headline(page) == get_headline(plain)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "message",
+    [
+        {"command": "control", "name": "add-node"},
+        {"command": "type", "kind": "feed", "text": "kubectl get pods"},
+        {"command": "type", "kind": "feed", "text": "kubectl delete pod client --wait=false"},
+        {"command": "undo"},
+    ],
+    ids=["control", "look", "change", "undo"],
+)
+@pytest.mark.parametrize("is_past", [False, True])
+def test_a_command_acts_as_on_the_chapter_that_was_left(base, message, is_past):
+    page, plain = (step_to(begin(base, CREATE), "Scheduled") for _ in range(2))
+    if is_past:
+        press(page, "back"), press(plain, "back")
+    page.select("Pod", "default/client"), plain.select("Pod", "default/client")
+    page.use("admission")
+    replies = [one.ask(**message).get("refusal") for one in (page, plain)]
+    assert replies[0] == replies[1] and page.head["tab"] == "map"
+    assert read_screen(page) == read_screen(plain)
+
+
+@pytest.mark.slow
+def test_a_control_of_the_view_ends_the_detour_and_asks_about_no_fork(base):
+    page = step_to(begin(base, CREATE), "Pods created")
+    follow_link(page, "apiserver-1", "api_server")
+    assert page.use("list") == ""
+    assert page.live.view.player.detour is None and page.live.view.frame["method"] == "GET"
+
+
+@pytest.mark.slow
+def test_python_takes_no_detour_and_ends_one(base):
+    page, plain = (step_to(begin(base, CREATE), "Scheduled") for _ in range(2))
+    page.select("tab", "scheduler")
+    benches = page.live.root, plain.live.root.select("tab", "scheduler")
+    assert "from its queue" in benches[0].told and "has bound" in benches[1].told
+    for bench in benches:
+        bench.cluster.kubectl("run solo --image=redis")
+        bench.cluster.settle()
+    assert benches[0].told == benches[1].told and benches[0].open_tab.player.detour is None
+
+
+@pytest.mark.slow
+def test_a_link_stores_the_chapter_that_was_left(monkeypatch):
+    playground = session.Playground(Cluster(nodes=3))
+    monkeypatch.setattr(session.worker, "page", playground)
+    widget = playground.widgets[playground.on_open()["id"]]
+    playground.command_view(widget, {"command": "control", "name": "deploy-web"})
+    while playground.live.view.cursor.chapter.label != "Scheduled":
+        playground.command_view(widget, {"command": "step"})
+    link = playground.on_state()
+    playground.command_view(widget, {"command": "select", "kind": "tab", "name": "scheduler"})
+    playground.command_view(widget, {"command": "step"})
+    assert playground.live.view.player.detour.at == 1 and playground.on_state() == link

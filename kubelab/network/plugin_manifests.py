@@ -11,7 +11,6 @@ import re
 from kubelab.network import load_balancer
 from kubelab.network.payloads import Exchange, HttpResponse
 
-FLANNEL_URL = "https://github.com/flannel-io/flannel/releases/latest/download/kube-flannel.yml"
 CALICO_URL = "https://raw.githubusercontent.com/projectcalico/calico/v3.31.0/manifests/calico.yaml"
 # Where the control plane machines have kubelab's own plugin.
 POD_NETWORK_PATH = "/root/pod-network.yaml"

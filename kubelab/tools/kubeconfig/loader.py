@@ -101,11 +101,6 @@ def read(path: str) -> dict[str, Any]:
         raise ConfigError(f'error loading config file "{path}": {error}') from None
 
 
-def get_version_and_kind(data: dict[str, Any]) -> tuple[Any, Any]:
-    """Return a file's API version and kind, with kubectl's defaults for empty values."""
-    return data.get("apiVersion") or "v1", data.get("kind") or "Config"
-
-
 def validate_config(data: Any, path: str) -> Any:
     """Check that `data` is structured like a kubeconfig, and return it. Raises ConfigError."""
     if problem := clientcmd.check_structure(data):

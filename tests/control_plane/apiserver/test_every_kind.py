@@ -128,7 +128,7 @@ def test_kind_supports_all_of_its_verbs_and_subresources(server: Server, kind: K
     assert changed.body["metadata"]["labels"]["touched"] == "yes"
     again = send("PATCH", path, patch, "application/merge-patch+json")
     before = changed.body["metadata"]["resourceVersion"]
-    assert again.body["metadata"]["resourceVersion"] >= before
+    assert again.body["metadata"]["resourceVersion"] == before
     fresh = send("GET", path).body
     labels = {**fresh["metadata"].get("labels", {}), "put": "yes"}
     put = send("PUT", path, {**fresh, "metadata": {**fresh["metadata"], "labels": labels}})

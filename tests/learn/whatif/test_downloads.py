@@ -14,7 +14,7 @@ from kubelab.learn.playground import old_links
 from kubelab.learn.playground.session import Playground
 from kubelab.learn.tasks import actions, attempts
 from kubelab.learn.whatif.cell import open_cell
-from kubelab.network.plugin_manifests import CALICO_URL, FLANNEL_URL
+from kubelab.network.plugin_manifests import CALICO_URL
 from kubelab.tools.terminal import downloads
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core.controls.journal import get_journal
@@ -24,6 +24,7 @@ from tests.learn.whatif.test_notebook_files import TASK, list_copies, read_value
 from tests.support.page import Page
 from tests.views.core.controls.test_controls import read_state
 
+FLANNEL_URL = "https://github.com/flannel-io/flannel/releases/latest/download/kube-flannel.yml"
 pytestmark = [pytest.mark.slow, pytest.mark.native]
 
 

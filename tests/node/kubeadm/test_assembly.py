@@ -9,10 +9,11 @@ from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import key_of
 from kubelab.learn import worlds
 from kubelab.network import podclient
-from kubelab.network.plugin_manifests import CALICO_URL, FLANNEL_URL
+from kubelab.network.plugin_manifests import CALICO_URL
 from tests.node.kubeadm.clusters import CIDR, FIRST, create_cluster, init, run
 from tests.support.tiers import mark_others
 
+FLANNEL_URL = "https://github.com/flannel-io/flannel/releases/latest/download/kube-flannel.yml"
 pytestmark = pytest.mark.slow
 
 APP = [worlds.build_deployment("web", 1), worlds.build_service("web"), worlds.build_client_pod()]

@@ -9,6 +9,10 @@ pytestmark = pytest.mark.slow
 TEXT = "spec:\n  - kube\n  - --a=1\n  - --b=2\nend\n"
 
 
+def apply_commands(text, commands, quiet=False):
+    return sed._SedRun(commands, quiet=quiet).feed(text, is_complete=True)
+
+
 @pytest.mark.parametrize(
     ("script", "expected"),
     [
@@ -25,10 +29,10 @@ TEXT = "spec:\n  - kube\n  - --a=1\n  - --b=2\nend\n"
     ],
 )
 def test_sed_commands_match_gnu_sed(script: str, expected: str) -> None:
-    assert sed.apply_commands(TEXT, sed.parse(script)) == expected
+    assert apply_commands(TEXT, sed.parse(script)) == expected
 
 
 def test_quiet_flag_prints_only_explicit_lines() -> None:
-    assert sed.apply_commands(TEXT, sed.parse("2,3p"), quiet=True) == "  - kube\n  - --a=1\n"
-    assert sed.apply_commands("a+b\n", sed.parse("s/a+/x/")) == "xb\n"
-    assert sed.apply_commands("aab\n", sed.parse("s/a+/x/", extended=True)) == "xb\n"
+    assert apply_commands(TEXT, sed.parse("2,3p"), quiet=True) == "  - kube\n  - --a=1\n"
+    assert apply_commands("a+b\n", sed.parse("s/a+/x/")) == "xb\n"
+    assert apply_commands("aab\n", sed.parse("s/a+/x/", extended=True)) == "xb\n"

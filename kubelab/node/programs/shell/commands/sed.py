@@ -343,11 +343,6 @@ class _SedRun:
         return changed
 
 
-def apply_commands(text: str, commands: list[SedCommand], *, quiet: bool = False) -> str:
-    """Apply the commands to a text, and return the result."""
-    return _SedRun(commands, quiet=quiet).feed(text, is_complete=True)
-
-
 def _load_commands(script: Script, options: Options) -> list[SedCommand]:
     """Parse the scripts of -e and -f, and read the files that `r` inserts."""
     sources = []

@@ -7,9 +7,7 @@ Before 0.9.0, a kubelet forgot its ConfigMaps and Secrets during an outage, and 
 had not read etcd judged requests and kept them indefinitely. A late timeout sent a client back to
 an API server that it had already left. All three can change the names of later pods.
 
-Before 0.11.0, admission policies and webhooks ran before LimitRanger and PodSecurity, and the
-update of a Service or a claim was counted against quotas first. The dry run of a create ignored an
-existing object.
+Before 0.11.0, the dry run of a create ignored an existing object.
 
 Before 0.10.0, nginx looked up only the first server of an upstream when it started.
 

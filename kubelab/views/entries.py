@@ -1,6 +1,6 @@
 """Details for selected items that are not API objects: etcd keys and proxy rules.
 
-For a key, the details are its revisions, its value and the equivalent etcdctl command. For a rule,
+For a key, the details are its revisions and the equivalent etcdctl command. For a rule,
 they are its exact text, the EndpointSlice of the endpoint that it chose, and the event in which
 kube-proxy wrote it. The rows have the same format as in `core/inspection/facts.py`.
 
@@ -17,8 +17,6 @@ from kubelab.explain.index import index_of
 from kubelab.explain.past import read_key_at
 from kubelab.sim.kernel import Event
 from kubelab.views.core.drawing.palette import get_label
-from kubelab.views.core.inspection.authors import list_authors
-from kubelab.views.core.inspection.facts import format_yaml
 from kubelab.views.etcd_view.leases import describe_remaining_ttl
 from kubelab.views.request_view import rules
 
@@ -43,17 +41,7 @@ def describe_key(cluster: ClusterLike, event: int, name: str) -> dict[str, Any]:
     rows = [[label, str(number)] for label, number in numbers.items()]
     if kv.lease:
         rows.append(["lease", describe_remaining_ttl(cluster, event, kv.lease)])
-    return out | {
-        "rows": rows,
-        "yaml": _format_value(kv.value),
-        "authors": list_authors(cluster, event, name),
-    }
-
-
-def _format_value(value: Any) -> str:
-    if isinstance(value, bytes):
-        return value.decode("utf-8", "replace")
-    return format_yaml(value)
+    return out | {"rows": rows, "has_yaml": True}
 
 
 def describe_hop(cluster: ClusterLike, event: int, name: str) -> dict[str, Any]:

@@ -45,6 +45,11 @@ ADD_NUMBER = """(part, number) => {
     font: bold 14px/24px sans-serif; text-align: center`;
 }"""
 
+SCROLL_TO_SPEC = """body => {
+  const spec = [...body.querySelectorAll("code")].find(one => one.textContent === "spec:");
+  body.scrollTop += spec.parentNode.getBoundingClientRect().top - body.getBoundingClientRect().top;
+}"""
+
 
 def save(name: str, subject: Page | Locator) -> None:
     """Save a screenshot with a palette, which keeps it small, because the wheel has the manual."""
@@ -106,6 +111,22 @@ def take_workbench(lab: Lab) -> None:
     page.close()
 
 
+def take_authors(lab: Lab) -> None:
+    """Show who has written a pod, for docs/workbench.md and the gallery."""
+    page = open_notebook(lab, "sandbox.ipynb")
+    run_cell(lab, page, "Cluster(")
+    output = run_cell(lab, page, ".show()")
+    bench = Bench(output.locator(".kl")).wait().press("Deploy a web app").finish()
+    pod = output.locator('g[data-kind=Pod][data-name^="default/"]').first
+    bench.select("Pod", pod.get_attribute("data-name")).press("Details and YAML")
+    output.locator("button.kl-yaml-line", has_text="volumeMounts").click()
+    bench.wait()
+    output.locator(".kl-side-body").evaluate(SCROLL_TO_SPEC)
+    page.mouse.move(0, 0)
+    save("authors", output.locator(".kl-side"))
+    page.close()
+
+
 def take_vote(lab: Lab) -> None:
     """Show the question of docs/teaching/notebooks.md."""
     code = 'from kubelab.learn import predict\npredict("07.a", projector=True)'
@@ -162,6 +183,7 @@ def main() -> None:
         with Lab(Path(folder), chromium, reduced_motion=True) as lab:
             take_lesson(lab)
             take_workbench(lab)
+            take_authors(lab)
             take_vote(lab)
             take_slides_and_plan(lab)
 

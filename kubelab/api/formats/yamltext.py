@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
-from functools import cmp_to_key
+from functools import cmp_to_key, lru_cache
 from typing import Any
 
 from yaml.emitter import Emitter
@@ -142,7 +142,15 @@ def _format_scalar(value: Any, indent: int, column: int = -1) -> str:
         return "{}"
     if isinstance(value, list):
         return "[]"
+    if len(value) + max(column, 0) <= _WIDTH and "\n" not in value:
+        return _format_short_string(value)
     return _format_string(value, indent, column)
+
+
+@lru_cache(maxsize=2048)
+def _format_short_string(text: str) -> str:
+    """Format a string that is not wrapped. Most are keys and values that come up repeatedly."""
+    return _format_string(text, 0, -1)
 
 
 def _format_string(text: str, indent: int, column: int) -> str:

@@ -13,6 +13,8 @@ from kubelab.sim.links import OUTSIDE
 PASSAGES_KEY = "passages"
 # The text that replaces a Secret's value or a token.
 HIDDEN = "(hidden)"
+# A record keeps this many of the changes that one step makes.
+MAX_CHANGES = 250
 
 
 class Stage:

@@ -34,7 +34,8 @@ def test_each_component_does_its_part_to_start_the_app():
         "no readiness probe",
     )
     page.select("Pod", f"default/{min(list_pods(page))}")
-    assert dict(page.head["selected"]["rows"])["IP address"].startswith("10.244.")
+    page.ask("open", name="yaml", open=True)
+    assert "  podIP: 10.244." in "\n".join(line["text"] for line in page.head["yaml"]["lines"])
 
 
 def test_deleted_pods_are_replaced_until_their_deployment_is_deleted():

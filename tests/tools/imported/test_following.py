@@ -13,6 +13,7 @@ import pytest
 from kubelab import ApiError, Cluster, KubectlError, views
 from kubelab.cli.main import main
 from kubelab.tools.imported import watcher
+from tests.support.yaml_panel import open_panel
 from tests.tools.imported.mock import Mock
 from tests.views.laws.steps import walk
 
@@ -265,6 +266,16 @@ def test_the_api_server_view_says_that_no_requests_are_recorded(mock, live):
     for view in (views.api_server(live), views.api_server(live, "pod/web").back()):
         headline = view.state()["head"]["sentence"]["text"]
         assert headline.startswith("No requests are recorded for a followed cluster")
+
+
+def test_the_yaml_of_a_followed_object_names_no_author(mock, live):
+    mock.cluster.tell("pods", "ADDED", POD)
+    assert live.run_until("pod/web jsonpath={.metadata.name}=web", 10)
+    panel = open_panel(live, "Pod", "default/web")
+    assert panel.name_author("spec", "containers", 0, "image") == "Real cluster"
+    assert panel.content["headline"].startswith("kubelab cannot see who wrote")
+    assert "not the request behind it" in panel.click("metadata", "name")["how"]
+    assert open_panel(live, "Node", "node-1").list_authors() == {"Already there"}
 
 
 def test_views_work_before_and_after_changes(mock, live):

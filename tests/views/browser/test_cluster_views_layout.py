@@ -79,7 +79,7 @@ def test_details_cover_nothing_and_the_legend_stays_inside_the_cell(stage, busy_
     stage.show(view).click("node-1")
     stage.press("Details and YAML")
     assert find_overlaps(stage.root) == []
-    assert find_out_of_sight(stage.root, ".kl-drawing, .kl-main, .kl-side > h4:first-of-type") == []
+    assert find_out_of_sight(stage.root, ".kl-main, .kl-side") == []
     stage.press("Keys and terms")
     assert stage.layout_problems() == []
     box = stage.root.locator(".kl-help-box").bounding_box()

@@ -44,8 +44,8 @@ views.cluster(c)
     view = notebook.play(source)
     notebook.click(view, kind="Pod", name="default/evil")
     notebook.press(view, "Details and YAML")
-    view.locator(".kl-side summary").click()
-    words = view.locator(".kl-side pre").inner_text()
+    view.locator(".kl-yaml-line").first.wait_for()
+    words = view.locator(".kl-yaml").inner_text()
     assert "<script>bad=1</script>" in words
     assert view.locator(".kl-side img, .kl-side h1, .kl-side b, script").count() == 0
     etcd = notebook.play('views.etcd(c, "/registry/pods/default/evil")')

@@ -70,9 +70,8 @@ def test_add_an_app_scale_it_and_expose_it(bench, server):
     assert server.cluster.run_until("deployment/shop jsonpath={.status.readyReplicas}=3")
     assert server.cluster.get("service/shop")["spec"]["selector"] == {"app": "shop"}
     bench.press("Details and YAML")
-    bench.root.evaluate("root => root.querySelector('.kl-side details:has(pre) summary').click()")
     server.cluster.kubectl("label deployment/shop service/shop team=bakers")
-    bench.page.wait_for_selector(".kl-side pre:has-text('bakers')")
+    bench.page.wait_for_selector(".kl-yaml:has-text('bakers')")
     server.stop()
     bench.page.wait_for_selector("text=Not connected")
 

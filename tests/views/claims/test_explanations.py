@@ -5,6 +5,7 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.views.core.drawing.fonts import shorten_names
+from tests.support.yaml_panel import Panel
 from tests.views.browser import cast
 from tests.views.scheduler_view.test_scheduler import audit_of, drawn_text, settled
 from tests.views.truth import find_problems
@@ -62,12 +63,10 @@ def test_the_author_of_a_field_is_found_and_all_keys_are_listed():
     c.settle()
     c.kubectl("scale deployment web --replicas=12")
     c.settle()
-    panel = get_panel(views.etcd(c), "key", "/registry/deployments/default/web")
-    authors = {one.field: one for one in panel["authors"]}
-    assert "by you" in authors["spec.replicas"].text
-    assert "by the controller manager" in authors["status.readyReplicas"].text
+    panel = Panel(views.etcd(c).select("key", "/registry/deployments/default/web"))
+    assert panel.name_author("spec", "replicas") == "You"
+    assert panel.name_author("status", "readyReplicas") == "Reported by the Deployment controller"
     event = get_panel(views.architecture(c), "Deployment", "default/web")["event"]
-    assert event == authors["spec.replicas"].event
     assert [
         c.at(event=at).get("deployment/web")["spec"]["replicas"] for at in (event - 1, event)
     ] == [1, 12]

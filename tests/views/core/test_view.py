@@ -83,7 +83,7 @@ def test_views_of_a_cluster_share_the_cursor_and_the_selection() -> None:
     other.select("Pod", "default/old-1")
     selected = one.state()["head"]["selected"]
     assert selected["title"] == "Pod old-1"
-    assert ["node", "node-1"] in selected["rows"]
+    assert selected["has_yaml"]
 
 
 def test_views_of_two_clusters_share_nothing() -> None:

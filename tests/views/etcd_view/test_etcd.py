@@ -9,6 +9,7 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.explain.records.writers import get_author
+from tests.support.yaml_panel import Panel
 from tests.views.browser import cast
 from tests.views.scheduler_view.test_scheduler import drawn_text, settled
 from tests.views.stand_in import node, story
@@ -196,7 +197,7 @@ def test_compaction_shades_the_history_and_cancels_an_old_watch():
     assert audit_of(view) == []
     selected = view.select("key", "a").state()["head"]["selected"]
     assert ["version", "5"] in selected["rows"]
-    assert (selected["yaml"], selected["kubectl"]) == ("5", "etcdctl get a")
+    assert (Panel(view).content["yaml"], selected["kubectl"]) == ("5", "etcdctl get a")
 
 
 def test_clicking_a_column_shows_the_store_then_and_a_folder_narrows_the_view():

@@ -28,6 +28,7 @@ from kubelab.sim.records.passages import (
     DEFAULT,
     DROPPED,
     IMPERSONATION,
+    MAX_CHANGES,
     PASSAGES_KEY,
     REGISTRY,
     SCHEMA,
@@ -47,7 +48,6 @@ Record = dict[str, object]
 ACCESS_STAGES = (Stage.AUTHENTICATION, Stage.AUTHORIZATION)
 # Components get other errors, such as 404 and 409, in the normal course of their work.
 REFUSAL_CODES = (400, 401, 403, 413, 422, 429, 500)
-MAX_CHANGES = 250
 
 # Cached because controllers create many pods from the same body.
 _redact_cached = memoize_by_identity(redact)

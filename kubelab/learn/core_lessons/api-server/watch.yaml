@@ -22,4 +22,4 @@ options:
   when: {shows: web, count: 3}
   because: The controllers and the scheduler take no orders. They watch the objects for changes.
 conclusion: Changes arrive at once, because every component keeps a watch open.
-try: Press ‹ to go back through the steps, and compare their times on the clock.
+try: Click the new pod, and choose “Details and YAML”. Who gave it its tolerations, its node and its IP address?

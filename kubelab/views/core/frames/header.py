@@ -232,7 +232,7 @@ def _build_side_panel(view: View, frame: dict[str, Any]) -> dict[str, Any] | Non
     if selection is not None and (describe := view.kind.panels.get(selection[0])):
         return describe(view.cluster, cursor.event, selection[1])
     panel = describe_selection(view.cluster, cursor, selection)
-    if panel is None or selection is None or panel["rows"]:
+    if panel is None or selection is None or panel["rows"] or "has_yaml" in panel:
         return panel
     details = view.kind.details
     rows = details(view.cluster, cursor, frame, *selection) if details is not None else []

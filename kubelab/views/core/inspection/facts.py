@@ -1,6 +1,6 @@
 """The contents of the panel that describes the selected item.
 
-The panel lists a few fields in kubectl's terms, and the kubectl command that shows them on a real
+The panel lists a few facts in kubectl's terms, and the kubectl command that shows them on a real
 cluster. Objects are read from a snapshot of the moment shown, without sending a request.
 """
 
@@ -14,17 +14,14 @@ import yaml
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
 from kubelab.explain.cut import Cut
-from kubelab.explain.past import find_object, read_key_at, split_name
-from kubelab.explain.readers.transitions import get_replica_failure
+from kubelab.explain.past import find_object, split_name
 from kubelab.views.capacity import format_amount, measure_cpu
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.palette import get_label
 from kubelab.views.core.inspection.authors import list_authors
-from kubelab.views.core.inspection.changes import BOOKKEEPING, diff_fields
 from kubelab.views.core.inspection.descriptions import describe_component
 
-MAX_CHANGES_SHOWN, MAX_VALUE_LENGTH = 8, 120
 HEAL = Control("heal", "Heal all links", run="heal")
 
 
@@ -106,12 +103,12 @@ def describe_selection(
 ) -> dict[str, Any] | None:
     """Return the title, rows, kubectl command and last change of the selected item.
 
-    If the current step wrote the item, the result also lists the fields that changed.
+    An object's YAML is left to `yaml_panel.py`, because it is needed only while the panel is open.
     """
     if selection is None:
         return None
     kind, name = selection
-    event, focus = cursor.event, cursor.focus
+    event = cursor.event
     if kind == "component":
         return _describe_component(cluster, event, name)
     if kind == "event":
@@ -135,52 +132,20 @@ def describe_selection(
     if obj is None:
         out["rows"] = [["exists", "not at this point in time"]]
         return out
-    out["rows"] = [[label, value] for label, value in _build_rows(kind, obj) if value]
+    out["rows"] = [[label, value] for label, value in _build_rows(obj)]
     # Usage is not stored in etcd, so it is only known for the present.
     if kind == "Node" and event >= len(cluster.trace):
         used = measure_cpu(cluster.world, name)
         out["rows"][:0] = [] if used is None else [["cpu used", format_amount("cpu", used)]]
-    out["yaml"] = format_yaml(obj)
+    out["has_yaml"] = True
     out["event"], key = _find_last_change(cluster, cursor.get_cut(), kind, name)
-    out["changes"] = _list_changes(cluster, focus, out["event"])
     if key and get(obj, "spec", "template"):
         # A workload's latest write is usually its controller's report on an earlier change.
-        out["authors"] = list_authors(cluster, event, key)
+        authors = list_authors(cluster, event, key)
         reports = ("status", "metadata.annotations.deployment.kubernetes.io/")
-        edits = (one.event for one in out["authors"] if not one.field.startswith(reports))
+        edits = (one.event for one in authors if not one.field.startswith(reports))
         out["event"] = next(edits, 0) or out["event"]
     return out
-
-
-def _list_changes(cluster: ClusterLike, focus: int, last: int) -> list[list[str]]:
-    """List the fields of the selected object that the current step changed, with old and new
-    values.
-    """
-    if not focus or not last:
-        return []
-    detail = cluster.trace[last - 1].detail
-    step = cluster.trace[focus - 1]
-    # The step must be the write itself, a direct cause of it or an immediate effect.
-    near = focus == last or str(step.detail.get("revision", "")) == str(detail.get("revision"))
-    near = near or focus in cluster.trace.get_causal_chain(last)[-4:]
-    revision, key = int(detail.get("revision") or 0), str(detail.get("key", ""))
-    if not near or revision < 2 or not key:
-        return []
-    rows = diff_fields(read_key_at(cluster, revision - 1, key), read_key_at(cluster, revision, key))
-    rows = [row for row in rows if not row.path.endswith(BOOKKEEPING)] or rows
-    shown = [
-        [row.path, _truncate_value(row.old), _truncate_value(row.new)]
-        for row in rows[:MAX_CHANGES_SHOWN]
-    ]
-    rest = len(rows) - len(shown)
-    return [*shown, [f"and {rest} more", "…", "…"]] if rest else shown
-
-
-def _truncate_value(value: str) -> str:
-    """Truncate a field's value to a few lines. An absent value is shown as a dash."""
-    if not value:
-        return "–"
-    return value if len(value) <= MAX_VALUE_LENGTH else f"{value[:MAX_VALUE_LENGTH]}…"
 
 
 def format_yaml(obj: Obj) -> str:
@@ -190,52 +155,10 @@ def format_yaml(obj: Obj) -> str:
     return str(yaml.safe_dump(plain, sort_keys=False))
 
 
-def _build_rows(kind: str, obj: Obj) -> list[tuple[str, str]]:
-    metadata = obj.get("metadata") or {}
-    labels = metadata.get("labels") or {}
-    rows = [
-        ("namespace", metadata.get("namespace", "")),
-        ("labels", ", ".join(f"{key}={value}" for key, value in sorted(labels.items()))),
-        ("resourceVersion", str(metadata.get("resourceVersion", ""))),
-    ]
-    if kind == "Pod":
-        rows += [
-            ("phase", get(obj, "status", "phase", default="")),
-            ("node", get(obj, "spec", "nodeName", default="none yet")),
-            ("IP address", get(obj, "status", "podIP", default="none yet")),
-            ("image", ", ".join(c.get("image", "") for c in get(obj, "spec", "containers") or ())),
-        ]
-        rows += [
-            _describe_container(status) for status in get(obj, "status", "containerStatuses") or ()
-        ]
-        rows += _describe_conditions(obj)
-    elif kind == "Node":
-        rows += [
-            ("cpu", str(get(obj, "status", "allocatable", "cpu", default=""))),
-            ("memory", str(get(obj, "status", "allocatable", "memory", default=""))),
-            ("pod CIDR", get(obj, "spec", "podCIDR", default="")),
-            ("taints", ", ".join(format_taint(t) for t in get(obj, "spec", "taints") or ())),
-        ]
-        rows += _describe_conditions(obj)
-    elif kind == "Service":
-        rows += [
-            ("type", get(obj, "spec", "type", default="")),
-            ("ClusterIP", get(obj, "spec", "clusterIP", default="")),
-            (
-                "selector",
-                ", ".join(
-                    f"{key}={value}" for key, value in (get(obj, "spec", "selector") or {}).items()
-                ),
-            ),
-        ]
-    elif get(obj, "spec", "replicas") is not None:
-        rows += [
-            ("desired replicas", str(get(obj, "spec", "replicas"))),
-            ("ready replicas", str(get(obj, "status", "readyReplicas", default=0))),
-            ("refused", get_replica_failure(obj)),
-            *_describe_conditions(obj),
-        ]
-    return rows
+def _build_rows(obj: Obj) -> list[tuple[str, str]]:
+    """Sum up what is scattered over an object's YAML."""
+    statuses = get(obj, "status", "containerStatuses") if obj["kind"] == "Pod" else None
+    return [_describe_container(status) for status in statuses or ()]
 
 
 def _describe_container(status: Any) -> tuple[str, str]:
@@ -258,14 +181,6 @@ def format_taint(taint: Any) -> str:
     """Format a taint as kubectl does."""
     value = f"={taint['value']}" if taint.get("value") else ""
     return f"{taint.get('key', '')}{value}:{taint.get('effect', '')}"
-
-
-def _describe_conditions(obj: Obj) -> list[tuple[str, str]]:
-    out = []
-    for condition in get(obj, "status", "conditions") or ():
-        reason = f" ({condition['reason']})" if condition.get("reason") else ""
-        out.append((str(condition.get("type")), f"{condition.get('status')}{reason}"))
-    return out
 
 
 def _describe_component(cluster: ClusterLike, event: int, name: str) -> dict[str, Any]:

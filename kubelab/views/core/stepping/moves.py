@@ -318,6 +318,16 @@ def go_to_event(view: View, event: int) -> Arrival:
     return Arrival(Cursor(event, event, view.parts(event) - 1, event - 1))
 
 
+def go_to_write(view: View, event: int) -> Arrival:
+    """Go to the chapter in which a view tells a write, or else to the write itself."""
+    if view.by == BY_CHAPTER and view.kind.summarizes:
+        story = get_story(view.cluster, event)
+        for index, chapter in enumerate(projection.retell(view, story)):
+            if event in chapter.events:
+                return by_story.arrive(view, story, index)
+    return go_to_event(view, event)
+
+
 def go_to_last_action(view: View) -> Arrival:
     trace, player, latest = view.cluster.trace, view.player, view.cursor.event
     # An action may be the very last event. It counts unless the view has just gone to it.

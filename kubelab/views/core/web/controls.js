@@ -100,10 +100,11 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
     if (!controls?.selection) return [];
     const label = selected?.title ?? "Cluster";
     const fields = [{ type: "note", name: "subject", label }, ...controls.selection];
-    const text = selected?.yaml ? "Details and YAML" : "Details";
+    const text = selected?.has_yaml ? "Details and YAML" : "Details";
     const at = fields.length - Number(fields.at(-1).name === "selected-more");
     const details = offer("details", text, () => toggle("details"));
-    if (selected?.rows?.length || selected?.description) fields.splice(at, 0, details);
+    if (selected?.has_yaml || selected?.rows?.length || selected?.description)
+      fields.splice(at, 0, details);
     return [{ type: "menu", name: "selection", label, fields }];
   }
   function show(head) {

@@ -1,79 +1,82 @@
-// The panel that describes the selected item.
+// The panel that describes the selected item. For an object or a key, it holds the YAML.
 
-import { button, make, table } from "./dom.js";
+import { button, make, put, table } from "./dom.js";
+import { createYaml } from "./yaml.js";
 
-function authors(send, fields) {
-  const items = fields.map(([field, text, event]) =>
-    make(
-      "li",
-      {},
-      make("span", { class: "kl-muted", text: field }),
-      ` ${text} `,
-      event
-        ? button("Show", () => send({ command: "jump", event }), {
-            "aria-label": `Show the last change to ${field}`,
-          })
-        : "",
-    ),
-  );
-  return make(
-    "details",
-    {},
-    make("summary", { text: "Who last changed each field" }),
-    make("ul", { class: "kl-changes" }, ...items),
-  );
-}
-
-export function facts(send, selected, close) {
+export function createDetails(send, holder) {
+  const yaml = createYaml(send, () => holder.parentNode.scrollIntoView({ block: "start" }));
+  const title = make("h4");
+  const actions = make("div", { class: "kl-side-actions" });
+  const facts = make("div");
+  const command = make("p", { class: "kl-side-command" });
+  const body = make("div", { class: "kl-side-body" }, facts, yaml.box, command);
+  const top = make("div", { class: "kl-side-top" }, title, yaml.headline, actions);
   const side = make("aside", { class: "kl-side", "aria-label": "Selected item" });
-  side.append(make("h4", { text: selected.title }));
-  if (selected.description)
-    side.append(make("p", { class: "kl-description", text: selected.description }));
-  side.append(make("div", { class: "kl-columns" }, table([], selected.rows)));
-  if (selected.changes?.length) {
-    side.append(
-      make("h4", { text: "Changed by this step" }),
-      make(
-        "ul",
-        { class: "kl-changes" },
-        ...selected.changes.map(([field, old, fresh]) =>
-          make("li", {}, make("span", { class: "kl-muted", text: field }), ` ${old} → ${fresh}`),
-        ),
-      ),
-    );
-  }
-  if (selected.authors?.length) side.append(authors(send, selected.authors));
-  if (selected.kubectl) {
-    side.append(
-      make("div", { class: "kl-muted", text: "On a real cluster, run:" }),
-      make("code", { text: selected.kubectl }),
-    );
-  }
-  if (selected.yaml) {
-    side.append(
-      make(
-        "details",
-        {},
-        make("summary", { text: "YAML" }),
-        make("pre", { tabindex: "0", text: selected.yaml }),
-      ),
-    );
-  }
-  const row = make("div", { class: "kl-row-of" });
-  if (selected.event) {
-    row.append(
-      button("Last change", () => send({ command: "jump", event: selected.event }), {
-        "aria-label": "Last change to this item",
-      }),
-    );
-  }
-  row.append(button("Close", close));
-  side.prepend(row);
-  return side;
-}
+  side.append(top, yaml.counts, body);
+  const box = make("div", { class: "kl-facts-box", hidden: "" }, side);
+  let item = "",
+    filledWith = "",
+    onClose = null,
+    // Whether the kernel has been asked for the YAML, and whether it has yet to send it.
+    isRequested = false,
+    isAwaited = false,
+    isNew = false;
 
-// Scroll to the beginning of the details, and on for as long as the picture stays in sight.
-export function revealPanel(box, holder) {
-  for (const part of [box, holder, box.querySelector("h4")])
-    part.scrollIntoView({ block: "nearest" });
+  function fill(selected) {
+    title.textContent = selected?.title ?? "";
+    const { description, rows = [], kubectl, event, has_yaml: hasYaml } = selected ?? {};
+    put(
+      facts,
+      description ? make("p", { class: "kl-description", text: description }) : "",
+      rows.length ? make("div", { class: "kl-columns" }, table([], rows)) : "",
+    );
+    command.hidden = !kubectl;
+    command.replaceChildren(
+      make("span", { class: "kl-muted", text: "On a real cluster, run: " }),
+      make("code", { text: kubectl ?? "" }),
+    );
+    const jump = () => send({ command: "jump", event });
+    put(
+      actions,
+      event ? button("Last change", jump, { "aria-label": "Last change to this item" }) : "",
+      hasYaml ? button("Copy YAML", ({ target }) => yaml.copy(target)) : "",
+      button("Close", () => onClose()),
+    );
+  }
+
+  // The kernel finds the authors only while a page shows them.
+  function request(isWanted, isPresent) {
+    const isMissing = isWanted && !isPresent;
+    if (isMissing ? !isAwaited : isRequested && !isWanted)
+      // Sending redraws parts of the view, so it has to wait until this redraw is over.
+      queueMicrotask(() => send({ command: "open", name: "yaml", open: isWanted }));
+    isNew ||= isAwaited && isPresent;
+    [isRequested, isAwaited] = [isWanted, isMissing];
+  }
+
+  function show({ selected, yaml: content }, isOpen, close) {
+    onClose = close;
+    isNew = isOpen && box.hidden;
+    box.hidden = !isOpen;
+    const next = JSON.stringify([selected?.kind, selected?.name]);
+    if (next !== item) {
+      yaml.reset();
+      body.scrollTop = 0;
+    }
+    item = next;
+    // A running cluster is redrawn every second, which must not disturb the reader.
+    if (filledWith !== JSON.stringify(selected)) fill(selected);
+    filledWith = JSON.stringify(selected);
+    const hasYaml = isOpen && Boolean(selected.has_yaml);
+    side.toggleAttribute("data-yaml", hasYaml);
+    request(hasYaml, Boolean(content));
+    yaml.show(hasYaml ? content : null);
+  }
+
+  // Bring a panel that has just opened into sight, and the picture too if both fit.
+  function reveal(isAsked) {
+    if (box.hidden || !(isNew || isAsked)) return;
+    for (const part of [holder, box]) part.scrollIntoView({ block: "nearest" });
+  }
+  return { box, show, reveal };
 }

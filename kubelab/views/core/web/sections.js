@@ -1,7 +1,7 @@
 // Lay out everything around the picture, and fill it in from the header of an update.
 
 import { chain, effects, passed, reasons } from "./causes.js";
-import { facts, revealPanel } from "./details.js";
+import { createDetails } from "./details.js";
 import { button, listen, make, put, table } from "./dom.js";
 import { help } from "./help.js";
 import { createExperiment, createQuestionMenu } from "./questions.js";
@@ -23,8 +23,9 @@ export function buildSections({ root, parts, open, send, toggle, redraw }) {
   parts.tools.own.append(more);
   parts.sentence = make("div", { class: "kl-sentence", "aria-live": "polite", role: "status" });
   parts.alert = make("div", { class: "kl-alert", role: "alert" });
-  for (const name of ["help", "facts", "why", "passed"])
+  for (const name of ["help", "why", "passed"])
     parts[name] = make("div", { class: `kl-${name}-box` });
+  parts.details = createDetails(send, parts.holder);
   parts.story = make("pre", { class: "kl-story", tabindex: "0", hidden: "" });
   parts.tables = make("div", { class: "kl-tables" });
   parts.terms = createTermTip(root, [parts.sentence, parts.holder]);
@@ -59,7 +60,7 @@ export function buildSections({ root, parts, open, send, toggle, redraw }) {
     parts.tools.more,
     parts.frame,
     parts.help,
-    parts.facts,
+    parts.details.box,
     editor,
     parts.closer,
     parts.why,
@@ -75,14 +76,7 @@ function refill(box, data, build) {
   const key = JSON.stringify(data);
   if (key === box.filledWith) return;
   box.filledWith = key;
-  const listSummaries = (state) => [...box.querySelectorAll(`details${state} > summary`)];
-  const opened = listSummaries("[open]").map((one) => one.textContent);
-  const offsets = [...box.querySelectorAll("aside, pre")].map((one) => one.scrollTop);
-  const isSameItem = data?.title && data.title === box.querySelector("h4")?.textContent;
   put(box, ...(data ? build() : []));
-  if (!isSameItem) return;
-  for (const one of listSummaries("")) one.parentNode.open = opened.includes(one.textContent);
-  for (const [at, one] of box.querySelectorAll("aside, pre").entries()) one.scrollTop = offsets[at];
 }
 
 // `asked` is true if the user has just clicked an item in this view.
@@ -139,15 +133,11 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
   }
   parts.tools.projector.setAttribute("aria-pressed", String(large()));
   const close = () => (hasBar ? toggle("details") : send({ command: "select", kind: "" }));
-  refill(parts.facts, head.selected && { ...head.selected, hasBar }, () => [
-    facts(send, head.selected, close),
-  ]);
-  const hasNewDetails = open.details && (asked || parts.facts.hidden);
-  parts.facts.hidden = !open.details;
+  parts.details.show(head, open.details, close);
   sizing.fitPicture();
   parts.dock.show();
   root.style.setProperty("--picture-top", `${parts.holder.offsetTop}px`);
-  if (hasNewDetails) revealPanel(parts.facts, parts.holder);
+  parts.details.reveal(asked);
   Object.assign(root.dataset, {
     view: head.kind,
     event: head.event,

@@ -16,6 +16,7 @@ from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls import dispatch, messages
 from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.exports import images
+from kubelab.views.core.inspection.yaml_panel import find_credit, format_id
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.stepping import cursors, moves, outcome
 from kubelab.views.core.stepping.results import Arrival
@@ -33,7 +34,7 @@ METHODS = ("replay", "now", "settle", "pin", "rewind")
 MOVES = (
     *("step", "back", "tick", "finish", "replay", "first", "mine", "jump", "zoom", "now"),
     *("act", "run", "settle", "until", "control", "type", "use", "stroke", "undo", "redo"),
-    "continue",
+    *("continue", "show_write"),
 )
 
 
@@ -126,6 +127,26 @@ def _on_open(live: LiveView, content: Content) -> None:
     """Record that a section was opened or closed. Its contents are only sent while it is open."""
     live.opened[str(content.get("name"))] = bool(content.get("open"))
     live.refresh()
+
+
+def _on_explain(live: LiveView, content: Content) -> None:
+    """Say more about a line of the selected object's YAML, or stop if the line is empty."""
+    live.explained = live.view.desk.selection, str(content.get("line", ""))
+    live.refresh()
+
+
+def _on_show_write(live: LiveView, content: Content) -> None:
+    """Go to the step that wrote a line. For a copy from a template, select the owner there."""
+    view, line = live.view, str(content.get("line", ""))
+    item = view.desk.selection
+    credit = find_credit(view.cluster, view.cursor, *item, line) if item else None
+    if not (item and credit and credit.event):
+        raise Misuse("that value is no longer shown; click it again")
+    view.go_to(partial(moves.go_to_write, event=credit.event))
+    if credit.owner:
+        item = ("key", credit.key) if item[0] == "key" else (credit.owner.kind, credit.owner.key)
+        _on_select(live, {"kind": item[0], "name": item[1]})
+    live.explained = item, format_id(credit.path)
 
 
 def _on_compare(live: LiveView, content: Content) -> None:
@@ -266,6 +287,8 @@ COMMANDS: dict[str, Callable[[LiveView, Content], object]] = {
     "scrub": _on_scrub,
     "fork": _on_fork,
     "open": _on_open,
+    "explain": _on_explain,
+    "show_write": _on_show_write,
     "compare": _on_compare,
     "guess": _on_guess,
     "use": _on_use,

@@ -51,6 +51,7 @@ def load_stylesheet() -> str:
         "view.css",
         *editors,
         "controls.css",
+        "details.css",
         "questions.css",
         "checklist.css",
         "task_pane.css",

@@ -31,6 +31,7 @@ from kubelab.views.core.drawing.picture import Picture, diff_order, diff_pieces
 from kubelab.views.core.errors import describe_internal_error, is_internal
 from kubelab.views.core.exports import still
 from kubelab.views.core.inspection import causes
+from kubelab.views.core.inspection.yaml_panel import describe_yaml
 from kubelab.views.core.stepping import outcome
 from kubelab.views.core.widgets import commands, earlier_output, on_detour, page
 from kubelab.views.core.widgets.bookmark import (
@@ -58,9 +59,13 @@ MAX_ERROR_LENGTH = 2000
 MAX_EVENTS_PER_UPDATE = 1_000
 REDRAWING_COMMANDS = ("here", "fit", "whole")
 # Any other command stops a long wait.
-WAITING_COMMANDS = (*REDRAWING_COMMANDS, "wait", "open", "complete", "check")
+WAITING_COMMANDS = (*REDRAWING_COMMANDS, "wait", "open", "explain", "complete", "check")
 # Any other command moves the output's bookmark to what the output then shows.
-READING_COMMANDS = (*REDRAWING_COMMANDS, *earlier_output.SESSION_COMMANDS, "open", "save", "story")
+READING_COMMANDS = (
+    *REDRAWING_COMMANDS,
+    *earlier_output.SESSION_COMMANDS,
+    *("open", "explain", "save", "story"),
+)
 
 _HOOKED: list[bool] = []
 
@@ -165,8 +170,10 @@ class LiveView:
         self.is_embedded = False
         # The number of pages that display the view, and whether the last of them has removed it.
         self.pages, self.left = 0, False
-        # The sections that are open. A step sends `why`, `tables` and `passed` only if they are.
+        # The sections that are open. A step sends `why`, `tables`, `passed` and `yaml` only then.
         self.opened: dict[str, bool] = {}
+        # The selected item and the line of its YAML that the user has asked about.
+        self.explained: tuple[tuple[str, str] | None, str] = None, ""
         self.panel: Any = None
         # The output that the notebook saves, and the state that was last drawn, which it shows.
         self.still: Still | None = None
@@ -351,6 +358,13 @@ class LiveView:
             head["passed"] = causes.describe_skipped_events(
                 self.view.cluster, before, head["focus"]
             )
+        if self.opened.get("yaml") and (head["selected"] or {}).get("has_yaml"):
+            view, item = self.view, (head["selected"]["kind"], head["selected"]["name"])
+            line = self.explained[1] if self.explained[0] == item else ""
+            with lock_of(view.cluster):
+                head["yaml"] = describe_yaml(
+                    view.cluster, view.cursor, *item, line, offers_request=self.root.can_look_inside
+                )
         return head
 
     def _describe_pending(self) -> dict[str, str] | None:

@@ -6,6 +6,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.views.core.widgets import actions
+from tests.support.yaml_panel import Panel
 from tests.views.owners_view.test_owners import made
 
 
@@ -71,8 +72,8 @@ def test_html_in_names_and_annotations_is_text() -> None:
     )
     cluster.settle()
     view = views.dashboard(cluster).select("Pod", "default/x")
-    assert evil in view.state()["head"]["selected"]["yaml"]
     bundle = view._repr_mimebundle_()
+    assert evil in Panel(view).content["yaml"]
     assert evil not in view.picture().svg()
     assert evil not in bundle["text/html"]
 

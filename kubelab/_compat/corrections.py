@@ -21,6 +21,9 @@ A repeated `add_header` kept only its last value.
 
 Before 0.11.0, a load's lookup that went to a dead DNS pod could fail all of its requests.
 
+Before 0.12.0, only etcd's leader checked its connections before a membership change, and only for a
+new voter, for which it needed all the others.
+
 A record does not tell which release ran a command: new attempts and links have the same version as
 0.6.0's, and an attempt can be continued after an upgrade. New work therefore gets this replay too.
 That is why `getent`, which 0.6.0 lacked, stays on: without it, a check that a name does not resolve

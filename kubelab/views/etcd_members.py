@@ -7,6 +7,7 @@ from dataclasses import replace
 from itertools import combinations
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.records.outages import Outages
 from kubelab.views.core.controls.control import (
     Control,
     join_command,
@@ -92,7 +93,9 @@ class Members:
             if self.leader:
                 command = self._isolate(self.leader)
                 yield Control("isolate-leader", "Isolate the leader", run=command)
-            if surplus := self.running[len(self.ids) // 2 :]:
+            outages = Outages(self.cluster, len(self.cluster.trace))
+            voting = [name for name in self.running if name in outages.voters]
+            if surplus := voting[outages.quorum - 1 :]:
                 commands = [join_command("stop", name) for name in surplus]
                 yield Control("lose-quorum", "Stop members until the quorum is lost", run=commands)
             choice = make_choice("member", "Member", *names)

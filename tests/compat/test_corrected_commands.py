@@ -14,6 +14,7 @@ from tests.learn.tasks.classroom import open_buttons
 from tests.support.page import Page
 
 PROXY = Path(__file__).parent / "ab7a3c9/proxy"
+MEMBERS = Path(__file__).parent / "e4e5a75/members"
 GRADING = Path(__file__).parent / "52a03f7/grading"
 
 pytestmark = [pytest.mark.promise, pytest.mark.slow, pytest.mark.native]
@@ -31,6 +32,12 @@ def assert_same_mark(recorded, hand_ins, name):
     assert not main(["grade", str(recorded / "assignment.yaml"), str(hand_ins), "-o", "out"])
     now, then = read_grades(Path("out"))[name], read_grades(recorded)[name]
     assert now | {"comments": ""} == then | {"comments": ""}
+
+
+@pytest.mark.parametrize("name", ["fay", "gus"])
+def test_a_membership_change_that_etcd_used_to_accept_keeps_its_mark(name):
+    assert_same_mark(MEMBERS, MEMBERS / "hand-ins", name)
+    assert read_grades(Path("out"))[name]["etcd/survive-two"] == "1"
 
 
 def test_a_backup_on_localhost_has_its_mark_and_reopens_solved():

@@ -142,6 +142,7 @@ def _restore_membership(world: World, members: tuple[SavedMember, ...]) -> None:
                 member.published[one.component] = None
             if one.peer_urls:
                 member.attributes[one.component] = Attributes(one.component, *one[3:])
+        member.record_membership(0, is_founding=True)
         world.add(member, start=False)
     if members and "etcd-1" not in (one.component for one in members):
         world.add(Member("etcd-1", joining=True), start=False)

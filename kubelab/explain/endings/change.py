@@ -14,7 +14,6 @@ from kubelab.explain.endings.components import count_objects
 from kubelab.explain.endings.configuration import list_corefile_facts, list_source_facts
 from kubelab.explain.endings.record import Change, Fact, Fate, Rank
 from kubelab.explain.health.cycles import OUSTING_KINDS
-from kubelab.explain.health.faults import lacks_majority
 from kubelab.explain.health.inference import get_subject, is_active, is_deleted
 from kubelab.explain.health.problems import Problem
 from kubelab.explain.readers.field_changes import list_changed_fields
@@ -125,7 +124,7 @@ def _find_replacements(repeated: Milestone | None) -> Change | None:
 def _find_cycle(story: Comparison, repeated: Milestone | None) -> Change | None:
     if repeated is None:
         return None
-    if repeated.kind is MilestoneKind.STATIC_POD and lacks_majority(story.now.problems.outages):
+    if repeated.kind is MilestoneKind.STATIC_POD and story.now.problems.outages.lacks_majority():
         # An API server keeps restarting without etcd, which undoes nothing.
         return None
     fact = Fact("cycle", {"step": repeated})

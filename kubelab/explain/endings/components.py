@@ -25,7 +25,7 @@ PODS_SPARED = Fact("pods spared")
 def iter_effects(story: Comparison, new_faults: list[Problem]) -> Iterator[Effect]:
     """Yield the effects on components. Within a rank, the more important ones come first."""
     problems, action = story.now.problems, story.action
-    has_members = len(problems.outages.members) > 1
+    has_members = any(one.problems.outages.members[1:] for one in (story.before, story.now))
     if assembly := _find_assembly(story):
         yield assembly
     elif not problems.has_api or (action and has_members and _is_about_etcd(story, action)):
@@ -138,6 +138,8 @@ def _name_components(story: Comparison, name: str, components: list[str]) -> Fac
 
 def _list_started(story: Comparison) -> list[str]:
     started = story.before.problems.outages.stopped - story.now.problems.outages.stopped
+    # A stopped member that has been removed is no longer missed, but it has not started.
+    started -= {*story.before.problems.outages.members} - {*story.now.problems.outages.members}
     names = [name for name in story.cluster.world.components if name in started]
     return [name for name in names if name.startswith((*PERMANENT, "kube-proxy/"))]
 
@@ -212,17 +214,20 @@ def find_etcd_state(cluster: ClusterLike) -> Fact:
     """Return how many members etcd has now, which of them leads, and whether it accepts writes."""
     outages, components = Outages(cluster, len(cluster.trace)), cluster.world.components
     values: dict[str, object] = {"revision": cluster.at(event=len(cluster.trace)).revision}
-    members = [components[name] for name in outages.members if hasattr(components[name], "raft")]
-    running = {one.name: one.raft for one in members if one.name not in outages.stopped}
+    voters, quorum = outages.voters, outages.quorum
+    running = {name: components[name].raft for name in voters if name not in outages.stopped}
+    if outages.stopped.issuperset(outages.members):
+        return Fact("etcd stopped" if outages.members else "etcd revision", values)
     if not running:
-        return Fact("etcd stopped" if members else "etcd revision", values)
-    voters = list(max(running.values(), key=lambda raft: raft.applied).voters)
-    quorum = len(voters) // 2 + 1
-    values |= {"size": len(voters), "quorum": quorum}
-    reach = {name: len(outages.list_reachable(name, voters)) for name in running}
+        return Fact("etcd no voter", values)
+    learners = [name for name in outages.members if name not in voters]
+    aside = f" (not counting the learner {learners[0]})" if learners else ""
+    values |= {"size": len(voters), "quorum": quorum, "learner": aside}
     for name, raft in running.items():
-        if raft.role == "leader" and reach[name] >= quorum:
-            values |= {"leader": name, "term": raft.term, "count": reach[name]}
-            state = "etcd whole" if reach[name] == len(voters) else "etcd degraded"
+        count = len(outages.list_reachable(name, voters))
+        if raft.role == "leader" and count >= quorum:
+            values |= {"leader": name, "term": raft.term, "count": count}
+            state = "etcd whole" if count == len(voters) else "etcd degraded"
             return Fact(state if len(voters) > 1 else "etcd alone", values)
-    return Fact("etcd leaderless" if max(reach.values()) >= quorum else "etcd no quorum", values)
+    has_quorum = any(map(outages.has_quorum, running))
+    return Fact("etcd leaderless" if has_quorum else "etcd no quorum", values)

@@ -12,7 +12,6 @@ from kubelab.explain.endings.comparison import OWNERS, App, Comparison, is_syste
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
 from kubelab.explain.endings.releases import is_rolled_back
 from kubelab.explain.endings.runs import Runs
-from kubelab.explain.health.faults import lacks_majority
 from kubelab.explain.health.inference import get_subject, is_active, is_ready
 from kubelab.explain.health.problems import IN_PROGRAM, Problem
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
@@ -195,7 +194,7 @@ def _is_incidental(story: Comparison, subject: Subject, changed: set[Subject]) -
     if story.keeps_old_trouble(subject):
         return True
     outages, app = story.now.problems.outages, story.now.apps.get(subject)
-    if app and lacks_majority(outages) and get_pod_component(app.obj) in outages.servers:
+    if app and outages.lacks_majority() and get_pod_component(app.obj) in outages.servers:
         # An API server is expected to fail without etcd.
         return True
     if subject.kind == "Service":

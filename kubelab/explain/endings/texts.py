@@ -54,7 +54,7 @@ CAUSES = {
 }
 STILL_HAS = "{who} still {count:has|have} {what}, because "
 TURNOVER = "It lost {lost:pod}{old_place} and got {gained:new pod}{new_place}"
-ETCD_LEADER = "{size:member} at revision {revision}, and {leader} leads term {term}"
+ETCD_LEADER = "{size:member}{learner} at revision {revision}, and {leader} leads term {term}"
 TEXTS = {
     **CAUSES,
     # What became of the change.
@@ -257,13 +257,14 @@ TEXTS = {
     "unstarted": "{names} {count:has|have} not started yet",
     "nodes": "the cluster now has {count:node} instead of {earlier}",
     "etcd revision": "etcd is at revision {revision}",
-    "etcd alone": "etcd has 1 member at revision {revision}",
+    "etcd alone": "etcd has 1 member{learner} at revision {revision}",
     "etcd whole": "etcd has " + ETCD_LEADER,
     "etcd degraded": "etcd works with {count} of " + ETCD_LEADER,
     "etcd stopped": "No etcd member is running",
+    "etcd no voter": "etcd accepts no writes or consistent reads, because only a learner runs",
     "etcd leaderless": "etcd accepts no writes or consistent reads, because it has no leader",
     "etcd no quorum": "etcd accepts no writes or consistent reads, because a quorum needs "
-    "{quorum} of its {size:member}",
+    "{quorum} of its {size:member}{learner}",
     # The work that a fault holds up.
     "stall": "{work}, because {fault}",
     "no mark": "Nothing marks {nodes} NotReady",

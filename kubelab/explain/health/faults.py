@@ -12,7 +12,7 @@ from kubelab.explain.health.inference import Stored
 from kubelab.explain.index import index_of
 from kubelab.explain.past import inspect_at
 from kubelab.explain.records.load_counts import find_second, list_later_changes
-from kubelab.explain.records.outages import PERMANENT, Outages
+from kubelab.explain.records.outages import PERMANENT, Outages, find_membership
 from kubelab.explain.sentences import to_lower
 from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
 from kubelab.sim.kernel import SECOND, Event, World, to_datetime
@@ -52,11 +52,11 @@ def describe_stopped(names: list[str], outages: Outages) -> Fault:
         return Fault(
             subject, "stopped", f"{labels} {'have' if names[1:] else 'has'} not started yet"
         )
-    text = f"{labels} {'are' if names[1:] else 'is'} stopped"
+    text = _describe_absence(names, outages)
     roles = set(map(get_role, names))
     running = {get_role(one) for one in world.components if one not in outages.stopped}
-    if outages.members[1:] and set(names) & set(outages.members) and lacks_majority(outages):
-        text += f", {'so' if set(names) <= set(outages.members) else 'and'} etcd has no quorum"
+    if outages.voters[1:] and set(names) & set(outages.voters) and outages.lacks_majority():
+        text += f", {'so' if set(names) <= set(outages.voters) else 'and'} etcd has no quorum"
         return Fault(subject, "no quorum", text, f"Start {labels}.", {"names": names})
     # etcd's state has a sentence of its own, which says nothing about the other roles.
     others = roles - {"etcd"} if outages.members[1:] else roles
@@ -65,8 +65,17 @@ def describe_stopped(names: list[str], outages: Outages) -> Fault:
     return Fault(subject, "stopped", text, f"Start {labels}.", {"names": names})
 
 
-def lacks_majority(outages: Outages) -> bool:
-    return 2 * len(outages.stopped.intersection(outages.members)) >= len(outages.members) > 0
+def _describe_absence(names: list[str], outages: Outages) -> str:
+    """Say which components are stopped, and which are new etcd members that have yet to start."""
+    world = outages.cluster.world
+    stopped = [name_component(name, world) for name in names if name not in outages.awaited]
+    awaited = [name for name in names if name in outages.awaited]
+    clauses = []
+    if stopped:
+        clauses.append(f"{join_names(stopped)} {'are' if stopped[1:] else 'is'} stopped")
+    if awaited:
+        clauses.append(f"{join_names(awaited)} {'have' if awaited[1:] else 'has'} not started yet")
+    return " and ".join(clauses)
 
 
 def describe_partition(outages: Outages, text: str = "") -> Fault:
@@ -112,7 +121,7 @@ def describe_cut(outages: Outages, replicas: list[str]) -> Fault | None:
     servers = [name for name in outages.servers if name not in outages.stopped]
     text = describe_partition(outages).text
     if not any(map(outages.has_quorum, outages.members)):
-        text, group = f"{text}, leaving etcd without a quorum", outages.members
+        text, group = f"{text}, leaving etcd without a quorum", outages.voters
     elif not any(map(outages.has_quorum, servers)):
         group = outages.servers
     else:
@@ -121,8 +130,7 @@ def describe_cut(outages: Outages, replicas: list[str]) -> Fault | None:
     stopped = [name for name in group if name in outages.stopped]
     if not stopped or not any(map(whole.can_write, replicas)):
         return describe_partition(outages, text)
-    labels = join_names(name_component(name, outages.cluster.world) for name in stopped)
-    text += f" while {labels} {'are' if stopped[1:] else 'is'} stopped"
+    text += f" while {_describe_absence(stopped, outages)}"
     return describe_partition(outages, text)._replace(values={"names": stopped})
 
 
@@ -222,7 +230,8 @@ def _read_impairments(world: World) -> list[Fault]:
     found = [Fault(Subject(COMPONENT, name), "impaired", text) for name, text in texts]
     if slow:
         # A write waits for the slowest disk of the fastest majority.
-        delays = sorted(getattr(one, "fsync_ns", 0) for one in members.values())
+        voters = find_membership(world, len(world.trace)).voters
+        delays = sorted(getattr(members.get(name), "fsync_ns", 0) for name in voters)
         values = {"write_ns": delays[len(delays) // 2]}
         text = f"the disk is slow on {join_names(slow)}"
         found.append(Fault(Subject(COMPONENT, slow[0]), "impaired", text, values=values))

@@ -391,10 +391,11 @@ class Problems:
         """
         outages, names = self.outages, self.cluster.world.components
         own = [role] if "/" in role else [one for one in names if get_role(one) == role]
-        for group in (own, outages.members, outages.servers):
+        own = list(outages.voters) if role == "etcd" else own
+        for group in (own, outages.voters, outages.servers):
             stopped = [name for name in group if name in outages.stopped]
-            is_etcd = group is outages.members
-            if stopped and (faults.lacks_majority(outages) if is_etcd else stopped == group):
+            is_etcd = group is outages.voters
+            if stopped and (outages.lacks_majority() if is_etcd else stopped == group):
                 return self._explain_fault(faults.describe_stopped(stopped, outages))
         running = [name for name in own if name not in outages.stopped]
         if outages.groups and outages.members and running:

@@ -383,6 +383,8 @@ VERB_READERS: dict[str, Reader] = {
     "sync": _read_rules,
     "halt": _read_power_off,
     "vote_result": _read_election,
+    # The only voter needs no other vote.
+    "election_timeout": _read_election,
     "response": _read_refusal,
     "answered": _read_answer,
     "resolved": _read_answer,

@@ -6,11 +6,13 @@ from bisect import bisect_right
 from collections.abc import Iterable
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.etcd_events import Membership
 from kubelab.api.objects import Obj, get, key_of
 from kubelab.explain.index import index_of
 from kubelab.explain.past import inspect_at
 from kubelab.node.runtime.cri.api import RUNNING
 from kubelab.node.runtime.host_shell import HOST
+from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import Links
 
@@ -88,8 +90,35 @@ def find_last_link_change(cluster: ClusterLike, event: int) -> int:
     return number
 
 
+def _list_etcd_processes(world: World) -> dict[str, object]:
+    return {name: part for name, part in world.components.peek_items() if name.startswith("etcd-")}
+
+
+def find_membership(world: World, event: int) -> Membership:
+    """Return etcd's voters and learners after an event, which need not all have a process."""
+    parts = _list_etcd_processes(world).values()
+    records = [one for part in parts for one in getattr(part, "memberships", ())]
+    newest = Membership()
+    for record in sorted(records, key=lambda one: one.event):
+        # A member that catches up applies changes that the others have left behind.
+        if record.event <= event and (record.is_founding or record.index > newest.index):
+            newest = record
+    return newest
+
+
+def _has_started(member: object, event: int) -> bool:
+    first_start = getattr(member, "first_start", None)
+    return first_start is not None and first_start <= event
+
+
 class Outages:
-    """The stopped components and the network partition just after an event."""
+    """The stopped components and the network partition just after an event.
+
+    Attributes:
+        members: etcd's voters and learners.
+        voters: The members that count toward the quorum.
+        awaited: The members that have been added but never started. They count as stopped.
+    """
 
     def __init__(self, cluster: ClusterLike, event: int) -> None:
         trace, names = cluster.trace, cluster.world.components
@@ -102,7 +131,18 @@ class Outages:
         self.links.partition(*self.groups)
         self.stopped = list_stopped_components(cluster, event)
         self.unstarted = list_unstarted_components(cluster, event)
-        self.members = [n for n in names if n.startswith("etcd-") and n not in self.unstarted]
+        membership, processes = (
+            find_membership(cluster.world, event),
+            _list_etcd_processes(cluster.world),
+        )
+        listed = sorted((*membership.voters, *membership.learners), key=get_natural_sort_key)
+        self.members = [name for name in listed if name not in self.unstarted]
+        self.voters = [name for name in listed if name in membership.voters]
+        self.quorum = len(self.voters) // 2 + 1
+        self.awaited = [n for n in self.members if not _has_started(processes.get(n), event)]
+        # A member that has been removed is not missed.
+        self.stopped -= processes.keys() - {*listed, *self.unstarted}
+        self.stopped.update(self.awaited)
         self.servers = [name for name in names if name.startswith("apiserver-")]
 
     def list_reachable(self, name: str, others: list[str]) -> list[str]:
@@ -111,11 +151,15 @@ class Outages:
         return [other for other in running if not self.links.is_partitioned(name, other)]
 
     def has_quorum(self, name: str) -> bool:
-        """Check whether a component reaches an etcd member that reaches a majority."""
+        """Check whether a component reaches an etcd voter that reaches a majority."""
         return any(
-            len(self.list_reachable(member, self.members)) > len(self.members) // 2
-            for member in self.list_reachable(name, self.members)
+            len(self.list_reachable(voter, self.voters)) >= self.quorum
+            for voter in self.list_reachable(name, self.voters)
         )
+
+    def lacks_majority(self) -> bool:
+        """Check whether too few of etcd's voters run for a quorum, whatever the network does."""
+        return bool(self.members) and len(set(self.voters) - self.stopped) < self.quorum
 
     def can_write(self, name: str) -> bool:
         """Check whether a client reaches an API server that has a quorum behind it."""

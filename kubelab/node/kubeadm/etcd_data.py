@@ -108,11 +108,9 @@ class DataDirectory:
             return
         if not (text or joins) and DATABASE in runtime.generated_files:
             self.record(EMPTY_DATA, "empty")
-        switches = world.switches.get(name, ())
         fresh.replace_namesake(world)
         if not joins and len(previous.written):
             fresh.mark_replacement()
-        world.switches[name] = switches
 
     def record(
         self, setting: str, state: str | None, error: str = "", *, is_simulated: bool = True

@@ -308,7 +308,7 @@ def _read_state(
         "subjects": step_pods,
         "service": store.find_service(tree),
         **describe_control_loop(tree, topic, story, colors, event),
-        "stopped": sorted(stopped - outages.unstarted),
+        "stopped": sorted(stopped - {*outages.unstarted, *outages.awaited}),
         **_describe_missing_parts(outages, nodes),
         "unscheduled": compute("count", *(cite_object(pod, "spec", "nodeName") for pod in queue)),
         "tray": tray,
@@ -400,13 +400,14 @@ def _is_in_queue(pod: Obj, world: World) -> bool:
 
 
 def _describe_missing_parts(outages: Outages, nodes: list[Obj]) -> Frame:
-    """List the outlines of a cluster that is being assembled."""
+    """List the outlines of new etcd members, and of a cluster that is being assembled."""
     if not is_manual(outages.cluster.world):
-        return {}
+        return {"unstarted": outages.awaited} if outages.awaited else {}
     joined = [node["metadata"]["name"] for node in nodes]
     machines = [name for name in outages.cluster.machines if name not in joined]
     return {
-        "unstarted": sorted(n for n in outages.unstarted if "network-policies" not in n),
+        "unstarted": sorted(n for n in outages.unstarted if "network-policies" not in n)
+        + outages.awaited,
         "machines": machines[: max(MAX_DETAILED_NODES - len(nodes), 0)],
         "lacks_network": all("cni" in get_condition(n, "Ready").get("message", "") for n in nodes),
     }
@@ -521,7 +522,10 @@ def _describe_restrictions(effects: dict[str, str], *, is_cordoned: bool) -> lis
 def _list_components(cluster: ClusterLike, index: Index, moment: int) -> dict[str, list[Frame]]:
     """List the replicas of each control plane component, and the add-ons."""
     groups: dict[str, list[Frame]] = {role: [] for role in (*CONTROL_PLANE, "add-ons")}
-    for name in cluster.world.components:
+    outages = Outages(cluster, moment)
+    others = [name for name in cluster.world.components if get_role(name) != "etcd"]
+    members = {*outages.members, *(name for name in outages.unstarted if get_role(name) == "etcd")}
+    for name in (*others, *sorted(members, key=get_natural_sort_key)):
         if name.startswith(ADD_ONS):
             if name in ("kubeadm", "metrics-server") and is_manual(cluster.world):
                 services = (one["spec"] for one in cluster.at(event=moment).list("APIService"))

@@ -21,6 +21,48 @@ def others(etcd: EtcdCluster) -> list[str]:
     return [member.name for member in etcd.members if member.name != etcd.leader]
 
 
+@pytest.mark.parametrize("through_leader", [True, False])
+@pytest.mark.parametrize("fault", ["stop", "partition"])
+@pytest.mark.parametrize(
+    ("members", "lost", "change", "is_accepted"),
+    [
+        (3, 1, "add", False),
+        (3, 1, "add a learner", False),
+        (4, 1, "add", True),
+        (5, 1, "add", True),
+        (5, 2, "add", False),
+        (3, 1, "remove a connected voter", False),
+        (3, 1, "remove a lost voter", True),
+        (4, 1, "remove a connected voter", True),
+        (5, 2, "remove a connected voter", False),
+    ],
+)
+def test_a_membership_change_must_leave_a_connected_quorum(
+    members: int, lost: int, change: str, is_accepted: bool, fault: str, through_leader: bool
+) -> None:
+    etcd = elected(members)
+    ids = {member.name: member.ID for member in etcd.member_list().members}
+    gone, followers = others(etcd)[:lost], others(etcd)[lost:]
+    if fault == "stop":
+        etcd.faults.stop(*gone)
+    else:
+        etcd.faults.partition(gone, [etcd.leader, *followers])
+    client = etcd.member(etcd.leader if through_leader else followers[0])
+
+    def request() -> None:
+        if change.startswith("add"):
+            client.member_add(["http://etcd-9:2380"], isLearner="learner" in change)
+        else:
+            client.member_remove(ids[gone[0] if "lost" in change else followers[-1]])
+
+    if is_accepted:
+        request()
+    else:
+        with pytest.raises(EtcdError, match="unhealthy cluster"):
+            request()
+    assert etcd.member(etcd.leader).put(b"a", b"1").header.revision == 2
+
+
 def test_the_first_leader_has_term_2_and_eight_entries() -> None:
     """Bootstrapping three members logs 3 member additions, 1 no-op, 3 names and 1 version."""
     etcd = elected()

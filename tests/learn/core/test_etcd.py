@@ -8,6 +8,7 @@ from kubelab.views.raft_view.drawing import describe_quorum
 from tests.learn.core.lesson import read_cells, run_cell
 from tests.learn.core.playing import press_end
 from tests.learn.whatif.plays import group_by_lesson, play, take_page
+from tests.support.endings import enter
 from tests.support.page import Page
 
 pytestmark = [pytest.mark.slow, group_by_lesson("etcd")]
@@ -111,19 +112,37 @@ def test_the_task_needs_five_running_members():
     task = learn.challenge("etcd/survive-two", tab="raft", resume=False)
     page = Page(task.view)
     assert "five" not in str(page.head["controls"])
-    assert page.use("add-member") == "Error: etcdserver: unhealthy cluster"
+    # Three connected voters are a quorum of five, so etcd grows while etcd-2 is stopped.
+    assert page.use("add-member") == ""
+    assert not task.check().good
     assert page.use("start-etcd-2") == ""
-    # Now, only time is missing.
+    assert task.check().good, task.results
+
+
+def test_the_task_refuses_the_button_and_the_typed_command_alike():
+    task = learn.challenge("etcd/survive-two", tab="raft", resume=False)
+    page = Page(task.view)
+    enter(page, "etcdctl member remove $(etcdctl member list | grep etcd-4 | cut -d, -f1)")
+    assert page.use("add-member") == "Error: etcdserver: unhealthy cluster"
+    typed = "etcdctl member add etcd-5 --peer-urls=http://etcd-5:2380"
+    assert "etcdserver: unhealthy cluster" in str(task.cluster.terminal(typed))
+
+
+def test_a_button_that_lacks_only_time_says_so():
+    task = learn.challenge("etcd/survive-two", tab="raft", resume=False)
+    page = Page(task.view)
+    for name in ("etcd-2", "etcd-4"):
+        enter(page, f"etcdctl member remove $(etcdctl member list | grep {name} | cut -d, -f1)")
+    enter(page, "etcdctl member add etcd-5 --peer-urls=http://etcd-5:2380", "start etcd-5")
+    # A new member counts as started once it has published its name.
     size = len(task.cluster.trace)
     assert page.use("add-member").endswith("Press End, and try again.")
     assert len(task.cluster.trace) == size
     # Python has no End button.
-    with pytest.raises(Refused, match=r"unhealthy cluster$"):
+    with pytest.raises(Refused, match=r"not enough started members$"):
         task.view.use("add-member")
     press_end(page)
-    assert not task.check().good
     assert page.use("add-member") == ""
-    assert task.check().good, task.results
 
 
 @pytest.mark.parametrize("name", ["leader-dies", "five-members"])

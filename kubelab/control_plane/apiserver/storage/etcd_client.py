@@ -22,6 +22,7 @@ from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.apiserver.storage.watch_cache import WatchCache
 from kubelab.control_plane.etcd import records
+from kubelab.control_plane.etcd.errors import NOT_FOR_LEARNER, TIMED_OUT
 from kubelab.sim.kernel import Component
 from kubelab.sim.records.metrics import Histogram
 
@@ -89,6 +90,9 @@ class EtcdClientMixin(Component):
             return
         if call is not None:
             self._record_duration(call)
+        if result == NOT_FOR_LEARNER:
+            # etcd's client skips a learner, as it does a member without a leader.
+            result = TIMED_OUT
         unavailable = isinstance(result, records.Failure) and result.code == UNAVAILABLE
         if unavailable and len(self.members) > 1:
             # The other members may still have a quorum.

@@ -3,9 +3,8 @@
 Membership, alarms and published names are replicated through Raft, just like keys (see
 `ReplicatedState`). A member checks the database size before each write. If the write would exceed
 the quota, the member raises the NOSPACE alarm, and all members reject writes that need space until
-an
-operator clears it. Membership changes happen one at a time, and only when enough members are
-running.
+an operator clears it. Membership changes happen one at a time, and only when enough members are
+connected. Unlike etcd, a member does not require its connections to be five seconds old.
 
 Upstream: go.etcd.io/etcd/server/v3/etcdserver (`api/v3rpc/maintenance.go`, `quota.go`,
 `server.go`), server/v3/etcdserver/api/membership and storage/quota.go.
@@ -16,7 +15,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from kubelab.api.etcd_events import changes_keys
+from kubelab._compat.corrections import use_correction
+from kubelab.api.etcd_events import Membership, changes_keys
 from kubelab.control_plane.etcd import admin, records
 from kubelab.control_plane.etcd.consensus.raftlog import ConfChange
 from kubelab.control_plane.etcd.errors import (
@@ -108,6 +108,10 @@ class MaintenanceMixin(Peer):
         self.grown = 0
         self.store.cluster_id = 0 if joining else compute_cluster_id(members or (name,))
         self.store.member_id = self.ids.get(name, 0)
+        # Each membership that this member has applied, for inspecting the past.
+        self.memberships: tuple[Membership, ...] = ()
+        if not joining:
+            self.record_membership(0, is_founding=True)
 
     # Status.
 
@@ -224,6 +228,12 @@ class MaintenanceMixin(Peer):
 
     # Membership.
 
+    def record_membership(self, event: int, *, is_founding: bool = False) -> None:
+        """Record the voters and learners that this member knows as of an event."""
+        raft = self.raft
+        voters, learners = tuple(raft.voters), tuple(raft.learners)
+        self.memberships += (Membership(event, raft.applied, voters, learners, is_founding),)
+
     def list_members(self) -> tuple[records.EtcdMember, ...]:
         """Return the members, sorted by ID."""
         return tuple(sorted(map(self._describe_member, self.ids)))
@@ -261,8 +271,8 @@ class MaintenanceMixin(Peer):
             refusal = PEER_URL_EXISTS
         elif request.isLearner and self.raft.learners:
             refusal = TOO_MANY_LEARNERS
-        elif not request.isLearner:
-            refusal = self._check_reconfiguration(len(self.raft.voters) + 1, joining=1)
+        else:
+            refusal = self._check_addition(is_learner=request.isLearner)
         if refusal is not None:
             self.answer(client, call_id, request, refusal)
             return
@@ -275,7 +285,7 @@ class MaintenanceMixin(Peer):
         name = self._find_member_name(request.ID)
         refusal = None if name else MEMBER_NOT_FOUND
         if name in self.raft.voters:
-            refusal = self._check_reconfiguration(len(self.raft.voters) - 1, leaving=name)
+            refusal = self._check_removal(name)
         if refusal is not None:
             self.answer(client, call_id, request, refusal)
             return
@@ -320,24 +330,47 @@ class MaintenanceMixin(Peer):
     def _find_member_name(self, member_id: int) -> str:
         return next((name for name, known in self.ids.items() if known == member_id), "")
 
-    def _check_reconfiguration(
-        self, voters: int, joining: int = 0, leaving: str = ""
-    ) -> Failure | None:
-        """Apply etcd's strict reconfiguration check, which rejects changes that endanger quorum."""
-        raft = self.raft
-        started = [n for n in raft.voters if n in self.published and n != leaving]
-        if len(raft.voters) == 1 and joining:
-            # Growing a single-member cluster is always allowed.
+    def _check_addition(self, *, is_learner: bool) -> Failure | None:
+        """Reject a new member unless a quorum of the enlarged cluster exists without it.
+
+        This is `mayAddMember` since etcd 3.6.11. Earlier releases needed every voter.
+        """
+        voters = self.raft.voters
+        if len(voters) == 1:
+            # A single voter could never grow otherwise.
             return None
-        if len(started) < voters // 2 + 1:
+        quorum = (len(voters) + 1) // 2 + 1
+        if not is_learner and sum(name in self.published for name in voters) < quorum:
             return NOT_ENOUGH_STARTED
-        if self.is_leader and joining:
-            # A quorum check clears every `active` flag until the next responses arrive.
-            known = (self.name, *raft.recently_active)
-            up = [n for n in raft.voters if n in known or raft.progress[n].active]
-            if len(up) < len(raft.voters):
-                return UNHEALTHY
+        is_unhealthy = len(self._list_connected_voters()) < quorum
+        was_unhealthy = not is_learner and self._leads_with_silent_voter()
+        if is_unhealthy != was_unhealthy and not use_correction(since=(0, 12)):
+            is_unhealthy = was_unhealthy
+        return UNHEALTHY if is_unhealthy else None
+
+    def _leads_with_silent_voter(self) -> bool:
+        """Apply the check that kubelab made before 0.12.0, which recorded work can depend on."""
+        raft = self.raft
+        # A quorum check clears every `active` flag until the next responses arrive.
+        known = (self.name, *raft.recently_active)
+        return self.is_leader and not all(
+            name in known or raft.progress[name].active for name in raft.voters
+        )
+
+    def _check_removal(self, voter: str) -> Failure | None:
+        """Reject the removal of a voter that the quorum needs, as `mayRemoveMember` does."""
+        remaining = [name for name in self.raft.voters if name != voter]
+        quorum = len(remaining) // 2 + 1
+        if sum(name in self.published for name in remaining) < quorum:
+            return NOT_ENOUGH_STARTED
+        connected = self._list_connected_voters()
+        if voter in connected and len(connected) - 1 < quorum and use_correction(since=(0, 12)):
+            return UNHEALTHY
         return None
+
+    def _list_connected_voters(self) -> list[str]:
+        """List this member and the voters to which it has a stream, whatever its Raft role."""
+        return [name for name in self.raft.voters if name == self.name or self.is_connected(name)]
 
     def apply_change(self, change: ConfChange) -> None:
         """Apply a committed membership change and respond to the client that requested it."""
@@ -358,6 +391,7 @@ class MaintenanceMixin(Peer):
                 self.publish()
             elif not change.member_id:
                 self.store.cluster_id = compute_cluster_id(tuple(self.ids))
+        self.record_membership(self.world.current or 0)
         self.note(membership=change.kind, member=change.member, voters=list(self.raft.voters))
         if not changes_keys(self.world.detail):
             # Programs for 0.3.0 and earlier read this key.

@@ -70,6 +70,8 @@ class Member(WatchServer):
         # and the revision that it had then.
         self.replaced_event = self.restored_revision = 0
         self.cluster_version = ""
+        # The event in which a member of this name first started, or None if it has yet to join.
+        self.first_start: int | None = None if joining else 0
 
     # The contents of the data directory when the member stopped, if its node has one.
     kept = ""
@@ -81,6 +83,8 @@ class Member(WatchServer):
         self.expiry_due_ns = 0
         self.revoking: dict[int, int] = {}
         self.moving = None
+        if self.first_start is None:
+            self.first_start = self.world.current
         self.start_raft()
         self.note(term=self.raft.term, revision=self.store.revision, role=self.raft.role)
 
@@ -385,8 +389,15 @@ class Member(WatchServer):
             self.first_revision = max(self.first_revision, previous.first_revision)
             self.replaced_event = previous.replaced_event
             self.restored_revision = previous.restored_revision
+            own = (one._replace(event=world.current or 0) for one in self.memberships)
+            self.memberships = (*previous.memberships, *own)
+            self.first_start = previous.first_start
+        switches = world.switches.get(self.name)
         world.remove(self.name)
         world.add(self, start=False)
+        if switches:
+            # This member's start ends the outage of its namesake.
+            world.switches[self.name] = switches
 
     def mark_replacement(self) -> None:
         """Record that the store's history starts over in the current event."""

@@ -348,6 +348,15 @@ class Peer(PendingCalls):
                 lost_kind="message" if is_mixed else lost[0].kind,
             )
 
+    def is_connected(self, name: str) -> bool:
+        """Check whether the stream to another member is open, which etcd's transport tracks."""
+        peer = self.world.components.get(name)
+        if not isinstance(peer, Peer) or peer.stopped:
+            return False
+        faults = self.noise.get(name), peer.noise.get(self.name)
+        is_lost = any(link and link.loss >= 1 for link in faults)
+        return not (is_lost or self.world.links.is_partitioned(self.name, name))
+
     def _transmit(self, message: Message) -> bool:
         """Send a message over its link, and return False if it is dropped."""
         world, target = self.world, message.target
@@ -460,6 +469,9 @@ class Peer(PendingCalls):
         if isinstance(entry, ConfChange):
             raft.apply_change(entry, self._read_clock())
             self.apply_change(entry)
+            if entry.kind == "remove" and raft.alone and not self.is_leader:
+                # A sole member has no election timer, so it takes over from its leader at once.
+                self.after(0, "campaign_now")
         elif entry is not None:
             if entry.client and has_waited:
                 self.note(method=entry.method, client=entry.client, call_id=entry.call_id)

@@ -46,7 +46,7 @@ checks:
     until five are left.
 hints:
 - In the workbench, look at Members on the etcd tab. How many are running, and how many would a quorum need after two more have stopped?
-- A stopped member still counts toward the size of the quorum. etcd also refuses to change its size until all members have been healthy for 5 seconds, so if it refuses, type `skip 10s` and try again.
+- A stopped member still counts toward the size of the quorum. etcd adds a member only if those that are running would be a quorum of the larger cluster, so start each new member before you add another.
 solution: |
   start etcd-2
   skip 5s

@@ -99,6 +99,7 @@ class RaftInstaller(MemberInstaller):
                 member.raft.log.restore_snapshot(Snapshot(index + 1, term, voters, (), None))
                 member.raft.term = term
                 member.raft.commit = member.raft.applied = index + 1
+            member.record_membership(world.current or 0, is_founding=True)
             if was_running:
                 world.begin(member.name)
 

@@ -22,6 +22,7 @@ from kubelab.cluster.cluster import Cluster
 from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.records.holds import find_subject
+from kubelab.explain.records.outages import Outages
 from kubelab.explain.traffic.probes import Client, Probe, find_problem, send_probes
 from kubelab.learn.packs.items import Report
 from kubelab.learn.packs.playing import neighbors, pod_causes, settings
@@ -30,7 +31,6 @@ from kubelab.learn.packs.results.verdicts import Finding, truncate_value
 from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Subject
-from kubelab.views.etcd_members import Members
 
 # The part of a JSONPath that a reader does not need to recognize the field.
 _PATH_START = re.compile(r".*(?:\]|\.spec|\.status|\.metadata)\.+|\.")
@@ -368,11 +368,11 @@ def explain_quorum(cluster: Cluster) -> str:
     """Say how many members of etcd are running, if they are too few."""
     if "etcd-1" not in cluster.world.components:
         return ""
-    members = Members(cluster)
-    learners = [name for name in members.running if name in members.parts[name].raft.learners]
-    running, size = len(members.running) - len(learners), len(members.ids) - len(learners)
-    if running > size // 2:
+    outages = Outages(cluster, len(cluster.trace))
+    if not outages.lacks_majority():
         return ""
+    running, size = len(set(outages.voters) - outages.stopped), len(outages.voters)
+    learners = [name for name in outages.members if name not in {*outages.voters, *outages.stopped}]
     if learners:
         return f"That left {running} of {size} voters, because {learners[0]} is only a learner."
     return f"That left {running} of {size} members running, which is not a majority."

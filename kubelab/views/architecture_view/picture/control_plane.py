@@ -141,7 +141,9 @@ def _add_card(
         chip = Box(
             x, box.y + (1.5 if role in ("apiserver", "etcd") else 4), REPLICA_SIZE, REPLICA_SIZE
         )
-        _add_replica(picture, chip, data, replica, at + 1)
+        # After a member has been removed, the others keep the numbers in their names.
+        suffix = replica["name"].removeprefix("etcd-")
+        _add_replica(picture, chip, data, replica, int(suffix) if suffix.isdecimal() else at + 1)
 
 
 def _add_replica(picture: Picture, box: Box, data: Frame, replica: Frame, number: int) -> None:

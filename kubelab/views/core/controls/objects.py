@@ -16,6 +16,7 @@ from kubelab.api.objects import Obj, get, key_of, thaw
 from kubelab.api.quantity import to_whole_units
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestones import get_workload, is_well_formed
+from kubelab.explain.records.outages import Outages
 from kubelab.views.core.controls import workloads
 from kubelab.views.core.controls.control import (
     Control,
@@ -91,9 +92,12 @@ def list_repairs(cluster: ClusterLike) -> list[Control]:
 
 def _iter_component_controls(cluster: ClusterLike, name: str) -> Iterator[Control]:
     is_hollow = name.partition("/")[2] in getattr(cluster, "machines", ())
-    if name in ("you", "kubeadm", "faults") or not (name in cluster.world.components or is_hollow):
+    # A new etcd member has no component before it starts.
+    is_awaited = name.startswith("etcd-") and name in Outages(cluster, len(cluster.trace)).awaited
+    exists = name in cluster.world.components or is_hollow or is_awaited
+    if name in ("you", "kubeadm", "faults") or not exists:
         return
-    if is_stopped(cluster, name):
+    if is_awaited or is_stopped(cluster, name):
         yield Control("start", "Start", run=join_command("start", name))
         return
     yield Control("stop", "Stop", run=join_command("stop", name))

@@ -1,0 +1,3 @@
+title: etcd
+items:
+- etcd/survive-two

@@ -13,7 +13,7 @@ from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.health.problems import Problem, Problems, blame_setting
 from kubelab.explain.records.writers import iter_causes
 from kubelab.explain.traffic.packets import Failure, list_consequences, name_root_cause, shorten
-from kubelab.network.dns.narration import explain_missing_name
+from kubelab.network.dns.narration import describe_rewrite, explain_missing_name
 from kubelab.network.dns.resolver import PORT
 from kubelab.network.dns.upstream import ONLY_SITE, PUBLIC_NAME
 from kubelab.network.resolvconf import CLUSTER_DNS, CLUSTER_DOMAIN, parse
@@ -144,6 +144,17 @@ class LookupRecord:
         responses = [one for one in self.responses[::-1] if one.get("name") == name]
         return max(responses, key=lambda one: bool(one.get("answers")), default={})
 
+    def _find_rewrite(self) -> Detail:
+        """Return the response to a query that CoreDNS rewrote, preferring the name as typed."""
+        rewrites = [one for one in self.responses if "rewritten" in one]
+        # A single label is meant to be completed by the search path.
+        typed = f"{self.name.removesuffix('.')}." if "." in self.name else ""
+        return max(rewrites, key=lambda one: one["name"] == typed, default={})
+
+    def _follow_rewrite(self, response: Detail) -> Detail:
+        """Return the response for a rewritten name, if CoreDNS has forwarded that to itself."""
+        return self.find_response(response.get("rewritten", "")) or response
+
     def describe_answer(self) -> Caption:
         """Return the address that a finished lookup found, or the root cause of its failure."""
         start = self.start.detail
@@ -161,16 +172,21 @@ class LookupRecord:
             return Caption(title, "It has no IPv6 address." * (start["type"] == "AAAA"))
         verb = "is not found" if end["result"] == "NXDOMAIN" else "cannot be resolved"
         problems = Problems(self.cluster, self.events[-1].id)
+        rewrite = self._find_rewrite()
         if setting := find_lookup_setting(problems, self.start, self.events):
-            cause = Caption(setting.text, setting.detail)
-        elif end["result"] == "NXDOMAIN":
-            cause = self._explain_missing(problems)
-        else:
+            cause = Caption(setting.text, join_sentences(describe_rewrite(rewrite), setting.detail))
+        elif end["result"] != "NXDOMAIN":
             cause = self._explain_error()
+            cause = cause._replace(why=join_sentences(describe_rewrite(rewrite), cause.why))
+        elif rewrite:
+            cause = self._explain_rewrite(rewrite)
+        else:
+            cause = self._explain_missing(problems)
         return Caption(f"{self.name} {verb}, because {cause.title}", cause.why, is_failure=True)
 
     def _describe_success(self, end: Detail) -> Caption:
         response = self.find_response(end["name"])
+        rewrite, response = describe_rewrite(response), self._follow_rewrite(response)
         source, kind = response.get("source") or {}, self.start.detail["type"]
         results = [one for one in self.results if one["name"] == end["name"]]
         records = [record for one in results for record in one.get("answers", ())]
@@ -189,7 +205,9 @@ class LookupRecord:
             alias = str(end["found"][-1]).removesuffix(".")
             wanted = "address" if "A" in kind.split("+") else f"{kind} record"
             lack = f"for which the upstream server knows no {wanted}"
-            return Caption(f"{self.name} is an alias for {alias}, {lack}", count)
+            return Caption(
+                f"{self.name} is an alias for {alias}, {lack}", join_sentences(rewrite, count)
+            )
         service, why = f"Service {shorten(source.get('service', ''))}", ""
         if source.get("external_name"):
             why = f"{service} is an alias for {source['external_name']}."
@@ -205,7 +223,9 @@ class LookupRecord:
             place = "its cache" if "cached" in response else "the upstream server"
             why = f"CoreDNS got the answer from {place}."
         values += [""] * (response.get("records", 0) - len(response.get("answers", ())))
-        return Caption(f"{self.name} resolves to {join_names(values)}", join_sentences(why, count))
+        return Caption(
+            f"{self.name} resolves to {join_names(values)}", join_sentences(rewrite, why, count)
+        )
 
     def _explain_error(self) -> Caption:
         """Explain a lookup that no server answered, or that one answered with an error."""
@@ -234,6 +254,15 @@ class LookupRecord:
                 "its query cannot reach CoreDNS" if is_up else "CoreDNS is down", cause.text
             )
         return cause
+
+    def _explain_rewrite(self, rewrite: Detail) -> Caption:
+        """Explain NXDOMAIN for a name that CoreDNS has turned into another one."""
+        name, response = rewrite["rewritten"].removesuffix("."), self._follow_rewrite(rewrite)
+        why = explain_missing_name(response)
+        if not why and response.get("origin") == "upstream":
+            why = "its server block forwards it to a server that does not know it"
+        result = f"That name gets NXDOMAIN, because {why}." if why else "That name gets NXDOMAIN."
+        return Caption(f"CoreDNS rewrites it to {name}", result)
 
     def _explain_missing(self, problems: Problems) -> Caption:
         """Explain NXDOMAIN by the Service that the name seems to mean."""

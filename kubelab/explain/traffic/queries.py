@@ -5,7 +5,7 @@ from __future__ import annotations
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.sentences import to_upper
 from kubelab.explain.traffic.lookups import Detail, LookupRecord, describe_response
-from kubelab.network.dns.narration import explain_missing_name
+from kubelab.network.dns.narration import describe_rewrite, explain_missing_name
 from kubelab.sim.interface.plurals import format_count
 
 FROM_MEMORY = "It answers from memory, because it watches Services through the API server."
@@ -33,7 +33,9 @@ def describe_query(record: LookupRecord, rejecting_node: str = "") -> Caption | 
     records = list(dict.fromkeys(row for one in results for row in one.get("answers", ())))
     answer = describe_response({**(response or result), "answers": records})
     if response:
-        caption = _describe_response(name, response, answer)
+        handled = response.get("rewritten", name).removesuffix(".")
+        caption = _describe_response(handled, response, answer)
+        caption = caption._replace(why=join_sentences(describe_rewrite(response), caption.why))
     else:
         title = f"The name server {result.get('server')} returns {answer} for {name}"
         caption = Caption(title, "It answers instead of CoreDNS.")

@@ -33,6 +33,8 @@ class CachedResponse(NamedTuple):
     additional: tuple[ResourceRecord, ...] = ()
     # The source of the records, such as `service default/web`.
     origin: str = "upstream"
+    # The zones of the server block that stored it. In CoreDNS, each block has its own cache.
+    zones: tuple[str, ...] = ()
 
     def get_seconds_left(self, now_ns: int) -> int:
         return self.seconds - (now_ns - self.since_ns) // SECOND
@@ -56,9 +58,13 @@ class ResponseCache:
     def __init__(self) -> None:
         self.entries: dict[tuple[str, str], CachedResponse] = {}
 
-    def get(self, name: str, type_: str, now_ns: int) -> CachedResponse | None:
-        """Return the cached response to a query, unless it has expired."""
+    def get(
+        self, name: str, type_: str, now_ns: int, block: ServerBlock | None = None
+    ) -> CachedResponse | None:
+        """Return the cached response to a query, unless it has expired or is another block's."""
         entry = self.entries.get((name.lower(), type_))
+        if entry is not None and block is not None and entry.zones != block.zones:
+            return None
         return entry if entry is not None and entry.get_seconds_left(now_ns) > 0 else None
 
     def put(
@@ -76,7 +82,7 @@ class ResponseCache:
         shortest = min((record.ttl for record in records), default=MIN_TTL_SECONDS)
         longest, minimum = block.success_ttls if is_positive else block.denial_ttls
         seconds = min(max(shortest, minimum), longest)
-        entry = answer._replace(seconds=seconds).with_ttl(seconds)
+        entry = answer._replace(seconds=seconds, zones=block.zones).with_ttl(seconds)
         self.entries.pop((lowered, type_), None)
         if len(self.entries) >= MAX_ENTRIES:
             del self.entries[next(iter(self.entries))]

@@ -54,6 +54,8 @@ class PendingQuery(NamedTuple):
     problem: str = ""
     # With autopath, the external name that is tried after the search path is exhausted.
     path: str = ""
+    # The server block that forwards the current external name.
+    block: ServerBlock | None = None
 
 
 class ForwardingMixin(Client):
@@ -85,16 +87,15 @@ class ForwardingMixin(Client):
 
     # External names.
 
-    def _forward(self, job: PendingQuery, name: str, type_: str) -> None:
-        """Resolve an external name from the cache, or else through the block's upstream servers."""
-        cached = self.cache.get(name, type_, self.now)
+    def _forward(self, job: PendingQuery, name: str, type_: str, block: ServerBlock | None) -> None:
+        """Resolve an external name from a block's cache, or else through its upstream servers."""
+        cached = self.cache.get(name, type_, self.now, block)
         if cached is not None:
             self.note(cached=name, seconds_left=cached.get_seconds_left(self.now))
             self._resume_query(
                 job, name, type_, cached.with_remaining_ttl(self.now), from_cache=True
             )
             return
-        block = find_block(self.blocks, name.lower())
         servers: list[str] = []
         for server in block.forward if block else ():
             servers += self.resolv_conf if server == "/etc/resolv.conf" else [server]
@@ -108,7 +109,7 @@ class ForwardingMixin(Client):
             return
         # The `random` policy: try the servers in a different order for each query.
         order = tuple(self.chance.shuffled(servers)) if len(servers) > 1 else tuple(servers)
-        self._query_upstream(job._replace(servers=order), name, type_)
+        self._query_upstream(job._replace(servers=order, block=block), name, type_)
 
     def _query_upstream(self, job: PendingQuery, name: str, type_: str) -> None:
         kernel = self._get_kernel()
@@ -152,7 +153,7 @@ class ForwardingMixin(Client):
                 job._replace(problem=f"read udp {job.problem}: {why}"), name, type_
             )
             return
-        block = find_block(self.blocks, name.lower())
+        block = job.block
         cached = CachedResponse(
             self.now,
             0,
@@ -273,7 +274,10 @@ class ForwardingMixin(Client):
             if not reply.passed_on and reply.rcode != "NXDOMAIN":
                 self._send_response(job, _with_alias(job.query.name, base + suffix, reply))
                 return True
-        self._forward(job._replace(path=to_fqdn(base)), to_fqdn(base), job.query.type)
+        name = to_fqdn(base)
+        self._forward(
+            job._replace(path=name), name, job.query.type, find_block(self.blocks, name.lower())
+        )
         return True
 
     def _finish_autopath(self, job: PendingQuery, cached: CachedResponse) -> None:

@@ -122,7 +122,17 @@ def tell(event: Event) -> str:
         if detail.keys() & {"rcode", "forwarded", "fatal"}
         else ""
     )
+    if sentence and "rewritten" in detail:
+        sentence += f" {describe_rewrite(detail)}"
     return sentence or from_table(COREDNS, event, **values) or describe_client_event(event)
+
+
+def describe_rewrite(response: Mapping[str, Any]) -> str:
+    """Say in a sentence how CoreDNS has rewritten the name in a query, if it has."""
+    if "rewritten" not in response:
+        return ""
+    old, new = (_strip_trailing_dot(response[key]) for key in ("name", "rewritten"))
+    return f"CoreDNS has rewritten {old} to {new}."
 
 
 def explain_missing_name(response: Mapping[str, Any]) -> str:

@@ -28,6 +28,7 @@ from kubelab.network.dns.corefile import (
     NAME,
     PATH,
     CorefileError,
+    ServerBlock,
     compare,
     find_block,
 )
@@ -365,7 +366,9 @@ class CoreDNS(ForwardingMixin):
             reply = self.answer(job.query, dict(job.known))
         except UpstreamLookupRequired as unknown:
             self._note_source(job, PluginReply("", plugin="kubernetes"))
-            self._forward(job, unknown.name, unknown.type)
+            # The target of an alias is a new query, for which CoreDNS chooses a block again.
+            block = find_block(self.blocks, unknown.name.lower())
+            self._forward(job, unknown.name, unknown.type, block)
             return
         if reply.passed_on:
             block = find_block(self.blocks, job.query.name.lower())
@@ -373,7 +376,9 @@ class CoreDNS(ForwardingMixin):
             if block is not None and not (block.kubernetes and block.cache_seconds):
                 settings = {"kubernetes": block.kubernetes, "cache": block.cache_seconds}
                 self.note(unused_plugins=[name for name, value in settings.items() if not value])
-            self._forward(job, name, job.query.type)
+            self._note_rewrite(job.query, block)
+            # A rewritten query stays in the block that its original name has chosen.
+            self._forward(job, name, job.query.type, block)
         else:
             self._send_response(job, self._cache_reply(job.query, reply))
 
@@ -381,7 +386,7 @@ class CoreDNS(ForwardingMixin):
         """Repeat an earlier reply of this server's own plugins, if the cache has one."""
         query, block = job.query, find_block(self.blocks, job.query.name.lower())
         name = block.rewrite_name(query.name).lower() if block else ""
-        entry = self.cache.get(name, query.type, self.now)
+        entry = self.cache.get(name, query.type, self.now, block)
         if entry is None or entry.origin == "upstream":
             return False
         self.note(cached=name, seconds_left=entry.get_seconds_left(self.now))
@@ -411,10 +416,15 @@ class CoreDNS(ForwardingMixin):
             additional=entry.additional,
         )
 
+    def _note_rewrite(self, query: wire.Query, block: ServerBlock | None) -> None:
+        if block is not None and (name := block.rewrite_name(query.name)) != query.name:
+            self.note(rewritten=name)
+
     def _note_source(self, job: PendingQuery, reply: PluginReply) -> None:
         """Record the plugin that handled a query, and the objects that it consulted."""
         self.note(plugin=reply.plugin)
         block = find_block(self.blocks, job.query.name.lower())
+        self._note_rewrite(job.query, block)
         if reply.plugin == "kubernetes" and block is not None and block.kubernetes is not None:
             zone, name = block.kubernetes.zone, block.rewrite_name(job.query.name)
             listed = (*reply.answers[:MAX_TRACED_RECORDS], *reply.additional[:MAX_TRACED_RECORDS])

@@ -128,6 +128,10 @@ def _add_plugins(picture: Picture, data: Frame, x: float, y: float, w: float) ->
     # For an alias, only the name that it points to was in the cache.
     if "cached" in recorded and "external_name" not in recorded.get("source", ()):
         chain = [last := f"cache hit, {recorded['seconds_left']} s left"]
+    if "rewritten" in recorded:
+        # Where room is short, the plugins that played no part make way.
+        is_long = measure_text(" › ".join(["rewrite", *chain]), 12) + 10 > w
+        chain = ["rewrite", *([last] if is_long and last else chain)]
     if last == "forward" and measure_text(" › ".join(chain), 12) + 10 > w:
         # On a phone, the upstream server leaves no room for the whole chain.
         chain = chain[-2:]

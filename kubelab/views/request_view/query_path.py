@@ -23,7 +23,7 @@ from kubelab.views.request_view.lookups import describe_rcode
 SERVER_FIELDS = (
     "name", "type", "plugin", "zone", "source", "cached", "seconds_left", "forwarded",
     "cached_seconds", "rcode", "origin", "answers", "ttls", "records", "additional",
-    "negative_ttl", "problem", "unused_plugins", "stand_in",
+    "negative_ttl", "problem", "unused_plugins", "stand_in", "rewritten",
 )  # fmt: skip
 
 

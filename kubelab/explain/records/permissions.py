@@ -53,6 +53,12 @@ def explain_access(access: Obj) -> str:
         return f"{binding} refers to {role}, which does not exist"
     if first["allows"]:
         return f"{binding} grants {role} only in namespace {split_name(first['binding'][1])[0]}"
+    if tuple(first["misses"]) == ("resourceNames",):
+        names = join_names(first["rule"]["resourceNames"])
+        limit = f"allows that only in a request whose URL names {names} (resourceNames)"
+        if not first["applies"]:
+            limit += f", and only in namespace {split_name(first['binding'][1])[0]}"
+        return f"{binding} grants {role}, which {limit}"
     roles = dict.fromkeys(name_object(one["role"]) for one in grants if one["has_role"])
     if len(roles) > 1:
         return f"no rule in {join_names(roles)} allows that"

@@ -212,21 +212,36 @@ class Failure:
             title = f"{self.name} has no endpoint on {self.node}"
             return build_problem(self.subject, "no local endpoint", title, why)
         if why.endswith(" has no endpoints") or verdict == "lost":
-            if not self._has_target_port(spec):
-                title = f"no pod of {self.name} has the port that its targetPort names"
-                return build_problem(self.subject, "no named port", title)
+            if problem := self._explain_missing_port(spec):
+                return problem
             return self._explain_stale_rules(f"They lack the endpoints of {self.name}.")
         return None
 
-    def _has_target_port(self, spec: Obj) -> bool:
-        """Check whether an EndpointSlice has the port, which a named targetPort can prevent."""
-        names = [
+    def _explain_missing_port(self, spec: Obj) -> Problem | None:
+        """Recognize EndpointSlices without the port. kube-proxy matches its name and protocol."""
+        protocol = self.events[0].detail.get("protocol")
+        wanted = [
             row.get("name", "")
             for row in spec.get("ports") or ()
             if self.port in (row["port"], row.get("nodePort"))
+            and row.get("protocol", "TCP") == protocol
         ]
         slices = list_slices(self.moment, self.service)
-        return any(row.get("name", "") in names for one in slices for row in one.get("ports") or ())
+        rows = [row for one in slices for row in one.get("ports") or ()]
+        namesakes = [row.get("protocol", "TCP") for row in rows if row.get("name", "") in wanted]
+        if protocol in namesakes or not wanted:
+            return None
+        if spec.get("selector"):
+            # The controller copies the Service's ports, unless it cannot resolve a targetPort.
+            title = f"no pod of {self.name} has the port that its targetPort names"
+            return build_problem(self.subject, "no named port", title)
+        if namesakes:
+            title = f"the EndpointSlices of {self.name} have its port only for {namesakes[0]}"
+            return build_problem(self.subject, "no named port", title)
+        title = f"no port in the EndpointSlices of {self.name} has the name of its port"
+        names = dict.fromkeys(f'"{row.get("name", "")}"' for row in rows)
+        why = f'The Service has "{wanted[0]}", and they have {join_names(names, empty="no port")}.'
+        return build_problem(self.subject, "no named port", title, why)
 
     def _explain_stale_endpoint(self, rows: list[Obj], address: str) -> Problem | None:
         """Recognize an endpoint that has outlived its pod, or the pod's address."""

@@ -38,6 +38,7 @@ from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
 from kubelab.control_plane.scheduler.narration import build_event_detail
 from kubelab.control_plane.scheduler.plugins import volume_helpers
 from kubelab.control_plane.scheduler.preemption.evict_victims import Evictor
+from kubelab.control_plane.scheduler.preemption.obstacles import find_obstacle
 from kubelab.control_plane.scheduler.preemption.post_filter import run_post_filter_plugins
 from kubelab.control_plane.scheduler.schedule_one import (
     NO_NODES,
@@ -387,7 +388,13 @@ class Scheduler(Candidate):
         self.record_decision(decision, queued)
         tally = tally_decision(decision)
         self.handle_scheduling_failure(
-            queued, decision.refused_by, reason, decision.message, nominated, tally=tally
+            queued,
+            decision.refused_by,
+            reason,
+            decision.message,
+            nominated,
+            tally=tally,
+            obstacle=find_obstacle(decision),
         )
 
     def handle_scheduling_failure(
@@ -400,12 +407,14 @@ class Scheduler(Candidate):
         *,
         denied: bool = False,
         tally: Sequence[Obj] = (),
+        obstacle: Obj | None = None,
     ) -> None:
         """Requeue a pod, and report the failure in an Event and in its status.
 
         `nominated` is the node that preemption made room on, "" to clear the nomination, or None to
         leave it unchanged. `denied` means that the scheduler lacked an RBAC permission, in which
-        case `settle` waits for the retry. `tally` has the faults of the nodes.
+        case `settle` waits for the retry. `tally` has the faults of the nodes, and `obstacle` says
+        why preemption has made no room.
         """
         pod = queued.pod
         self.count_result(pod, "error" if reason == REASON_ERROR else "unschedulable")
@@ -425,6 +434,7 @@ class Scheduler(Candidate):
             plugins=refused_by,
             tally=tally,
             message=message.partition(". ")[0],
+            **({"obstacle": obstacle} if obstacle else {}),
         )
         if nominated is not None:
             self.nominator.add(pod, nominated)

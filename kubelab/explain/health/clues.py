@@ -22,6 +22,7 @@ from kubelab.explain.health.inference import (
     is_rolling_out,
 )
 from kubelab.explain.health.problems import Problem, Problems
+from kubelab.explain.readers.rejections import explain_no_preemption
 from kubelab.explain.readers.transitions import get_container, list_container_statuses
 from kubelab.explain.readers.user_transitions import LIMIT_RANGER
 from kubelab.explain.records.holds import find_subject
@@ -100,6 +101,8 @@ def _list_pinned_users(stored: Stored, claim: Obj) -> list[str]:
 
 def _iter_pod_clues(problems: Problems, root: Problem, pod: Obj) -> Iterator[str]:
     container = find_container(pod, root)
+    if root.reason == "unschedulable" and isinstance(obstacle := root.values.get("obstacle"), Obj):
+        yield explain_no_preemption(obstacle)
     if root.reason == "unschedulable" and _lacks_room(root):
         yield from list_default_requests(pod)
     elif root.reason == "forbidden":

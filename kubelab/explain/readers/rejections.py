@@ -12,6 +12,7 @@ from kubelab.api.objects import EMPTY, Obj, get, key_of
 from kubelab.api.selectors import Requirement, compile_selector
 from kubelab.control_plane.scheduler.framework.selectors import AffinityTerm
 from kubelab.control_plane.scheduler.plugins import interpodaffinity, nodeaffinity
+from kubelab.control_plane.scheduler.preemption import obstacles
 from kubelab.control_plane.scheduler.tally import PRE_FILTER
 from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.explain.readers.transitions import explain_unschedulable
@@ -168,6 +169,35 @@ def summarize_tally(tally: Sequence[Record], spec: Obj) -> str:
         clauses.append(f"{rest:,} more {_inflect('{is} ruled out too', rest)}")
     *first, last = clauses
     return f"{', '.join(first)}, and {last}" if first else last
+
+
+def explain_no_preemption(obstacle: Record) -> str:
+    """Say in a clause why a pod preempts nothing, from the scheduler's record."""
+    if obstacle["reason"] == obstacles.WAITING:
+        victims = [key.rpartition("/")[2] for key in obstacle["victims"]]
+        preempted = (
+            f"{join_names(victims, MAX_PEERS)}, which it has preempted on {obstacle['node']}"
+        )
+        return f"it has to wait for the termination of {preempted}"
+    if obstacle["reason"] == obstacles.POLICY:
+        why = "its preemptionPolicy is Never"
+    elif obstacle["reason"] == obstacles.NOT_HELPFUL:
+        why = "removing other pods would not make any node fit"
+    else:
+        why = _explain_dry_runs(obstacle)
+    return f"it preempts nothing, because {why}"
+
+
+def _explain_dry_runs(obstacle: Record) -> str:
+    lower = f"a priority below its {obstacle['priority']}"
+    if not obstacle["tally"]:
+        return f"no pod in its way has {lower}"
+    clauses = []
+    for group in obstacle["tally"][:MAX_SUMMARIZED]:
+        nodes = join_names(group["nodes"], empty=f"{group['node_count']:,} nodes")
+        clauses.append(f"{nodes} {describe_fault(group, group['node_count'])}")
+    others = ", and the other nodes have no such pod" if obstacle["without_victims"] else ""
+    return f"without the pods that have {lower}, {' and '.join(clauses)}{others}"
 
 
 def describe_no_fit(cluster: ClusterLike, pod: Obj, record: Record, event: int) -> str:

@@ -15,13 +15,14 @@ from kubelab.api.helpers import devices
 from kubelab.api.helpers.podresources import get_pod_requests, to_node_units
 from kubelab.api.objects import EMPTY, Obj, get, name_of, namespace_of
 from kubelab.control_plane.scheduler.decision import Decision
+from kubelab.control_plane.scheduler.preemption.obstacles import WAITING, find_obstacle
 from kubelab.control_plane.scheduler.tally import tally_decision
 from kubelab.control_plane.scheduler.whatif.closest_miss import format_amount
 from kubelab.control_plane.scheduler.whatif.decide import preview_decision
 from kubelab.explain.health.clues import list_default_requests
 from kubelab.explain.health.inference import Stored, get_message
 from kubelab.explain.readers.affinity import AffinityReader
-from kubelab.explain.readers.rejections import describe_group
+from kubelab.explain.readers.rejections import describe_group, explain_no_preemption
 from kubelab.explain.sentences import join_sentences
 from kubelab.sim.interface.plurals import join_names
 from kubelab.tools.imported.agreement import SchedulerVerdicts, get_unschedulable_message
@@ -70,6 +71,11 @@ def diagnose_pending_pod(cluster: ClusterLike, scheduler: Any, pod: Obj, most: i
         more = format_count(len(decision.victims), "pod")
         advice = (f"{more} of lower priority will be preempted to make room for it.",)
         return Answer(about, "Preempting", headline, reasons, advice=advice, notes=notes)
+    if obstacle := find_obstacle(decision):
+        sentence = join_sentences([explain_no_preemption(obstacle)])
+        if obstacle["reason"] == WAITING:
+            return Answer(about, "Preempting", headline, reasons, advice=(sentence,), notes=notes)
+        headline += f" {sentence}"
     remedies, maybe = (
         find_remedies(cluster, scheduler, pod, most),
         tuple(iter_uncertain_remedies(scheduler, pod)),

@@ -15,7 +15,8 @@ from kubelab.api.objects import key_of
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.control_plane.scheduler.plugins.interpodaffinity import REASON_ANTI_AFFINITY
 from kubelab.explain.index import index_of
-from kubelab.explain.readers.rejections import format_resource
+from kubelab.explain.readers.rejections import explain_no_preemption, format_resource
+from kubelab.explain.sentences import to_upper
 from kubelab.explain.wording.scheduling import describe_failure, describe_filtering, explain_pass
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import Event
@@ -169,6 +170,7 @@ def describe_decision(scene: Scene, record: DecisionRecord, part: int | None) ->
         is_filtered = record.get("refused") and record.get("ran") and not record.changes
         if is_filtered and part is not None:
             stage = describe_failure(scene.complete(record))
+    obstacle = record.get("preemption", "obstacle")
     data = {
         "event": record.event.id,
         "stage": list(stage) if stage else None,
@@ -194,6 +196,11 @@ def describe_decision(scene: Scene, record: DecisionRecord, part: int | None) ->
         "message": (record.get("message") or "") if done else "",
         "message_source": record.cite("message") if done else None,
         "victims": list(record.get("victims") or ()),
+        **(
+            {"no_preemption": f"{to_upper(explain_no_preemption(obstacle))}."}
+            if done and obstacle
+            else {}
+        ),
         "nominated": record.get("nominated") or "",
         "changes": record.changes,
         "what_if": bool(record.changes),

@@ -225,6 +225,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
     if data["step"][0] == "take":
         progress = f"{nodes}, and no filter has run"
     alt = f"Decision on pod {data['pod']}{note}: {progress}. {outcome}"
+    alt += f" {data['no_preemption']}" if "no_preemption" in data else ""
     alt += "".join(f" {data[key]['text']}" for key in ("preempted", "fix") if data[key])
     alt += f" {drawing.describe_changed_nodes(data)}" if data["changed_nodes"] else ""
     text = describe_step(data)

@@ -26,6 +26,7 @@ from kubelab.control_plane.scheduler.framework.interface import (
     unschedulable,
 )
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
+from kubelab.control_plane.scheduler.preemption import obstacles
 from kubelab.control_plane.scheduler.preemption.post_filter import Nomination
 from kubelab.control_plane.scheduler.preemption.select_victims import (
     NOT_HELPFUL,
@@ -59,9 +60,13 @@ class DefaultPreemption(Plugin):
 
     def post_filter(self, cycle: CycleState, outcome: ScheduleResult) -> Nomination:
         statuses = outcome.get_node_statuses()
-        reason = self._get_ineligibility_reason(cycle, outcome, statuses)
-        if reason:
-            return Nomination(None, status=unschedulable(f"preemption: {reason}"))
+        if obstacle := self._find_ineligibility(cycle, outcome, statuses):
+            is_waiting = obstacle["reason"] == obstacles.WAITING
+            status = unschedulable(f"preemption: {TERMINATING if is_waiting else NEVER}")
+            if not (is_waiting or obstacles.has_priority(cycle.pod)):
+                return Nomination(None, status=status)
+            considered = describe_preemption(cycle, [], {}, obstacle)
+            return Nomination(None, status=status, considered=considered)
         absent = outcome.pre_filter or outcome.absent
         code_of_absent = absent.code if absent else UNRESOLVABLE
         potential = [
@@ -74,7 +79,8 @@ class DefaultPreemption(Plugin):
         error = next((status for status in failures.values() if status.code == ERROR), None)
         if not candidates and error is not None:
             return Nomination(None, status=Status(ERROR, (f"preemption: {error.message}",)))
-        considered = describe_preemption(cycle, candidates, failures)
+        obstacle = None if candidates else obstacles.build_obstacle(cycle.pod, failures)
+        considered = describe_preemption(cycle, candidates, failures, obstacle)
         if not candidates:
             total = len(cycle.nodes)
             text = format_fit_error(
@@ -89,12 +95,12 @@ class DefaultPreemption(Plugin):
         chosen = pick_one_node_for_preemption(cycle, candidates)
         return Nomination(chosen.node, chosen.victims, considered=considered)
 
-    def _get_ineligibility_reason(
+    def _find_ineligibility(
         self, cycle: CycleState, outcome: ScheduleResult, statuses: dict[str, Status]
-    ) -> str | None:
+    ) -> Obj | None:
         pod = cycle.pod
         if get(pod.obj, "spec", "preemptionPolicy") == "Never":
-            return NEVER
+            return Obj(reason=obstacles.POLICY)
         name = cycle.handle.nominator.node_of.get(pod.key)
         node = cycle.handle.cache.get(name) if name else None
         if node is None:
@@ -103,10 +109,12 @@ class DefaultPreemption(Plugin):
         if status is not None and status.code == UNRESOLVABLE:
             return None
         lister = cycle.handle.lister
-        for other in node.pods:
-            if other.priority < pod.priority and is_being_preempted(lister, other):
-                return TERMINATING
-        return None
+        victims = [
+            other.key
+            for other in node.pods
+            if other.priority < pod.priority and is_being_preempted(lister, other)
+        ]
+        return obstacles.build_wait(node.name, victims) if victims else None
 
     def _find_candidates(
         self, cycle: CycleState, potential: list[NodeInfo]

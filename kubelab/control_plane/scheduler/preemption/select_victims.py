@@ -38,6 +38,7 @@ from kubelab.sim.kernel import parse_timestamp
 
 NO_VICTIMS = "No preemption victims found for incoming pod"
 NOT_HELPFUL = "Preemption is not helpful for scheduling"
+NO_LOWER_PRIORITY = unresolvable(NO_VICTIMS)
 BY_SCHEDULER = "PreemptionByScheduler"
 
 # Added to each priority before summing, so that fewer victims give a smaller sum.
@@ -123,7 +124,7 @@ def select_victims_on_node(
     pod = cycle.pod
     lower = [other for other in node.pods if other.priority < pod.priority]
     if not lower:
-        return unresolvable(NO_VICTIMS)
+        return NO_LOWER_PRIORITY
     what_if = cycle.fork()
     for other in lower:
         node = simulate_pod_change(what_if, node, other, -1)
@@ -168,12 +169,16 @@ def pick_one_node_for_preemption(cycle: CycleState, candidates: list[Candidate])
 
 
 def describe_preemption(
-    cycle: CycleState, candidates: list[Candidate], failures: dict[str, Status]
+    cycle: CycleState,
+    candidates: list[Candidate],
+    failures: dict[str, Status],
+    obstacle: Obj | None = None,
 ) -> Obj:
     """Describe the best candidates and the first failed dry runs, for the decision record.
 
     Each candidate names the first criterion by which it is worse than the chosen one. That is
-    empty for the chosen candidate and for one that ties with it.
+    empty for the chosen candidate and for one that ties with it. Without a candidate, `obstacle`
+    says why there is none (see `obstacles.py`).
     """
     costs = {candidate.node: compute_disruption_cost(cycle, candidate) for candidate in candidates}
     ranking = sorted(candidates, key=lambda candidate: costs[candidate.node])
@@ -190,4 +195,5 @@ def describe_preemption(
         candidate_count=len(candidates),
         failures=Obj({name: failures[name].message for name in list(failures)[:MAX_TRIMMED_NODES]}),
         failure_count=len(failures),
+        **({"obstacle": obstacle} if obstacle else {}),
     )

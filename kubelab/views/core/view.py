@@ -210,6 +210,7 @@ class View(Nesting, PublicApi):
     @cursor.setter
     def cursor(self, cursor: Cursor) -> None:
         self.player.arrival = self.player.arrival._replace(cursor=cursor)
+        self.player.detour = None
 
     @property
     def pinned(self) -> bool:

@@ -149,9 +149,11 @@ def _plan_rules(cluster: ClusterLike, cursor: Cursor) -> Plan | None:
     if start is None or start.verb not in PROGRAMS:
         return None
     options = {"pod": start.detail.get("pod") or OUTSIDE, "url": start.detail.get("url")}
-    # A request from outside meets the rules of whichever node it enters.
-    if start.target not in (f"tools/{node}", f"tools/{OUTSIDE}"):
-        return _plan_unused_rules(cluster, cursor, start, options | {"node": node})
+    events = list_consequences(cluster, start, len(cluster.trace))
+    # A request meets the rules of its client's node or, from outside, of the node that it enters.
+    places = (one.target.partition("/")[2] for one in events)
+    if next((one for one in places if one != OUTSIDE), node) != node:
+        return _plan_unused_rules(cluster, cursor, events[-1], options | {"node": node})
     return Plan(options, partial(_list_program_stages, start, is_request=True))
 
 
@@ -172,14 +174,13 @@ def _list_updates(told: Chapter, view: View) -> list[Stage]:
 
 
 def _plan_unused_rules(
-    cluster: ClusterLike, cursor: Cursor, start: Event, options: dict[str, object]
+    cluster: ClusterLike, cursor: Cursor, last: Event, options: dict[str, object]
 ) -> Plan | None:
-    """Show a node's rules for the Service of a request that was sent from another node."""
-    last = list_consequences(cluster, start, len(cluster.trace))[-1].id
-    frame = traffic.build_frame(cluster, Cursor(last, last), options | {"protocol": "TCP"})
+    """Show a node's rules for the Service of a request that has met those of another node."""
+    frame = traffic.build_frame(cluster, Cursor(last.id, last.id), options | {"protocol": "TCP"})
     if not frame["service"]:
         return None
-    chapter = Chapter("Rules", "Rules", CHANGE, start.id, start.id, start.ns)
+    chapter = Chapter("Rules", "Rules", CHANGE, last.id, last.id, last.ns)
     stage = Stage(chapter, Cursor(cursor.event, 0, shows=STEP))
     return Plan(options | {"service": frame["service"]}, lambda _: [stage])
 

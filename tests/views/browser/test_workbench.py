@@ -51,6 +51,17 @@ def test_add_an_app_scale_it_and_expose_it(open_bench, keyboard):
     assert read(bench, "Node")["node-2"]["spec"]["unschedulable"]
 
 
+def test_the_last_stage_of_a_detour_leads_back_to_the_map(open_bench):
+    bench = open_bench(SANDBOX).use("add-deployment").press("Step").press("Step").press("Step")
+    chapter = bench.sentence
+    assert "from its queue" in bench.tab("Scheduler").sentence
+    bench.press("Step").press("Step").press("Step")
+    fits = "button => button.scrollWidth <= button.clientWidth && button.offsetHeight < 32"
+    assert bench.root.locator(".kl-main").evaluate(fits)
+    assert bench.press("Back to the map").sentence == chapter
+    assert "pull" in bench.press("Step").sentence
+
+
 def test_delete_a_pod(bench):
     victim = min(read(bench, "Pod"))
     bench.select("Pod", f"default/{victim}").press("Delete").finish()

@@ -8,6 +8,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.learn.playground import session
+from kubelab.views.core.widgets import bookmark
 from tests.support.page import Page
 from tests.support.tiers import mark_others
 
@@ -250,11 +251,41 @@ def test_a_command_acts_as_on_the_chapter_that_was_left(base, message, is_past):
 
 
 @pytest.mark.slow
-def test_a_control_of_the_view_ends_the_detour_and_asks_about_no_fork(base):
+def test_an_example_request_leaves_the_map_at_its_chapter(base):
     page = step_to(begin(base, CREATE), "Pods created")
+    chapter = get_headline(page)
     follow_link(page, "apiserver-1", "api_server")
-    assert page.use("list") == ""
-    assert page.live.view.player.detour is None and page.live.view.frame["method"] == "GET"
+    assert page.use("list") == "" and page.live.view.frame["method"] == "GET"
+    page.select("tab", "map")
+    assert get_headline(page) == chapter
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("name", "value"), [("replica", ""), ("cpu", "500")])
+def test_a_control_of_the_view_ends_the_detour_and_asks_about_no_fork(base, name, value):
+    page = step_to(begin(base, CREATE), "Scheduled")
+    page.select("tab", "scheduler")
+    assert page.use(name, value) == ""
+    assert page.head["tab"] == "scheduler" and page.live.view.player.detour is None
+
+
+@pytest.mark.slow
+def test_a_detour_works_in_a_fork_and_in_an_earlier_output(base):
+    forked = step_to(begin(base, CREATE), "Ready")
+    press(forked, "back")
+    forked.use("add-node", where="copy")
+    forked.ask("type", kind="feed", text="kubectl run solo --image=redis")
+    earlier = begin(base, CREATE)
+    for page in (step_to(forked, "Scheduled"), step_to(earlier, "Scheduled")):
+        if page is earlier:
+            page.live.bookmark = bookmark.take_bookmark(page.live)
+            page.live.root.cluster.run(30)
+            page.live.display(page.live.bookmark.view)
+            assert page.head["is_earlier"]
+        chapter = get_headline(page)
+        assert take_detours(page) == {"api_server", "scheduler"}
+        assert get_headline(page) == chapter
+    assert forked.head["mode"] == "fork"
 
 
 @pytest.mark.slow

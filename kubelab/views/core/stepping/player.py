@@ -411,8 +411,12 @@ class Player:
             self.show_subject()
 
     def continue_from_detour(self) -> None:
-        """End a detour by moving the position to its stage."""
-        stage, self.detour = self.arrival.cursor, None
+        """End a detour by moving the position to its stage, if that is one of the view's stops."""
+        stage = self.arrival.cursor
+        if stage.shows != STEP or stage.focus not in self.view.stops:
+            self.end_detour()
+            return
+        self.detour = None
         with self.moving():
             self.go(Arrival(stage))
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.records.passages import list_requests
 from kubelab.views.core.controls import dispatch, messages
 from kubelab.views.core.stepping import moves
 from kubelab.views.core.stepping.detour import Detour
@@ -57,6 +59,11 @@ def _return_to_map(live: LiveView) -> None:
     live.root.select("tab", "map")
 
 
+def _find_last_request(cluster: ClusterLike) -> int:
+    requests = reversed(list_requests(cluster, len(cluster.trace)))
+    return next((one for one in requests if cluster.trace[one - 1].actor == "you"), 0)
+
+
 def _use_control(live: LiveView, content: Content) -> bool:
     view, name = live.view.owner, str(content.get("name"))
     control = dispatch.find_control(view, name)
@@ -65,9 +72,18 @@ def _use_control(live: LiveView, content: Content) -> bool:
     if any(one.name == name for one in dispatch.iter_shared_controls(view)):
         _return_to_map(live)
         return False
-    # The view's own control may exist only at this stage, and the view shows what it leads to.
-    view.player.end_detour()
+    if view.is_past and not content.get("where"):
+        # The user is asked where to run it, and may still choose to stay.
+        return False
+    if view.kind.has_one_request:
+        # The view would leave the chapter for an example request, but the map keeps its place.
+        _return_to_map(live)
+    else:
+        # The control may exist only at this stage, and the view shows what it leads to.
+        view.player.end_detour()
     with live.limiting_moves(content):
         messages.run_control(live, control, content)
     live.reply["used"] = name
+    if view.kind.has_one_request:
+        live.root.look_inside("api_server", request=_find_last_request(live.view.owner.cluster))
     return True

@@ -15,8 +15,7 @@ Before 0.11.0, `kubectl delete -A` implied `--all`, and a program's lookup of on
 skipped /etc/hosts. nginx ignored `resolve`, the Host header and most variables, and `proxy_pass`
 and `curl -L` dropped all headers. uvicorn crashed, and Redis kept a list after its last pop.
 The salts of an app's password hashes and the times in its signed tokens came from the host.
-nginx ignored `try_files`, and did not redirect `/api` to a proxied `/api/`. curl and wget called
-many statuses Unknown, and an app's log did not say that a loop was slowed down.
+nginx ignored `try_files`, and did not redirect `/api` to a proxied `/api/`.
 A repeated `add_header` kept only its last value.
 
 Before 0.11.0, a load's lookup that went to a dead DNS pod could fail all of its requests.
@@ -25,9 +24,13 @@ Before 0.12.0, only etcd's leader checked its connections before a membership ch
 new voter, for which it needed all the others.
 
 A record does not tell which release ran a command: new attempts and links have the same version as
-0.6.0's, and an attempt can be continued after an upgrade. New work therefore gets this replay too.
-That is why `getent`, which 0.6.0 lacked, stays on: without it, a check that a name does not resolve
-would always hold.
+0.6.0's, and an attempt can be continued after an upgrade. New work therefore gets this replay too,
+although it earns a mark that way only if it claims a pass, or is a link that replays differently.
+`getent`, which 0.6.0 lacked, stays on: without it, a check that a name does not resolve would
+always hold.
+
+Add a switch only where a right answer would otherwise lose its mark, and record a hand-in in
+`tests/compat` that needs it. Without a switch, a recorded pass that now fails goes to review.
 """
 
 from __future__ import annotations

@@ -133,7 +133,9 @@ def grade_component(item: GradedItem, program: type, seed: int) -> Mark:
 
 def doubt_failure(item: GradedItem, mark: Mark, doubt: str) -> Mark:
     """Flag a failure that may not be the student's. A pass stands."""
-    return mark if mark.share == 1 else flag_item(item, f"{doubt} {mark.reason}")
+    if mark.share == 1:
+        return mark
+    return flag_item(item, f"{doubt} {mark.reason}")._replace(is_disputed=mark.is_disputed)
 
 
 def describe_exception(error: BaseException) -> str:

@@ -42,6 +42,8 @@ class Job:
     attempts: list[dict[str, object]] = field(default_factory=list)
     is_seed_assigned: bool = False
     runs_code: bool = True
+    # The paths of the student's copies of each of the teacher's tasks, by the task's ID.
+    task_copies: dict[str, list[str]] = field(default_factory=dict)
 
     def to_json(self) -> str:
         """Serialize the job for its process."""
@@ -152,10 +154,11 @@ class Job:
                             bool(needs_review),
                             bool(is_fallback),
                             bool(lacks_cells),
+                            bool(is_disputed),
                         ]:
                             if 0 <= share <= 1:
                                 texts = why[:MAX_TEXT_LENGTH], kind[:MAX_TEXT_LENGTH]
-                                flags = needs_review, is_fallback, lacks_cells
+                                flags = needs_review, is_fallback, lacks_cells, is_disputed
                                 marks.append(Mark(item, share, *texts, *flags))
                         case ["note", str(text)]:
                             notes.append(text[:MAX_TEXT_LENGTH])

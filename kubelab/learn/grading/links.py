@@ -10,7 +10,7 @@ from functools import partial
 from typing import NoReturn
 
 from kubelab.cluster import Cluster
-from kubelab.learn.grading import checks
+from kubelab.learn.grading import checks, task_copies
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.job import Job
 from kubelab.learn.grading.results import Mark, flag_item
@@ -56,8 +56,8 @@ def grade_links(job: Job, text: str) -> None:
         # The task comes from the assignment, never from a path or a pack that the link names.
         start["item"] = item.location
         link.pop("pack", None)
-        check = _grade_link if job.runs_code else partial(_grade_without_apps, job)
-        job.grade(item, partial(check, item, link))
+        check = _grade_link if job.runs_code else _grade_without_apps
+        job.grade(item, partial(check, job, item, link))
 
 
 def _decode(fragment: str) -> tuple[dict[str, object], dict[str, object]]:
@@ -86,7 +86,7 @@ def _grade_without_apps(job: Job, item: GradedItem, link: dict[str, object]) -> 
 
     original, vars(compiler)["compile_source"] = compiler.compile_source, refuse
     try:
-        mark = _grade_link(item, link)
+        mark = _grade_link(job, item, link)
     finally:
         vars(compiler)["compile_source"] = original
     if refused:
@@ -94,7 +94,7 @@ def _grade_without_apps(job: Job, item: GradedItem, link: dict[str, object]) -> 
     return mark
 
 
-def _grade_link(item: GradedItem, link: dict[str, object]) -> Mark:
+def _grade_link(job: Job, item: GradedItem, link: dict[str, object]) -> Mark:
     playground = Playground(Cluster(1))
     try:
         replay = playground.on_restore(link, trusted=True)
@@ -103,10 +103,11 @@ def _grade_link(item: GradedItem, link: dict[str, object]) -> Mark:
     assert playground.task is not None
     if playground.task.has_used_solution:
         return Mark(item.id, 0, checks.USED_SOLUTION, checks.USED_SOLUTION)
-    mark = checks.grade_task(item, playground.task.sitting.stage)
+    stage = playground.task.sitting.stage
+    mark = checks.grade_task(item, stage)
     if replay["differs"]:
         doubt = "The link replays differently, so it may be from another release or pack."
-        return checks.doubt_failure(item, mark, doubt)
+        return checks.doubt_failure(item, mark, doubt)._replace(is_disputed=True)
     if MISSING_POD.search(replay["output"]):
         return checks.doubt_failure(item, mark, "The link names a pod that its replay lacks.")
-    return mark
+    return task_copies.doubt_changed_setup(item, mark, stage, job.task_copies.get(item.id, ()))

@@ -20,7 +20,7 @@ from kubelab.learn import diy
 from kubelab.learn.decks.records import EXPERIMENT_CELL
 from kubelab.learn.diy.catalog import find_lab
 from kubelab.learn.diy.tester import submit_class
-from kubelab.learn.grading import checks
+from kubelab.learn.grading import checks, task_copies
 from kubelab.learn.grading.assignment import GradedItem, is_mentioned
 from kubelab.learn.grading.handins import POSSIBLE_ANSWER, HandIn, is_named_after
 from kubelab.learn.grading.job import Job
@@ -224,7 +224,8 @@ class CodeGrader:
 
     def _grade_final_state(self, item: GradedItem, stage: Stage) -> Mark:
         if len(stage.cluster.trace) != stage.since or stage.runner.answer:
-            return checks.grade_task(item, stage)
+            mark, copies = checks.grade_task(item, stage), self.job.task_copies.get(item.id, ())
+            return task_copies.doubt_changed_setup(item, mark, stage, copies)
         return _grade_untouched(item, self.cells, needs_outputs=self.job.format == "notebook")
 
     def on_check(self, id: str, thing: object) -> Renderable:
@@ -247,7 +248,9 @@ class CodeGrader:
                 return flag_item(item, "The task is checked, but not open.", is_fallback=True)
         else:
             self.job.record_seed(self._get_seed())
-        return checks.grade_exercise(item, answer, self._get_seed())
+        mark = checks.grade_exercise(item, answer, self._get_seed())
+        # Work in views is repeated only if it has passed.
+        return mark._replace(is_disputed=item.id in self.view_work)
 
     def _on_test(self, program: type) -> None:
         if _is_own(program):

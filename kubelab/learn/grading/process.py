@@ -14,7 +14,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from kubelab.api.formats.manifests import decode_text
-from kubelab.learn.grading import doubts, lessons, seeds, shared_work, whole_folders
+from kubelab.learn.grading import doubts, lessons, seeds, shared_work, task_copies, whole_folders
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.claims import flag_lower_marks
 from kubelab.learn.grading.handins import (
@@ -223,6 +223,8 @@ class Grader:
                     _copy_course(directory)
                     copy_files(self.lesson_files, directory)
                 copy_files(all_files if is_code else {n: all_files[n] for n in names}, work)
+                if hand_in.format != "manifest":
+                    job.task_copies = task_copies.extract(all_files, hand_in.items, home / "copies")
                 problem = self._run_worker(job, home, directory)
             except OSError as error:
                 problem = f"it could not be graded ({error.strerror or error})"

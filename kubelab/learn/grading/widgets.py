@@ -1,6 +1,6 @@
 """Grade the recorded work on tasks and incidents, by replaying it on a new cluster.
 
-What a record claims never earns points. It only decides whether a failure is flagged.
+What a record claims never earns points. It only decides whether a failure is disputed.
 """
 
 from __future__ import annotations
@@ -8,7 +8,7 @@ from __future__ import annotations
 from functools import partial
 
 from kubelab.learn.exercises import lab
-from kubelab.learn.grading import checks, doubts
+from kubelab.learn.grading import checks, doubts, task_copies
 from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.job import Job
 from kubelab.learn.grading.results import OUTSIDE_WIDGET, Mark, flag_item
@@ -33,7 +33,7 @@ def grade_attempts(job: Job, name: str, text: str) -> None:
     for attempt in read(name, text):
         if item := tasks.find_item(attempt.item):
             job.record_task_seed(item, attempt.seed)
-            job.grade(item, partial(_grade_attempt, item, attempt), attempt.seed)
+            job.grade(item, partial(_grade_attempt, job, item, attempt), attempt.seed)
         elif (item := incidents.get(attempt.item)) and not attempt.is_partial:
             job.grade(item, partial(_grade_repair, item, attempt))
 
@@ -43,17 +43,28 @@ def _grade_repair(item: GradedItem, attempt: attempts.Attempt) -> Mark:
     assert isinstance(incident, Incident)
     actions.repeat_actions(get_journal(incident.cluster), attempt.commands)
     mark = checks.grade_incident(item, incident.cluster)
-    return mark if mark.share else checks.doubt_failure(item, mark, REPLAY_FAILS)
+    mark = mark if mark.share else checks.doubt_failure(item, mark, REPLAY_FAILS)
+    return mark._replace(is_disputed=attempt.claims_solved)
 
 
-def _grade_attempt(item: GradedItem, attempt: attempts.Attempt) -> Mark:
+def _grade_attempt(job: Job, item: GradedItem, attempt: attempts.Attempt) -> Mark:
     if attempt.solution_shown:
         return Mark(item.id, 0, checks.USED_SOLUTION, checks.USED_SOLUTION)
 
     def replay() -> Stage:
         return attempts.replay(attempt, *locate_task(item)).stage
 
-    mark = checks.grade_task(item, replay(), may_be_old=attempt.is_old, replay=replay)
+    stage, copies = replay(), job.task_copies.get(item.id, ())
+    mark = checks.grade_task(item, stage, may_be_old=attempt.is_old, replay=replay)
+    if attempt.has_work or attempt.claims_solved:
+        mark = task_copies.doubt_changed_setup(item, mark, stage, copies)
+    may_be_stricter = attempt.claims_solved and not (attempt.is_partial or mark.needs_review)
+    if may_be_stricter and mark.share < 1 and task_copies.fails_only_added_checks(stage, copies):
+        return mark._replace(reason=f"{task_copies.ADDED_CHECK} {mark.reason}")
+    return _flag_doubts(item, attempt, mark)._replace(is_disputed=attempt.claims_solved)
+
+
+def _flag_doubts(item: GradedItem, attempt: attempts.Attempt, mark: Mark) -> Mark:
     if mark.needs_review:
         return mark
     if attempt.solution_doubted and mark.share:

@@ -12,7 +12,6 @@ from kubelab.learn.packs.loading.parser import substitute_variables
 from kubelab.learn.packs.playing import changes, checks
 from kubelab.learn.packs.playing.runner import Runner
 from kubelab.learn.packs.playing.stage import Stage
-from kubelab.learn.packs.results import verdicts
 from kubelab.learn.packs.results.verdicts import CheckFailedError
 from kubelab.learn.rendering import Renderable
 from kubelab.sim.links import is_user_client
@@ -63,13 +62,8 @@ class Incident(Renderable):
 
     def find_failed_check(self, cluster: Cluster) -> checks.CheckResult | None:
         """Run the incident's checks on copies of a cluster, and return the first that fails."""
-        later = verdicts.fork_cluster(cluster)
-        later.run(checks.SETTLE_SECONDS)
-        runner = Runner(later, self.item)
-        for check in self.item.checks:
-            if failure := checks.run_check(later, check, runner, self._before):
-                return checks.CheckResult(check, failure)
-        return None
+        results = checks.iter_checks(Runner(cluster, self.item), self._before, explains=False)
+        return next((result for result in results if not result.holds), None)
 
     def require_fair_repair(self, cluster: Cluster) -> None:
         """Raise `CheckFailedError` if the learner injected a fault or bypassed a component."""

@@ -15,8 +15,15 @@ from kubelab.cluster.cluster import Cluster
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import TASK, Check, Item, Script
 from kubelab.learn.packs.loading.source import PackError
-from kubelab.learn.packs.playing.checks import SETTLE_SECONDS, CheckResult, fill_each, list_words
+from kubelab.learn.packs.playing.checks import (
+    SETTLE_SECONDS,
+    CheckResult,
+    fill_each,
+    list_words,
+    pin_namespace,
+)
 from kubelab.learn.packs.playing.feedback import format_results, list_goals
+from kubelab.learn.packs.playing.namespaces import add_namespace
 from kubelab.learn.packs.playing.stage import SetupError
 from kubelab.learn.packs.results.progress import get_progress_store
 from kubelab.learn.packs.results.rendering import BOX, Note, Renderable, escape_controls, is_static
@@ -218,6 +225,8 @@ class Challenge(Renderable):
     def _open_story(self, check: Check) -> None:
         """Prepare a fork as a check does, and show the story of the check's last command."""
         runner = self.sitting.stage.runner.copy_for(self.cluster.fork())
+        if not any(one.is_in_learners_namespace for one in self._last_check):
+            runner = pin_namespace(runner, self.sitting.stage.before)
         runner.cluster.run(SETTLE_SECONDS)
         words = list_words(runner, check)
         failures = (one.failed for one in self._last_check if one.check == check)
@@ -227,7 +236,7 @@ class Challenge(Renderable):
         runner.run(Script("", steps[:last]))
         runner.cluster.history.end = float("inf")
         (step,) = runner.fill_roles(Script("", (steps[last],)))
-        command = runner.substitute_commands(step.shown)
+        command = add_namespace(runner.substitute_commands(step.shown), runner.namespace)
         if step.stdin:
             command += f" <<< {shlex.quote(step.stdin)}"
         twin, start = self._open_fork(runner.cluster), len(runner.cluster.trace)

@@ -11,6 +11,7 @@ import re
 import shlex
 from collections.abc import Iterator
 from contextlib import suppress
+from copy import copy
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import takewhile
@@ -41,6 +42,7 @@ from kubelab.learn.packs.playing import (
     drift,
     file_advice,
     folders,
+    namespaces,
     observations,
     responses,
 )
@@ -119,6 +121,8 @@ class CheckResult:
 
     check: Check
     failed: CheckFailedError | None = None
+    # Whether the task passes only in the namespace to which the learner has switched.
+    is_in_learners_namespace: bool = False
 
     @property
     def holds(self) -> bool:
@@ -143,12 +147,16 @@ def iter_checks(
 ) -> Iterator[CheckResult]:
     """Run the checks one at a time, so that the caller can stop at the first failure.
 
+    They run in the namespace with which the task started. If the learner has switched to another
+    one, the task also passes if all of them hold there.
+
     With `explains`, that failure's command shows the same to the learner, or else it has a fork.
     """
     later = fork_cluster(runner.cluster)
     later.run(SETTLE_SECONDS)
+    runner, learners = pin_namespace(runner, before), runner
     has_failed = False
-    for check in runner.item.checks:
+    for number, check in enumerate(runner.item.checks):
         if has_failed and check.look.kind == "rebuild":
             # This goal needs the others. `leftovers.py` tells whether the files are right.
             saw = "an unmet check above, so it has not tried this yet"
@@ -158,6 +166,11 @@ def iter_checks(
         # Only the first failure is shown, so the reports of later ones would be wasted.
         trial = replace(check, reports=()) if has_failed else check
         error = run_check(later, trial, runner, before)
+        is_first_failure = error is not None and not has_failed
+        if is_first_failure and runner.namespace and _all_hold(later, learners, before):
+            for other in runner.item.checks[number:]:
+                yield CheckResult(other, is_in_learners_namespace=True)
+            return
         if error is not None and runner.item.has_only_terminal:
             # What a check has seen, and even where it has looked, can point to the cause.
             error.finding = Finding(condition=check.that)
@@ -165,14 +178,45 @@ def iter_checks(
             fork = error.finding.fork
             finding = _choose_finding(error.finding, check, runner, before)
             error.finding = observations.describe_new_pods(finding, fork, runner.cluster)
+            error.finding = _adapt_to_namespace(error, check, runner, before)
         has_failed |= error is not None
         yield CheckResult(check, error)
+
+
+def pin_namespace(runner: Runner, before: InitialState) -> Runner:
+    """Return a runner on the same cluster, whose kubectl uses the task's initial namespace."""
+    pinned = copy(runner)
+    pinned.namespace = namespaces.find_override(runner.cluster, before.cluster)
+    return pinned
+
+
+def _all_hold(cluster: Cluster, runner: Runner, before: InitialState) -> bool:
+    trials = (replace(check, reports=()) for check in runner.item.checks)
+    return all(run_check(cluster, trial, runner, before) is None for trial in trials)
+
+
+def _adapt_to_namespace(
+    error: CheckFailedError, check: Check, runner: Runner, before: InitialState
+) -> Finding:
+    """Make a finding's command work in the learner's namespace, and point to work done there."""
+    finding, current = error.finding, namespaces.get_default_namespace(runner.cluster)
+    # Only kubectl follows a context. For the other kinds of checks, a plain name is in `default`.
+    implied = runner.namespace if check.look.kind == "kubectl" else "default"
+    if finding.is_remedy or implied == current:
+        return finding
+    if runner.namespace and not finding.advice:
+        subject = f"{error.looked_at} {finding.command}"
+        advice = namespaces.explain_misplacement(runner.cluster, before.cluster, subject)
+        finding = finding._replace(advice=advice)
+    return finding._replace(command=namespaces.add_namespace(finding.command, implied))
 
 
 def _choose_finding(finding: Finding, check: Check, said: Runner, before: InitialState) -> Finding:
     """Prefer what the learner can see in their own cluster to what only the check's fork shows."""
     if said.item.manifests and (files := said.read_manifests()):
         applied = said.fork()
+        # The files are tried as the administrator, in the task's namespace.
+        applied.cluster.kubeconfig = before.cluster.kubeconfig
         try:
             folders.apply_manifests(applied, files)
         except CommandFailedError as error:
@@ -706,7 +750,7 @@ def _check_rebuild(runner: Runner, spec: CheckSpec, before: InitialState) -> Non
     """Apply the learner's manifests to the initial cluster, and run the other checks there."""
     others = tuple(check for check in runner.item.checks if check.look.kind != spec.kind)
     rebuilt = runner.copy_for(fork_cluster(before.cluster))
-    rebuilt.item = replace(runner.item, checks=others)
+    rebuilt.item, rebuilt.namespace = replace(runner.item, checks=others), ""
     what, wanted = f"the files in {spec.what}/", "them to pass the other checks"
     steps = (f"kubectl apply -f {spec.what}/",)
     try:

@@ -17,7 +17,7 @@ from kubelab.cluster.cluster import Cluster
 from kubelab.explain.records.actions import get_action_log
 from kubelab.learn.packs.hooks import grading_hook
 from kubelab.learn.packs.items import Check
-from kubelab.learn.packs.playing import drift, folders
+from kubelab.learn.packs.playing import drift, folders, namespaces
 from kubelab.learn.packs.playing.checks import (
     SETTLE_SECONDS,
     CheckResult,
@@ -67,6 +67,8 @@ def explain_failure(result: CheckResult, runner: Runner, before: InitialState) -
             return
         rebuilt.cluster.run(SETTLE_SECONDS)
         remedies = list(islice(_iter_remedies(runner, rebuilt.cluster), MAX_REMEDIES))
+        if namespaces.get_default_namespace(runner.cluster) != "default":
+            remedies = [_name_default_namespace(one) for one in remedies]
         if error.finding.is_remedy:
             # The cluster has refused a file, so only a remedy that lets it in can help.
             remedies = [one for one in remedies if one.needs_apply]
@@ -85,6 +87,11 @@ def explain_failure(result: CheckResult, runner: Runner, before: InitialState) -
     then = ", and apply again" if remedy.needs_apply else ""
     advice = f"{HAS_LEFTOVER.format(leftover=remedy.leftover)} Type `{command}`{then}."
     error.finding = Finding("", command, check.that, advice=advice, is_remedy=True)
+
+
+def _name_default_namespace(remedy: Remedy) -> Remedy:
+    command = namespaces.add_namespace(f"kubectl {remedy.arguments}", "default")
+    return remedy._replace(arguments=command.removeprefix("kubectl "))
 
 
 def _rebuild(

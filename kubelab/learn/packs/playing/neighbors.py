@@ -29,11 +29,11 @@ def explain_absence(
 
     The objects in `start` are left out, because one may be a fault that the learner has to find.
     """
-    objects = _list_new(now, start, kind)
+    objects = list_new(now, start, kind)
     if homes := [namespace_of(obj) or namespace for obj in objects if name_of(obj) == name]:
         return "" if namespace in homes else f"{kind} {name} is in the namespace {homes[0]}."
     for other in sorted({one for group in SIMILAR_KINDS if kind in group for one in group}):
-        if any(name_of(obj) == name for obj in _list_new(now, start, other)):
+        if any(name_of(obj) == name for obj in list_new(now, start, other)):
             return f"You have a {other} named {name}, but no {kind}."
     names = [name_of(obj) for obj in objects if (namespace_of(obj) or namespace) == namespace]
     return f"You have {join_names(names, 2)}, but none named {name}." if names else ""
@@ -41,7 +41,7 @@ def explain_absence(
 
 def explain_empty_list(now: SnapshotLike, kind: str, namespace: str, start: SnapshotLike) -> str:
     """Point to an object of any name that the learner has made in another namespace."""
-    for obj in _list_new(now, start, kind):
+    for obj in list_new(now, start, kind):
         if (home := namespace_of(obj)) and home != namespace:
             return f"{kind} {name_of(obj)} is in the namespace {home}."
     return ""
@@ -49,7 +49,7 @@ def explain_empty_list(now: SnapshotLike, kind: str, namespace: str, start: Snap
 
 def explain_denial(now: SnapshotLike, user: str, namespace: str, start: SnapshotLike) -> str:
     """Say why a RoleBinding that the learner has made does not give a user a permission."""
-    bindings = _list_new(now, start, "RoleBinding")
+    bindings = list_new(now, start, "RoleBinding")
     own = [one for one in bindings if user in _list_users(one)]
     # A binding that is almost right says more than an earlier attempt that was left behind.
     if local := [one for one in own if namespace_of(one) == namespace]:
@@ -100,7 +100,7 @@ def _explain_missing_role(now: SnapshotLike, binding: Obj) -> str:
     return f"Role {name} is in the namespace {homes[0]}." if homes else ""
 
 
-def _list_new(now: SnapshotLike, start: SnapshotLike | None, kind: str) -> list[Obj]:
+def list_new(now: SnapshotLike, start: SnapshotLike | None, kind: str) -> list[Obj]:
     known = {get(obj, "metadata", "uid") for obj in start.list(kind, None)} if start else set()
     return [
         obj

@@ -19,7 +19,7 @@ from kubelab.api.objects import Obj
 from kubelab.learn.packs.items import Evidence, Item, Script, ScriptCommand
 from kubelab.learn.packs.loading import scripts
 from kubelab.learn.packs.loading.parser import substitute_variables
-from kubelab.learn.packs.playing import helm
+from kubelab.learn.packs.playing import helm, namespaces
 from kubelab.learn.packs.results.verdicts import fork_cluster, truncate_value
 from kubelab.network import podclient
 from kubelab.sim.running.history import EventLimitReached
@@ -34,6 +34,7 @@ if TYPE_CHECKING:
 MAX_EVENTS = 60_000
 MAX_PROBE_SECONDS = 3600
 ROLE = re.compile(r"\$(leader|follower\d?)\b")
+SWITCHES_CONTEXT = re.compile(r"\bconfig (?:use|set-context .*--namespace)")
 
 
 class CommandResult(NamedTuple):
@@ -96,6 +97,8 @@ class Runner:
     def __init__(self, cluster: Cluster, item: Item, answer: str = "", cause: str = "") -> None:
         self.cluster, self.item = cluster, item
         self.answer, self.cause = answer, cause
+        # The namespace of kubectl, if it is not that of the cluster's current context.
+        self.namespace = ""
         self.done: list[CommandResult] = []
         self.evidence: list[Evidence] = []
         # Returns the learner's files, if the task has a folder of `manifests`.
@@ -110,7 +113,7 @@ class Runner:
     def copy_for(self, cluster: Cluster) -> Runner:
         """Return a runner on another cluster, with the same answers and files."""
         runner = Runner(cluster, self.item, self.answer, self.cause)
-        runner.read_manifests = self.read_manifests
+        runner.read_manifests, runner.namespace = self.read_manifests, self.namespace
         return runner
 
     def run(self, script: Script, *, strict: bool = True) -> None:
@@ -194,10 +197,16 @@ class Runner:
 
     def kubectl(self, args: str, stdin: str = "") -> tuple[int, str, str]:
         """Run the built-in kubectl and return its exit status, stdout and stderr."""
+        namespace = "" if namespaces.names_context(args) else self.namespace
+        kubeconfig = self.cluster.kubeconfig
         with filesystem.restrict_to_directory(
             self.item.folder, partial(substitute_variables, names=self.item.names)
         ):
-            return commands.execute(self.cluster, args, stdin)
+            result = commands.execute(self.cluster, args, stdin, namespace)
+        if self.cluster.kubeconfig is not kubeconfig and SWITCHES_CONTEXT.search(args):
+            # The script has chosen the namespace for its later commands.
+            self.namespace = ""
+        return result
 
     def substitute_commands(self, text: str) -> str:
         """Replace each `$(…)` in a text with the command's output."""

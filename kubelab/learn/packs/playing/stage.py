@@ -27,7 +27,7 @@ from kubelab.learn.packs.loading import paths, source
 from kubelab.learn.packs.loading.evidence import collect_evidence
 from kubelab.learn.packs.loading.parser import INSTALLS, substitute_variables
 from kubelab.learn.packs.loading.scripts import parse_duration
-from kubelab.learn.packs.playing import causes, checks, file_advice, helm, leftovers
+from kubelab.learn.packs.playing import causes, checks, file_advice, helm, leftovers, namespaces
 from kubelab.learn.packs.playing.checks import CheckResult, InitialState
 from kubelab.learn.packs.playing.runner import CommandFailedError, Runner
 from kubelab.learn.packs.results.verdicts import CheckFailedError
@@ -254,7 +254,7 @@ class Stage:
         """Return all that the checks depend on. A cluster follows from its inputs and its age."""
         cluster, runner = self.cluster, self.runner
         history = list(cluster.history.inputs), cluster.now, len(cluster.trace)
-        return history, dict(runner.read_manifests()), runner.answer
+        return history, dict(runner.read_manifests()), runner.answer, cluster.kubeconfig
 
     def has_progress(self, results: list[CheckResult]) -> bool:
         """Check whether any check passes now that failed at the start."""
@@ -288,6 +288,7 @@ class Stage:
 
 def find_true_options(runner: Runner, before: InitialState) -> str:
     """Run a question's commands, and return the letters of the options that are then true."""
+    runner.namespace = namespaces.find_override(runner.cluster, before.cluster)
     runner.run(runner.item.broken)
     return check_options(runner, before)
 

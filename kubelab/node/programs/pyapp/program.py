@@ -10,7 +10,6 @@ from contextvars import Context
 from functools import partial
 from typing import NamedTuple
 
-from kubelab._compat.corrections import use_correction
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
 from kubelab.node.programs.pyapp import launchers, profiles, tasks
 from kubelab.node.programs.pyapp.interpreter import Interpreter
@@ -306,7 +305,7 @@ class PythonApp(Program, LiveProgram):
         pause = (job.waits - UNTHROTTLED_WAITS) / MAX_WAITS_PER_SECOND - elapsed
         job.asleep_ns = process.now + round(seconds * 1e9)
         own_seconds = seconds + (request.seconds if isinstance(request, SleepRequest) else 0)
-        if pause > own_seconds and not self.has_noted_throttling and use_correction(since=(0, 11)):
+        if pause > own_seconds and not self.has_noted_throttling:
             # Otherwise, the backlog of a correct queue worker would look like its own fault.
             self.has_noted_throttling = True
             process.log(THROTTLING_NOTICE)

@@ -242,16 +242,6 @@ def on_network_result(script: Script, result: Any) -> Any:
     return _finish_curl(script, result, *words)
 
 
-# Work that was recorded before 0.11.0 saw a reason phrase only for these.
-_BASIC_STATUSES = (200, 201, 204, 301, 302, 400, 401, 403, 404, 405, 500, 501, 502, 503, 504)
-
-
-def _format_status_line(status: int) -> str:
-    if status in _BASIC_STATUSES or use_correction(since=(0, 11)):
-        return f"HTTP/1.1 {format_status(status)}"
-    return f"HTTP/1.1 {status} Unknown"
-
-
 def _write_body(script: Script, tool: str, output: str, body: str) -> int:
     try:
         write_file(script, "/dev/stdout" if output in ("", "-") else output, body)
@@ -274,7 +264,7 @@ def _finish_wget(
     if exchange.error:
         script.error(format_wget_error(exchange.error, host, address))
         return 1
-    line = _format_status_line(exchange.status)
+    line = f"HTTP/1.1 {format_status(exchange.status)}"
     if headers:
         script.error(f"  {line}")
     if exchange.status >= 400:
@@ -336,7 +326,7 @@ def _finish_curl(
         if loud:
             script.error(exchange.error)
     else:
-        status = _format_status_line(exchange.status)
+        status = f"HTTP/1.1 {format_status(exchange.status)}"
         head = [
             status,
             *(f"{name}: {value}" for name, value in getattr(exchange.payload, "headers", ())),

@@ -1,0 +1,204 @@
+"""A failed replay is a zero or needs review, depending on what has changed since the work."""
+
+from pathlib import Path
+
+import pytest
+
+from kubelab import learn
+from kubelab._compat.corrections import replaying
+from kubelab.learn.grading.former_commands import ONLY_FORMERLY
+from kubelab.learn.grading.task_copies import ADDED_CHECK, CHANGED_SETUP
+from kubelab.learn.grading.widgets import REPLAY_FAILS
+from kubelab.learn.lessons.handout import remove_solutions
+from kubelab.learn.packs import course
+from tests.learn.grading.hand_ins import grade, make_link, make_notebook, write_files
+from tests.learn.tasks.classroom import open_buttons
+from tests.support.page import Page
+
+pytestmark = [pytest.mark.native, pytest.mark.slow, pytest.mark.usefixtures("in_process")]
+
+TASK = """\
+kind: Task
+title: Change the color
+text: Set the color of `theme` to blue.
+start:
+  nodes: 1
+  apply: [theme.yaml]
+  do: kubectl create configmap fonts --from-file=fonts=fonts.conf
+solution: kubectl patch configmap theme -p '{"data":{"color":"blue"}}'
+checks:
+- that: the color is blue
+  kubectl: get configmap theme -o jsonpath={.data.color}
+  says: blue
+"""
+THEME = "{apiVersion: v1, kind: ConfigMap, metadata: {name: theme}, data: {color: red}}\n"
+PACK = {"week/color.yaml": TASK, "week/theme.yaml": THEME, "week/fonts.conf": "serif\n"}
+SOLVE = """kubectl patch configmap theme -p '{"data":{"color":"blue"}}'"""
+ADDED = "- {that: there is a backup, kubectl: get configmap backup}\n"
+# The solution no longer works, because the ConfigMap cannot be changed.
+FROZEN = {"week/theme.yaml": THEME.replace(" data:", " immutable: true, data:")}
+TIDY = """\
+kind: Task
+title: Remove every CronJob
+text: Delete the CronJobs of all namespaces.
+start:
+  nodes: 1
+  do: kubectl create cronjob a --image=busybox --schedule='0 0 * * *' -- true
+solution: kubectl delete cronjobs -A --all
+checks:
+- {that: no CronJob is left, kubectl: get cronjobs -A -o name, count: 0}
+"""
+# Before 0.11.0, -A implied --all.
+DELETE = "kubectl delete cronjobs -A"
+
+
+@pytest.fixture(autouse=True)
+def own_progress(tmp_path, monkeypatch):
+    monkeypatch.delenv("KUBELAB_STILL", raising=False)
+    monkeypatch.setenv("KUBELAB_PROGRESS", str(tmp_path / "kubelab-progress.json"))
+
+
+def work_on(pack, id, *lines):
+    """Type some lines, and return the files of a hand-in that has the student's copy."""
+    write_files(Path.cwd(), pack)
+    page = Page(learn.challenge(id).view)
+    for line in lines:
+        page.ask("type", kind="feed", text=line)
+    copies = {
+        name: remove_solutions(text) if text.startswith("kind: Task") else text
+        for name, text in pack.items()
+    }
+    return copies | {"kubelab-progress.json": Path("kubelab-progress.json").read_text()}
+
+
+def grade_with(changes, id, files):
+    write_files(Path.cwd(), changes)
+    row = grade(Path.cwd(), id, {f"ada/{name}": text for name, text in files.items()})["ada"]
+    return row["points"], row["comments"]
+
+
+@pytest.mark.parametrize(
+    ("changes", "points", "reason"),
+    [
+        ({"week/color.yaml": TASK + ADDED}, "0", ADDED_CHECK),
+        (
+            {"week/color.yaml": "# v2\n" + TASK.replace("is blue", "is right") + ADDED},
+            "0",
+            ADDED_CHECK,
+        ),
+        ({"week/color.yaml": TASK + ADDED.replace("backup", "fonts")}, "1", ""),
+        ({"week/color.yaml": TASK.replace("says: blue", "says: navy") + ADDED}, "", REPLAY_FAILS),
+        ({"week/color.yaml": TASK + ADDED, "week/fonts.conf": "sans\n"}, "", CHANGED_SETUP),
+        ({"week/color.yaml": TASK.replace("nodes: 1", "nodes: 2") + ADDED}, "", CHANGED_SETUP),
+        ({"week/color.yaml": TASK.replace("nodes: 1", "nodes: 2")}, "1", ""),
+    ],
+    ids=["added", "reworded", "met", "altered", "file", "setup", "harmless"],
+)
+def test_a_pass_is_a_zero_only_if_the_teacher_has_merely_added_checks(changes, points, reason):
+    files = work_on(PACK, "week/color", SOLVE, "check")
+    actual, comments = grade_with(changes, "week/color", files)
+    assert actual == points and reason in comments
+
+
+def test_the_file_from_hand_in_has_the_students_copy():
+    work_on(PACK, "week/color", SOLVE, "check")
+    saved = open_buttons().save(isHandIn=True)
+    points, comments = grade_with({"week/color.yaml": TASK + ADDED}, "week/color", {"a.zip": saved})
+    assert points == "0" and ADDED_CHECK in comments
+
+
+@pytest.mark.parametrize(
+    "lost", [{"week/color.yaml": ""}, {"week/color.yaml": "kind: Task\n["}, {"week/fonts.conf": ""}]
+)
+def test_a_pass_needs_review_if_the_students_copy_is_incomplete(lost):
+    files = work_on(PACK, "week/color", SOLVE, "check") | lost
+    files = {name: text for name, text in files.items() if text}
+    points, comments = grade_with({"week/color.yaml": TASK + ADDED}, "week/color", files)
+    assert points == "" and REPLAY_FAILS in comments
+
+
+@pytest.mark.parametrize(
+    ("lines", "changes", "points"),
+    [
+        ([SOLVE], FROZEN, ""),
+        (["kubectl get pods"], FROZEN, "0"),
+        (["kubectl delete cm theme"], {}, "0"),
+    ],
+)
+def test_unchecked_work_needs_review_only_after_a_change_to_the_setup(lines, changes, points):
+    actual, comments = grade_with(changes, "week/color", work_on(PACK, "week/color", *lines))
+    assert actual == points and (CHANGED_SETUP in comments) == (not points)
+
+
+def test_code_that_fails_after_a_change_to_the_setup_needs_review():
+    patch = SOLVE.removeprefix("kubectl ")
+    code = "from kubelab.learn import challenge\nc = challenge('week/color').cluster"
+    notebook = make_notebook(code, f"c.kubectl('create configmap backup')\nc.kubectl({patch!r})")
+    points, comments = grade_with(PACK | FROZEN, "week/color", PACK | {"week.ipynb": notebook})
+    assert points == "" and CHANGED_SETUP in comments
+
+
+def test_an_easier_copy_earns_nothing():
+    easier = PACK | {"week/color.yaml": TASK.replace("says: blue", "says: green")}
+    files = work_on(easier, "week/color", SOLVE.replace("blue", "green"), "check")
+    assert grade_with(PACK, "week/color", files)[0] == ""
+
+
+def test_a_check_that_a_release_adds_to_its_own_task_is_not_the_teachers(monkeypatch):
+    files = work_on(PACK, "week/color", SOLVE, "check")
+    monkeypatch.setattr(course, "PACKAGE", Path.cwd().resolve())
+    points, comments = grade_with({"week/color.yaml": TASK + ADDED}, "week/color", files)
+    assert points == "" and REPLAY_FAILS in comments
+
+
+def test_a_pass_that_no_longer_replays_is_not_blamed_on_an_added_check():
+    with replaying(before=(0, 11)):
+        files = work_on({"week/tidy.yaml": TIDY}, "week/tidy", DELETE, "check")
+    points, comments = grade_with({"week/tidy.yaml": TIDY + ADDED}, "week/tidy", files)
+    assert points == "" and REPLAY_FAILS in comments
+
+
+@pytest.mark.parametrize(("lines", "points"), [([DELETE, "check"], "1"), ([DELETE], "")])
+def test_former_behavior_earns_a_mark_only_for_a_claimed_pass(lines, points):
+    with replaying(before=(0, 11)):
+        files = work_on({"week/tidy.yaml": TIDY}, "week/tidy", *lines)
+    actual, comments = grade_with({}, "week/tidy", files)
+    assert actual == points and (ONLY_FORMERLY in comments) == (not points)
+
+
+@pytest.mark.parametrize("is_partial", [False, True])
+def test_new_work_that_fails_check_earns_nothing_from_former_behavior(is_partial):
+    files = work_on({"week/tidy.yaml": TIDY}, "week/tidy", DELETE, "check")
+    assert '"claims_solved": true' not in files["kubelab-progress.json"]
+    if is_partial:
+        # This record is flagged anyway, for another reason.
+        record = files["kubelab-progress.json"]
+        assert '"is_partial": false' in record
+        files["kubelab-progress.json"] = record.replace('"is_partial": false', '"is_partial": true')
+    points, comments = grade_with({}, "week/tidy", files)
+    assert points == "" and ONLY_FORMERLY in comments
+
+
+@pytest.mark.parametrize(("changes", "points"), [({"last": [0, "etcd-1", "txn"]}, "1"), ({}, "")])
+def test_former_behavior_earns_a_mark_only_for_a_link_that_replays_differently(changes, points):
+    write_files(Path.cwd(), {"week/tidy.yaml": TIDY})
+    link = make_link("week/tidy", DELETE, **changes)
+    assert grade_with({}, "week/tidy", {"link.txt": link})[0] == points
+
+
+@pytest.mark.sweep
+def test_a_shop_that_answers_404_earns_nothing():
+    task = learn.challenge("project/backend")
+    solution = task.item.solution_files
+    files = {
+        path: text.replace("proxy_pass", "try_files $uri =404; proxy_pass")
+        for path, text in solution.items()
+    }
+    assert files != solution
+    task.session.folder.write(files)
+    task.journal.load_files()
+    task.journal.type("feed", f"kubectl apply -f {task.item.manifests}/")
+    assert not task.check()
+    saved = open_buttons().save(isHandIn=True)
+    row = grade(Path.cwd(), task.id, {"ada.zip": saved}, "--time-limit", "600")["ada"]
+    assert row["points"] == "" and ONLY_FORMERLY in row["comments"]

@@ -1,0 +1,96 @@
+"""Checks run in the task's namespace, and also pass in the one that the learner has chosen."""
+
+import pytest
+
+from kubelab.learn.exercises import lab
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.loading import scripts
+from kubelab.learn.packs.playing.runner import Runner
+from kubelab.learn.packs.playing.stage import Stage
+from kubelab.learn.tasks import selftest
+
+SWITCH = "kubectl config set-context --current --namespace=shop"
+CREATE = "kubectl create deployment web --image=nginx"
+HEAD = "kind: Task\ntitle: t\ntext: t\nstart: {nodes: 1, do: %s}\nchecks:\n"
+HAS_WEB = "kubectl: get deployment web"
+
+
+def write_task(folder, *checks, setup="kubectl create namespace shop", rest=""):
+    text = HEAD % repr(setup).replace("'", '"') + "".join(f"- {{that: t, {c}}}\n" for c in checks)
+    (folder / "task.yaml").write_text(text + rest)
+    return packs.read_pack(folder)
+
+
+def check(pack, *lines):
+    stage = Stage(packs.load_item(pack, "task"))
+    stage.runner.run(scripts.parse("\n".join(lines)))
+    return stage, next((one.failed.finding for one in stage.run_checks() if one.failed), None)
+
+
+@pytest.mark.parametrize("lines", [(CREATE, SWITCH), (SWITCH, CREATE)])
+def test_an_answer_passes_in_either_namespace(tmp_path, lines):
+    assert check(write_task(tmp_path, HAS_WEB), *lines)[1] is None
+
+
+def test_all_checks_must_hold_in_the_same_namespace(tmp_path):
+    pack = write_task(tmp_path, HAS_WEB, "kubectl: get configmap theme")
+    finding = check(pack, CREATE, SWITCH, "kubectl create configmap theme")[1]
+    assert finding.observation == "no configmap theme"
+    assert finding.advice.startswith("ConfigMap theme is in your current namespace, shop, instead")
+
+
+def test_a_task_may_start_in_another_namespace(tmp_path):
+    pack = write_task(tmp_path, HAS_WEB, setup=f"kubectl create namespace shop\n{SWITCH}")
+    leave = SWITCH.replace("shop", "default")
+    assert check(pack, CREATE, leave)[1] is None
+    assert check(pack, leave)[1].command == "kubectl get deployment -n shop"
+
+
+@pytest.mark.parametrize(
+    "asks",
+    [
+        "kubectl: 'config view --minify -o jsonpath={..namespace}', says: shop",
+        "kubectl: get deployment api --context=mine",
+        "after: kubectl config use-context mine, kubectl: get deployment api",
+    ],
+)
+def test_a_check_can_use_the_learners_kubeconfig(tmp_path, asks):
+    context = "kubectl config set-context mine --cluster=kubelab --user=kubelab --namespace=shop"
+    lines = CREATE, context, SWITCH, CREATE.replace("web", "api")
+    assert check(write_task(tmp_path, HAS_WEB, asks), *lines)[1] is None
+
+
+@pytest.mark.parametrize(
+    "asks",
+    [
+        "kubectl: 'get deployment web -o jsonpath={.spec.replicas}', says: 2",
+        "kubectl: exec deploy/web -- hostname, says: other",
+        "wait: deployment/web condition=ReplicaFailure, within: 1",
+    ],
+)
+def test_a_failure_gives_a_command_that_works_in_the_learners_namespace(tmp_path, asks):
+    pack = write_task(tmp_path, asks)
+    stage, finding = check(pack, CREATE, "settle", SWITCH)
+    assert not stage.runner.kubectl(finding.command)[0]
+    assert finding._replace(command="") == check(pack, CREATE, "settle")[1]._replace(command="")
+
+
+def test_an_object_that_belongs_in_the_learners_namespace_is_not_called_misplaced(tmp_path):
+    pack = write_task(tmp_path, "kubectl: get deployment web -n shop -o name, says: other")
+    finding = check(pack, SWITCH, CREATE)[1]
+    assert not finding.advice and finding.command.count("-n ") == 1
+
+
+def test_the_self_test_judges_a_cheat_as_check_does(tmp_path):
+    rest = f"solution: {CREATE}\ncheats:\n- |\n  {CREATE}\n  {SWITCH}\n"
+    (problem,) = selftest.check_item(write_task(tmp_path, HAS_WEB, rest=rest), "task", 1).problems
+    assert "a cheat passes every check" in problem
+
+
+@pytest.mark.slow
+def test_a_repaired_incident_stays_repaired_in_another_namespace(monkeypatch):
+    monkeypatch.setattr(lab, "_STARTED", {})
+    incident = lab.incident(1)
+    Runner(incident.cluster, incident.item).run(incident.item.solution)
+    incident.cluster.kubectl("config set-context --current --namespace=kube-public")
+    assert incident.find_failed_check(incident.cluster) is None

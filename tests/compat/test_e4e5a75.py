@@ -11,6 +11,7 @@ import pytest
 
 from kubelab import learn
 from kubelab.cli.main import main
+from kubelab.learn.grading.widgets import REPLAY_FAILS
 from kubelab.learn.packs import packs
 from kubelab.learn.tasks import selftest
 from kubelab.learn.workspace import student
@@ -41,10 +42,11 @@ def test_the_hand_ins_keep_their_marks(folder):
     assert not main(["grade", str(GRADING / "assignment.yaml"), hand_ins, "-o", "out"])
     now, then = read_grades(folder / "out"), read_grades(GRADING)
     assert now.keys() == then.keys()
-    # Eve's answers are wrong. A check that is corrected sends them to review.
+    # Eve's answers are wrong, and the corrected checks send them to review.
     eve = now.pop("eve")
     assert eve["possible"] == then["eve"]["possible"]
-    assert {eve["app-traffic/publish"], eve["week12/second-app"]} <= {"1", "?"}
+    assert eve["app-traffic/publish"] == eve["week12/second-app"] == ""
+    assert eve["comments"].count(REPLAY_FAILS) == 2
     for name in now:
         assert now[name] | {"comments": ""} == then[name] | {"comments": ""}
 

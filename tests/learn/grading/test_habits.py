@@ -31,7 +31,8 @@ def list_items(*all_packs):
 
 
 COURSE = list_items(*(packs.read_pack(course.CORE_FOLDER / one) for one in course.NAMED_LESSONS))
-ITEMS = COURSE | list_items(*map(packs.load_pack, packs.list_pack_names()))
+OTHER_PACKS = (*packs.list_pack_names(), *course.list_lesson_folders())
+ITEMS = COURSE | list_items(*map(packs.load_pack, OTHER_PACKS))
 
 
 @pytest.fixture(autouse=True)

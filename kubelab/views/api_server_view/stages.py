@@ -175,6 +175,12 @@ def tell_mutation(passage: Passage, steps: Sequence[Step]) -> Scene:
         title = f"Mutating admission sets {format_count(len(marks), 'field')}"
         why = "Built-in plugins complete an object before it is validated."
         return Scene(Caption(title, join_sentences(why, ignored)), panel, plugins)
+    callers = [one.actor for one in steps if one.stage == Stage.MUTATING and one.actor.kind]
+    # Only changes to a stored object are recorded, and these two bodies are never stored.
+    if callers and not ignored and passage.subresource in ("eviction", "token"):
+        title = f"The request passes through {name_actor(callers[0])}"
+        why = "Mutating admission may change its body, which is never stored."
+        return Scene(Caption(title, why), panel, format_tag(callers[0]))
     why = ignored or "Plugins and webhooks could change the request here, but none does."
     return Scene(Caption("Mutating admission changes nothing", why), panel, "no change")
 

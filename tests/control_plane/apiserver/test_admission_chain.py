@@ -4,6 +4,7 @@
 enabled except EventRateLimit and ImagePolicyWebhook, which need a configuration.
 """
 
+import json
 from pathlib import Path
 
 import pytest
@@ -48,15 +49,15 @@ spec:
     resourceRules:
     - {apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [serviceaccounts/token]}
   reinvocationPolicy: Never
-  mutations:
-  - patchType: JSONPatch
-    jsonPatch: {expression: '[JSONPatch{op: "add", path: "/spec/expirationSeconds", value: 600}]'}
+  mutations: [MUTATION]
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicyBinding
 metadata: {name: short}
 spec: {policyName: short}
 """
+PATCH = '[JSONPatch{op: "add", path: "/spec/expirationSeconds", value: 600}]'
+CONFIGURATION = "Object{spec: Object.spec{expirationSeconds: 600}}"
 DRAIN = "drain node-1 --pod-selector=run=web --force --timeout=8s"
 
 
@@ -164,11 +165,20 @@ def test_a_policy_can_refuse_an_eviction_or_a_token(with_pod, command, message):
     assert "deletionTimestamp" not in c.get("pod", "web")["metadata"]
 
 
-def test_a_policy_can_change_a_token_request(c):
-    c.apply(SHORT_TOKENS)
+@pytest.mark.parametrize(
+    "mutation",
+    [
+        {"patchType": "JSONPatch", "jsonPatch": {"expression": PATCH}},
+        {"patchType": "ApplyConfiguration", "applyConfiguration": {"expression": CONFIGURATION}},
+    ],
+    ids=["patch", "apply"],
+)
+def test_a_policy_can_change_a_token_request(c, mutation):
+    c.apply(SHORT_TOKENS.replace("MUTATION", json.dumps(mutation)))
     c.run(1)
     response = create(c, "namespaces/default/serviceaccounts/default/token", spec={})
     assert response.body["spec"]["expirationSeconds"] == 600
+    assert "policy short" in str(views.api_server(c))
 
 
 def test_the_budget_is_checked_after_admission(with_pod):

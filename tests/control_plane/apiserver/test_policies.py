@@ -402,7 +402,9 @@ def test_webhook_in_a_pod_can_deny_patch_and_warn() -> None:
         ]
     )
     c.settle()
-    hook(c, "mutating", "guard")
+    hook(c, "mutating", "guard", rules=[rule("secrets"), rule("pods/eviction")])
+    eviction = c.request("POST", "/api/v1/namespaces/default/pods/guard/eviction?dryRun=All", {})
+    assert (eviction.status, eviction.headers["Warning"]) == (201, '299 - "looked at it"')
     made = c.request("POST", SECRETS, {"metadata": {"name": "good"}})
     assert made.status == 201, made.message
     assert made.body["metadata"]["labels"] == {"seen": "yes"}

@@ -17,8 +17,9 @@ from collections.abc import Callable, Iterable, Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
+from kubelab.api import errors
 from kubelab.api.kinds import CustomKind
-from kubelab.api.objects import Obj, merge_fields
+from kubelab.api.objects import EMPTY, Obj
 from kubelab.control_plane.apiserver.admission import admission, dynamic, matching, plugins
 from kubelab.control_plane.apiserver.admission import enabled_plugins as optional
 from kubelab.control_plane.apiserver.admission.defaulttolerationseconds import (
@@ -145,14 +146,16 @@ def validate_admission(request: AdmissionRequest) -> None:
     _run_plugins(Stage.VALIDATING, _select_plugins(Stage.VALIDATING, request), request)
 
 
-def admit_subresource(server: APIServer, pending: PendingRequest, body: Obj) -> Obj:
+def admit_subresource(server: APIServer, pending: PendingRequest, body: object) -> Obj:
     """Run both tables on a body that is never stored, such as an Eviction, and return it."""
-    type_meta = matching.get_type_meta(pending.route.kind, pending.door)
-    body = merge_fields(body, **type_meta)
-    request = AdmissionRequest(server, pending, pending.route.kind, "CREATE", body)
-    body = merge_fields(mutate(request), **type_meta)
-    validate_admission(request._replace(obj=body))
-    return body
+    if not isinstance(body, dict):
+        raise errors.bad_request("EOF")
+    kind = pending.route.kind
+    whole = Obj({"metadata": EMPTY, **body, **matching.get_type_meta(kind, pending.door)})
+    request = AdmissionRequest(server, pending, kind, "CREATE", whole)
+    mutated = mutate(request)
+    validate_admission(request._replace(obj=mutated))
+    return mutated
 
 
 def admit_binding(request: AdmissionRequest) -> Obj:

@@ -378,7 +378,7 @@ def mutate(server: APIServer, pending: PendingRequest, asked: Attributes) -> Obj
             try:
                 if not evaluate_match_conditions(spec, bound, fail_closed):
                     break
-                obj = _apply_mutation(asked.kind, obj, entry, bound)
+                obj = _apply_mutation(asked, obj, entry, bound)
             except (CelError, errors.ApiError) as error:
                 if fail_closed:
                     refusals.append(PolicyDenial(turn.policy, turn.binding, str(error)))
@@ -398,7 +398,8 @@ def mutate(server: APIServer, pending: PendingRequest, asked: Attributes) -> Obj
     return obj
 
 
-def _apply_mutation(kind: Kind, obj: Obj, mutation: Any, bound: dict[str, Any]) -> Obj:
+def _apply_mutation(asked: Attributes, obj: Obj, mutation: Any, bound: dict[str, Any]) -> Obj:
+    kind = asked.kind
     whole = _add_type_meta(kind, obj)
     assert whole is not None
     if mutation.get("patchType") == "JSONPatch":
@@ -418,7 +419,7 @@ def _apply_mutation(kind: Kind, obj: Obj, mutation: Any, bound: dict[str, Any]) 
     if not isinstance(configuration, dict):
         raise CelError("type mismatch: ApplyConfiguration.expression should evaluate to an Object")
     typed_configuration = freeze(
-        {**configuration, "apiVersion": kind.api_version, "kind": kind.kind}
+        {**configuration, **matching.get_type_meta(kind, asked.subresource)}
     )
     return apply.merge_configuration(fieldsets.get_kind_type(kind), whole, typed_configuration)
 

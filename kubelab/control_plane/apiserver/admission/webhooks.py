@@ -88,7 +88,7 @@ def mutate(server: APIServer, pending: PendingRequest, asked: Attributes) -> Obj
         _enforce_response(server, pending, hook, answer)
         change = answer.get("patch")
         if change:
-            whole = Obj({**obj, "apiVersion": asked.kind.api_version, "kind": asked.kind.kind})
+            whole = Obj({**obj, **matching.get_type_meta(asked.kind, asked.subresource)})
             try:
                 operations = json.loads(base64.b64decode(change))
                 obj = patch.apply_json_patch(whole, freeze(operations))

@@ -143,10 +143,8 @@ def handle_ephemeral_containers(
 
 def handle_token(server: APIServer, pending: PendingRequest) -> Response:
     """Handle a POST of a TokenRequest."""
-    body = decoding.parse_body(pending.request)
-    if not isinstance(body, dict):
-        raise errors.bad_request("EOF")
-    return tokens.create_token(server, pending, chain.admit_subresource(server, pending, Obj(body)))
+    body = chain.admit_subresource(server, pending, decoding.parse_body(pending.request))
+    return tokens.create_token(server, pending, body)
 
 
 # Namespaces.

@@ -208,3 +208,19 @@ def test_a_service_is_repaired_by_clicks_in_the_past(tab):
     tab.press("Port…").page.get_by_label("Target port").fill("8080")
     tab.press("Apply").type("kubectl delete pods -l app=shop").press("Check")
     assert task.get_state()["solved"]
+
+
+@pytest.mark.sweep
+def test_an_error_goes_with_its_cause_and_a_failed_check_keeps_the_text(tab, task):
+    right, problem = task.item.solution_files[POD], tab.page.locator(".ke-problem")
+    tab.page.set_viewport_size({"width": 900, "height": 500})
+    tab.field.fill(right.replace("containerPort: ", "containerPort: 1"))
+    tab.press("Apply").press("Check")
+    assert tab.page.locator("li[data-state=failed]").is_visible()
+    assert tab.page.locator(".kl-task-title").get_attribute("aria-expanded") == "true"
+    tab.field.fill(right)
+    tab.press("Apply")
+    problem.wait_for()
+    tab.type("kubectl delete -f shop/pod.yaml")
+    problem.wait_for(state="detached")
+    assert not tab.page.locator("[data-wrong]").count()

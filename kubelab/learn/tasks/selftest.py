@@ -124,7 +124,8 @@ def _describe_options(stage: Stage) -> Iterator[str]:
     runner.run(stage.item.broken)
     for letter, failure in run_options(runner, stage.before).items():
         if failure is not None:
-            yield f"{letter}) {_describe_failure(stage.item.lettered[letter].when, failure)}"
+            text = _describe_failure(stage.item.lettered[letter].when, failure)
+            yield f"{letter}) {' '.join(text.split())}"
     for evidence in runner.evidence:
         yield f"$ {evidence.command}"
         yield from evidence.output.splitlines()

@@ -20,6 +20,7 @@ from kubelab.explain.records.writers import find_request_start, iter_causes
 from kubelab.explain.story import get_story
 from kubelab.explain.traffic.packets import list_consequences
 from kubelab.sim.kernel import Event
+from kubelab.sim.links import get_role
 from kubelab.views.api_server_view.choice import Choice, choose_request
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
@@ -65,7 +66,12 @@ def _follow_choice(choice: Choice) -> Plan:
 
 
 def _plan_api_server(cluster: ClusterLike, cursor: Cursor) -> Plan | None:
-    if request := find_request(cluster, cursor):
+    request, (kind, name) = find_request(cluster, cursor), get_desk(cluster).selection or ("", "")
+    is_asked = kind == "component" and get_role(name) == "apiserver"
+    if not (is_asked or (request and request.is_own)):
+        # Only the API server's own link leads to a request of another chapter.
+        return None
+    if request:
         return plan_request(cluster, request.event)
     # An ending stands for the whole story, and a fault or a `kubectl exec` writes nothing.
     choice = choose_request(cluster, None)

@@ -97,7 +97,7 @@ def _add_requests(shown: View, bench: Workbench, links: list[Control]) -> list[C
         admission = Control(
             "admission", "Show how it was admitted", apply=follow, place="selection"
         )
-        return [*links[:-1], admission, *links[-1:]]
+        return sorted([*links, admission], key=lambda one: one.name == "etcd")
     if links and links[0].name == "api_server" and (cursor := bench.find_map_chapter()):
         request = find_request(cluster, cursor)
         if request and not request.is_own:

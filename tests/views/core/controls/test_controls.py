@@ -632,6 +632,7 @@ def test_a_menu_starts_with_the_likeliest_question_and_its_answer_is_drawn(c, pa
     assert list_menu(page) == [
         "Why is it still here?",
         "Force delete",
+        "Show how it was admitted",
         "Show its key in etcd",
         "More",
     ]

@@ -3,32 +3,12 @@
 import { render } from "../core/web/view.js";
 
 const RECONNECT_MS = 3000;
-const CLICK_MS = 500;
 // A command that runs for longer than this gets a button that cancels it.
 const SLOW_MS = 1000;
 const CONNECTED =
   "Commands from kubectl and Helm appear here. Looking back does not stop the cluster.";
 const DISCONNECTED =
   "Not connected. If the cluster has stopped, start it and run “kubelab dashboard” again.";
-
-// A pushed update waits during a click, because it could replace the button under the pointer.
-function deliverMessages(socket, el, listener) {
-  const queue = [];
-  let timer = null;
-  const flush = () => {
-    clearTimeout(timer);
-    timer = null;
-    while (queue.length) listener(queue.shift());
-  };
-  el.onpointerdown = () => {
-    clearTimeout(timer);
-    timer = setTimeout(flush, CLICK_MS);
-  };
-  socket.onmessage = ({ data }) => {
-    queue.push(JSON.parse(data));
-    if (!timer || !queue.at(-1).pushed) flush();
-  };
-}
 
 function mountWorkbench(socket, el) {
   const cancel = document.querySelector("#cancel");
@@ -43,11 +23,13 @@ function mountWorkbench(socket, el) {
   const model = {
     silence: "The cluster is still busy with the last command.",
     get: () => null,
-    on: (_, listener) =>
-      deliverMessages(socket, el, (message) => {
+    on(_, listener) {
+      socket.onmessage = ({ data }) => {
+        const message = JSON.parse(data);
         if (message.done === true || message.done === awaited) hideCancel();
         listener(message);
-      }),
+      };
+    },
     off() {
       socket.onmessage = null;
     },

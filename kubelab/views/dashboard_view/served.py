@@ -13,13 +13,10 @@ from pathlib import Path
 from typing import TypeVar
 
 from kubelab.api.clusterlike import ClusterLike, TerminalLike
-from kubelab.explain.story import get_story
-from kubelab.sim.kernel import SECOND
 from kubelab.sim.running.interrupts import cancel_when
 from kubelab.views.core.controls.journal import OPEN_REMOTE_TERMINAL
 from kubelab.views.core.desk import SCREEN, Screen
 from kubelab.views.core.drawing.palette import DARK, LIGHT
-from kubelab.views.core.errors import describe_internal_error
 from kubelab.views.core.widgets import page
 from kubelab.views.core.widgets.bundling import bundle_module
 from kubelab.views.core.widgets.widget import LiveView
@@ -92,9 +89,6 @@ class ServedPage:
             lambda: LiveView(dashboard(cluster), self._outbox, in_notebook=False)
         )
         self._live.source.live = self._live
-        # The revision and the second that were last pushed, and the latest story's first event.
-        self._pushed = (0, 0)
-        self._story = self._run(lambda: get_story(cluster, len(cluster.trace)).start)
 
     def _run(self, function: Callable[[], T]) -> T:
         with self._cluster.lock:
@@ -127,25 +121,5 @@ class ServedPage:
 
     def poll(self) -> list[Json]:
         """Return an update if the page is visible and shows a present that has moved on."""
-        try:
-            self._run(self._follow_present)
-        except Exception as error:
-            return [{"pushed": True, "alert": describe_internal_error(error)}]
+        self._run(self._live.follower.follow_present)
         return self._outbox.take()
-
-    def _follow_present(self) -> None:
-        cluster, view = self._cluster, self._live.view
-        if (
-            self._live.pages < 1
-            or view.cluster is not cluster
-            or view.player.pending
-            or view.is_past
-        ):
-            return
-        moment = cluster.moment().revision, cluster.world.now // SECOND
-        if moment != self._pushed:
-            story = get_story(cluster, len(cluster.trace)).start
-            if story != self._story:
-                view.alert = ""
-            self._pushed, self._story = moment, story
-            self._live.refresh()

@@ -6,6 +6,27 @@ import { KERNEL_LOST, watchKernel } from "./kernel.js";
 const KERNEL_TIMEOUT_MS = 15000;
 // The page sends these by itself, so no control is waiting for them.
 const AUTOMATIC_COMMANDS = ["here", "fit", "whole", "check"];
+const CLICK_MS = 500;
+
+// A served cluster's update waits during a click, because it could replace the pressed button.
+function deferDuringClicks(root, signal, listener) {
+  const queue = [];
+  let timer = null;
+  const flush = () => {
+    clearTimeout(timer);
+    timer = null;
+    while (queue.length && !signal.aborted) listener(queue.shift());
+  };
+  const onPress = () => {
+    clearTimeout(timer);
+    timer = setTimeout(flush, CLICK_MS);
+  };
+  root?.addEventListener("pointerdown", onPress, { capture: true, signal });
+  return (message) => {
+    queue.push(message);
+    if (!timer || !message.follows) flush();
+  };
+}
 
 export function openConnection(model, { root, onMessage, onBusy, onLost, onReconnect }) {
   const lifetime = new AbortController();
@@ -33,7 +54,7 @@ export function openConnection(model, { root, onMessage, onBusy, onLost, onRecon
   const kernel = watchKernel(model, {
     root,
     signal: lifetime.signal,
-    onMessage: receive,
+    onMessage: deferDuringClicks(root, lifetime.signal, receive),
     onLost: reportLost,
     onReconnect,
   });

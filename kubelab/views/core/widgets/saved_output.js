@@ -52,7 +52,8 @@ function addStill(widget) {
         clearTimeout(timer);
         timer = setTimeout(reportPause, PAUSE_MS);
       };
-      model.on("msg:custom", onChange);
+      // The updates that follow a served cluster leave the still as it is.
+      model.on("msg:custom", (message) => message?.follows || onChange());
       model.on("change:whole", onChange);
       model.on("change:still", () => storeStill(model));
       return () => clearTimeout(timer);

@@ -42,6 +42,7 @@ from kubelab.views.core.widgets.bookmark import (
     pin_earlier_outputs,
     take_bookmark,
 )
+from kubelab.views.core.widgets.following import IS_FOLLOWING, Follower, follow_if_served
 from kubelab.views.core.widgets.saved_output import (
     TASK_ADVICE,
     Still,
@@ -184,6 +185,7 @@ class LiveView:
         self._small_width = 0.0
         self._sent_task: dict[str, object] = {}
         self._is_task_outdated = False
+        self.follower = Follower(self)
         widget.on_msg(self.received)
         task = {"task": view.task_pane.describe()} if view.task_pane else {}
         widget.whole = self.build_full_update() | task
@@ -390,6 +392,11 @@ class LiveView:
                     self.root.resize(width)
             self._held_picture = self._render_picture()
 
+    def keep_saved_picture(self) -> None:
+        """Keep the picture that was last drawn in the saved output, if there is one."""
+        if self.still is not None:
+            self._held_picture = self._held_picture or self._render_picture()
+
     def render_still(self) -> Mapping[str, object]:
         """Render the output that the notebook saves, in which a task comes before its picture."""
         if self.root.task_pane and self.root.task_pane.has_only_terminal:
@@ -414,13 +421,17 @@ class LiveView:
         if self.is_answering:
             self._is_outdated = True
             return
+        follows = IS_FOLLOWING.get()
         if not self.left:
             try:
                 update = self.build_update()
             except Exception as error:
                 update = self._build_failure(error)
-            self.widget.send({**update, **self._take_screen(), "pushed": True})
-        self._update_traits()
+            marks = {"pushed": True, "follows": True} if follows else {"pushed": True}
+            self.widget.send({**update, **self._take_screen(), **marks})
+        # The user's observers must not run on the thread that follows a served cluster.
+        if not follows:
+            self._update_traits()
 
     def refresh_task(self) -> None:
         """Send the changes of the view's task, with the next reply if one is being prepared."""
@@ -472,6 +483,9 @@ class LiveView:
                 self.reply |= self._build_failure(error)
             widget.send(self.reply | self._take_screen() | self._take_task())
             self._update_traits()
+            self.follower.note_story()
+            if self.in_notebook:
+                follow_if_served(self.root.desk)
             if command not in READING_COMMANDS and not content.get("phase"):
                 self._move_bookmarks()
                 for output, _ in iter_bookmarks():
@@ -615,5 +629,10 @@ def refresh_stale_views(*_: Any) -> None:
                 with suppress(Exception):
                     live.following.innermost.player.catch_up()
                 live.check_history()
+            elif live.root.cluster.history.is_served:
+                follow_if_served(live.root.desk)
+                # A push may have drawn what the cell did, but has left the traits as they were.
+                with lock_of(live.root.cluster):
+                    live.refresh()
             elif live.view.is_stale:
                 live.refresh()

@@ -1,0 +1,88 @@
+"""A notebook's view follows a served cluster between cells."""
+
+import threading
+
+import pytest
+
+from kubelab.views.core.widgets import following, widget
+from tests.support.boots import fork_settled
+
+pytest.importorskip("anywidget")
+
+
+class Output:
+    """A displayed workbench, and the messages that its page gets."""
+
+    def __init__(self, c):
+        self.view, self.messages, self.arrived = c.show(), [], threading.Condition()
+        self.view.widget.send = self.receive
+        self.live = self.view.live
+        self.ask("here", width=900)
+
+    def receive(self, message, buffers=None):
+        with self.arrived:
+            self.messages.append(message)
+            self.arrived.notify_all()
+
+    def ask(self, command, **fields):
+        self.live.received(self.view.widget, {"command": command, **fields}, [])
+
+    def push(self):
+        count = len(self.messages)
+        self.live.follower.follow_present()
+        return self.messages[count:]
+
+
+def list_followers():
+    return [one for one in threading.enumerate() if one.name == "kubelab-views"]
+
+
+def create(c, name):
+    c.kubectl(f"create deployment {name} --image=nginx")
+    c.settle()
+
+
+def test_no_thread_starts_without_a_server():
+    before = list_followers()
+    Output(fork_settled()).ask("step")
+    widget.refresh_stale_views()
+    assert list_followers() == before
+
+
+def test_a_push_leaves_the_traits_and_the_saved_output_alone():
+    c = fork_settled()
+    output, changes = Output(c), []
+    output.view._repr_mimebundle_()
+    # A press releases the picture that the cell has saved.
+    output.ask("select", kind="Node", name="node-1")
+    saved = output.live.render_still()
+    output.view.widget.observe(changes.append)
+    create(c, "shop")
+    (message,) = output.push()
+    assert message["follows"] and "shop" in str(message["update"])
+    assert not changes and output.live.render_still() == saved
+    assert not output.push()
+
+
+def test_a_view_in_the_past_stays_there():
+    c = fork_settled()
+    create(c, "web")
+    output = Output(c)
+    output.ask("back")
+    told = output.view.told
+    create(c, "shop")
+    assert not output.push() and output.view.told == told
+
+
+@pytest.mark.slow
+def test_a_view_that_is_already_open_follows_until_the_server_stops():
+    c = fork_settled()
+    output = Output(c)
+    with c.serve():
+        widget.refresh_stale_views()
+        thread = following._threads[output.view.desk]
+        c.kubectl("create deployment shop --image=nginx")
+        with output.arrived:
+            assert output.arrived.wait_for(lambda: "shop" in str(output.messages[-1:]), 120)
+    thread.join(120)
+    assert not thread.is_alive()

@@ -36,7 +36,8 @@ class Draft:
 class Grouping:
     """Groups the waves of a story, one after another."""
 
-    def __init__(self) -> None:
+    def __init__(self, start: int) -> None:
+        self.start = start
         # The steps that have been placed, and those that have been told, each with its subject.
         self.steps: set[object] = set()
         self.known: set[object] = set()
@@ -56,11 +57,15 @@ class Grouping:
         self._drafts = [self.repeats] if self.repeats else []
         # The drafts that tell each event, and the latest news about each object.
         told: dict[object, list[Draft]] = {}
-        for one in sorted(milestones, key=lambda one: one.decided or one.event):
+        for one in sorted(milestones, key=self._get_order):
             self._add(one, told)
         drafts = _sort_drafts(self._drafts)
         self.repeats = drafts.pop() if drafts and drafts[-1].is_repeat else None
         return drafts
+
+    def _get_order(self, milestone: Milestone) -> int:
+        # A write that was still on its way as the story began must not precede the story's action.
+        return milestone.decided if milestone.decided >= max(self.start, 1) else milestone.event
 
     def _add(self, milestone: Milestone, told: dict[object, list[Draft]]) -> None:
         links = _list_links(milestone)

@@ -77,7 +77,7 @@ class Outline:
         self.excerpts: dict[tuple[str, str], list[Chapter]] = {}
         # By pod: the last event read, and the chapters without and with its kubelet's duties.
         self.duties: dict[str, tuple[int, list[Chapter], list[Chapter]]] = {}
-        self._grouping = Grouping()
+        self._grouping = Grouping(start)
         self._grouping.has_own_pods = has_own_pods
         self._is_about_system = False
         for wave in waves:

@@ -291,3 +291,15 @@ def test_the_cluster_view_shows_every_replica_of_the_scheduler():
     assert {"scheduler", "scheduler-2"} <= drawn
     c.faults.stop("scheduler-2")
     assert "Stopped: scheduler and scheduler-2." in repr(views.cluster(c))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("node", ["node-1", "node-2"])
+def test_a_fault_precedes_a_write_that_was_still_on_its_way(node):
+    c = Cluster()
+    c.settle()
+    c.kubectl("run hello --image=nginx")
+    views.api_server(c).note_display()
+    c.faults.stop_node(node)
+    c.run(5)
+    assert [one.label for one in c.show().chapters][:2] == ["Power cut", "Scheduled"]

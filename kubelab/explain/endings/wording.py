@@ -646,6 +646,8 @@ def _list_other_problems(ending: Ending, *earlier: Problem) -> list[Problem]:
             continue
         if problem.root.setting and is_system(problem.subject) and _is_among(problem.root, told):
             continue
+        if problem.reason == "cordoned" and any(_blames_cordon(one, problem) for one in told):
+            continue
         untold = [one for one in problem.parts or [problem] if not _is_among(one, told)]
         if untold:
             # A pod's problem does not spell out that its own node is NotReady too.
@@ -654,6 +656,15 @@ def _list_other_problems(ending: Ending, *earlier: Problem) -> list[Problem]:
             # The text of a fault does not include its cause.
             told += [problem] if problem.names else problem.chain
     return others
+
+
+def _blames_cordon(problem: Problem | None, cordon: Problem) -> bool:
+    """Check for a pod's rejection by the scheduler that already names the cordoned node."""
+    tally = problem.values.get("tally", ()) if problem else ()
+    rows = (row for row in tally if row.get("plugin") == "NodeUnschedulable")
+    names = {*cordon.names} or {cordon.subject.key}
+    # A rejection only counts the nodes if there are several.
+    return any(row["node_count"] == 1 and names == {*row.get("nodes", ())} for row in rows)
 
 
 def _join_terminating(problems: list[Problem]) -> list[Problem]:

@@ -364,3 +364,14 @@ def test_a_verdict_is_kept_when_an_earlier_change_finishes_after_it(c, change, h
 )
 def test_a_stuck_rollout_goes_back_only_if_it_is_undone(c, repair, result):
     assert tell(c, "kubectl set resources deploy web --requests=cpu=6", repair).startswith(result)
+
+
+def test_an_added_stateful_set_has_its_service_and_a_drain_names_the_cordon_once(c):
+    page = Page(c.show())
+    assert page.use("add-statefulset") == ""
+    page.ask("finish")
+    assert "names no Service" not in page.head["sentence"]["text"]
+    assert c.get("service/db")["spec"]["clusterIP"] == "None"
+    node = c.get("pod/db-0")["spec"]["nodeName"]
+    sentence = finish(c, f"kubectl drain {node} --ignore-daemonsets --force").head["sentence"]
+    assert (sentence["text"] + sentence["details"]).count(f"{node} is cordoned") == 1

@@ -99,6 +99,8 @@ class Scene(TypedDict):
     # The following fields are filled in by the view.
     counts: dict[str, Fact]
     lookup: str
+    # Whether the request has got along without CoreDNS, which has no ready pod.
+    is_dns_down: bool
     result: str
     # The pod that has made the response, rather than a proxy that has relayed it.
     responder: str
@@ -250,6 +252,7 @@ def build_scene(
         focus=focus,
         counts={},
         lookup="",
+        is_dns_down=False,
         result="",
         responder="",
         result_facts=[],

@@ -15,7 +15,7 @@ from itertools import islice
 from typing import Any
 from urllib.parse import urlsplit
 
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import EMPTY, get, key_of
 from kubelab.api.references import CLIENT, NameOrObject
 from kubelab.explain.captions import Caption
@@ -23,8 +23,10 @@ from kubelab.explain.chapters.chapter import STEP
 from kubelab.explain.index import index_of
 from kubelab.explain.past import find_object
 from kubelab.explain.records.actions import has_changes
+from kubelab.explain.records.load_counts import DNS_SERVICE
 from kubelab.explain.records.outages import list_stopped_components
 from kubelab.explain.records.writers import iter_causes
+from kubelab.explain.traffic.packets import list_slices
 from kubelab.explain.traffic.requests import describe_request, get_responder
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event
@@ -317,6 +319,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     )
     scene["client"] = scene["client"] or get(pod, "status", "podIP", default="")
     scene["lookup"] = lookup_label
+    scene["is_dns_down"] = _is_dns_spared(cluster, moment, options["pod"], lookup)
     _read_result(data, scene, lookup, result)
     responses = _find_responses(cluster, cursor.event, data["host"])
     for row in scene["endpoints"]:
@@ -339,6 +342,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             data["stage"] = list(verdict._replace(why=why.strip()))
         elif _is_choice(event, scene) and (stage := _describe_choice(data, scene)):
             data["stage"], data["sentence"] = list(stage), cluster.tell(event)
+        elif scene["is_dns_down"] and (why := _explain_spared_dns(event, lookup)):
+            data["stage"] = list(Caption(cluster.tell(event).removesuffix("."), why))
         if event == result and data["stage"] and (tally := _tally(cluster, event)):
             data["stage"][1] = f"{tally} {data['stage'][1]}".strip()
     summary: dict[str, object] = {
@@ -402,6 +407,29 @@ def _read_lookup(data: dict[str, Any], lookup: list[Event]) -> str:
     data["name"] = f"DNS: {data['address'] or rcode}"
     data["end"] = "" if data["address"] else f"no address: {rcode}"
     return f"to {data['address']}" if data["address"] else "name not resolved"
+
+
+def _is_dns_spared(
+    cluster: ClusterLike, moment: SnapshotLike, pod: str, lookup: list[Event]
+) -> bool:
+    """Check for a pod that has resolved a name without a query, while CoreDNS has no ready pod."""
+    if pod == OUTSIDE or cluster.history.hides_causes:
+        return False
+    if not any(one.detail.get("known") for one in lookup):
+        return False
+    rows = [row for one in list_slices(moment, DNS_SERVICE) for row in one.get("endpoints") or ()]
+    is_served = any(get(row, "conditions", "ready") is not False for row in rows)
+    return not is_served and find_object(moment, "Service", DNS_SERVICE) is not None
+
+
+def _explain_spared_dns(event: Event, lookup: list[Event]) -> str:
+    """Say why a step that might have needed CoreDNS does not."""
+    if event.id == lookup[-1].id and event.verb == "resolved":
+        known = next(one.detail["known"] for one in lookup if one.detail.get("known"))
+        return f"CoreDNS is down, but the name needs no query, because {known}."
+    if "asks" in event.detail and "routing" in event.detail:
+        return "CoreDNS is down, but the proxy already has the endpoints' IP addresses."
+    return ""
 
 
 def _read_result(
@@ -573,6 +601,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
     alt = f"Request from {pod} to {url}: {plural(len(data['hops']), 'hop')} so far."
     if data["end"]:
         alt += f" Result: {data['scene']['result'].rstrip('.')}."
+    if data["scene"]["is_dns_down"]:
+        alt += " CoreDNS is down."
     dropped = "packet" if data["address"] else "DNS query"
     for gate in data["scene"]["gates"]:
         alt += "" if gate["passed"] else f" {describe_drop(gate, dropped)}"

@@ -72,6 +72,8 @@ def draw_scene(
     look = scene["tones"][scene["pod"]], scene["is_client_ready"]
     if has_client:
         add_client(picture, Client(scene["pod"], scene["client"], *look), *client, scene["lookup"])
+    if scene["is_dns_down"]:
+        _add_dns_outage(picture, client[0], client[1] + CLIENT_HEIGHT + 3)
     _add_rules(picture, scene, *rules)
     _add_proxy(picture, scene, node[0] + 12, node[1] + node[3] - 25, node[2] - 24)
     left = 0 if width < STACK_BELOW else node[0] + node[2] + 8
@@ -88,6 +90,14 @@ def draw_scene(
         _add_packet(picture, scene, 0, picture.height + 10 if width < STACK_BELOW else top + 240)
     _add_path(picture, scene)
     return picture
+
+
+def _add_dns_outage(picture: Picture, x: float, y: float) -> None:
+    """Show below the client that CoreDNS is down, although no arrow leads to it."""
+    words, middle = "CoreDNS is down", CLIENT_WIDTH / 2
+    body = draw_card(0, 0, CLIENT_WIDTH, 18, failed=True)
+    body += draw_label(middle, 13, words, CLIENT_WIDTH, size=12, fill="deep-alarm", anchor="middle")
+    picture.put("dns-outage", x, y, CLIENT_WIDTH, 18, body, label=words)
 
 
 def add_node(

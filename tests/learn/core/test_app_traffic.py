@@ -58,3 +58,10 @@ def test_without_coredns_the_proxy_reaches_an_endpoint_but_a_call_by_name_fails(
     address = row.split()[3]
     assert address in picture
     assert_in_order(headlines, f"proxies the request for /api/items to {address}:8080")
+
+
+def test_only_the_question_without_coredns_shows_that_it_is_down():
+    for name, is_down in (("no-dns", True), ("route", False)):
+        page, headlines = take_page(f"app-traffic/{name}")
+        assert ("CoreDNS is down" in page.live.view.picture().svg()) == is_down
+        assert sum("CoreDNS is down" in one for one in headlines) == 2 * is_down

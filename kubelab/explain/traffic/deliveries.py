@@ -53,8 +53,8 @@ class Delivery(NamedTuple):
             return ""
         _, before, after = self.translation
         return (
-            f"The rules that kube-proxy wrote on {self.translation.node} chose that pod, and "
-            f"rewrote the destination from {before} to {after}."
+            f"On {self.translation.node}, kube-proxy's rules chose that pod, and rewrote "
+            f"{before} to {after}."
         )
 
 

@@ -65,7 +65,7 @@ def test_a_request_passes_coredns_and_the_rules_of_its_node(options):
     assert arrows == [("pod/default/client", f"pod/kube-system/{name}")]
     words, frame, arrows = steps["Response"]
     address = c.get("Pod", exchange.pod.partition("/")[2])["status"]["podIP"]
-    assert f"wrote on {node} chose" in words and f"to {address}:80" in words
+    assert f"On {node}, kube-proxy's rules chose" in words and f"to {address}:80" in words
     assert arrows == [("pod/default/client", f"pod/{exchange.pod}")]
     assert f"kube-proxy/{node}" in frame["involved"]
 
@@ -93,7 +93,7 @@ def test_a_node_port_uses_the_rules_of_the_node_that_was_called():
     port = c.get("Service", "web")["spec"]["ports"][0]["nodePort"]
     address = c.get("Node", "node-2")["status"]["addresses"][0]["address"]
     c.curl("internet", f"http://{address}:{port}")
-    assert "wrote on node-2 chose" in replay(c)["Response"][0]
+    assert "On node-2, kube-proxy's rules chose" in replay(c)["Response"][0]
 
 
 @pytest.mark.slow

@@ -74,6 +74,13 @@ def test_a_verdict_leaves_a_lessons_picture_whole_until_all_evidence_is_asked_fo
         bench.press("Show all")
 
 
+def test_a_verdict_below_tabs_leaves_the_service_in_sight(stage):
+    bench = Bench(stage.show(learn.what_if("dns/coredns-down"), "laptop").root).press("Skip")
+    bench.finish()
+    assert not covers_picture(bench.root)
+    assert covers_picture(bench.press("Show all").root)
+
+
 def test_step_a_change_and_a_tab_uncover_the_picture(stage):
     bench = Bench(stage.show(Cluster().show().use("deploy-web"), "bench").root)
     change = "kubectl create configmap a; seq 60"

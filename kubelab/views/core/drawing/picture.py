@@ -281,6 +281,18 @@ def find_changed_keys(before: Picture, after: Picture) -> list[str]:
     return [piece.key for piece in named if there.get(piece.key) != piece.state][:MAX_HIGHLIGHTED]
 
 
+def keep_outermost(picture: Picture, keys: list[str]) -> list[str]:
+    """Leave out the pieces that lie inside another of these, such as the parts of a node."""
+    wanted = set(keys)
+    pieces = [one for one in picture.pieces if one.key in wanted]
+
+    def is_inside(piece: Piece, other: Piece) -> bool:
+        x, y = piece.x + piece.w / 2 - other.x, piece.y + piece.h / 2 - other.y
+        return piece.w * piece.h < other.w * other.h and 0 < x < other.w and 0 < y < other.h
+
+    return [one.key for one in pieces if not any(is_inside(one, other) for other in pieces)]
+
+
 def find_removed_labels(before: Picture, after: Picture) -> list[str]:
     """Return the labels of the named pieces that are missing from the later picture."""
     left = [p for p in before.pieces if p.name and p.key not in after.keys]

@@ -10,7 +10,12 @@ from kubelab.views.core.controls import dispatch
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.desk import lock_of
 from kubelab.views.core.drawing.names import use_names_of
-from kubelab.views.core.drawing.picture import Picture, find_changed_keys, find_removed_labels
+from kubelab.views.core.drawing.picture import (
+    Picture,
+    find_changed_keys,
+    find_removed_labels,
+    keep_outermost,
+)
 from kubelab.views.core.drawing.sweep import describe_sweep, draw_sweep
 from kubelab.views.core.experiment import add_experiment
 from kubelab.views.core.frames import header, headline
@@ -124,10 +129,8 @@ class Renderer:
                 top |= dispatch.describe_controls(view, frame, picture)
             add_experiment(top, view.owner, words)
             if view.origin is not None:
-                top |= {
-                    "mode": "fork",
-                    "differs": find_changed_keys(view.origin.picture(), picture),
-                }
+                changed = find_changed_keys(view.origin.picture(), picture)
+                top |= {"mode": "fork", "differs": keep_outermost(picture, changed)}
                 top["comparable"] = "apiserver-1" in view.cluster.world.components
             elif view.desk.since is not None and view.by != SWEEP:
                 top |= self._compare_with_baseline(picture)
@@ -150,7 +153,7 @@ class Renderer:
         summary = f"Since {causes.format_clock(view.cluster, Cursor(since, since))}, "
         summary += f"{plural(len(differ), 'item')} changed" if differ else "nothing changed"
         summary += f". Removed: {join_names(lost)}." if lost else "."
-        return {"differs": differ, "since": summary}
+        return {"differs": keep_outermost(picture, differ), "since": summary}
 
     def build_tables(self, words: Words) -> list[dict[str, Any]]:
         """Return the view's tables, marking the cells that the last step changed."""

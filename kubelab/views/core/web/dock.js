@@ -9,9 +9,6 @@ const OUTDATING = [
   ...["step", "tick", "back", "chapter", "finish", "replay", "first", "guess", "scrub", "jump"],
   ...["mine", "run", "settle", "until", "undo", "redo", "leave"],
 ];
-// A verdict only covers the picture if tabs have taken its room, or if its evidence would otherwise
-// get less than three lines of a dock that is not compact. On a phone, it would cover nearly all.
-const MIN_EVIDENCE_PX = 44;
 // The ways to arrange a verdict and its evidence (see questions.css), the easiest to read first.
 const PLACES = ["below", "columns", "beside", "beside wide", "beside narrow"];
 const ARRANGEMENTS = [...PLACES, ...PLACES.map((place) => `${place} dense`)];
@@ -40,14 +37,16 @@ export function createDock(root, parts) {
     let best = null;
     for (const arrangement of hasChoice ? ARRANGEMENTS : []) {
       result.dataset.arrangement = arrangement;
-      if (!isRaised() && coversPicture()) continue;
-      if (!isCut(evidence)) return;
+      const covered = !isRaised() && coversPicture() ? sheet.offsetHeight - box.offsetHeight : 0;
+      if (!covered && !isCut(evidence)) return;
       const share = measureShareInSight(evidence);
-      if (!best || share > best.share) best = { arrangement, share };
+      if (!best || covered < best.covered || (covered === best.covered && share > best.share))
+        best = { arrangement, covered, share };
     }
-    // Above the evidence, a verdict would leave no room for it in a compact dock.
-    if (best && isCompact() && !isRaised()) result.dataset.arrangement = `${best.arrangement} cut`;
-    else delete result.dataset.arrangement;
+    delete result.dataset.arrangement;
+    // Above the evidence, a verdict would leave no room for it in a compact dock, or below tabs.
+    if (best && !isRaised() && (isCompact() || coversPicture()))
+      result.dataset.arrangement = `${best.arrangement} cut`;
     evidence.scrollTo(scrollLeft, scrollTop);
   }
   function fit() {
@@ -69,12 +68,9 @@ export function createDock(root, parts) {
     const { evidence, hasAnswer } = parts.experiment;
     const isNew = hasAnswer() && !hadAnswer;
     hadAnswer = hasAnswer();
-    if (isNew && !evidence.hidden) {
-      setRaised(false);
-      const hasFewLines = evidence.clientHeight < MIN_EVIDENCE_PX && !isCompact();
-      const isCramped = !parts.header.hidden || hasFewLines;
-      setRaised(isCramped && isCut(evidence) && !root.hasAttribute("data-stacked"));
-    } else fit();
+    // A verdict is about the picture, so its evidence covers none of it until Show all is pressed.
+    if (isNew && !evidence.hidden) setRaised(false);
+    else fit();
   }
   // Returns false if there was nothing to put away.
   function putAway() {

@@ -24,6 +24,7 @@ def test_a_fork_leaves_the_cluster_alone_and_marks_what_differs() -> None:
     assert head["mode"] == "fork"
     assert "node/node-1" in head["differs"]
     assert "node/node-2" not in head["differs"]
+    assert not {"kubelet/node-1", "power/node-1"} & {*head["differs"]}
     assert view.alert == actions.PAST
 
 

@@ -22,6 +22,7 @@ Before 0.11.0, a load's lookup that went to a dead DNS pod could fail all of its
 
 Before 0.12.0, only etcd's leader checked its connections before a membership change, and only for a
 new voter, for which it needed all the others.
+`kubectl edit` reopened the editor after any refusal, such as a quota's.
 
 A record does not tell which release ran a command: new attempts and links have the same version as
 0.6.0's, and an attempt can be continued after an upgrade. New work therefore gets this replay too,

@@ -10,7 +10,7 @@ import sys
 import threading
 from collections.abc import Sequence
 
-from kubelab.api.objects import Obj, name_of, namespace_of
+from kubelab.api.objects import Obj
 from kubelab.cli import output
 from kubelab.network import httpwire
 from kubelab.network.payloads import Exchange, HttpRequest
@@ -65,9 +65,7 @@ def _send_to_pod(
     client: remote.RemoteClient, pod: Obj, port: int, payload: HttpRequest | str
 ) -> bytes:
     """Send one request to a port of a pod and return the response. Raises OSError."""
-    path = f"/api/v1/namespaces/{namespace_of(pod)}/pods/{name_of(pod)}/portforward?ports={port}"
-    upgrade = {**streaming.UPGRADE, "Sec-WebSocket-Protocol": streaming.PORT_FORWARD_PROTOCOL}
-    response = client.request("GET", path, None, upgrade)
+    response = streaming.upgrade_to_port(client.request, pod, port)
     stream = response.body
     if not isinstance(stream, RemoteStream):
         raise OSError(response.message)

@@ -1216,7 +1216,7 @@ class Cluster(InspectionMixin):
 
     @track_user_calls
     def kubectl(self, args: str | builtins.list[str]) -> str:
-        """Run a kubectl command.
+        """Run a kubectl command as the administrator, unless a flag such as `--as` names a user.
 
         Args:
             args: The arguments, as a command line or a list.
@@ -1231,10 +1231,12 @@ class Cluster(InspectionMixin):
             >>> print(c.kubectl("get deployments -o name"), end="")
             deployment.apps/web
         """
-        from kubelab.tools.kubectl import commands, results
+        from kubelab.tools.kubectl import commands, python_client, results
 
         if not isinstance(args, (str, list, tuple)):
             raise TypeError(f"args must be a string or a list of strings, got {args!r}")
+        if notices.is_called_by_user():
+            python_client.announce_ignored_user(self, args)
         return results.CommandOutput(commands.run(self, args))
 
     def terminal(
@@ -1335,6 +1337,7 @@ class Cluster(InspectionMixin):
             >>> server.stop()
         """
         from kubelab.cluster.dashboard import create_dashboard
+        from kubelab.tools.kubectl.python_client import ServedTokens
         from kubelab.tools.serve import serve
         from kubelab.tools.standins.sockets import ServedWorkstation
 
@@ -1342,6 +1345,7 @@ class Cluster(InspectionMixin):
 
         server = serve(self, port, **options)
         self.history.is_served = True
+        self.caches.of(ServedTokens)[server.url] = server.token
         server.cleanups.callback(setattr, self.history, "is_served", False)
         ServedWorkstation(server, create_dashboard(server, server.context)).add_endpoints()
         return server

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
 from functools import partial, wraps
+from types import FunctionType
 from typing import TYPE_CHECKING, TypeVar, cast
 
 from kubelab.api.client.user import asks_to_store
@@ -20,7 +21,7 @@ from kubelab.api.objects import get
 from kubelab.api.rest import Request
 from kubelab.control_plane.apiserver import routes
 from kubelab.control_plane.apiserver.storage import etcd_keys
-from kubelab.sim.interface import notices
+from kubelab.sim.interface import notices, usage
 from kubelab.sim.kernel import SECOND, World
 from kubelab.sim.running.settling import next_work_time
 
@@ -221,4 +222,5 @@ def track_user_calls(method: _Method) -> _Method:
         with self.startup.track_call(self):
             return call(self, *args, **kwargs)
 
+    usage.WRAPPERS.add(cast(FunctionType, tracked).__code__)
     return cast(_Method, tracked)

@@ -57,7 +57,9 @@ def test_the_hand_ins_keep_their_marks(folder):
 def test_a_solved_task_reopens_solved(who, name):
     assert learn.restore_work(GRADING / f"hand-ins/{who}.zip")
     task, then = learn.challenge(name), TASKS[who][name]
-    assert describe_cluster(task.cluster) == (then["time"], then["pods"])
+    # Cat's `exec --as` is now refused, which takes two milliseconds less than running it.
+    time = then["time"].replace(".483", ".481") if who == "cat" else then["time"]
+    assert describe_cluster(task.cluster) == (time, then["pods"])
     assert task.check()
 
 

@@ -11,12 +11,21 @@ from __future__ import annotations
 import base64
 import binascii
 import os
+import posixpath
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 from urllib.parse import quote
 
+from kubelab.api.credentials.clientcmd import NO_SUCH_FILE, PEM_FIELDS, ReadFile
 from kubelab.tools.kubeconfig.exec_plugin import ExecPlugin
 from kubelab.tools.kubeconfig.loader import ConfigError, Kubeconfig
+
+# The fields of an entry that no longer apply when a flag sets another.
+REPLACED_FIELDS = {
+    **{field: (field, f"{field}-data") for field in PEM_FIELDS},
+    "insecure-skip-tls-verify": ("certificate-authority", "certificate-authority-data"),
+    "token": ("tokenFile",),
+}
 
 
 class Cluster(NamedTuple):
@@ -86,10 +95,12 @@ def resolve_context(
     cluster: Mapping[str, Any] | None = None,
     user: Mapping[str, Any] | None = None,
     names: Mapping[str, str] | None = None,
+    read: ReadFile | None = None,
 ) -> tuple[Cluster, User, str]:
     """Return the server, user and namespace of the named or current context.
 
-    Fields in `cluster` and `user`, and entries in `names`, override those of the context.
+    Fields in `cluster` and `user`, and entries in `names`, override those of the context. With
+    `read`, files come from that function, and neither the host's files nor its programs are used.
 
     Raises ConfigError if the configuration is invalid, or LookupError if it names no server.
     """
@@ -106,14 +117,22 @@ def resolve_context(
     for field, overrides in (("clusters", cluster), ("users", user)):
         name = context_entry.get(field[:-1]) or ""
         entry = config.get_entry(field, name) if name else {}
-        if entry is None:
+        # As upstream, a context's user need not exist. The client then has no credentials.
+        if entry is None and (field == "clusters" or "user" in (names or {})):
             kind = "cluster" if field == "clusters" else "auth info"
             raise ConfigError(f'{kind} "{name}" does not exist')
-        entry = resolve_paths(entry, config.get_base_directory(field, name))
-        if overrides and overrides.get("insecure-skip-tls-verify"):
-            entry.pop("certificate-authority", None)
-            entry.pop("certificate-authority-data", None)
-        entries[field] = name, {**entry, **(overrides or {})}
+        overrides = overrides or {}
+        replaced = [old for new in overrides for old in REPLACED_FIELDS.get(new, ())]
+        entry = {key: value for key, value in (entry or {}).items() if key not in replaced}
+        if read is None:
+            entry = {**resolve_paths(entry, config.get_base_directory(field, name)), **overrides}
+        else:
+            folder = os.path.dirname(config.origins.get((field, name), ""))
+            entry = {
+                **inline_files(name, entry, folder, read),
+                **inline_files(name, overrides, "", read),
+            }
+        entries[field] = name, entry
     (cluster_name, cluster_row), (user_name, user_row) = entries["clusters"], entries["users"]
     if not cluster_row.get("server"):
         raise LookupError(
@@ -136,6 +155,35 @@ def resolve_paths(entry: Mapping[str, Any], folder: str) -> dict[str, Any]:
     command = (result.get("exec") or {}).get("command") or ""
     if os.sep in command:
         result["exec"] = {**result["exec"], "command": os.path.join(folder, command)}
+    return result
+
+
+def inline_files(
+    name: str, entry: Mapping[str, Any], folder: str, read: ReadFile
+) -> dict[str, Any]:
+    """Return a copy of an entry with the contents of the files that it names.
+
+    Raises ConfigError if a file is missing, or if the entry needs a program.
+    """
+
+    def read_beside(path: object) -> str | None:
+        # The built-in `kubectl config` stores a path as typed, relative to the working directory.
+        text = read(posixpath.join(folder, str(path)))
+        return read(str(path)) if text is None else text
+
+    result = dict(entry)
+    if result.get("exec"):
+        raise ConfigError(f"{name}: exec credential plugins are not supported in the simulation")
+    for field in PEM_FIELDS:
+        if path := result.pop(field, ""):
+            if (text := read_beside(path)) is None:
+                shown = field.replace("client-certificate", "client-cert")
+                raise ConfigError(
+                    f"unable to read {shown} {path} for {name} due to open {path}: {NO_SUCH_FILE}"
+                )
+            result[f"{field}-data"] = base64.b64encode(text.encode(errors="replace")).decode()
+    if path := result.pop("tokenFile", ""):
+        result["token"] = (read_beside(path) or "").strip()
     return result
 
 

@@ -11,10 +11,12 @@ from __future__ import annotations
 
 import os
 from collections.abc import Mapping, Sequence
+from functools import lru_cache
 from typing import Any, NamedTuple
 
 from kubelab.api.credentials import clientcmd
 from kubelab.api.formats import manifests
+from kubelab.api.objects import freeze, thaw
 
 KUBECONFIG_ENV_VAR = "KUBECONFIG"
 DEFAULT_PATH = "~/.kube/config"
@@ -99,6 +101,20 @@ def read(path: str) -> dict[str, Any]:
         return data
     except manifests.ManifestError as error:
         raise ConfigError(f'error loading config file "{path}": {error}') from None
+
+
+def parse_kubeconfig(text: str, path: str) -> Any:
+    """Parse a kubeconfig. Raises ConfigError."""
+    try:
+        return thaw(_parse_cached(text, path))
+    except manifests.ManifestError as error:
+        raise ConfigError(f'error loading config file "{path}": {error}') from None
+
+
+@lru_cache(maxsize=64)
+def _parse_cached(text: str, path: str) -> Any:
+    """Parse a kubeconfig into an immutable tree, cached because every command reads it."""
+    return freeze(validate_config(manifests.load_configuration(text), path))
 
 
 def validate_config(data: Any, path: str) -> Any:

@@ -58,7 +58,9 @@ def format_flag_names(flag: Declaration) -> str:
 class Flags:
     """A parsed command line. `args` are the positional arguments, and `rest` follows `--`."""
 
-    def __init__(self, command: str, words: Sequence[str], line: str) -> None:
+    def __init__(
+        self, command: str, words: Sequence[str], line: str, *, skips_errors: bool = False
+    ) -> None:
         self.command = command
         self.args: list[str] = []
         self.rest: list[str] | None = None
@@ -76,7 +78,11 @@ class Flags:
                     for _, flag, value in syntax.read_options(word, remaining):
                         self._set_value(flag, value)
                 except (UnknownOption, MissingValue) as problem:
-                    raise self._build_usage_error(_describe_problem(problem, word)) from None
+                    if not skips_errors:
+                        raise self._build_usage_error(_describe_problem(problem, word)) from None
+                except CommandError:
+                    if not skips_errors:
+                        raise
 
     def _set_value(self, flag: Declaration, value: str | None) -> None:
         if value is None:

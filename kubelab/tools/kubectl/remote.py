@@ -23,27 +23,10 @@ from kubelab.tools.kubeconfig import access, loader, writer
 from kubelab.tools.kubeconfig.loader import ConfigError, Kubeconfig
 from kubelab.tools.kubeconfig.transport import Transport, read_local_time
 from kubelab.tools.kubectl import commands, options, remote_streams
-from kubelab.tools.kubectl.flags import parse_flag_definitions
+from kubelab.tools.kubectl.identity import LOCAL, parse_overrides
 
 # The duration of each watch while waiting.
 WATCH_SECONDS = 1
-# Commands that need no server.
-LOCAL = ("", "completion", "config", "kustomize", "options", "plugin")
-# Flags that override the kubeconfig's cluster, user and context.
-CLUSTER_FLAGS = {
-    "server": ("--server", "-s"),
-    "certificate-authority": ("--certificate-authority",),
-    "tls-server-name": ("--tls-server-name",),
-}
-USER_FLAGS = {
-    "token": ("--token",),
-    "client-certificate": ("--client-certificate",),
-    "client-key": ("--client-key",),
-    "username": ("--username",),
-    "password": ("--password",),
-}
-CONTEXT_FLAGS = {"cluster": ("--cluster",), "user": ("--user",)}
-INSECURE = "--insecure-skip-tls-verify"
 REFUSED = "The connection to the server {} was refused - did you specify the right host or port?"
 
 # Listens on local ports for `port-forward`. It takes the pod and the pairs of local and pod ports.
@@ -99,7 +82,7 @@ class RemoteClient:
         if data is not None:
             sent.setdefault("Content-Type", "application/json")
         if "Upgrade" in sent:
-            return remote_streams.upgrade_to_websocket(self.transport, path, sent)
+            return remote_streams.upgrade_to_websocket(self.transport, path, sent, method)
         _, response = self.transport.request(method, path, data, sent)
         if response.status == 200 and "follow=true" in path.partition("?")[2].split("&"):
             return Response(200, EMPTY, remote_streams.RemoteLog(response))
@@ -166,34 +149,14 @@ def from_kubeconfig(
     and ConfigError or OSError if the kubeconfig cannot be loaded.
     """
     config = loader.load(path)
-    if path and not config.origins and not get_flag_value(flags, *CLUSTER_FLAGS["server"]):
+    _, _, cluster, user, names = parse_overrides(flags)
+    if path and not config.origins and "server" not in cluster:
         # This raises an error that names the missing file.
         loader.read(path)
-    cluster, user, names = parse_overrides(flags)
     server, who, namespace = access.resolve_context(config, name, cluster, user, names)
     remote = RemoteClient(server.url, transport=Transport(server, who))
     remote.config = config
     return remote, namespace
-
-
-def parse_overrides(flags: Sequence[str]) -> tuple[dict[str, Any], ...]:
-    """Return the cluster, user and context overrides given by flags."""
-    # If a command has its own `--user` flag, it does not select the credentials.
-    own = (
-        parse_flag_definitions(options.load_commands()[command].flags)
-        if (command := options.find_command(flags)[0])
-        else {}
-    )
-    cluster, user, names = (
-        {
-            field: override
-            for field, words in known.items()
-            if field not in own and (override := get_flag_value(flags, *words))
-        }
-        for known in (CLUSTER_FLAGS, USER_FLAGS, CONTEXT_FLAGS)
-    )
-    insecure = {"insecure-skip-tls-verify": True} if _is_on(flags, INSECURE) else {}
-    return {**cluster, **insecure}, user, names
 
 
 def main(argv: Sequence[str], forward_ports: PortForwarder | None = None) -> int:
@@ -201,17 +164,15 @@ def main(argv: Sequence[str], forward_ports: PortForwarder | None = None) -> int
     words = list(argv)
     # Everything after `--` is a command for a container.
     ours = words[: words.index("--")] if "--" in words else words
-    kubeconfig, command = (
-        get_flag_value(ours, "--kubeconfig"),
-        options.find_command(words)[0].partition(" ")[0],
-    )
+    kubeconfig, context, *_ = parse_overrides(ours)
+    command = options.find_command(words)[0].partition(" ")[0]
     namespace = ""
     try:
         if command in LOCAL:
             remote = RemoteClient("")
             remote.config = loader.load(kubeconfig)
         else:
-            remote, namespace = from_kubeconfig(kubeconfig, get_flag_value(ours, "--context"), ours)
+            remote, namespace = from_kubeconfig(kubeconfig, context, ours)
     except (LookupError, FileNotFoundError):
         looked = ", ".join(loader.get_loading_precedence(kubeconfig))
         sys.stderr.write(
@@ -244,11 +205,6 @@ def format_connection_error(remote: RemoteClient, error: Exception) -> str:
 def reads_stdin(words: list[str]) -> bool:
     """Check whether a command line reads standard input."""
     return any(word in ("-", "--stdin", "-i", "-it", "-ti") for word in words)
-
-
-def _is_on(words: Sequence[str], name: str) -> bool:
-    """Check whether a boolean flag is set."""
-    return name in words or f"{name}=true" in words
 
 
 def get_flag_value(words: Sequence[str], *names: str) -> str:

@@ -28,14 +28,16 @@ READ_BYTES = 16 * 1024
 KEY = b"kubelab  kubectl"
 
 
-def upgrade_to_websocket(transport: Transport, path: str, headers: Mapping[str, str]) -> Response:
+def upgrade_to_websocket(
+    transport: Transport, path: str, headers: Mapping[str, str], method: str = "GET"
+) -> Response:
     """Send a WebSocket upgrade request. If it succeeds, the response body is a stream."""
     sent = {
         **headers,
         "Sec-WebSocket-Version": "13",
         "Sec-WebSocket-Key": base64.b64encode(KEY).decode(),
     }
-    link, answer = transport.request("GET", path, None, sent)
+    link, answer = transport.request(method, path, None, sent)
     if answer.status != 101:
         text = answer.read()
         link.close()

@@ -33,10 +33,10 @@ from kubelab.tools.kubectl.errors import (
 )
 from kubelab.tools.kubectl.flags import FALSE, TRUE, Flags, parse_duration
 from kubelab.tools.kubectl.paths import build_resource_path
+from kubelab.tools.kubectl.python_client import PythonClient
 from kubelab.tools.kubectl.request_log import RequestLog
 
 AGENT = "kubectl/v1.37.1 (linux/amd64) kubernetes/f78e722"
-DEFAULT_CONTEXT = "kubelab"
 UNIX = datetime(1970, 1, 1, tzinfo=timezone.utc)
 CAUSE = "kubernetes.io/change-cause"
 # The value of a bare `--dry-run`, and the deprecated values of the flag.
@@ -60,6 +60,8 @@ class Session:
 
     def __init__(self, cluster: Any, flags: Flags, stdin: str = "", namespace: str = "") -> None:
         self.cluster = cluster
+        # The connection, which adds the user's identity to every request (see `identity.py`).
+        self.server = PythonClient(cluster, flags) if hasattr(cluster, "moment") else cluster
         self.flags = flags
         self.stdin = stdin
         self.out: list[str] = []
@@ -82,7 +84,6 @@ class Session:
             or "default"
         )
         self.found: dict[str, Kind | None] = {}
-        self._check_context()
         validate = flags.get_string("validate", "strict")
         if validate not in ("strict", "warn", "ignore", *TRUE, *FALSE):
             raise make_command_error(
@@ -91,33 +92,22 @@ class Session:
             )
         if flags.get_string("dry-run") in DEPRECATED_DRY_RUN_VALUES:
             self._translate_deprecated_dry_run()
-        self.request_log = RequestLog(cluster, flags.get_int("v"), self.warn)
+        self.request_log = RequestLog(self.server, flags.get_int("v"), self.warn)
         self.console: Console | None = getattr(cluster, "console", None)
         if self.console is not None:
             self.console.attach(self)
 
-    def _check_context(self) -> None:
-        """Reject a `--context` that an in-process cluster does not have.
-
-        For a remote server, the context was already resolved when the kubeconfig was loaded.
-        """
-        name = self.flags.get_string("context")
-        is_local = self.flags.command.partition(" ")[0] in ("config", "kustomize", "completion")
-        if not name or is_local or not hasattr(self.cluster, "moment"):
-            return
-        kubeconfig = getattr(self.cluster, "kubeconfig", None)
-        contexts = kubeconfig.get("contexts") or () if kubeconfig else [{"name": DEFAULT_CONTEXT}]
-        if name not in [context["name"] for context in contexts]:
-            raise CommandError(
-                f"Error in configuration: context was not found for specified context: {name}"
-            )
-
     def _get_context(self) -> dict[str, str]:
         """Return the current context (see `cmd/config.py`)."""
-        kubeconfig = getattr(self.cluster, "kubeconfig", None) or {}
+        kubeconfig = self.server.kubeconfig or {}
         name = self.flags.get_string("context") or kubeconfig.get("current-context")
         rows = [row["context"] for row in kubeconfig.get("contexts") or () if row["name"] == name]
         return rows[0] if rows else {}
+
+    @property
+    def is_restricted(self) -> bool:
+        """Whether the user may lack a permission. If not, no request is needed to find out."""
+        return bool(getattr(self.server, "is_restricted", True))
 
     @property
     def files(self) -> bool:
@@ -194,25 +184,6 @@ class Session:
 
     # Requests.
 
-    def _get_impersonation_headers(self) -> dict[str, str]:
-        """Return the impersonation headers. Raises CommandError if they lack a user."""
-        flags, sent = self.flags, {}
-        others = [flag for flag in ("as-group", "as-uid", "as-user-extra") if flags.has(flag)]
-        if flags.has("as"):
-            sent["Impersonate-User"] = flags.get_string("as")
-        elif others:
-            user = self._get_context().get("user", DEFAULT_CONTEXT)
-            text = f"requesting uid, groups or user-extra for {user} without impersonating"
-            raise make_command_error(f"{text} a user")
-        if "as-group" in others:
-            sent["Impersonate-Group"] = ",".join(flags.get_list("as-group"))
-        if "as-uid" in others:
-            sent["Impersonate-Uid"] = flags.get_string("as-uid")
-        for pair in flags.get_list("as-user-extra"):
-            key, _, value = pair.partition("=")
-            sent[f"Impersonate-Extra-{key}"] = value
-        return sent
-
     @contextmanager
     def ignoring(self, *codes: int) -> Iterator[None]:
         """Mark the requests of a block, for which some status codes will not fail the command."""
@@ -225,7 +196,6 @@ class Session:
     def call(self, method: str, path: str, body: Any = None, headers: Any = None) -> Any:
         """Send a request, print any warnings and return the body. Raises ApiError on failure."""
         sent = {"User-Agent": AGENT, "Accept": "application/json", **dict(headers or {})}
-        sent |= self._get_impersonation_headers()
         if self.flags.command == "drain":
             sent[COMMAND_HEADER] = DRAIN_COMMAND
         if self.refusal and method != "GET":
@@ -304,6 +274,14 @@ class Session:
         """Convert a `--timeout` value to seconds. Zero means the longest supported wait."""
         forever = MAX_SIMULATED_WAIT_SECONDS if hasattr(self.cluster, "moment") else FOREVER_SECONDS
         return parse_duration(timeout) or forever
+
+    def check_informer(self, kind: Kind, namespace: str, name: str) -> None:
+        """Raise ApiError unless the user may follow an object, as the real kubectl's waits do.
+
+        Its informer needs `list`. Without `watch`, it keeps listing.
+        """
+        if self.is_restricted:
+            self.list(kind, namespace, fields=f"metadata.name={name}")
 
     def wait(
         self,

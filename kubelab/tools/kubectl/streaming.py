@@ -9,11 +9,14 @@ Upstream: k8s.io/kubectl/pkg/polymorphichelpers and pkg/cmd/util/podcmd.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any
 
 from kubelab.api import kinds, selectors
+from kubelab.api.client.user import IGNORED_HEADER
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import Obj, annotations_of, get, name_of, namespace_of
+from kubelab.api.rest import Response
 from kubelab.sim.kernel import SECOND
 from kubelab.tools.kubectl.errors import CommandError, make_command_error
 from kubelab.tools.kubectl.paths import build_resource_path
@@ -29,6 +32,8 @@ MAX_WAIT_SECONDS = 600
 QUIET_SECONDS = 120
 DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
 FIELDS = ("initContainers", "containers", "ephemeralContainers")
+# Sends a request with a method, a path, a body and headers.
+Send = Callable[[str, str, None, dict[str, str]], Response]
 
 
 def resolve_pod(session: Session, arg: str) -> Obj:
@@ -122,15 +127,28 @@ def select_container(session: Session, pod: Obj, *, doing: str = "") -> str:
     return asked or get_default_container(session, pod)
 
 
-def open_stream(
-    session: Session, pod: Obj, door: str, query: list[str], protocol: str = STREAM_PROTOCOL
-) -> Any:
-    """Open a stream to a pod's subresource. Raises ApiError or CommandError if that is refused."""
-    path = build_resource_path(POD, namespace_of(pod), name_of(pod), door)
+def upgrade(
+    send: Send, pod: Obj, subresource: str, query: list[str], protocol: str = STREAM_PROTOCOL
+) -> Response:
+    """Ask for a stream to a pod's subresource, which needs the verb `create`."""
+    path = build_resource_path(POD, namespace_of(pod), name_of(pod), subresource)
+    path = f"{path}?{'&'.join(query)}"
     headers = {**UPGRADE, "Sec-WebSocket-Protocol": protocol}
-    response = session.request_log.send("GET", f"{path}?{'&'.join(query)}", None, headers)
+    response = send("GET", path, None, {**headers, IGNORED_HEADER: "403"})
+    # A WebSocket's GET needs `get` too, so the real kubectl falls back to SPDY, which is a POST.
+    return send("POST", path, None, headers) if response.status == 403 else response
+
+
+def upgrade_to_port(send: Send, pod: Obj, port: int) -> Response:
+    """Ask for a stream with one connection to a pod's port."""
+    return upgrade(send, pod, "portforward", [f"ports={port}"], PORT_FORWARD_PROTOCOL)
+
+
+def open_stream(session: Session, pod: Obj, door: str, query: list[str]) -> Any:
+    """Open an exec or attach stream. Raises ApiError or CommandError if that is refused."""
+    response = upgrade(session.request_log.send, pod, door, query)
     if not response.ok:
-        if isinstance(response.body, Obj) and response.status == 400 and door != "portforward":
+        if isinstance(response.body, Obj) and response.status in (400, 403):
             raise make_command_error(
                 f"unable to upgrade connection: {response.body.get('message', '')}"
             )

@@ -8,34 +8,26 @@ Upstream: tools/clientcmd and rest in client-go. Credential plugins and watches 
 
 from __future__ import annotations
 
-import base64
 import json
 import posixpath
 import re
 from datetime import datetime
-from functools import lru_cache
 from typing import Any
 from urllib.parse import urlsplit
 
 from kubelab.api.credentials import x509
 from kubelab.api.errors import ApiError
-from kubelab.api.formats import manifests
-from kubelab.api.objects import Obj, freeze, thaw
+from kubelab.api.objects import Obj, freeze
 from kubelab.api.rest import Response
 from kubelab.network.payloads import Exchange
 from kubelab.node.runtime.filesystem.disk import normalize_path
 from kubelab.sim.kernel import to_datetime
 from kubelab.tools.kubeconfig import access, loader
-from kubelab.tools.kubeconfig.loader import ConfigError, Kubeconfig
+from kubelab.tools.kubeconfig.loader import ConfigError, Kubeconfig, parse_kubeconfig
 from kubelab.tools.kubectl.remote import REFUSED
 from kubelab.tools.nodetools.requests import TIMEOUT_SECONDS, ProgramExit, ProgramRun
 
 DEFAULT_KUBECONFIG = "/root/.kube/config"
-# The kubeconfig fields that name a file, and the equivalent fields with inline data.
-FILE_FIELDS = {
-    "clusters": {"certificate-authority": "certificate-authority-data"},
-    "users": {"client-certificate": "client-certificate-data", "client-key": "client-key-data"},
-}
 
 
 class NodeEnvironment:
@@ -80,46 +72,6 @@ def load_kubeconfig(machine: NodeEnvironment, explicit: str = "") -> Kubeconfig:
     return loader.merge_contents(files)
 
 
-def parse_kubeconfig(text: str, path: str) -> Any:
-    """Parse a kubeconfig. Raises ConfigError."""
-    try:
-        return thaw(_parse_cached(text, path))
-    except manifests.ManifestError as error:
-        raise ConfigError(f'error loading config file "{path}": {error}') from None
-
-
-@lru_cache(maxsize=64)
-def _parse_cached(text: str, path: str) -> Any:
-    """Parse a kubeconfig into an immutable tree, cached because every command reads it."""
-    return freeze(loader.validate_config(manifests.load_configuration(text), path))
-
-
-def inline_files(machine: NodeEnvironment, config: Kubeconfig) -> Kubeconfig:
-    """Inline the files that a kubeconfig references. Raises ConfigError."""
-    data = thaw(freeze(config.data))
-    for field, named in FILE_FIELDS.items():
-        for row in data[field]:
-            inner = row.get(field[:-1]) or {}
-            folder = posixpath.dirname(machine.resolve_path(config.origins[field, row["name"]]))
-            for key, data_field in named.items():
-                path = inner.pop(key, "")
-                text = machine.read_text(posixpath.join(folder, path)) if path else None
-                if path and text is None:
-                    raise ConfigError(
-                        f"unable to read {key.replace('icate', '')} {path} for {row['name']} due "
-                        f"to open {path}: no such file or directory"
-                    )
-                if text is not None:
-                    inner[data_field] = base64.b64encode(text.encode()).decode()
-            if inner.get("exec"):
-                raise ConfigError(
-                    f"{row['name']}: exec credential plugins are not supported on a simulated node"
-                )
-            if path := inner.pop("tokenFile", ""):
-                inner["token"] = (machine.read_text(path) or "").strip()
-    return config._replace(data=data)
-
-
 class Server:
     """A connection to a simulated API server, with the interface of the one in
     `kubectl/remote.py`.
@@ -135,6 +87,8 @@ class Server:
         self.run, self.where, self.who, self.config = run, where, who, config
         self.url = where.url
         self.client_version = ""
+        # admin.conf has a certificate alone, whereas tokens and impersonation use headers.
+        self.is_restricted = bool(who.build_headers())
 
     @property
     def kubeconfig(self) -> Any:
@@ -245,8 +199,9 @@ class ExecSession:
         """Run the command and wait for it to exit. Raises ApiError or UnreachableError."""
         if self.heard is None:
             server = self.server
+            # The refusal of a GET would come too late for `streaming.upgrade` to fall back.
             answer = server.send_raw_request(
-                "GET", self.path, self.input.encode(), self.headers, max(timeout, 60.0)
+                "POST", self.path, self.input.encode(), self.headers, max(timeout, 60.0)
             )
             if answer.error:
                 raise UnreachableError(server.url, answer)
@@ -307,6 +262,6 @@ def connect(run: ProgramRun, config: Kubeconfig, *choice: Any) -> tuple[Server, 
     """Return the server and namespace for a kubeconfig context. Raises ConfigError or
     LookupError.
     """
-    whole = inline_files(NodeEnvironment(run.script), config)
-    where, who, namespace = access.resolve_context(whole, *choice)
+    read = NodeEnvironment(run.script).read_text
+    where, who, namespace = access.resolve_context(config, *choice, read=read)
     return Server(run, where, who, config), namespace

@@ -5,7 +5,7 @@ Upstream: the kubectl package that is installed alongside kubeadm and the kubele
 
 from __future__ import annotations
 
-import base64
+import contextlib
 import re
 from typing import Any
 
@@ -13,14 +13,13 @@ from kubelab.node.kubeadm import packages
 from kubelab.node.runtime.process import TOKEN_PATH
 from kubelab.tools.kubeconfig import access
 from kubelab.tools.kubeconfig.loader import ConfigError, Kubeconfig
-from kubelab.tools.kubectl import commands, filesystem, remote
+from kubelab.tools.kubectl import commands, filesystem, identity
 from kubelab.tools.nodetools import api_client
 from kubelab.tools.nodetools.kubectl_host import KubectlCall, run_kubectl
 from kubelab.tools.nodetools.requests import ProgramRun
 
 # The server that kubectl tries if no kubeconfig specifies one.
 DEFAULT_CLUSTER = access.Cluster("http://localhost:8080")
-FILE_FLAGS = ("certificate-authority", "client-certificate", "client-key")
 
 
 def kubectl(script: Any, args: list[str]) -> Any:
@@ -31,11 +30,12 @@ def kubectl(script: Any, args: list[str]) -> Any:
 def _run(run: ProgramRun, call: KubectlCall) -> int:
     script, machine, namespace = run.script, api_client.NodeEnvironment(run.script), ""
     args, words, command, stdin = call
+    overrides = identity.parse_overrides(words)
     try:
-        config = api_client.load_kubeconfig(machine, remote.get_flag_value(words, "--kubeconfig"))
+        config = api_client.load_kubeconfig(machine, overrides.kubeconfig)
         server = api_client.Server(run, DEFAULT_CLUSTER, access.User(), config)
-        if command not in remote.LOCAL:
-            server, namespace = _select_server(run, machine, config, words)
+        if command not in identity.LOCAL:
+            server, namespace = _select_server(run, machine, config, overrides)
         server.client_version = packages.get_installed_version(
             machine.read_text(packages.DPKG), "kubectl"
         )
@@ -58,38 +58,25 @@ def _run(run: ProgramRun, call: KubectlCall) -> int:
 
 
 def _select_server(
-    run: ProgramRun, machine: api_client.NodeEnvironment, config: Kubeconfig, words: list[str]
+    run: ProgramRun,
+    machine: api_client.NodeEnvironment,
+    config: Kubeconfig,
+    overrides: identity.Overrides,
 ) -> tuple[api_client.Server, str]:
     """Return the server and namespace selected by the flags and kubeconfig. Raises ConfigError."""
-    cluster, user, names = remote.parse_overrides(words)
-    for fields in (cluster, user):
-        for name in [name for name in FILE_FLAGS if name in fields]:
-            text = machine.read_text(str(fields[name]))
-            if text is None:
-                raise ConfigError(f"open {fields[name]}: no such file or directory")
-            fields[f"{name}-data"] = base64.b64encode(text.encode()).decode()
-            del fields[name]
-    try:
-        return api_client.connect(
-            run, config, remote.get_flag_value(words, "--context"), cluster, user, names
-        )
-    except LookupError:
-        return _load_in_cluster_config(run, machine, config, str(user.get("token", "")))
-
-
-def _load_in_cluster_config(
-    run: ProgramRun, machine: api_client.NodeEnvironment, config: Kubeconfig, token: str
-) -> tuple[api_client.Server, str]:
-    """Return the server and namespace of a pod's service account, or else kubectl's default."""
+    _, context, cluster, user, names = overrides
+    with contextlib.suppress(LookupError):
+        return api_client.connect(run, config, context, cluster, user, names)
     env = run.script.process.env
     host, port = env.get("KUBERNETES_SERVICE_HOST"), env.get("KUBERNETES_SERVICE_PORT", "443")
     mounted = machine.read_text(TOKEN_PATH)
     if not host or mounted is None:
         return api_client.Server(run, DEFAULT_CLUSTER, access.User(), config), ""
     # The CA certificate that pods receive is a placeholder, so it cannot verify the server.
-    cluster = access.Cluster(
-        f"https://{f'[{host}]' if ':' in host else host}:{port}", insecure=True
-    )
+    url = f"https://{f'[{host}]' if ':' in host else host}:{port}"
+    cluster = {"server": url, "insecure-skip-tls-verify": True}
+    if "user" not in names and "client-certificate" not in user:
+        user = {"token": mounted.strip(), **user}
+    server, _ = api_client.connect(run, config, context, cluster, user, names)
     namespace = machine.read_text(TOKEN_PATH.replace("/token", "/namespace")) or ""
-    user = access.User(token or mounted.strip())
-    return api_client.Server(run, cluster, user, config), namespace.strip()
+    return server, namespace.strip()

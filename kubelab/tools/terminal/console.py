@@ -25,6 +25,8 @@ from kubelab.node.programs.shell.language.lexer import ShellSyntaxError
 from kubelab.node.programs.shell.language.parser import compile_script
 from kubelab.node.programs.shell.language.script import Script
 from kubelab.sim.kernel import SECOND
+from kubelab.tools.kubeconfig.access import User
+from kubelab.tools.kubectl import identity
 from kubelab.tools.kubectl.cmd.get_watch import WatchPrinter
 from kubelab.tools.kubectl.errors import make_command_error
 from kubelab.tools.kubectl.session import Session
@@ -32,7 +34,7 @@ from kubelab.tools.nodetools.requests import ProgramRun, Suspended
 from kubelab.tools.terminal import network
 from kubelab.tools.terminal.computer import RemoteShell, Wait, get_computer, get_user_client
 from kubelab.tools.terminal.files import TerminalFiles
-from kubelab.tools.terminal.kubeconfig import Kubeconfig, User
+from kubelab.tools.terminal.kubeconfig import Kubeconfig
 
 # The end of a program's output that shows that it waits for a line, such as `/ # ` or `mysql> `.
 PROMPT = re.compile(r"[#$>:?\]] $")
@@ -89,6 +91,7 @@ class TerminalConsole:
         self.run, self.user, self.printed = run, user, run.call_once(_Printed)
         self.computer, self.cluster = get_computer(run.script), cluster
         self.kubeconfig, self.keep_config = config.data, config.save
+        self.is_restricted = not identity.is_admin(user)
         self.files = TerminalFiles(run.script)
         self.session: Session | None = None
 
@@ -118,7 +121,7 @@ class TerminalConsole:
 
     def _send(self, method: str, path: str, body: Any, headers: Any) -> tuple[Response, int]:
         """Send a request, and return the response and the token of its stream, if it has one."""
-        response = self.user.send(self.cluster, method, path, body, headers)
+        response = identity.send_as(self.user, self.cluster, method, path, body, headers)
         token = getattr(response.body, "token", 0)
         if not token:
             return response, 0
@@ -227,7 +230,9 @@ class TerminalConsole:
         computer, key = self.computer, self.script.key
         if key in computer.results:
             raise make_command_error(str(computer.results[key]))
-        self.run.call_once(lambda: network.forward_ports(self.script, self.cluster, pod, ports))
+        self.run.call_once(
+            lambda: network.forward_ports(self.script, self.cluster, self.user, pod, ports)
+        )
         raise self._suspend(Wait(self.cluster, is_endless=True))
 
     # The keyboard.

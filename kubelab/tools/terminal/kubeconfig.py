@@ -7,26 +7,19 @@ directions: kubelab rewrites the file after a change, and kubectl adopts the lea
 
 from __future__ import annotations
 
-import base64
 import contextlib
 from collections.abc import Sequence
-from typing import Any, NamedTuple, cast
+from typing import Any
 
-from kubelab.api.client.user import make_request
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.credentials import x509
-from kubelab.api.credentials.users import EXPIRED_CERTIFICATE_USER
 from kubelab.api.objects import freeze, thaw
-from kubelab.api.rest import Response
 from kubelab.node.programs.shell.language.script import Script
 from kubelab.node.runtime.filesystem.files import DiskFull
-from kubelab.tools.kubeconfig import loader, writer
+from kubelab.tools.kubeconfig import access, loader, writer
 from kubelab.tools.kubeconfig.loader import ConfigError
-from kubelab.tools.kubectl import remote
-from kubelab.tools.kubectl.cmd import config as config_command
+from kubelab.tools.kubectl import identity
 from kubelab.tools.kubectl.errors import CommandError
 from kubelab.tools.kubectl.printers import output
-from kubelab.tools.nodetools.api_client import parse_kubeconfig
 from kubelab.tools.terminal.computer import HOME, Computer, get_computer
 from kubelab.tools.terminal.files import TerminalFiles
 
@@ -35,34 +28,9 @@ LISTS = ("clusters", "contexts", "users")
 REFUSED = "The connection to the server {} was refused - did you specify the right host or port?"
 
 
-class User(NamedTuple):
-    """The credentials that kubectl sends: a bearer token, a client certificate, or neither."""
-
-    is_admin: bool = True
-    token: str = ""
-    certificate: str = ""
-
-    def send(
-        self, cluster: ClusterLike, method: str, path: str, body: Any, headers: Any
-    ) -> Response:
-        """Send a request as this user."""
-        if self.is_admin:
-            return cluster.request(method, path, body, headers)
-        name, groups = "", cast(tuple[str, ...], ())
-        if self.certificate:
-            try:
-                name, groups = x509.authenticate_client(self.certificate, cluster.now)
-            except ValueError:
-                name = EXPIRED_CERTIFICATE_USER
-        if self.token:
-            headers = {**dict(headers or {}), "Authorization": f"Bearer {self.token}"}
-        request = make_request(method, path, body, headers, name)._replace(groups=groups)
-        return cast(Response, cast(Any, cluster).ask(request))
-
-
 def load_default(computer: Computer) -> dict[str, Any]:
     """Return the kubeconfig that applies unless a command names a file."""
-    return computer.kubeconfig or computer.home.kubeconfig or config_command.build_default_config()
+    return computer.kubeconfig or computer.home.kubeconfig or identity.build_default_config()
 
 
 def update_file(computer: Computer) -> None:
@@ -88,7 +56,7 @@ def adopt_edits(computer: Computer) -> None:
 
 def _parse_file(text: str, path: str) -> dict[str, Any]:
     try:
-        data = parse_kubeconfig(text or "{}", path)
+        data = loader.parse_kubeconfig(text or "{}", path)
     except ConfigError as error:
         raise CommandError(f"error: {error}") from None
     empty = {"apiVersion": "v1", "kind": "Config", "current-context": ""}
@@ -113,8 +81,9 @@ class Kubeconfig:
     """The kubeconfig of one command line. Its methods raise CommandError."""
 
     def __init__(self, script: Script, words: Sequence[str]) -> None:
-        self.computer, self.files, self.words = get_computer(script), TerminalFiles(script), words
-        explicit = remote.get_flag_value(words, "--kubeconfig")
+        self.computer, self.files = get_computer(script), TerminalFiles(script)
+        self.overrides = identity.parse_overrides(words)
+        explicit = self.overrides.kubeconfig
         paths = [explicit] if explicit else self.files.get_variable("KUBECONFIG").split(":")
         # The contents of each file, in order of precedence.
         self.sources = {
@@ -122,7 +91,8 @@ class Kubeconfig:
             for path in [path for path in paths if path] or [DEFAULT_PATH]
         }
         first, *others = self.sources.values()
-        self.data = loader.merge_contents(self.sources).data if others else first
+        self.merged = loader.merge_contents(self.sources)
+        self.data = self.merged.data if others else first
 
     @property
     def path(self) -> str:
@@ -147,7 +117,7 @@ class Kubeconfig:
 
     def _split(self, config: dict[str, Any]) -> dict[str, dict[str, Any]]:
         """Apply each change to the file that its entry came from, and return the changed files."""
-        origins = loader.merge_contents(self.sources).origins
+        origins = self.merged.origins
         files = {path: thaw(freeze(contents)) for path, contents in self.sources.items()}
         for field in LISTS:
             for name in dict.fromkeys(row["name"] for row in (*self.data[field], *config[field])):
@@ -162,24 +132,18 @@ class Kubeconfig:
             path: new for path, new in files.items() if freeze(new) != freeze(self.sources[path])
         }
 
-    def _find_name(self, kind: str) -> str:
-        """Return the name of the cluster or user that the flags and the context select."""
-        context = remote.get_flag_value(self.words, "--context")
-        if context and context not in [row["name"] for row in self.data.get("contexts") or ()]:
-            raise CommandError(
-                f"Error in configuration: context was not found for specified context: {context}"
-            )
-        entry = _find_entry(self.data, "context", context or self.data.get("current-context"))
-        return str(remote.parse_overrides(self.words)[2].get(kind) or entry.get(kind, ""))
-
     def select_cluster(self) -> ClusterLike:
         """Return the cluster that the command addresses."""
-        computer, name = self.computer, self._find_name("cluster")
+        computer, overrides = self.computer, self.overrides
+        context = _find_entry(self.data, "context", self.data.get("current-context"))
+        if overrides.context:
+            context = identity.get_context(self.merged, overrides.context)
+        name = str({**context, **overrides.names}.get("cluster", ""))
         server = _find_entry(self.data, "cluster", name).get("server", "")
         local = computer.workstation.find_context(name) if computer.kubeconfig else None
         if local is not None and local.is_running:
             return local.cluster
-        if local is None and server == config_command.SERVER:
+        if local is None and server == identity.SERVER:
             return computer.cluster
         if local is None and server:
             raise CommandError(
@@ -187,23 +151,9 @@ class Kubeconfig:
             )
         raise CommandError(REFUSED.format(server.rpartition("/")[2] or "localhost:8080"))
 
-    def select_user(self) -> User:
-        """Return the credentials that the command sends."""
-        entry = _find_entry(self.data, "user", self._find_name("user"))
-        entry = {**entry, **remote.parse_overrides(self.words)[1]}
-        if entry.get("token") == config_command.ADMIN_TOKEN:
-            return User()
-        certificate = ""
-        if path := entry.get("client-certificate"):
-            certificate = self.files.text(path) or ""
-            if not certificate:
-                raise CommandError(
-                    f"error: unable to read client-cert {path}: no such file or directory"
-                )
-        elif data := entry.get("client-certificate-data"):
-            with contextlib.suppress(ValueError):
-                certificate = base64.b64decode(data).decode()
-        return User(False, str(entry.get("token", "")), certificate)
+    def select_user(self) -> access.User:
+        """Return the user whom the command's requests come from."""
+        return identity.select_user(self.merged, self.overrides, self.files.text)
 
 
 def update_contexts(computer: Computer, before: Sequence[str], was_current: object) -> None:
@@ -213,7 +163,7 @@ def update_contexts(computer: Computer, before: Sequence[str], was_current: obje
         return
     config = thaw(freeze(load_default(computer)))
     for name in clusters:
-        added = config_command.build_default_config(name)
+        added = identity.build_default_config(name)
         for field in LISTS if name not in before else ():
             kept = [row for row in config.get(field) or () if row["name"] != name]
             config[field] = [*kept, *added[field]]

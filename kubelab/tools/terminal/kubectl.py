@@ -5,14 +5,15 @@ from __future__ import annotations
 from kubelab.api.clusterlike import Attempt, ClusterLike
 from kubelab.node.programs.shell.language import control
 from kubelab.node.programs.shell.language.script import Script
-from kubelab.tools.kubectl import commands, filesystem, remote
+from kubelab.tools.kubeconfig.access import User
+from kubelab.tools.kubectl import commands, filesystem, identity, remote
 from kubelab.tools.kubectl.errors import CommandError
 from kubelab.tools.nodetools.kubectl_host import KubectlCall, run_kubectl
 from kubelab.tools.nodetools.requests import ProgramRun
 from kubelab.tools.terminal import network
 from kubelab.tools.terminal.computer import Wait, get_computer
 from kubelab.tools.terminal.console import TerminalConsole
-from kubelab.tools.terminal.kubeconfig import Kubeconfig, User
+from kubelab.tools.terminal.kubeconfig import Kubeconfig
 
 # The time that the program takes to start. It also keeps a loop of commands from freezing the
 # clock.
@@ -46,7 +47,7 @@ def kubectl(script: Script, args: list[str]) -> object:
 
 def _run(run: ProgramRun, call: KubectlCall) -> int:
     script, words = run.script, call.words
-    is_local = call.verb in remote.LOCAL or bool({"-h", "--help", "--client"} & set(words))
+    is_local = call.verb in identity.LOCAL or bool({"-h", "--help", "--client"} & set(words))
     # `kubectl run --rm … | head -1` still deletes its pod.
     script.outlives_reader = bool({"--rm", "--rm=true"} & set(words))
     config, computer = Kubeconfig(script, words), get_computer(script)
@@ -56,7 +57,7 @@ def _run(run: ProgramRun, call: KubectlCall) -> int:
             computer.last_attempt = Attempt(len(cluster.trace))
         script.process.after(START_SECONDS, script.key)
         raise run.suspend()
-    user = User() if is_local else config.select_user()
+    user = identity.ADMIN_USER if is_local else config.select_user()
     if call.verb == "proxy" and not is_local:
         run.call_once(_start_proxy, script, cluster, user, words)
         computer.add_wait(script, Wait(cluster, is_endless=True))

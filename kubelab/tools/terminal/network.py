@@ -9,23 +9,24 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
+from functools import partial
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 from kubelab.api.clusterlike import Attempt, ClusterLike
-from kubelab.api.objects import EMPTY, Obj, name_of, namespace_of
+from kubelab.api.objects import EMPTY, Obj
 from kubelab.network import httpwire
 from kubelab.network.addresses import is_address, join_host_port
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
 from kubelab.network.plugin_manifests import serve_manifest
 from kubelab.network.podclient import OUTSIDE
 from kubelab.node.programs.shell.language.script import Script
+from kubelab.tools.kubeconfig.access import User
 from kubelab.tools.kubectl import streaming
-from kubelab.tools.kubectl.cmd.config import ADMIN_TOKEN, SERVER
 from kubelab.tools.kubectl.errors import CommandError
+from kubelab.tools.kubectl.identity import SERVER, send_as
 from kubelab.tools.terminal.computer import Computer, Wait, get_computer, get_user_client
-from kubelab.tools.terminal.kubeconfig import User
 
 LOOPBACK = "127.0.0.1"
 LOOPBACK_NAMES = re.compile(r"127\.[\d.]+|0\.0\.0\.0|::1|(.*\.)?(localhost|localtest\.me)")
@@ -44,9 +45,9 @@ class ForwardedPort:
 
     key: str
     cluster: ClusterLike
+    user: User
     pod: Obj | None = None
     port: int = 0
-    user: User = field(default_factory=User)
 
 
 class Target(NamedTuple):
@@ -62,7 +63,7 @@ def is_port_taken(computer: Computer, port: int) -> bool:
 
 
 def forward_ports(
-    script: Script, cluster: ClusterLike, pod: Obj, ports: Sequence[tuple[int, int]]
+    script: Script, cluster: ClusterLike, user: User, pod: Obj, ports: Sequence[tuple[int, int]]
 ) -> None:
     """Listen on the local ports of `kubectl port-forward`. Raises CommandError."""
     computer = get_computer(script)
@@ -74,7 +75,7 @@ def forward_ports(
                 "address already in use]\n"
                 f"error: unable to listen on any of the requested ports: [{{{local} {remote}}}]"
             )
-        computer.forwarded_ports[local] = ForwardedPort(script.key, cluster, pod, remote)
+        computer.forwarded_ports[local] = ForwardedPort(script.key, cluster, user, pod, remote)
         for address in (LOOPBACK, "[::1]"):
             script.write(f"Forwarding from {address}:{local} -> {remote}\n")
 
@@ -269,11 +270,9 @@ def _forward_request(computer: Computer, local_port: int, request: HttpRequest) 
 
 def _call_api_server(computer: Computer, request: HttpRequest, certificate: str) -> Exchange:
     """Send a request to the server in the kubeconfig, with the caller's own credentials."""
-    admin = ("authorization", f"Bearer {ADMIN_TOKEN}")
-    headers = tuple(each for each in request.headers if (each[0].lower(), each[1]) != admin)
-    user = User(len(headers) < len(request.headers), certificate=certificate)
+    user = User(identity=certificate.encode(errors="replace"))
     try:
-        response = _ask_api_server(computer.cluster, user, request._replace(headers=headers))
+        response = _ask_api_server(computer.cluster, user, request)
     except TimeoutError:
         return _fail("curl: (28) Operation timed out")
     return Exchange(response.status, response.body, None, (), "", response)
@@ -281,7 +280,7 @@ def _call_api_server(computer: Computer, request: HttpRequest, certificate: str)
 
 def _ask_api_server(cluster: ClusterLike, user: User, request: HttpRequest) -> HttpResponse:
     headers = {name: value for name, value in request.headers if name.lower() != "host"}
-    response = user.send(cluster, request.method, request.path, request.body or None, headers)
+    response = send_as(user, cluster, request.method, request.path, request.body or None, headers)
     body = response.body
     if hasattr(body, "cancel"):
         body.cancel()
@@ -301,9 +300,8 @@ def _ask_pod(computer: Computer, local_port: int, request: HttpRequest) -> HttpR
     assert script is not None
     assert pod is not None
     script.write(f"Handling connection for {local_port}\n")
-    path = f"/api/v1/namespaces/{namespace_of(pod)}/pods/{name_of(pod)}/portforward"
-    headers = {**streaming.UPGRADE, "Sec-WebSocket-Protocol": streaming.PORT_FORWARD_PROTOCOL}
-    upgrade = forward.cluster.request("GET", f"{path}?ports={forward.port}", None, headers)
+    send = partial(send_as, forward.user, forward.cluster)
+    upgrade = streaming.upgrade_to_port(send, pod, forward.port)
     text, failure = "", "" if upgrade.ok else upgrade.message
     if upgrade.ok:
         stream = upgrade.body

@@ -28,7 +28,6 @@ from kubelab.control_plane.apiserver.handlers import decoding
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 from kubelab.control_plane.apiserver.registry import store
 from kubelab.control_plane.apiserver.streaming.streams import is_upgrade_request
-from kubelab.sim.links import is_user_client
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -137,7 +136,7 @@ def _validate_log_options(options: dict[str, Any]) -> list[Any]:
 
 def _authorize_create(server: APIServer, pending: PendingRequest) -> None:
     """Require the `create` verb for a WebSocket, even though its handshake is a GET."""
-    if is_user_client(pending.client) and pending.route.verb == "get":
+    if pending.route.verb == "get":
         rbac.require_permission(
             server,
             pending.request,

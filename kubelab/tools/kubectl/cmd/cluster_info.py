@@ -18,15 +18,16 @@ def cluster_info(session: Session, args: list[str]) -> None:
         return
     server = get_server_url(session.cluster)
     session.print(f"Kubernetes control plane is running at {server}")
+    namespace = session.flags.get_string("namespace") or "kube-system"
     services = session.list(
         kinds.get_by_qualified_name("v1/Service"),
-        "kube-system",
+        namespace,
         "kubernetes.io/cluster-service=true",
     )
     for service in services:
         name, labels = service["metadata"]["name"], service["metadata"].get("labels") or {}
         port = (service["spec"].get("ports") or [{}])[0].get("name", "")
-        where = f"{server}/api/v1/namespaces/kube-system/services/{name}:{port}/proxy"
+        where = f"{server}/api/v1/namespaces/{namespace}/services/{name}:{port}/proxy"
         session.print(f"{labels.get('kubernetes.io/name', name)} is running at {where}")
     session.print()
     session.print(

@@ -17,11 +17,10 @@ from kubelab.tools.kubeconfig.loader import find_entry
 from kubelab.tools.kubectl import help, options
 from kubelab.tools.kubectl.errors import CommandError, make_command_error
 from kubelab.tools.kubectl.flags import parse_flag_definitions
+from kubelab.tools.kubectl.identity import SERVER, build_default_config
 from kubelab.tools.kubectl.printers import output, tabwriter
 from kubelab.tools.kubectl.session import Session
 
-SERVER = "https://kubernetes.default.svc"
-ADMIN_TOKEN = "SECRET"
 FILE = "~/.kube/config"
 # Flags of `set-cluster`, `set-credentials` and `set-context`, and the fields that they set.
 FIELDS = {
@@ -74,17 +73,13 @@ def config(session: Session, args: list[str]) -> None:
     else:
         changed = thaw(freeze(kubeconfig))
         message = _modify(session, changed, word, rest)
-        keep = getattr(session.cluster, "keep_config", None)
-        if keep is not None:
-            keep(changed)
-        else:
-            session.cluster.kubeconfig = changed
+        session.server.keep_config(changed)
         session.print(message)
 
 
 def _load_config(session: Session) -> Any:
     """Return the current kubeconfig, or a default one for an in-process cluster."""
-    kept = getattr(session.cluster, "kubeconfig", None)
+    kept = session.server.kubeconfig
     if isinstance(kept, dict):
         lists = {f"{kind}s": _complete_entries(kept, kind) for kind in REQUIRED_FIELDS}
         return {"current-context": "", **kept, **lists}
@@ -99,24 +94,11 @@ def _complete_entries(kubeconfig: Mapping[str, Any], kind: str) -> list[dict[str
     ]
 
 
-def build_default_config(name: str = "kubelab", server: str = SERVER) -> dict[str, Any]:
-    """Return the kubeconfig of an in-process cluster, with one context for the administrator."""
-    cluster = {"certificate-authority-data": "DATA", "server": server}
-    return {
-        "kind": "Config",
-        "apiVersion": "v1",
-        "clusters": [{"name": name, "cluster": cluster}],
-        "users": [{"name": name, "user": {"token": ADMIN_TOKEN}}],
-        "contexts": [{"name": name, "context": {"cluster": name, "user": name}}],
-        "current-context": name,
-    }
-
-
 # Modifications. Each one edits the kubeconfig in place and returns kubectl's message.
 
 
 def _modify(session: Session, kubeconfig: Any, word: str, args: list[str]) -> str:
-    file = getattr(session.cluster, "config_file", FILE)
+    file = getattr(session.server, "config_file", FILE)
     if word == "use-context":
         _require_args(session, args, 1)
         if find_entry(kubeconfig, "contexts", args[0]) is None:

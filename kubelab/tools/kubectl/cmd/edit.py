@@ -1,7 +1,7 @@
 """kubectl edit: open an object in an editor and send the changes as a patch.
 
-The editor comes from KUBE_EDITOR or EDITOR. If the result is invalid or the server rejects it, the
-file is reopened with the error at the top. Saving it unchanged cancels the edit.
+The editor comes from KUBE_EDITOR or EDITOR. If the result is invalid, the file is reopened with
+the error at the top, and saving it unchanged cancels the edit. Any other refusal ends the command.
 
 Upstream: k8s.io/kubectl/pkg/cmd/util/editor.
 """
@@ -15,6 +15,7 @@ import sys
 import tempfile
 from typing import Any
 
+from kubelab._compat.corrections import use_correction
 from kubelab.api import kinds
 from kubelab.api.errors import ApiError
 from kubelab.api.formats import manifests
@@ -93,22 +94,39 @@ def _edit_objects(
         if why and text == before:
             session.warn(f'A copy of your changes has been stored to "{path}"')
             raise make_command_error("Edit cancelled, no valid changes were saved.")
+        refusals: list[ApiError] = []
         try:
             edited = _parse_edited(text, len(found))
             for (target, _), old, new in zip(found, objects, edited, strict=True):
                 _check_identity(old, new, path, is_new=is_new)
-                if new != old:
-                    store(session, target, old, new)
-                else:
+                if new == old:
                     session.warn(f"{target.shown} skipped")
+                    continue
+                try:
+                    store(session, target, old, new)
+                except ApiError as error:
+                    refusals.append(error)
+                    session.record_failure(_describe_refusal(target, error))
         except _InvalidEditError as error:
             target = found[0][0]
             reasons = "".join(f"# {line}\n" for line in str(error).splitlines() if line)
             why = f'# {target.kind.resource} "{target.name}" was not valid:\n{reasons}#\n'
             session.warn(f'error: {target.kind.resource} "{target.name}" is invalid')
             continue
-        remove_file(path)
+        if not refusals:
+            remove_file(path)
+        elif all(refusal.code == 404 for refusal in refusals):
+            session.warn(f'The edits you made on deleted resources have been saved to "{path}"')
+        else:
+            session.warn(f"You can run `kubectl replace -f {path}` to try this update again.")
         return
+
+
+def _describe_refusal(target: Target, error: ApiError) -> CommandError:
+    problem = f"could not be patched: {error.status.get('message', '')}"
+    if error.code == 404:
+        problem = "could not be found on the server"
+    return make_command_error(f'{target.kind.resource} "{target.name}" {problem}')
 
 
 class _InvalidEditError(Exception):
@@ -187,6 +205,9 @@ def _send_patch(session: Session, target: Target, change: Obj, media: str, verb:
     try:
         obj = session.call("PATCH", asked, json.dumps(change).encode(), {"Content-Type": media})
     except ApiError as error:
+        # A 400 stands in for the real kubectl's own validation of the file.
+        if error.code not in (400, 422) and use_correction(since=(0, 12)):
+            raise
         causes = get(error.status, "details", "causes", default=())
         lines = [f"* {cause.get('field', '')}: {cause.get('message', '')}" for cause in causes]
         raise _InvalidEditError("\n".join(lines) or f"* {format_server_error(error)}") from None

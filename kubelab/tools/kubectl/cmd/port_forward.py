@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.errors import ApiError
 from kubelab.api.objects import Obj, get, name_of
 from kubelab.tools.kubectl import streaming
 from kubelab.tools.kubectl.errors import CommandError, build_usage_error, make_command_error
@@ -41,6 +40,12 @@ def port_forward(session: Session, args: list[str]) -> None:
             f"unable to forward port because pod is not running. Current status={phase}"
         )
     numbers = [(_parse_local_port(local, at), port) for at, (local, port) in enumerate(ports)]
+    if session.is_restricted:
+        # kubectl connects before it listens, so a refusal ends it at once.
+        stream = _open_stream(session, pod, numbers[0][1])
+        # A terminal runs this function again after each wait, and closes its streams by itself.
+        if session.console is None:
+            stream.cancel()
     if forward_ports := getattr(session.cluster, "forward_ports", None):
         forward_ports(session.cluster, pod, numbers)
         return
@@ -112,17 +117,18 @@ def _parse_local_port(text: str, place: int) -> int:
     )
 
 
+def _open_stream(session: Session, pod: Obj, port: int) -> Any:
+    response = streaming.upgrade_to_port(session.request_log.send, pod, port)
+    if not response.ok:
+        fallback = "unable to upgrade connection: " if response.status == 403 else ""
+        raise make_command_error(f"error upgrading connection: {fallback}{response.message}")
+    return response.body
+
+
 def _send_request(session: Session, pod: Obj, number: int, port: int) -> None:
     """Send one HTTP request through a forwarded port and print the response."""
     session.print(f"Handling connection for {number}")
-    try:
-        stream: Any = streaming.open_stream(
-            session, pod, "portforward", [f"ports={port}"], streaming.PORT_FORWARD_PROTOCOL
-        )
-    except ApiError as error:
-        raise make_command_error(
-            f"error upgrading connection: {error.status.get('message', '')}"
-        ) from None
+    stream = _open_stream(session, pod, port)
     head = f"GET / HTTP/1.1\r\nHost: localhost:{number}\r\nConnection: close\r\n\r\n"
     stream.write(head.encode())
     stream.wait(streaming.MAX_WAIT_SECONDS)

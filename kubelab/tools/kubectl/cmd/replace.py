@@ -31,8 +31,8 @@ def replace(session: Session, args: list[str]) -> None:
     ending = get_dry_run_suffix(session)
     targets = from_files(session)
     if session.flags.on("force") and not ending:
-        existing = [t for t in targets if session.find(t.kind, t.namespace, t.name) is not None]
-        delete_targets(session, existing, told=False)
+        if not _delete_first(session, targets):
+            return
     for target in targets:
         try:
             obj = _replace_object(session, target)
@@ -40,6 +40,31 @@ def replace(session: Session, args: list[str]) -> None:
             session.record_failure(error, f'error when replacing "{target.source}"')
             continue
         output.print_result(session, obj, target.shown, "replaced" + ending)
+
+
+def _delete_first(session: Session, targets: list[Target]) -> bool:
+    """Delete the objects that exist, and return whether that has succeeded."""
+    existing = [target for target in targets if _read_if_allowed(session, target) is not None]
+    complaints = session.complaints
+    delete_targets(session, existing, told=False)
+    if session.complaints > complaints:
+        return False
+    if session.is_restricted:
+        # The real kubectl polls until each object is gone, which needs `get`.
+        for target in existing:
+            session.find(target.kind, target.namespace, target.name)
+    return True
+
+
+def _read_if_allowed(session: Session, target: Target) -> Obj | None:
+    """Return the live object, None if it is missing, or an empty one if `get` is forbidden."""
+    try:
+        with session.ignoring(403):
+            return session.find(target.kind, target.namespace, target.name)
+    except ApiError as error:
+        if error.code != 403:
+            raise
+        return Obj()
 
 
 def send_raw(session: Session, method: str) -> None:
@@ -65,7 +90,7 @@ def _replace_object(session: Session, target: Target) -> Obj:
         path = f"{build_resource_path(target.kind, target.namespace)}?{asked}"
         created: Obj = session.call("POST", path, patcher.without_resource_version(obj))
         return created
-    live = session.find(target.kind, target.namespace, target.name)
+    live = _read_if_allowed(session, target)
     if live and not get(obj, "metadata", "resourceVersion"):
         version = get(live, "metadata", "resourceVersion")
         obj = with_(obj, ("metadata", "resourceVersion"), version)

@@ -84,6 +84,7 @@ def _show_status(session: Session, target: Target, obj: Obj) -> None:
         seen[:] = [version]
         return done or bool(failed)
 
+    session.check_informer(target.kind, target.namespace, target.name)
     limit = session.parse_timeout(session.flags.get_string("timeout"))
     if not session.flags.on("watch", default=True):
         is_finished(obj)

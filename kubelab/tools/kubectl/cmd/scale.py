@@ -7,10 +7,13 @@ from __future__ import annotations
 
 from kubelab.api import kinds
 from kubelab.api.errors import ApiError
-from kubelab.api.objects import Obj, get
+from kubelab.api.objects import Obj, get, with_
 from kubelab.api.rest import MERGE_PATCH
+from kubelab.tools.kubectl.cmd.apply.apply import build_query
+from kubelab.tools.kubectl.cmd.apply.patcher import without_resource_version
 from kubelab.tools.kubectl.cmd.util import get_resource_version, is_client_dry_run, send_patch
 from kubelab.tools.kubectl.errors import CommandError, make_command_error
+from kubelab.tools.kubectl.paths import build_resource_path
 from kubelab.tools.kubectl.printers import output
 from kubelab.tools.kubectl.resources import Target, select_targets
 from kubelab.tools.kubectl.session import Session, get_dry_run_suffix
@@ -53,11 +56,20 @@ def _scale_one(session: Session, target: Target, replicas: int) -> Obj:
     version, asked = get_resource_version(current), session.flags.get_string("resource-version")
     if asked not in ("", version):
         raise make_command_error(f"Expected resource version to be {asked}, was {version}")
-    if not is_client_dry_run(session):
+    if is_client_dry_run(session):
+        return current
+    if expected != -1 or asked:
+        # As upstream, a precondition needs `get` and `update` instead of `patch`.
+        where = (target.kind, target.namespace, target.name, "scale")
+        changed = with_(session.get(*where), ("spec", "replicas"), replicas)
+        path = f"{build_resource_path(*where)}?{build_query(session, 'kubectl')}"
+        # Without a version, a controller's write of the status causes no conflict.
+        session.call("PUT", path, without_resource_version(changed))
+    else:
         send_patch(
             session, target, {"spec": {"replicas": replicas}}, MERGE_PATCH, "kubectl", "scale"
         )
-        if session.flags.on("record"):
-            # The change cause is recorded on the object, not on its scale subresource.
-            send_patch(session, target, {"metadata": {}}, MERGE_PATCH, "kubectl")
+    if session.flags.on("record"):
+        # The change cause is recorded on the object, not on its scale subresource.
+        send_patch(session, target, {"metadata": {}}, MERGE_PATCH, "kubectl")
     return current

@@ -83,6 +83,8 @@ def _wait_for_condition(session: Session, target: Target, goal: str, limit: floa
             if error.code != 404 or goal.lower() != "delete":
                 raise
             return
+        if limit:
+            session.check_informer(target.kind, target.namespace, target.name)
 
     def is_met(obj: Obj | None) -> bool:
         if goal.lower() == "delete":

@@ -114,7 +114,14 @@ def _format_usage(name: str, amounts: Amounts, allocatable: Any) -> str:
 
 def _write_node_resources(session: Session, page: PrefixWriter, node: Obj) -> None:
     fields = f"spec.nodeName={name_of(node)},status.phase!=Succeeded,status.phase!=Failed"
-    pods = session.list(POD, "", "", fields)
+    try:
+        with session.ignoring(403):
+            pods = session.list(POD, "", "", fields)
+    except ApiError as error:
+        if error.code != 403:
+            raise
+        page.write(0, "Pods:\tnot authorized")
+        return
     allocatable = get(node, "status", "allocatable") or get(node, "status", "capacity") or {}
     page.write(0, f"Non-terminated Pods:\t({len(pods)} in total)")
     head = [

@@ -5,9 +5,11 @@ Upstream: k8s.io/kubectl/pkg/describe/describe.go.
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Any
 
 from kubelab.api import kinds
+from kubelab.api.errors import ApiError
 from kubelab.api.objects import Obj, get, labels_of, name_of, namespace_of
 from kubelab.tools.kubectl.printers.prefix_writer import (
     NONE,
@@ -75,7 +77,10 @@ def _describe_service(session: Session, page: PrefixWriter, obj: Obj, events: An
     if ingress:
         addresses = [_format_ingress_text(row) for row in ingress]
         page.write(0, f"LoadBalancer Ingress:\t{', '.join(addresses)}")
-    slices = _list_slices(session, namespace_of(obj), name_of(obj))
+    slices = ()
+    # As upstream, a user who may not list EndpointSlices sees no endpoints.
+    with suppress(ApiError), session.ignoring(403):
+        slices = _list_slices(session, namespace_of(obj), name_of(obj))
     for port in spec.get("ports") or ():
         name, protocol = port.get("name") or UNSET, port.get("protocol", "TCP")
         page.write(0, f"Port:\t{name}\t{port['port']}/{protocol}")
@@ -167,14 +172,19 @@ def _format_backend(session: Session, namespace: str, backend: Any) -> str:
         return f"APIGroup: {group}, Kind: {ref.get('kind')}, Name: {ref.get('name')}"
     port = service.get("port") or {}
     shown = f"{service['name']}:{port.get('number') or port.get('name', '')}"
-    service_object = session.find(SERVICE, namespace, service["name"])
+    try:
+        with session.ignoring(403):
+            service_object = session.find(SERVICE, namespace, service["name"])
+            slices = _list_slices(session, namespace, service["name"]) if service_object else ()
+    except ApiError as error:
+        return f"{shown} (<error: {error.status.get('message')}>)"
     if service_object is None:
         return f'{shown} (<error: services "{service["name"]}" not found>)'
     name = ""
     for row in get(service_object, "spec", "ports", default=()):
         if port.get("number") == row["port"] or port.get("name") == row.get("name", ""):
             name = row.get("name") or ""
-    endpoints = format_endpoints(_list_slices(session, namespace, service["name"]), name)
+    endpoints = format_endpoints(slices, name)
     return f"{shown} ({endpoints})"
 
 

@@ -5,9 +5,11 @@ Upstream: k8s.io/kubectl/pkg/describe/describe.go.
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Any
 
 from kubelab.api import kinds, selectors
+from kubelab.api.errors import ApiError
 from kubelab.api.formats.durations import human_duration
 from kubelab.api.objects import (
     Obj,
@@ -185,9 +187,11 @@ def _describe_deployment(session: Session, page: PrefixWriter, obj: Obj, events:
         )
     describe_pod_template(page, _get_spec_field(obj, "template"))
     _write_conditions(page, obj)
-    old, new = _find_replica_sets(session, obj)
-    page.write(0, f"OldReplicaSets:\t{', '.join(_format_replica_set(rs) for rs in old) or NONE}")
-    page.write(0, f"NewReplicaSet:\t{_format_replica_set(new) if new else NONE}")
+    # As upstream, a user who may not list ReplicaSets gets the rest of the page.
+    with suppress(ApiError), session.ignoring(403):
+        old, new = _find_replica_sets(session, obj)
+        page.write(0, f"OldReplicaSets:\t{', '.join(map(_format_replica_set, old)) or NONE}")
+        page.write(0, f"NewReplicaSet:\t{_format_replica_set(new) if new else NONE}")
     page.write_events(events)
 
 
@@ -216,6 +220,17 @@ def _find_replica_sets(session: Session, deployment: Obj) -> tuple[list[Obj], Ob
     return old, new
 
 
+def _format_pods_or_error(session: Session, obj: Obj) -> str:
+    # Upstream, only a ReplicaSet's page survives an error here.
+    if obj["kind"] != "ReplicaSet":
+        return format_pods_status(session, obj)
+    try:
+        with session.ignoring(403):
+            return format_pods_status(session, obj)
+    except ApiError as error:
+        return f"error in fetching pods: {error.status.get('message')}"
+
+
 def _describe_replica_set(session: Session, page: PrefixWriter, obj: Obj, events: Any) -> None:
     page.write_header(obj)
     selector = _get_spec_field(obj, "selector")
@@ -229,7 +244,7 @@ def _describe_replica_set(session: Session, page: PrefixWriter, obj: Obj, events
     page.write_controller(obj)
     desired = _get_spec_field(obj, "replicas", default=0)
     page.write(0, f"Replicas:\t{_get_status_field(obj, 'replicas')} current / {desired} desired")
-    page.write(0, f"Pods Status:\t{format_pods_status(session, obj)}")
+    page.write(0, f"Pods Status:\t{_format_pods_or_error(session, obj)}")
     describe_pod_template(page, _get_spec_field(obj, "template"))
     _write_conditions(page, obj)
     page.write_events(events)

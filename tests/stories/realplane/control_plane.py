@@ -176,6 +176,7 @@ class ControlPlane:
             secure_port=str(api),
             cert_dir="tls",
             token_auth_file="tokens",
+            client_ca_file="signer.crt",
             authorization_mode="Node,RBAC",
             allow_privileged="true",
             service_account_issuer="https://kubernetes.default.svc",

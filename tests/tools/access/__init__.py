@@ -1,0 +1,1 @@
+"""Which commands each role may run, compared with a real control plane."""

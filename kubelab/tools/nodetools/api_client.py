@@ -24,6 +24,7 @@ from kubelab.node.runtime.filesystem.disk import normalize_path
 from kubelab.sim.kernel import to_datetime
 from kubelab.tools.kubeconfig import access, loader
 from kubelab.tools.kubeconfig.loader import ConfigError, Kubeconfig, parse_kubeconfig
+from kubelab.tools.kubectl.identity import Overrides, parse_overrides
 from kubelab.tools.kubectl.remote import REFUSED
 from kubelab.tools.nodetools.requests import TIMEOUT_SECONDS, ProgramExit, ProgramRun
 
@@ -258,10 +259,13 @@ def decode_body(text: str) -> Any:
         return text
 
 
-def connect(run: ProgramRun, config: Kubeconfig, *choice: Any) -> tuple[Server, str]:
+def connect(
+    run: ProgramRun, config: Kubeconfig, overrides: Overrides | None = None
+) -> tuple[Server, str]:
     """Return the server and namespace for a kubeconfig context. Raises ConfigError or
     LookupError.
     """
     read = NodeEnvironment(run.script).read_text
-    where, who, namespace = access.resolve_context(config, *choice, read=read)
+    _, context, cluster, user, names = overrides or parse_overrides(())
+    where, who, namespace = access.resolve_context(config, context, cluster, user, names, read)
     return Server(run, where, who, config), namespace

@@ -64,9 +64,8 @@ def _select_server(
     overrides: identity.Overrides,
 ) -> tuple[api_client.Server, str]:
     """Return the server and namespace selected by the flags and kubeconfig. Raises ConfigError."""
-    _, context, cluster, user, names = overrides
     with contextlib.suppress(LookupError):
-        return api_client.connect(run, config, context, cluster, user, names)
+        return api_client.connect(run, config, overrides)
     env = run.script.process.env
     host, port = env.get("KUBERNETES_SERVICE_HOST"), env.get("KUBERNETES_SERVICE_PORT", "443")
     mounted = machine.read_text(TOKEN_PATH)
@@ -75,8 +74,9 @@ def _select_server(
     # The CA certificate that pods receive is a placeholder, so it cannot verify the server.
     url = f"https://{f'[{host}]' if ':' in host else host}:{port}"
     cluster = {"server": url, "insecure-skip-tls-verify": True}
-    if "user" not in names and "client-certificate" not in user:
+    user = overrides.user
+    if "user" not in overrides.names and "client-certificate" not in user:
         user = {"token": mounted.strip(), **user}
-    server, _ = api_client.connect(run, config, context, cluster, user, names)
+    server, _ = api_client.connect(run, config, overrides._replace(cluster=cluster, user=user))
     namespace = machine.read_text(TOKEN_PATH.replace("/token", "/namespace")) or ""
     return server, namespace.strip()

@@ -9,12 +9,12 @@ from typing import NamedTuple
 class Membership(NamedTuple):
     """etcd's voters and learners, as one member knew them from an event on.
 
-    `index` is the position of the change in the Raft log. A founding membership begins a new log,
-    as after a restore.
+    `log_index` is the position of the change in the Raft log. A founding membership begins a new
+    log, as after a restore.
     """
 
     event: int = 0
-    index: int = 0
+    log_index: int = 0
     voters: tuple[str, ...] = ()
     learners: tuple[str, ...] = ()
     is_founding: bool = False

@@ -427,6 +427,7 @@ class Scheduler(Candidate):
             return
         self.queue.add_unschedulable(queued, refused_by, self.now)
         queued.cause = self.world.current
+        preemption: dict[str, Any] = {"obstacle": obstacle} if obstacle else {}
         self.hold(
             Subject("Pod", pod.key),
             "scheduler error" if reason == REASON_ERROR else "unschedulable",
@@ -434,7 +435,7 @@ class Scheduler(Candidate):
             plugins=refused_by,
             tally=tally,
             message=message.partition(". ")[0],
-            **({"obstacle": obstacle} if obstacle else {}),
+            **preemption,
         )
         if nominated is not None:
             self.nominator.add(pod, nominated)

@@ -101,7 +101,7 @@ def find_membership(world: World, event: int) -> Membership:
     newest = Membership()
     for record in sorted(records, key=lambda one: one.event):
         # A member that catches up applies changes that the others have left behind.
-        if record.event <= event and (record.is_founding or record.index > newest.index):
+        if record.event <= event and (record.is_founding or record.log_index > newest.log_index):
             newest = record
     return newest
 

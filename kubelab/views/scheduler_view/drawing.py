@@ -213,8 +213,8 @@ def _iter_notes(data: Frame) -> Iterator[Note]:
     if count := data.get("newer"):
         words = f"The preview leaves out {plural(count, 'other pod')} that came later."
         yield "newer", words, "ink", [constant(count)]
-    if words := data.get("no_preemption"):
-        yield "no-preemption", words, "ink", [constant(words)]
+    if reason := data.get("no_preemption"):
+        yield "no-preemption", reason, "ink", [constant(reason)]
     if fix := data["fix"]:
         yield "fix", fix["text"], "ink", [constant(fix["text"])]
     if preempted := data["preempted"]:

@@ -17,7 +17,9 @@ from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
-NO_WRITES = re.compile("(no|without a) quorum|accepts no writes|nothing can be changed")
+NO_WRITES = re.compile(
+    "(no|without a) quorum|accepts no writes|nothing can be changed|No etcd member is running"
+)
 WRITES = re.compile(r"etcd works with|etcd has \d")
 
 

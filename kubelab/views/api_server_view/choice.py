@@ -232,5 +232,9 @@ def _was_retried(denied: Passage, others: Sequence[Passage]) -> bool:
     if denied.access is None or denied.access.is_allowed:
         return False
     asked = denied.access.user, denied.access.question
-    later = (one.access for one in others if one.events[0] > denied.events[0])
-    return any(access and (access.user, access.question) == asked for access in later)
+    later = [one for one in others if one.events[0] > denied.events[0]]
+    # kubectl repeats the refused GET of a stream as a POST, which needs another verb.
+    if denied.method == "GET" and denied.subresource and later:
+        if (later[0].method, later[0].path) == ("POST", denied.path):
+            return True
+    return any(one.access and (one.access.user, one.access.question) == asked for one in later)

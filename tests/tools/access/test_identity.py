@@ -6,7 +6,9 @@ import pytest
 
 from kubelab import KubectlError
 from kubelab.cli import magics
+from kubelab.explain.records.passages import read_passage
 from kubelab.tools.kubectl import commands, filesystem, identity
+from kubelab.views.api_server_view.choice import choose_request
 from tests.support.boots import fork_settled
 
 WHOAMI = "auth whoami -o jsonpath={.status.userInfo.username}"
@@ -153,6 +155,16 @@ def test_a_forwarded_port_works_with_create_alone_until_that_is_revoked(c):
     assert "Welcome to nginx" in c.terminal("curl -s localhost:8080")
     c.kubectl("delete rolebinding forward")
     assert 'cannot create resource "pods/portforward"' in c.terminal("curl -s localhost:8080")
+
+
+def test_the_api_server_view_shows_the_exec_that_has_succeeded(c):
+    c.kubectl("run web --image=nginx")
+    c.kubectl("create role shell --verb=create --resource=pods/exec")
+    c.kubectl("create rolebinding shell --role=shell --serviceaccount=default:ann")
+    c.settle()
+    assert c.kubectl("exec web --context=ann -- hostname") == "web\n"
+    shown = read_passage(c, choose_request(c, None).first)
+    assert (shown.method, shown.subresource, shown.refusal) == ("POST", "exec", None)
 
 
 def test_a_refused_edit_ends_with_its_reason(c):

@@ -4,6 +4,7 @@ import pytest
 
 from kubelab import views
 from tests.support.boots import fork_settled
+from tests.views.browser.test_access import AXE, RULES, axe
 from tests.views.browser.test_reading_and_writing import find_out_of_sight
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
@@ -72,3 +73,15 @@ def test_the_whole_yaml_is_copied(stage):
     stage.press("Copy YAML")
     copied = stage.page.wait_for_function("window.copied").json_value()
     assert copied.strip() == c.kubectl(f"get pod {name} -o yaml").strip()
+
+
+@pytest.mark.sweep
+@pytest.mark.parametrize("theme", ["light", "dark"])
+def test_axe_finds_nothing_in_the_panel(stage, theme):
+    open_pod(stage, theme=theme)
+    find_line(stage, "nodeName").click()
+    stage.wait()
+    stage.press("Show that step")
+    assert stage.root.locator(".kl-yaml mark").count()
+    stage.page.add_script_tag(content=axe())
+    assert stage.page.evaluate(AXE.replace("'.kl'", "'.kl-side'"), RULES)["wrong"] == []

@@ -35,7 +35,7 @@ WORDS = {
     Act.NUMBERED: ("{name}, from etcd", "This is the etcd revision of the object's last write."),
     Act.SERVED: ("{name}", "This value is not stored as such. {Who} supplies it on every read."),
     Act.OBSERVED: ("{name}", "kubelab saw this value appear, but not the request behind it."),
-    Act.FOUND: ("Already there", "This value was already there when the known history begins."),
+    Act.FOUND: ("Already there", "This value was already there. Its write cannot be shown."),
 }
 # These names begin with a program's own, which keeps its spelling.
 PROGRAM_GROUPS = (Group.SETUP, Group.CONTROLLERS, Group.PROGRAMS)

@@ -9,7 +9,7 @@ export function createDetails(send, holder) {
   const actions = make("div", { class: "kl-side-actions" });
   const facts = make("div");
   const command = make("p", { class: "kl-side-command" });
-  const body = make("div", { class: "kl-side-body" }, facts, yaml.box, command);
+  const body = make("div", { class: "kl-side-body" }, facts, command, yaml.box);
   const top = make("div", { class: "kl-side-top" }, title, yaml.headline, actions);
   const side = make("aside", { class: "kl-side", "aria-label": "Selected item" });
   side.append(top, yaml.counts, body);

@@ -176,6 +176,7 @@ def test_your_own_claim_and_a_stateful_sets(c):
     size, storage_class = ("spec", "resources", "requests", "storage"), ("spec", "storageClassName")
     assert mine.name_author(*size) == "You"
     assert mine.name_author(*storage_class) == "StorageClass standard"
+    assert mine.name_author("metadata", "finalizers", 0) == "StorageObjectInUseProtection plugin"
     theirs = open_panel(c, "PersistentVolumeClaim", "default/data-db-0")
     assert theirs.name_author(*size) == "You, in StatefulSet db"
     for path in (storage_class, ("metadata", "finalizers", 0)):
@@ -336,3 +337,15 @@ def test_a_damaged_object_keeps_the_authors_of_its_last_good_version(c):
     c.etcd.put(b"/registry/deployments/default/web", b"junk")
     assert open_panel(c, *WEB).name_author("spec", "revisionHistoryLimit") == "Default"
     assert open_panel(c, "key", "/registry/deployments/default/web").list_authors() == {"You"}
+
+
+@pytest.mark.parametrize(
+    "name", ["cluster", "scheduler", "etcd", "controllers", "owners", "kubelet", "api_server"]
+)
+def test_every_view_leads_to_the_step_that_wrote_a_value(c, name):
+    pod = f"default/{c.list('Pod', 'default')[0]['metadata']['name']}"
+    panel = Panel(getattr(views, name)(c).select("Pod", pod))
+    panel.show_step("spec", "nodeName")
+    assert panel.find("spec", "nodeName")["change"] == "new"
+    assert panel.show_step(*IMAGE)["selected"]["title"] == "Deployment web"
+    assert panel.name_author("spec", "template", *IMAGE) == "You"

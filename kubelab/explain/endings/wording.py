@@ -49,7 +49,7 @@ from kubelab.explain.wording.titles import MAX_REASON_LENGTH, describe_reason, w
 from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.templates import describe_component, fill_template, truncate_words
-from kubelab.sim.tree import EMPTY
+from kubelab.sim.tree import EMPTY, Obj
 
 DONE, SETTLED, STUCK, FAILING, FAILED = "Done", "Settled", "Stuck", "Failing", "Failed"
 # The space for the headline and the rest together, in the smallest type.
@@ -646,7 +646,9 @@ def _list_other_problems(ending: Ending, *earlier: Problem) -> list[Problem]:
             continue
         if problem.root.setting and is_system(problem.subject) and _is_among(problem.root, told):
             continue
-        if problem.reason == "cordoned" and any(_blames_cordon(one, problem) for one in told):
+        # In a task, a rejection is in the scheduler's own words, which name no node.
+        is_named = problem.reason == "cordoned" and not ending.hides_causes
+        if is_named and any(_blames_cordon(one, problem) for one in told):
             continue
         untold = [one for one in problem.parts or [problem] if not _is_among(one, told)]
         if untold:
@@ -660,7 +662,7 @@ def _list_other_problems(ending: Ending, *earlier: Problem) -> list[Problem]:
 
 def _blames_cordon(problem: Problem | None, cordon: Problem) -> bool:
     """Check for a pod's rejection by the scheduler that already names the cordoned node."""
-    tally = problem.values.get("tally", ()) if problem else ()
+    tally = cast("list[Obj]", problem.values.get("tally", ()) if problem else ())
     rows = (row for row in tally if row.get("plugin") == "NodeUnschedulable")
     names = {*cordon.names} or {cordon.subject.key}
     # A rejection only counts the nodes if there are several.

@@ -183,7 +183,8 @@ def _find_group_start(cluster: ClusterLike, request: int) -> int:
 def _find_command_start(cluster: ClusterLike, starts: Sequence[Event], request: int) -> int:
     """Return the last event before a real tool's command began or ended, up to a request."""
     own = (one for one in reversed(starts) if one.actor == "you" and one.id <= request)
-    asks = (cluster.trace[one.cause - 1] for one in own if (one.cause or 0) > cluster.trace.begins)
+    causes = (one.cause or 0 for one in own)
+    asks = (cluster.trace[one - 1] for one in causes if one > cluster.trace.begins)
     for later, earlier in pairwise(asks):
         if not is_same_command(earlier, later):
             return later.id - 1

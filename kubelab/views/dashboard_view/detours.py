@@ -52,6 +52,12 @@ def plan_detour(cluster: ClusterLike, tab: str, cursor: Cursor) -> Plan | None:
     return PLANNERS[tab](cluster, cursor) if cursor.chapter and tab in PLANNERS else None
 
 
+def _is_asked(cluster: ClusterLike, role: str) -> bool:
+    """Check whether a component is selected. Only its own link leads to another chapter's work."""
+    kind, name = get_desk(cluster).selection or ("", "")
+    return kind == "component" and get_role(name) == role
+
+
 # The API server.
 
 
@@ -66,10 +72,8 @@ def _follow_choice(choice: Choice) -> Plan:
 
 
 def _plan_api_server(cluster: ClusterLike, cursor: Cursor) -> Plan | None:
-    request, (kind, name) = find_request(cluster, cursor), get_desk(cluster).selection or ("", "")
-    is_asked = kind == "component" and get_role(name) == "apiserver"
-    if not (is_asked or (request and request.is_own)):
-        # Only the API server's own link leads to a request of another chapter.
+    request = find_request(cluster, cursor)
+    if not (_is_asked(cluster, "apiserver") or (request and request.is_own)):
         return None
     if request:
         return plan_request(cluster, request.event)
@@ -82,8 +86,13 @@ def _plan_api_server(cluster: ClusterLike, cursor: Cursor) -> Plan | None:
 
 
 def _plan_scheduler(cluster: ClusterLike, cursor: Cursor) -> Plan | None:
-    clicked = get_desk(cluster).clicked
-    for milestone in sort_milestones(cluster, cursor):
+    clicked, milestones = get_desk(cluster).clicked, sort_milestones(cluster, cursor)
+    if _is_asked(cluster, "scheduler") and not cursor.is_ending:
+        # The view would open on its last decision anyway, and Step would then finish the story.
+        chapters = get_story(cluster, cursor.event).outline.chapters
+        for earlier in (one for one in reversed(chapters) if one.position < cursor.order):
+            milestones += sort_milestones(cluster, cursor._replace(chapter=earlier))
+    for milestone in milestones:
         attempt = _find_attempt(cluster, milestone)
         if attempt is None:
             continue

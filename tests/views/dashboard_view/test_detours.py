@@ -164,6 +164,15 @@ def test_the_scheduler_opens_on_the_queue_of_the_clicked_pod(base):
 
 
 @pytest.mark.slow
+def test_the_schedulers_question_leads_to_the_last_decision_in_a_later_chapter(base):
+    page = step_to(begin(base, CREATE), "Ready")
+    follow_link(page, "scheduler", "scheduler")
+    assert "from its queue" in get_headline(page)
+    press(page, "back")
+    assert page.head["tab"] == "map" and "Ready" in get_headline(page)
+
+
+@pytest.mark.slow
 def test_the_api_server_opens_the_chapters_request_or_else_the_command(base):
     page = step_to(begin(base, CREATE), "Pods created")
     assert follow_link(page, "apiserver-1", "api_server") == "How does it handle a request?"

@@ -194,7 +194,8 @@ def test_the_budget_is_checked_after_admission(with_pod):
 def test_a_dry_run_of_a_drain_asks_the_server_and_changes_nothing(with_pod):
     c = with_pod.fork()
     assert "drained (server dry run)" in c.kubectl(f"{DRAIN} --dry-run=server")
-    assert "drained (server dry run)" in c.kubectl(f"{DRAIN} --dry-run=server --disable-eviction")
+    output = c.kubectl(f"{DRAIN} --dry-run=server --disable-eviction")
+    assert "drained (server dry run)" in output and "evicting" not in output
     assert c.get("pod", "web") == with_pod.get("pod", "web")
     c.kubectl("create pdb web --selector=run=web --min-available=1")
     c.run(2)

@@ -147,13 +147,14 @@ def _evict_pods(
         The evicted pods, and the errors of the others by UID.
     """
     dry_run = get_dry_run_suffix(session)
+    is_local = session.flags.get_string("dry-run") == "client"
     evicted: list[Obj] = []
     errors: dict[str, str] = {}
     while pods:
-        if dry_run or not session.flags.on("disable-eviction"):
+        if is_local or not session.flags.on("disable-eviction"):
             for pod in pods:
                 session.print(f"evicting pod {namespace_of(pod)}/{name_of(pod)}{dry_run}")
-        if session.flags.get_string("dry-run") == "client":
+        if is_local:
             break
         blocked, is_late = [], session.now_ns > deadline
         for pod in pods:

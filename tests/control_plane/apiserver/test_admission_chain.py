@@ -181,6 +181,21 @@ def test_a_policy_can_change_a_token_request(c, mutation):
     assert "policy short" in str(views.api_server(c))
 
 
+@pytest.mark.parametrize(
+    ("path", "body", "kind"),
+    [
+        ("pods/web/eviction", {"deleteOptions": 3}, "Eviction"),
+        ("pods/web/eviction", {"metadata": {"labels": 3}}, "Eviction"),
+        ("serviceaccounts/default/token", {"spec": "x"}, "TokenRequest"),
+        ("serviceaccounts/default/token", {"spec": {"expirationSeconds": "1h"}}, "TokenRequest"),
+    ],
+)
+def test_a_body_of_the_wrong_type_never_reaches_admission(with_pod, path, body, kind):
+    response = with_pod.fork().request("POST", f"/api/v1/namespaces/default/{path}", body)
+    assert response.status == 400
+    assert f"cannot be handled as a {kind}: json: cannot unmarshal" in response.message
+
+
 def test_the_budget_is_checked_after_admission(with_pod):
     c = with_pod.fork()
     body = {"metadata": {"name": "web"}}

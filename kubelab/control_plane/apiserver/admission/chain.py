@@ -27,7 +27,8 @@ from kubelab.control_plane.apiserver.admission.defaulttolerationseconds import (
 )
 from kubelab.control_plane.apiserver.admission.interfaces import AdmissionRequest
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
-from kubelab.sim.records.passages import Actor, Stage
+from kubelab.control_plane.apiserver.schemas import strict
+from kubelab.sim.records.passages import DECODER, Actor, Stage
 
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
@@ -152,6 +153,9 @@ def admit_subresource(server: APIServer, pending: PendingRequest, body: object) 
         raise errors.bad_request("EOF")
     kind = pending.route.kind
     whole = Obj({"metadata": EMPTY, **body, **matching.get_type_meta(kind, pending.door)})
+    if type_error := strict.decode_built_in(whole["apiVersion"], whole["kind"], whole)[2]:
+        pending.progress.enter(Stage.DECODING, DECODER)
+        raise errors.bad_request(type_error)
     request = AdmissionRequest(server, pending, kind, "CREATE", whole)
     mutated = mutate(request)
     validate_admission(request._replace(obj=mutated))

@@ -66,21 +66,26 @@ def decode_strict(kind: Kind, obj: Obj, held: Obj = EMPTY) -> tuple[Obj, list[st
     """
     if isinstance(kind, CustomKind):
         return _check_custom(kind, obj)
-    name = openapi.get_definition_name(kind.api_version, kind.kind)
+    return decode_built_in(kind.api_version, kind.kind, obj, held)
+
+
+def decode_built_in(
+    api_version: str, kind: str, obj: Obj, held: Obj = EMPTY
+) -> tuple[Obj, list[str], str | None]:
+    """Decode as `decode_strict` does. The kind need not be a resource, as an Eviction is not."""
+    name = openapi.get_definition_name(api_version, kind)
     if name is None:
         return obj, [], None
     checker = _compile_definition(name)
     try:
-        stored = held if held.get("apiVersion") == kind.api_version else EMPTY
+        stored = held if held.get("apiVersion") == api_version else EMPTY
         return checker(obj, stored), [], None
     except FastPathFailure:
         pass
     clean, unknown, type_error = decoder_errors.explain_decode_errors(name, obj)
     if type_error is not None:
-        message = (
-            f'{kind.kind} in version "{kind.version}" cannot be handled as a {kind.kind}: '
-            f"{type_error}"
-        )
+        version = api_version.rpartition("/")[2]
+        message = f'{kind} in version "{version}" cannot be handled as a {kind}: {type_error}'
         return obj, unknown, message
     return checker(clean), unknown, None
 

@@ -45,9 +45,13 @@ class Remarks:
 
     notices: list[str] = field(default_factory=list)
     hints: dict[str, str] = field(default_factory=dict)
+    # These hints no longer apply if an earlier command has created the path.
+    missing: dict[str, str] = field(default_factory=dict)
 
-    def list_hints(self, error: str) -> list[str]:
-        return [hint for path, hint in self.hints.items() if basename(path.rstrip("/")) in error]
+    def list_hints(self, error: str, files: TerminalFiles) -> list[str]:
+        missing = {path: hint for path, hint in self.missing.items() if _is_missing(path, files)}
+        hints = self.hints | missing
+        return [hint for path, hint in hints.items() if basename(path.rstrip("/")) in error]
 
 
 def name_pasted_characters(text: str, file: str = "") -> list[str]:
@@ -121,23 +125,38 @@ def advise_on_warning(command: str, stderr: str, cluster: ClusterLike) -> list[s
     return _advise_on_arguments(command, stderr, cluster)
 
 
-def advise_on_real_files(command: str, files: TerminalFiles) -> Remarks:
-    """Say how `%%terminal` gets the files that a command names and only the real folder has."""
-    hints = {}
-    for path, use, _ in command_text.PathReader(files.script.variable).iter_paths(command):
-        is_read = use not in (command_text.WRITE, command_text.URL)
-        if not (path and is_read) or isabs(path) or ".." in path or not exists(path):
-            continue
-        # The home directory always exists, and has hidden files of its own.
-        names = files.list_names(path) if files.is_directory(path) else []
-        if files.text(path) is None and all(name.startswith(".") for name in names):
-            # `--files` copies a folder's contents, and a file without its folder.
-            source = basename(path) if isfile(path) and normpath(path) == basename(path) else "."
-            hints[path] = (
-                f"{path} is beside the notebook, but this terminal has its own files. "
-                f"Begin the cell with `%%terminal --files {shlex.quote(source)}`."
-            )
-    return Remarks(hints=hints)
+def advise_on_real_files(commands: list[str], files: TerminalFiles) -> dict[str, Remarks]:
+    """Say how `%%terminal` gets the files that its commands name and only the real folder has."""
+    reader = command_text.PathReader(files.script.variable)
+    paths = {
+        command: [
+            path
+            for path, use, _ in reader.iter_paths(command)
+            if use not in (command_text.WRITE, command_text.URL)
+            and not (isabs(path) or ".." in path)
+            and exists(path)
+            and _is_missing(path, files)
+        ]
+        for command in commands
+    }
+    # `--files` takes one source. It copies a folder's contents, and a file without its folder.
+    source, *others = {normpath(path) for named in paths.values() for path in named} or {"."}
+    if others or source != basename(source) or not isfile(source):
+        source = "."
+    advice = (
+        "is beside the notebook, but this terminal has its own files. "
+        f"Begin the cell with `%%terminal --files {shlex.quote(source)}`."
+    )
+    return {
+        command: Remarks(missing={path: f"{path} {advice}" for path in named})
+        for command, named in paths.items()
+    }
+
+
+def _is_missing(path: str, files: TerminalFiles) -> bool:
+    # The home directory always exists, and has hidden files of its own.
+    names = files.list_names(path) if files.is_directory(path) else []
+    return files.text(path) is None and all(name.startswith(".") for name in names)
 
 
 def _suggest_file(path: str, files: TerminalFiles) -> list[str]:

@@ -421,7 +421,8 @@ class TerminalSession:
         added = self._remarks.pop(command, remarks.Remarks())
         if shell.status or (shell.errors and shell.has_failed_stage):
             self.last_error = make_printable("".join(shell.errors)).strip()
-            self.last_hints = self._explain_failure(command) or added.list_hints(self.last_error)
+            hints = added.list_hints(self.last_error, TerminalFiles(shell))
+            self.last_hints = self._explain_failure(command) or hints
         elif computer.is_interactive or not self._has_keyboard:
             if remarks.has_pasted_syntax(command):
                 self.last_hints = remarks.name_pasted_characters(command)
@@ -655,12 +656,10 @@ class TerminalSession:
 
     def advise_on_real_files(self, text: str) -> None:
         """Prepare hints for a `%%terminal` cell whose commands name files beside the notebook."""
-        files = TerminalFiles(self._computer.shell)
-        self._remarks = {
-            command: remarks.advise_on_real_files(command, files)
-            for _, command, is_complete in split_commands(_split_lines(text))
-            if is_complete
-        }
+        commands = [
+            one for _, one, is_complete in split_commands(_split_lines(text)) if is_complete
+        ]
+        self._remarks = remarks.advise_on_real_files(commands, TerminalFiles(self._computer.shell))
 
     def read_cell_files(self, text: str) -> tuple[Copies, Mapping[str, str]]:
         """Read what an experiment's commands need: the copies, and the files for `lend_files`."""

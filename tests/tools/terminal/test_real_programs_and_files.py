@@ -54,6 +54,8 @@ def test_the_dashboard_and_a_task_name_their_own_way_to_helm(c):
         "kubectl apply -f web/app.yaml",
         "kubectl apply -f web",
         "cat ./app.yaml",
+        "kubectl apply -f app.yaml -f 'my app.yaml'",
+        "name=app.yaml\ncat $name",
         pytest.param("docker build -t web:1 web", marks=pytest.mark.slow),
     ],
 )
@@ -73,3 +75,11 @@ def test_a_file_that_is_nowhere_gets_no_hint(c, tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     run_terminal({"c": c}, "", "kubectl apply -f app.yaml")
     assert capsys.readouterr().out == 'error: the path "app.yaml" does not exist\n'
+
+
+def test_a_file_that_the_cell_writes_gets_no_hint(c, tmp_path, monkeypatch, capsys):
+    (tmp_path / "app.yaml").write_text(CONFIG_MAP)
+    monkeypatch.chdir(tmp_path)
+    run_terminal({"c": c}, "", "echo 'kind: [' > app.yaml\nkubectl apply -f app.yaml")
+    output = capsys.readouterr().out
+    assert "error parsing app.yaml" in output and "--files" not in output

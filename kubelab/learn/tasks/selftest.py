@@ -76,12 +76,25 @@ def check_item(
         except CommandFailedError as error:
             remedy = "\n  If it should fail, begin its line with `!`." if error.done.status else ""
             report.problems.append(f"seed {seed}: {error}{remedy}")
+    if item is not None:
+        report.remarks += _describe_ignored_flags(item.checks)
     if item is not None and report.holds:
         idle = [c.that for number, c in enumerate(item.checks) if number not in report.failed]
         report.remarks += [
             f"this check never failed, so add a cheat that tests it: {that}" for that in idle
         ]
     return report
+
+
+def _describe_ignored_flags(checks: Sequence[Check]) -> Iterator[str]:
+    """Warn of a flag in `same`, which is read as constant text in the JSONPath."""
+    rows = (row for check in checks if check.look.kind == "same" for row in check.look.what)
+    for what, path in rows:
+        if path.startswith("-"):
+            yield (
+                f"`same: {what} {path}` ignores its flag; give only an object, one namespace "
+                "and a JSONPath, as in `service/web -n shop {.spec.clusterIP}`"
+            )
 
 
 def _run_seed(report: SelfTestResult, pack: Pack, name: str, seed: int, is_verbose: bool) -> None:

@@ -5,11 +5,13 @@ from dataclasses import replace
 import pytest
 
 from kubelab import Cluster
+from kubelab.learn.packs import packs
 from kubelab.learn.packs.loading import parser, scripts
 from kubelab.learn.packs.loading.source import PackError
 from kubelab.learn.packs.playing.feedback import list_goals
 from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.packs.results.labels import load_labels
+from kubelab.learn.tasks import selftest
 
 
 def load_task(folder, check):
@@ -263,10 +265,8 @@ def test_a_namespace_flag_means_the_same_as_a_namespace_in_the_name(
 @pytest.mark.parametrize(
     ("check", "problem"),
     [
-        ("same: deployment/red/api -n blue", "two namespaces, red and blue"),
-        ("same: deployment/api -A", "`same` must name an object"),
-        ("same: deployment/api -n", "`same` must name an object"),
-        ("wait: deployment/api -n red", "an object and a condition"),
+        ("same: deployment api -n red", "`same` must name an object"),
+        ("wait: deployment -n red condition=Available", "an object and a condition"),
         (
             "kubectl: get pod a -o jsonpath={.status.phase}",
             "quotes around a text that contains `{`",
@@ -277,6 +277,30 @@ def test_a_check_that_cannot_be_read_says_why(tmp_path, check, problem):
     with pytest.raises(PackError) as error:
         load_task(tmp_path, f"{{that: t, {check}}}")
     assert problem in str(error.value)
+
+
+@pytest.mark.parametrize(
+    ("kind", "text"),
+    [
+        ("same", "deployment/api -o jsonpath={.spec.replicas}"),
+        ("same", "deployment/red/api -n blue {.spec.replicas}"),
+        ("same", "deployment/api -A"),
+        ("same", "deployment/api -n"),
+        ("wait", "deployment/api -n red"),
+        ("wait", "deployment/red/api -n blue condition=Available"),
+    ],
+)
+def test_a_released_check_with_a_stray_flag_still_loads_as_written(tmp_path, kind, text):
+    what = load_task(tmp_path, f"{{that: t, {kind}: '{text}'}}").checks[0].look.what
+    assert (what if kind == "wait" else " ".join(what[0])) == text
+
+
+@pytest.mark.slow
+def test_the_self_test_names_a_flag_that_same_ignores(tmp_path):
+    load_task(tmp_path, "{that: t, same: [node/node-1 -o yaml, service/kubernetes -n default]}")
+    report = selftest.check_item(*packs.resolve_location(str(tmp_path / "task.yaml")), seeds=1)
+    (remark,) = report.remarks
+    assert remark.startswith("`same: node/node-1 -o yaml` ignores its flag")
 
 
 @pytest.mark.slow

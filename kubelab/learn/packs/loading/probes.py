@@ -110,24 +110,25 @@ def parse_each(fields: Fields) -> str:
     return parse_command(fields, fields.get_string("each"))
 
 
-def _fold_namespace(fields: Fields, name: str, text: str) -> str:
-    """Turn `deployment/web -n shop …` into `deployment/shop/web …`."""
+def _fold_namespace(text: str, *, needs_expression: bool = False) -> str:
+    """Turn `deployment/web -n shop …` into `deployment/shop/web …`.
+
+    A text with no such reading is returned unchanged, because released packs must still load.
+    """
     matches = (re.fullmatch(place, text.strip()) for place in _NAMESPACE_PLACES)
     flag = next(filter(None, matches), None)
     if flag is None:
         return text
-    rest = (flag["before"] + flag["after"].lstrip()).strip()
-    what, _, expression = rest.partition(" ")
+    what, _, expression = (flag["before"] + flag["after"].lstrip()).strip().partition(" ")
     kind, *parts = what.split("/")
-    if parts[:-1] not in ([], [flag["namespace"]]):
-        message = f"`{name}` names two namespaces, {parts[0]} and {flag['namespace']}; remove one"
-        raise fields.build_error(name, message)
-    # Without a name, the caller says which form it expects.
-    return f"{kind}/{flag['namespace']}/{parts[-1]} {expression}".strip() if parts else rest
+    is_conflict = parts[:-1] not in ([], [flag["namespace"]])
+    if not parts or is_conflict or (needs_expression and not expression):
+        return text
+    return f"{kind}/{flag['namespace']}/{parts[-1]} {expression}".strip()
 
 
 def _parse_wait(fields: Fields) -> CheckSpec:
-    text = _fold_namespace(fields, "wait", fields.get_string("wait"))
+    text = _fold_namespace(fields.get_string("wait"), needs_expression=True)
     if len(text.split()) < 2 or "/" not in text.split()[0]:
         raise fields.build_error(
             "wait",
@@ -258,9 +259,8 @@ def _parse_curl(fields: Fields) -> CheckSpec:
 def _parse_same(fields: Fields) -> CheckSpec:
     rows = []
     for text in fields.get_strings("same"):
-        what, _, path = _fold_namespace(fields, "same", text).partition(" ")
-        # JSONPath would take another flag for constant text, which is always the same.
-        if not 2 <= len(what.split("/")) <= 3 or path.strip().startswith("-"):
+        what, _, path = _fold_namespace(text).partition(" ")
+        if not 2 <= len(what.split("/")) <= 3:
             raise fields.build_error(
                 "same",
                 "`same` must name an object and, optionally, a namespace and a JSONPath, "

@@ -267,7 +267,8 @@ class PracticeSession:
         return self._grade()
 
     def _format_solved_message(self) -> str:
-        if self.item.kind == INCIDENT and self.entry.share < 1:
+        # An exam can be checked only once it is over, when no more points can be earned.
+        if self.item.kind == INCIDENT and self.entry.share < 1 and not self.exam:
             return (
                 f"Repaired. What was the root cause? Name it for {ROOT_CAUSE_SHARE:.0%} of the "
                 "points, "
@@ -294,8 +295,9 @@ class PracticeSession:
 
     def _record_score(self, share: float, missing: list[str]) -> None:
         entry, left = self.entry, self.get_seconds_remaining()
-        # A drill keeps the best attempt. In an exam, the final state counts.
-        if share >= entry.share or (self.exam and not self.over):
+        # A drill keeps the best attempt. In an exam, the state at its end counts.
+        is_counted = not self.over if self.exam else share >= entry.share
+        if is_counted:
             entry.late = entry.late or (left is not None and left < 0 and share > entry.share)
             entry.share, entry.missing = share, missing
         if not self.saves_progress:
@@ -466,6 +468,8 @@ class PracticeSession:
             return TextOutput(
                 f"Your answer is {word}." + ("" if self.exam else " Type `check` to grade it.")
             )
+        if self.exam and self.over:
+            return Note("the exam is over", "type `score` to see your result")
         letter = word.strip(").").lower()
         if letter not in self.item.lettered:
             known = ", ".join(self.item.lettered)

@@ -182,6 +182,22 @@ def test_the_deadline_is_announced_once_and_ends_only_an_exam(week3, exam):
     assert sitting.entry.share == 1 and not sitting.entry.late
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["solo", "more", "gone"])
+def test_work_after_the_end_of_an_exam_changes_no_score(week3, name):
+    now = [datetime(2026, 1, 1, 12, tzinfo=timezone.utc)]
+    chosen = [packs.resolve_location(f"week3/{name}")]
+    sitting = PracticeSession(chosen, exam=True, minutes=10, clock=lambda: now[0])
+    now[0] += timedelta(minutes=10)
+    sitting.announce_deadline()
+    graded = sitting.score().plain()
+    for letter in sitting.item.lettered:
+        sitting.answer(letter)
+    sitting.stage.runner.run(sitting.item.solution)
+    assert "of the points" not in sitting.check().plain()
+    assert sitting.entry.share == 0 and sitting.finish().plain() == graded
+
+
 def test_typed_commands_answer_in_the_terminal(week3):
     mine = practice("week3", minutes=1)
     for line in ("score", "ssh node-1", "check", "exit", "next"):

@@ -7,7 +7,6 @@ import pytest
 
 from kubelab import learn
 from kubelab.learn.packs import course, packs
-from kubelab.learn.packs.items import QUESTION
 from kubelab.learn.packs.playing import checks, helm, namespaces
 from kubelab.learn.packs.playing.stage import Stage
 from kubelab.tools.terminal.command_text import split_commands
@@ -25,14 +24,20 @@ SWITCH_CONTEXT = (
 )
 
 
-def list_items(*all_packs):
-    items = (packs.load_item(pack, name) for pack in all_packs for name in pack.files)
-    return {item.id: item for item in items if item.kind != QUESTION}
+def list_tasks(all_packs):
+    """Return the pack and name of each task and incident by ID, without parsing them."""
+    return {
+        f"{pack.name}/{name}": (pack, name)
+        for pack in all_packs
+        for name, path in pack.files.items()
+        if "kind: Question" not in path.read_text("utf-8")
+    }
 
 
-COURSE = list_items(*(packs.read_pack(course.CORE_FOLDER / one) for one in course.NAMED_LESSONS))
-OTHER_PACKS = (*packs.list_pack_names(), *course.list_lesson_folders())
-ITEMS = COURSE | list_items(*map(packs.load_pack, OTHER_PACKS))
+COURSE = list_tasks(packs.read_pack(course.CORE_FOLDER / one) for one in course.NAMED_LESSONS)
+CHALLENGES = list_tasks(map(packs.load_pack, course.list_lesson_folders()))
+PRACTICE = list_tasks(map(packs.load_pack, packs.list_pack_names()))
+TASKS = COURSE | CHALLENGES | PRACTICE
 
 
 @pytest.fixture(autouse=True)
@@ -57,38 +62,46 @@ def reuse_checks(monkeypatch):
     monkeypatch.setattr("kubelab.learn.grading.checks.iter_checks", iter_checks)
 
 
+def type_line(task, line):
+    if task.session.in_workbench:
+        task.session.journal.type("feed", line)
+    else:
+        task.run_commands(line)
+
+
 def type_answer(id, script):
     """Open a task, apply its solution's files, and type a script."""
-    task = learn.challenge(id)
-    if files := task.item.solution_files:
-        task.session.folder.write(dict.fromkeys(task.journal.read_manifests()) | files)
-        task.journal.load_files()
-        task.journal.type("feed", f"kubectl apply -f {task.item.manifests}/")
+    task = learn.practice(id) if id in PRACTICE else learn.challenge(id)
+    if files := task.session.item.solution_files:
+        task.session.folder.write(dict.fromkeys(task.session.journal.read_manifests()) | files)
+        task.session.journal.load_files()
+        type_line(task, f"kubectl apply -f {task.session.item.manifests}/")
     for _, command, _ in split_commands(script.text.splitlines()):
-        task.journal.type("feed", command)
+        type_line(task, command)
     return task
 
 
 def hand_in(task):
     """Return the grader's points for the work so far, which are empty if it needs review."""
     files = {"ada.zip": open_buttons().save(isHandIn=True)}
-    return grade(Path.cwd(), task.id, files, "--time-limit", "600")["ada"]["points"]
+    return grade(Path.cwd(), task.session.item.id, files, "--time-limit", "600")["ada"]["points"]
 
 
-@pytest.mark.parametrize("id", mark_others(ITEMS, "sweep", keep=list(COURSE)))
+@pytest.mark.parametrize("id", mark_others(TASKS, "sweep", keep=list(COURSE)))
 def test_habits_change_no_mark(id):
-    if ITEMS[id].needs_helm:
-        check_as_script(ITEMS[id])
+    item = packs.load_item(*TASKS[id])
+    if item.needs_helm:
+        check_as_script(item)
         return
-    task = type_answer(id, ITEMS[id].solution)
+    task = type_answer(id, item.solution)
     nodes = [node["metadata"]["name"] for node in task.cluster.moment().list("Node")]
     node = next(name for name in nodes if not checks.is_powered_off(task.cluster, name))
     began = task.cluster.now
     for line in ("skip 15m", *SWITCH_CONTEXT, "cd /tmp", f"ssh {node}"):
-        task.journal.type("feed", line)
+        type_line(task, line)
     assert (task.cluster.now - began).total_seconds() >= 900
     assert namespaces.get_default_namespace(task.cluster) == "kube-public"
-    assert node in task.journal.terminal.prompt
+    assert node in task.session.journal.terminal.prompt
     assert (result := task.check()), result.plain()
     assert hand_in(task) == "1"
 
@@ -105,11 +118,12 @@ def check_as_script(item):
     assert [one.check.that for one in stage.run_checks() if not one.holds] == []
 
 
-CHEATS = [(one.id, number) for one in COURSE.values() for number in range(len(one.cheats))]
+COURSE_ITEMS = {name: packs.load_item(*location) for name, location in COURSE.items()}
+CHEATS = [(one.id, number) for one in COURSE_ITEMS.values() for number in range(len(one.cheats))]
 
 
 @pytest.mark.parametrize(("id", "number"), mark_others(CHEATS, "sweep", keep=2))
 def test_a_cheat_fails_check_and_earns_nothing(id, number):
-    task = type_answer(id, COURSE[id].cheats[number])
+    task = type_answer(id, COURSE_ITEMS[id].cheats[number])
     assert not task.check()
     assert hand_in(task) in ("0", "")

@@ -2,6 +2,7 @@
 
 import pytest
 
+from kubelab import learn
 from kubelab.learn.exercises import lab
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.loading import scripts
@@ -94,3 +95,18 @@ def test_a_repaired_incident_stays_repaired_in_another_namespace(monkeypatch):
     Runner(incident.cluster, incident.item).run(incident.item.solution)
     incident.cluster.kubectl("config set-context --current --namespace=kube-public")
     assert incident.find_failed_check(incident.cluster) is None
+
+
+@pytest.mark.slow
+def test_files_that_were_applied_in_another_namespace_lead_back_to_a_pass(monkeypatch):
+    monkeypatch.setenv("KUBELAB_STILL", "1")
+    task = learn.challenge("your-app/write")
+    task.session.folder.write(task.item.solution_files)
+    task.journal.load_files()
+    for line in ("kubectl create namespace shop", SWITCH, "kubectl apply -f app/"):
+        task.journal.type("feed", line)
+    text = task.check().plain()
+    assert "Deployment greeter is in your current namespace, shop, instead of default." in text
+    for line in (text.split("To switch back, type `")[1].split("`")[0], "kubectl apply -f app/"):
+        task.journal.type("feed", line)
+    assert task.check()

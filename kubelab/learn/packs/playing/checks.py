@@ -204,10 +204,11 @@ def _adapt_to_namespace(
     implied = runner.namespace if check.look.kind == "kubectl" else "default"
     if finding.is_remedy or implied == current:
         return finding
-    if runner.namespace and not finding.advice:
+    if runner.namespace:
+        # This outranks the advice to press Apply, which would use the wrong namespace again.
         subject = f"{error.looked_at} {finding.command}"
         advice = namespaces.explain_misplacement(runner.cluster, before.cluster, subject)
-        finding = finding._replace(advice=advice)
+        finding = finding._replace(advice=advice or finding.advice)
     return finding._replace(command=namespaces.add_namespace(finding.command, implied))
 
 

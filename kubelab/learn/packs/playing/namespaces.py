@@ -54,7 +54,8 @@ def explain_misplacement(cluster: ClusterLike, start: ClusterLike, subject: str)
         # The check itself asks for that namespace.
         return ""
     now, then = cluster.moment(), start.moment()
-    for kind in changes.KINDS:
+    # Objects of several kinds often share a name, so the check's own kind comes first.
+    for kind in sorted(changes.KINDS, key=lambda kind: kind.lower() not in words):
         for obj in neighbors.list_new(now, then, kind):
             name = get(obj, "metadata", "name")
             is_stray = get(obj, "metadata", "namespace") == own and name in words
